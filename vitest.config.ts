@@ -14,8 +14,10 @@ export default defineConfig({
     // One core less if absent, which is half of two.
     maxWorkers: '100%',
     reporters: report === undefined ? ['default'] : ['default', ['json', { outputFile: report }]],
+    tags: [{ name: 'ci', description: 'A test outside of `npm test` that `.ci/run` runs too.' }],
     projects: [
       {
+        extends: true,
         test: {
           name: 'unit',
           include: ['test/**/*.test.ts'],
@@ -33,6 +35,7 @@ export default defineConfig({
         },
       },
       {
+        extends: true,
         test: {
           name: 'long',
           include: [LONG],
@@ -42,6 +45,7 @@ export default defineConfig({
         },
       },
       {
+        extends: true,
         test: {
           name: 'clients',
           include: ['test/clients/**/*.test.ts'],
@@ -52,6 +56,7 @@ export default defineConfig({
         },
       },
       {
+        extends: true,
         test: {
           name: 'cluster',
           include: ['test/nemesis/scenario/**/*.test.ts'],
@@ -62,6 +67,7 @@ export default defineConfig({
         },
       },
       {
+        extends: true,
         test: {
           name: 'platform',
           include: ['test/platform/cluster/**/*.test.ts'],
@@ -72,6 +78,7 @@ export default defineConfig({
         },
       },
       {
+        extends: true,
         test: {
           name: 'containers',
           include: ['test/containers/**/*.test.ts'],

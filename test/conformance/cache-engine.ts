@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Bounds, Engine } from '../../src/cache/engine.ts'
+import { SEED } from '../fixture/seed.ts'
 import { seededRandom } from '../twin/random.ts'
 
 export type CacheHarness = {
@@ -246,7 +247,7 @@ export function cacheEngineConformance(
   })
 
   test('items are those that were put last', () => {
-    const seed = Date.now() % 1e9
+    const seed = SEED
     const random = seededRandom(seed)
     const below = (most: number) => Math.floor(random() * most)
     const { engine, advance } = open({ eviction: 'lru' }, 1_024 ** 2)
@@ -288,7 +289,7 @@ export function cacheEngineConformance(
   })
 
   test.each(['lru', 'lfu'] as const)('%s never gives a value that was not put last', (eviction) => {
-    const seed = Date.now() % 1e9
+    const seed = SEED
     const random = seededRandom(seed)
     const below = (most: number) => Math.floor(random() * most)
     // Too small for all of it: entries are evicted, and large ones lie in pieces.

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import type { Engine, EngineOperation } from '../../src/storage/engine.ts'
 import { openValueFiles } from '../../src/storage/value-files.ts'
+import { SEED } from '../fixture/seed.ts'
 import { DiskTwin, failure } from '../twin/disk.ts'
 import { openEngineTwin } from '../twin/engine.ts'
 import { seededRandom } from '../twin/random.ts'
@@ -197,7 +198,7 @@ describe('the collection of garbage', () => {
   })
 
   test('loses nothing to writes, scans and crashes that come in between', async () => {
-    const seed = Date.now() % 1_000_000
+    const seed = SEED
     for (let round = 0; round < 60; round++) {
       const random = seededRandom(seed + round)
       const state = new Map<string, string>()

@@ -12,6 +12,7 @@ import type { CacheJournal } from '../../../src/cache/persistent/journal.disk.ts
 import { replay } from '../../../src/cache/persistent/saved-cache.ts'
 import type { CacheSettings } from '../../../src/cache/settings.ts'
 import { cacheEngineConformance, span } from '../../conformance/cache-engine.ts'
+import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 
 const SETTINGS: CacheSettings = { eviction: 'lru', engine: 'persistent' }
@@ -122,7 +123,7 @@ test('what was evicted and deleted does not come back', async () => {
 })
 
 test('a file that is cut off or damaged anywhere gives the cache after an earlier turn', async () => {
-  const seed = Date.now() % 1e9
+  const seed = SEED
   const random = seededRandom(seed)
   const { directory, cache } = start()
   const path = () => filesIn(directory)[0] as string

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { distanceM } from '../../../src/cache/redis/sorted-sets/geo-position.ts'
+import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 import { Place, type RawClient, requestOf } from './place.ts'
 
@@ -29,7 +30,7 @@ test('places are found again where they were put', async () => {
 })
 
 test('a search finds what is in the area and nothing else, also at the edges of the map', async () => {
-  const seed = Date.now() % 1e9
+  const seed = SEED
   const random = seededRandom(seed)
   const between = (low: number, high: number) => low + random() * (high - low)
   const positions = Array.from({ length: 3_000 }, () => ({

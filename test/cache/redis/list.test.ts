@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 import { Place, type RawClient, requestOf } from './place.ts'
 
@@ -13,7 +14,7 @@ beforeEach(async () => {
 afterEach(() => place.end())
 
 test('a list does what an array does', async () => {
-  const seed = Date.now() % 1e9
+  const seed = SEED
   const random = seededRandom(seed)
   const below = (most: number) => Math.floor(random() * most)
   const model: string[] = []

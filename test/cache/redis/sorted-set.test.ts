@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 import { Place, type RawClient, requestOf } from './place.ts'
 
@@ -56,7 +57,7 @@ function shown(parts: readonly (string | number)[]): string {
 }
 
 test('does as a sorted list does, whatever comes', async () => {
-  const seed = Date.now() % 1e9
+  const seed = SEED
   const random = seededRandom(seed)
   const one = <T>(values: readonly T[]) => values[Math.floor(random() * values.length)] as T
   const scores = new Map<string, number>()

@@ -5,6 +5,7 @@ import type { NamedCache } from '../../../src/cache/named-cache.ts'
 import { spanOf } from '../../../src/cache/redis/command.ts'
 import { Reply } from '../../../src/cache/redis/reply.ts'
 import { Service } from '../../../src/cache/redis/service.ts'
+import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 
 /** One process with a cache, without connections. */
@@ -63,7 +64,7 @@ function changesOf(cache: NamedCache): readonly Change[] {
 }
 
 test('whichever change is the last one that another process has, no entry of a group is lost', () => {
-  const seed = Date.now() % 1e9
+  const seed = SEED
   const random = seededRandom(seed)
   const first = new Half()
   const changes = changesOf(first.cache)

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 import { Place, type RawClient, requestOf } from './place.ts'
 
@@ -121,7 +122,7 @@ test('nobody waits longer than asked for, in a transaction or in a script', asyn
 })
 
 test('a group loses nothing while its consumers come and go', async () => {
-  const seed = Date.now() % 1e9
+  const seed = SEED
   const random = seededRandom(seed)
   const all = Array.from({ length: 500 }, (_, at) => `${at + 1}-0`)
   const done: string[] = []
@@ -155,7 +156,7 @@ test('a group loses nothing while its consumers come and go', async () => {
 })
 
 test('what is pending in a group is what is pending for its consumers', async () => {
-  const seed = Date.now() % 1e9
+  const seed = SEED
   const random = seededRandom(seed)
   const one = (...choices: readonly string[]) =>
     choices[Math.floor(random() * choices.length)] ?? ''
