@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { parseBytes, parseDuration } from '../base/quantity.ts'
-import { type Route, routeOf } from './route.ts'
+import { type Route, RouteSettings, routeOf } from './route.ts'
 import { routeKey } from './route-pattern.ts'
 
 /** The applications that a TOML file describes. */
@@ -39,6 +39,8 @@ export type SliceWish = {
   readonly isSingleton: boolean
   /** Each instance gets a directory on its node that outlives it. */
   readonly hasData: boolean
+  /** Sticky sessions: the router keeps each client on one instance. Not part of the build. */
+  readonly isSticky?: true | undefined
 }
 
 /** A fault at `path` in the file, in a sentence that says what is allowed. */
@@ -96,6 +98,7 @@ const Settings = z.strictObject({
   config: z.record(z.string(), z.unknown()).default({}),
   singleton: z.boolean('must be true or false').default(false),
   data: z.boolean('must be true or false').default(false),
+  sticky: z.boolean('must be true or false').default(false),
 })
 
 /** A single number is the number of instances. */
@@ -110,7 +113,7 @@ const File = z.strictObject({
     requires: z.array(z.string()).default([]),
   }),
   slices: z.record(z.string(), Slice),
-  routing: z.record(z.string(), z.string('must be the name of a slice')).default({}),
+  routing: z.record(z.string(), RouteSettings).default({}),
 })
 
 export { File as BlueprintFile }
@@ -170,6 +173,7 @@ function sliceOf(key: string, settings: z.output<typeof Settings>): SliceWish | 
     startTimeoutMs: startTimeout,
     isSingleton: singleton,
     hasData: data,
+    isSticky: same.sticky || undefined,
     health: same.health,
     java: same.java,
     env: same.env,

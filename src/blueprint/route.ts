@@ -1,3 +1,4 @@
+import * as z from 'zod'
 import type { Fault } from './blueprint.ts'
 import { NAME, parametersIn, patternOf, type RoutePattern } from './route-pattern.ts'
 
@@ -7,15 +8,33 @@ export type Route = RoutePattern & {
   readonly slice: string
   /** Undefined: the slice gets the requests themselves. */
   readonly call?: RoutedCall | undefined
+  /** The slice gets the whole path, with the part before `/*`. */
+  readonly keepsPrefix?: true | undefined
 }
 
 /** `placeOrder(body)`. The parameters are parts of the path, then of the query; `body` is the JSON that the client sends. */
 export type RoutedCall = { readonly method: string; readonly parameters: readonly string[] }
 
+/** The value of a line of `[routing]`. `"shop"` is short for `{ slice = "shop" }`. */
+export const RouteSettings = z.preprocess(
+  (given) => (typeof given === 'string' ? { slice: given } : given),
+  z.strictObject(
+    {
+      slice: z.string('must be the name of a slice'),
+      keepPrefix: z.boolean('must be true or false').default(false),
+    },
+    { error: ({ code }) => (code === 'invalid_type' ? 'must be the name of a slice' : undefined) },
+  ),
+)
+
 const WITHOUT_BODY = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /** Reads a line such as `"GET:/api/orders/{orderId}" = "get-order-status:getOrderStatus(orderId)"`. */
-export function routeOf(key: string, target: string, names: readonly string[]): Route | Fault {
+export function routeOf(
+  key: string,
+  { slice: target, keepPrefix }: z.output<typeof RouteSettings>,
+  names: readonly string[],
+): Route | Fault {
   const refuse = (detail: string): Fault => ({ path: ['routing', key], detail })
   if (/^[A-Za-z]+:?\s+\S/.test(key)) {
     return refuse(`"${key}" has a space: write "${key.replace(/:?\s+/, ':')}"`)
@@ -31,7 +50,9 @@ export function routeOf(key: string, target: string, names: readonly string[]): 
     return refuse(`there is no slice "${slice}"; there are ${names.join(', ')}`)
   }
   const route = { ...pattern.value, slice }
-  if (name === undefined) return route
+  // Other routes have no prefix to remove.
+  const keepsPrefix = keepPrefix && path.endsWith('/*') && path !== '/*'
+  if (name === undefined) return keepsPrefix ? { ...route, keepsPrefix } : route
   const call = { method: name.trim(), parameters: list.split(',').map((it) => it.trim()) }
   if (list.trim() === '') call.parameters = []
   const fault = faultIn(call, route)

@@ -20,6 +20,8 @@ export const FEATURES = {
   mirrors: 2,
   /** Two versions of an application side by side. */
   canaries: 4,
+  /** Routes that keep their prefix, and slices with sticky sessions. */
+  'route-options': 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

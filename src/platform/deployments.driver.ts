@@ -21,7 +21,7 @@ import type { Past, PlatformHistory } from './history.driver.ts'
 import type { JarFiles } from './jars.disk.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type Outlook, outlookOf } from './outlook.driver.ts'
-import { takenRoutes } from './owned-routes.ts'
+import { routeFeaturesOf, takenRoutes } from './owned-routes.ts'
 import { type BlueprintRecord, type DeployedSlice, type Deployment, versionsIn } from './records.ts'
 import type { PlatformRefusal } from './refusal.ts'
 import type { Artifacts, Services } from './services.driver.ts'
@@ -38,7 +38,7 @@ export type DeploymentsOptions = {
   readonly services: Services
   readonly artifacts: Artifacts
   readonly newRequestId: () => RequestId
-  readonly isKnownByAll: (feature: 'instances' | 'canaries' | 'routes') => boolean
+  readonly isKnownByAll: (feature: 'instances' | 'canaries' | 'routes' | 'route-options') => boolean
   /** Deletes the data directories of a blueprint's instances on all nodes, once these have ended. */
   readonly deleteData: (blueprint: string) => void
   readonly report: Report
@@ -79,8 +79,8 @@ export class Deployments {
     const parsed = parseBlueprint(file)
     if (!parsed.ok) return err({ kind: 'invalid', detail: NOT_UNDERSTOOD, faults: parsed.error })
     const { text, blueprint, lineOf } = parsed.value
-    const hasHosts = blueprint.routes.some(({ host }) => host !== undefined)
-    if (hasHosts && !this.#options.isKnownByAll('routes')) return err(MIXED_CLUSTER.routes)
+    const lacking = routeFeaturesOf(blueprint).find((needed) => !isKnownByAll(needed))
+    if (lacking !== undefined) return err(MIXED_CLUSTER[lacking])
     const before = await state.read()
     if (!before.ok) return err(unavailable(before.error.reason))
     const current = before.value.blueprints.get(blueprint.name)?.record.wish
@@ -344,6 +344,7 @@ const MIXED_CLUSTER = {
   instances: mixedCluster('cannot run applications yet'),
   canaries: mixedCluster('has no canaries yet'),
   routes: mixedCluster('knows no hosts in routes yet'),
+  'route-options': mixedCluster('knows neither keep_prefix nor sticky yet'),
 }
 
 function mixedCluster(lack: string): PlatformRefusal {
@@ -364,7 +365,7 @@ const VERSIONS_KEPT = 10
 
 /** A digest of everything that an instance can notice, including changed secrets, but not the number of instances. */
 function buildOf(
-  { instances, isSingleton, ...slice }: SliceWish,
+  { instances, isSingleton, isSticky, ...slice }: SliceWish,
   digest: Digest,
   secrets: Records['secrets'],
   hasCaches: boolean,

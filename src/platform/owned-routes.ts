@@ -1,4 +1,5 @@
 import {
+  type Blueprint,
   type Fault,
   type RegisteredRoute,
   type RoutedCall,
@@ -21,6 +22,7 @@ export type OwnedRoute = RegisteredRoute & {
   readonly blueprint: string
   readonly slice: string
   readonly call?: RoutedCall | undefined
+  readonly keepsPrefix?: true | undefined
   /** Of a registered route, the builds whose instances have it. */
   readonly builds?: readonly string[]
   /** Whether the version that is to run has it; an earlier one may still need it. */
@@ -127,6 +129,19 @@ export function urlsOf(
       return origin + path.replace(/\*$/, '')
     })
   return [...new Set(urls)]
+}
+
+/** The cluster features that all nodes must know before the blueprint's routes can be stored. */
+export function routeFeaturesOf({
+  routes,
+  slices,
+}: Pick<Blueprint, 'routes' | 'slices'>): readonly ('routes' | 'route-options')[] {
+  const features: ('routes' | 'route-options')[] = []
+  if (routes.some(({ host }) => host !== undefined)) features.push('routes')
+  if (routes.some(({ keepsPrefix }) => keepsPrefix) || slices.some(({ isSticky }) => isSticky)) {
+    features.push('route-options')
+  }
+  return features
 }
 
 /** The lines of `[routing]` that others have already. */

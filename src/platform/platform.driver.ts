@@ -58,7 +58,7 @@ export type PlatformOptions = {
   readonly blobs: BlobStore
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly network: PeerNetwork
-  readonly isKnownByAll: (feature: 'instances' | 'canaries' | 'routes') => boolean
+  readonly isKnownByAll: (feature: 'instances' | 'canaries' | 'routes' | 'route-options') => boolean
   readonly artifacts: Artifacts
   readonly remotes: () => Promise<unknown>
   readonly bundled: () => Promise<readonly Bundled[]>

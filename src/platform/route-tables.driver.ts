@@ -30,8 +30,8 @@ export class RouteTables {
   for(skills: RouterSkills): RouteTable {
     const { state, fares, edge } = this.#options
     const up = fares.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
-    const { calls, hosts } = skills
-    const causes = [state.records, fares.reports, edge(), up.join(), calls, hosts]
+    const { calls, hosts, prefixes } = skills
+    const causes = [state.records, fares.reports, edge(), up.join(), calls, hosts, prefixes]
     const latest = this.#latest
     if (latest?.causes.every((cause, at) => cause === causes[at])) return latest.table
     const table = this.#make(skills)
@@ -59,7 +59,7 @@ export class RouteTables {
 
   /** All routes of all blueprints. */
   all(): readonly PlacedRoute[] {
-    return placedRoutes(this.#view({ calls: true, hosts: true }))
+    return placedRoutes(this.#view({ calls: true, hosts: true, prefixes: true }))
   }
 
   #make(skills: RouterSkills): RouteTable {

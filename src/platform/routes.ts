@@ -11,6 +11,8 @@ export type RouterSkills = {
   readonly calls: boolean
   /** It tells hosts apart, and leaves the paths of registered routes as they are. */
   readonly hosts: boolean
+  /** It knows routes that keep their prefix. Others would remove it. */
+  readonly prefixes: boolean
 }
 
 export type RoutingView = {
@@ -46,10 +48,12 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
     const own = (targets.get(`${route.blueprint}/${route.slice}`) ?? []).filter(
       ({ build }) => builds?.includes(build) ?? true,
     )
-    const shares = sharesOf(own, view.records.blueprints.get(route.blueprint)?.record)
+    const record = view.records.blueprints.get(route.blueprint)?.record
+    const shares = sharesOf(own, record)
+    const isSticky = record?.wish.slices.find(({ name }) => name === route.slice)?.isSticky
     const rank = rankOf(owned, shares.targets)
     const key = routeKey(route)
-    const found = { route: { ...route, ...shares }, key, rank }
+    const found = { route: { ...route, ...shares, isSticky }, key, rank }
     placed.push(found)
     if (rank > (best.get(key)?.rank ?? 0)) best.set(key, found)
   }
@@ -66,7 +70,9 @@ function rankOf({ source, isWanted }: OwnedRoute, targets: readonly Target[]): n
   return isServed ? order + 3 : order
 }
 
-function isKnown({ source, host, path, call }: OwnedRoute, skills: RouterSkills): boolean {
+function isKnown(route: OwnedRoute, skills: RouterSkills): boolean {
+  const { source, host, path, call, keepsPrefix } = route
+  if (keepsPrefix && !skills.prefixes) return false
   const isWhole = source === 'registered' && path.endsWith('/*')
   if (!skills.hosts && (host !== undefined || isWhole)) return false
   return skills.calls || (call === undefined && !path.includes('{'))

@@ -72,6 +72,8 @@ async function follow(
       calls: '',
       // It knows hosts and registered routes.
       hosts: '',
+      // It knows routes that keep their prefix.
+      prefixes: '',
     })
     try {
       // A busy router is answered many times a second.

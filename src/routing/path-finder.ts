@@ -52,7 +52,8 @@ export class PathFinder {
     for (; end >= 0; end = end === 0 ? -1 : path.lastIndexOf('/', end - 1)) {
       const prefix = path.slice(0, end)
       const route = pick(this.#prefixes.get(prefix), method)
-      if (route !== undefined) return { route, prefix: route.source === 'registered' ? '' : prefix }
+      if (route === undefined) continue
+      return { route, prefix: route.keepsPrefix || route.source === 'registered' ? '' : prefix }
     }
     return undefined
   }

@@ -24,6 +24,10 @@ export type Route = {
   readonly call?: RoutedCall | undefined
   /** `registered`: instances have asked for these requests, and get their paths whole. A node of version 0.2.0 does not say it. */
   readonly source?: 'blueprint' | 'registered' | undefined
+  /** The program gets the whole path, with the part before `/*`. */
+  readonly keepsPrefix?: true | undefined
+  /** A cookie keeps each client on one instance. An older router ignores it. */
+  readonly isSticky?: true | undefined
   /** How long a program may take from the end of the request to the beginning of its answer. */
   readonly timeoutMs?: number | undefined
   /** The largest body that is passed on. */

@@ -12,7 +12,7 @@ import { type RoutingView, routesOf } from '../../src/platform/routes.ts'
 import { slice } from './world.ts'
 
 const self = 'n1' as NodeId
-const SKILLS = { calls: true, hosts: true }
+const SKILLS = { calls: true, hosts: true, prefixes: true }
 
 type Versions = Pick<BlueprintRecord, 'wish' | 'good' | 'canary'>
 
@@ -69,19 +69,20 @@ test('an older router gets no route that it would misread', () => {
     { path: '/orders/{id}', slice: 'web' },
     { path: '/orders', method: 'POST', slice: 'web', call },
     { path: '/hosted', host: 'shop.example', slice: 'web' },
+    { path: '/zipkin/*', slice: 'web', keepsPrefix: true as const },
   ]
   const own = { 'shop/web/v1': [{ path: '/files/*' }, { path: '/files' }] }
   const given = view({ shop: { wish: version(routes, v1) } }, own)
   const known = (skills: RoutingView['skills']) =>
     routesOf({ ...given, skills }).map(({ path }) => path)
   expect(known(SKILLS)).toEqual([...routes.map(({ path }) => path), '/files/*', '/files'])
-  expect(known({ calls: true, hosts: false })).toEqual([
+  expect(known({ calls: true, hosts: false, prefixes: false })).toEqual([
     '/shop/*',
     '/orders/{id}',
     '/orders',
     '/files',
   ])
-  expect(known({ calls: false, hosts: false })).toEqual(['/shop/*', '/files'])
+  expect(known({ calls: false, hosts: false, prefixes: false })).toEqual(['/shop/*', '/files'])
 })
 
 test('only instances that have registered a route get its requests', () => {

@@ -59,7 +59,11 @@ async function sendTable(
 ): Promise<ApiRefusal | undefined> {
   const busy = new Set((search.get('busy') ?? '').split(',').filter(Boolean))
   const after = search.get('after')
-  const skills = { calls: search.has('calls'), hosts: search.has('hosts') }
+  const skills = {
+    calls: search.has('calls'),
+    hosts: search.has('hosts'),
+    prefixes: search.has('prefixes'),
+  }
   platform.routerTold(busy, search.get('router') ?? '')
   platform.routes.isAskedAfter(after ?? '', skills)
   const table = () => platform.routes.for(skills)
