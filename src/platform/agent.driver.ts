@@ -1,6 +1,8 @@
 import { createHash } from 'node:crypto'
+import type { MonotonicClock, Timer } from '../base/clock.ts'
 import type { NodeId } from '../base/ids.ts'
 import { err, type Result } from '../base/result.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
 import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
 import type { InstanceReport } from './report.ts'
 import type { PlatformState } from './state.driver.ts'
@@ -25,6 +27,7 @@ export type AgentOptions = {
   readonly outlivesNodeMs: (task: Task) => number | undefined
   /** Called when the state of an instance has changed. */
   readonly changed: () => void
+  readonly clock?: MonotonicClock
 }
 
 /**
@@ -33,6 +36,7 @@ export type AgentOptions = {
  */
 export class Agent {
   readonly #options: AgentOptions
+  readonly #clock: MonotonicClock
   /** By `launchOf`. */
   readonly #launches = new Map<string, Preparation>()
   /** The last list for the runner, by instance. */
@@ -42,10 +46,11 @@ export class Agent {
   #statuses: readonly InstanceStatus[] = []
   #seen: Readonly<Record<string, number>> = {}
   #isFirst = true
-  #timer: NodeJS.Timeout | undefined
+  #timer: Timer | undefined
 
   constructor(options: AgentOptions) {
     this.#options = options
+    this.#clock = options.clock ?? systemClock
     options.state.onChange(() => this.update())
   }
 
@@ -102,7 +107,7 @@ export class Agent {
   }
 
   close(): void {
-    clearTimeout(this.#timer)
+    this.#timer?.cancel()
   }
 
   #plan(): Plan {
@@ -110,8 +115,8 @@ export class Agent {
   }
 
   #updateLater(): void {
-    clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => this.update(), LOOK_MS)
+    this.#timer?.cancel()
+    this.#timer = this.#clock.after(LOOK_MS, () => this.update())
   }
 
   /** Undefined for an instance that does not run yet, or no longer. */
@@ -147,7 +152,7 @@ export class Agent {
 
   /** Whether a leaving instance has answered its requests. */
   #hasDrained(id: string): boolean {
-    const now = performance.now()
+    const now = this.#clock.nowMs()
     const since = this.#leaving.get(id) ?? now
     this.#leaving.set(id, since)
     if (now - since < TOLD_MS) return false
@@ -169,11 +174,11 @@ export class Agent {
         if (this.#launches.get(key) !== preparation) return
         this.update()
         if (outcome.ok) return
-        setTimeout(() => {
+        this.#clock.after(RETRY_MS, () => {
           if (this.#launches.get(key) !== preparation) return
           this.#launches.delete(key)
           this.update()
-        }, RETRY_MS).unref()
+        })
       })
   }
 

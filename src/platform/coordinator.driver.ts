@@ -1,5 +1,7 @@
+import type { MonotonicClock, Timer } from '../base/clock.ts'
 import type { RequestId } from '../base/ids.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../base/port.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
 import type { Report } from '../cluster/index.ts'
 import type { ClusterAdmin } from '../cluster/membership/index.ts'
 import { type Decision, decide, nextRecord, type World } from './coordination.ts'
@@ -18,6 +20,7 @@ export type CoordinatorOptions = {
   readonly lastLines: (instance: string, reason: string) => Promise<readonly string[]>
   readonly newRequestId: () => RequestId
   readonly report: Report
+  readonly clock?: MonotonicClock
 }
 
 /**
@@ -26,6 +29,7 @@ export type CoordinatorOptions = {
  */
 export class Coordinator {
   readonly #options: CoordinatorOptions
+  readonly #clock: MonotonicClock
   #isWorking = false
   #stepped = Promise.resolve()
   #isDue = false
@@ -36,13 +40,14 @@ export class Coordinator {
   #isAsking = false
   /** By blueprint, what was reported last of what could not be carried out. */
   readonly #faults = new Map<string, string>()
-  readonly #timer: NodeJS.Timeout
+  readonly #timer: Timer
 
   constructor(options: CoordinatorOptions) {
     this.#options = options
+    this.#clock = options.clock ?? systemClock
     options.state.onChange(() => this.look())
     // Instances also move without an event, when a node stays down.
-    this.#timer = setInterval(() => this.look(), LOOK_MS).unref()
+    this.#timer = this.#clock.every(LOOK_MS, () => this.look())
   }
 
   /** Call it when something has changed that may affect instances. */
@@ -58,7 +63,7 @@ export class Coordinator {
 
   close(): void {
     this.#isClosed = true
-    clearInterval(this.#timer)
+    this.#timer.cancel()
   }
 
   async #work(): Promise<void> {
@@ -101,8 +106,8 @@ export class Coordinator {
       this.#firstLookMs = undefined
       return false
     }
-    this.#firstLookMs ??= performance.now()
-    if (performance.now() - this.#firstLookMs >= SETTLE_MS) return true
+    this.#firstLookMs ??= this.#clock.nowMs()
+    if (this.#clock.nowMs() - this.#firstLookMs >= SETTLE_MS) return true
     const known = this.#options.fares.nodes()
     if (members.every(({ id }) => known.has(id))) return true
     this.#ask()
@@ -167,9 +172,9 @@ export class Coordinator {
       this.#failingSince.delete(name)
       return true
     }
-    const since = this.#failingSince.get(name) ?? performance.now()
+    const since = this.#failingSince.get(name) ?? this.#clock.nowMs()
     this.#failingSince.set(name, since)
-    return performance.now() - since >= FAILING_MS
+    return this.#clock.nowMs() - since >= FAILING_MS
   }
 }
 

@@ -1,4 +1,6 @@
+import type { MonotonicClock } from '../base/clock.ts'
 import type { NodeId } from '../base/ids.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
 import type { Host } from '../blueprint/index.ts'
 import type { ClusterAdmin } from '../cluster/membership/index.ts'
 import type { NodeFares } from './coordination.ts'
@@ -15,11 +17,13 @@ export type FaresOptions = {
   readonly look: () => Promise<void>
   /** Called after each new report. */
   readonly changed: () => void
+  readonly clock?: MonotonicClock
 }
 
 /** The state of all instances of the cluster, from the latest report of each node. */
 export class Fares {
   readonly #options: FaresOptions
+  readonly #clock: MonotonicClock
   readonly #reports = new Map<NodeId, NodeReport>()
   /** Since when a member is not up, by this process's clock. */
   readonly #downSince = new Map<NodeId, number>()
@@ -30,6 +34,7 @@ export class Fares {
 
   constructor(options: FaresOptions) {
     this.#options = options
+    this.#clock = options.clock ?? systemClock
   }
 
   /** Sends this node's report to the others, if it has changed. */
@@ -37,16 +42,16 @@ export class Fares {
     const report = this.#options.report()
     this.#keep(report)
     const text = JSON.stringify(report)
-    // Until then there is no blueprint, and the first one is news again.
+    // No blueprint exists until all nodes support `instances`. The report stays unsent until then.
     if (text === this.#said || !this.#options.isKnownByAll('instances')) return
     this.#said = text
     for (const id of this.#others()) void this.#options.peers.ask(id, { kind: 'report', report })
     this.#options.changed()
   }
 
-  /** The member lives: nobody takes over from it before the full time has passed from now on. */
+  /** A node marked down sent a heartbeat: restart its takeover timer. */
   met(id: NodeId): void {
-    if (this.#downSince.has(id)) this.#downSince.set(id, performance.now())
+    if (this.#downSince.has(id)) this.#downSince.set(id, this.#clock.nowMs())
   }
 
   heard(report: NodeReport): void {
@@ -100,7 +105,7 @@ export class Fares {
    * room.
    */
   hosts(): readonly Host[] {
-    const now = performance.now()
+    const now = this.#clock.nowMs()
     const { members } = this.#options.members.status()
     for (const { id } of members) this.#known.add(id)
     const removed = [...this.#known]

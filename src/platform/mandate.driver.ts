@@ -1,4 +1,6 @@
+import type { MonotonicClock, Timer } from '../base/clock.ts'
 import type { NodeId } from '../base/ids.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
 import type { ClusterAdmin } from '../cluster/membership/index.ts'
 
 export type MandateOptions = {
@@ -11,6 +13,7 @@ export type MandateOptions = {
   readonly read: () => Promise<boolean>
   /** It holds again, and what this node is to run is known. */
   readonly renewed: () => void
+  readonly clock?: MonotonicClock
 }
 
 /**
@@ -21,21 +24,23 @@ export type MandateOptions = {
  */
 export class Mandate {
   readonly #options: MandateOptions
+  readonly #clock: MonotonicClock
   /** When the last greeting that the member has answered was sent. */
   readonly #heardMs = new Map<NodeId, number>()
   /** Whether the records were read since the last interruption. */
   #isKnown = false
   #breaks = 0
   #isRenewing = false
-  #timer: NodeJS.Timeout | undefined
+  #timer: Timer | undefined
 
   constructor(options: MandateOptions) {
     this.#options = options
+    this.#clock = options.clock ?? systemClock
   }
 
   open(): void {
     if (this.#options.isAlone) return
-    this.#timer = setInterval(() => this.#greet(), GREETING_MS)
+    this.#timer = this.#clock.every(GREETING_MS, () => this.#greet())
     this.#greet()
   }
 
@@ -46,7 +51,7 @@ export class Mandate {
   /** How long ago a majority of the voters has surely heard this node: they have answered what it sent then. Infinite until they do. */
   get heardAgoMs(): number {
     const { self, members } = this.#options.members.status()
-    const nowMs = performance.now()
+    const nowMs = this.#clock.nowMs()
     const ages = members
       .filter(({ role }) => role === 'voter')
       .map(({ id }) => (id === self ? 0 : nowMs - (this.#heardMs.get(id) ?? NEVER)))
@@ -55,7 +60,7 @@ export class Mandate {
   }
 
   close(): void {
-    clearInterval(this.#timer)
+    this.#timer?.cancel()
   }
 
   #greet(): void {
@@ -63,7 +68,7 @@ export class Mandate {
       this.#isKnown = false
       this.#breaks++
     }
-    const sentMs = performance.now()
+    const sentMs = this.#clock.nowMs()
     const others = this.#others()
     // The first member of a cluster that is to grow.
     if (others.length === 0 && !this.#isKnown) void this.#renew()

@@ -1,3 +1,4 @@
+import type { MonotonicClock } from '../base/clock.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { Result } from '../base/result.ts'
 import { type CallFailure, Calls } from '../cluster/wire/calls.driver.ts'
@@ -32,9 +33,11 @@ export class PlatformPeers {
   constructor(
     network: PeerNetwork,
     serve: (from: NodeId, question: Question) => Promise<unknown> | undefined,
+    clock?: MonotonicClock,
   ) {
     this.#calls = new Calls({
       network,
+      clock,
       channel: INSTANCE_CHANNEL,
       serve: (from, bytes) => serve(from, fromJson(bytes) as Question)?.then(toJson),
     })

@@ -1,24 +1,17 @@
 import { connect, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { systemClock } from '../base/system-clock.driver.ts'
+import { LeaseRenewal, type NodeLease } from './lease-renewal.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
 import { socketPath } from './place.disk.ts'
 import { ALIVE_MS, type InstanceSpec, type InstanceStatus, type RunnerMessage } from './protocol.ts'
 import { killRunner, startRunner } from './start.process.ts'
 
-export type RunnerOptions = {
+export type RunnerOptions = NodeLease & {
   /** The data directory of the node. */
   readonly directory: string
   /** Called with all instances, after each change and once a second while they use anything. */
   readonly onState: (instances: readonly InstanceStatus[]) => void
-  /**
-   * Whether the last list is still valid, which needs contact with a majority. Called twice a second; while it is false,
-   * instances with `outlivesNodeMs` end; those that may overlap have that time from when a majority has heard this node.
-   */
-  readonly isCurrent: () => boolean
-  /** How long ago a majority has heard this node, as far as it knows; infinite if never. */
-  readonly heardAgoMs: () => number
-  /** Whether two of the instance may run for a moment. */
-  readonly mayOverlap: (instance: InstanceSpec) => boolean
   /** Called with what is wrong with the runner, when it does not start or does not answer. It is tried again until it does. */
   readonly onFailure: (reason: string) => void
 }
@@ -29,12 +22,10 @@ export type RunnerOptions = {
  */
 export class Runner {
   readonly #options: RunnerOptions
-  #wanted: readonly InstanceSpec[] | undefined
-  /** Whether the runner has the list. */
-  #isTold = false
+  readonly #renewal: LeaseRenewal
   #socket: Socket | undefined
   #retry: NodeJS.Timeout | undefined
-  readonly #beat: NodeJS.Timeout
+  readonly #watchdog: NodeJS.Timeout
   /** A runner that this process has started lives, or has just failed. */
   #isStarting = false
   /** How long an expected runner has been silent. */
@@ -55,25 +46,24 @@ export class Runner {
 
   private constructor(options: RunnerOptions) {
     this.#options = options
-    this.#beat = setInterval(() => this.#live(), ALIVE_MS)
+    this.#renewal = new LeaseRenewal(options, systemClock)
+    this.#watchdog = setInterval(() => this.#replaceIfSilent(), ALIVE_MS)
   }
 
   /** Sets the complete list of instances; sent while it is valid. */
   run(instances: readonly InstanceSpec[]): void {
-    this.#wanted = instances
-    this.#isTold = false
-    if (this.#socket !== undefined) this.#sendWanted(this.#socket)
-    else if (this.#hasWork) this.#connectSoon(0)
+    this.#renewal.setInstances(instances)
+    if (this.#socket === undefined && this.#hasWork) this.#connectSoon(0)
   }
 
   /** Sends the list again, which starts instances that had ended while the node was cut off. */
   repeat(): void {
-    if (this.#socket !== undefined) this.#sendWanted(this.#socket)
+    this.#renewal.sendList()
   }
 
   /** Ends all instances and the runner; resolves when they are gone. */
   async quit(): Promise<void> {
-    this.#wanted = undefined
+    this.#renewal.setInstances(undefined)
     if (this.#socket === undefined) await this.#connect()
     const socket = this.#socket
     if (socket !== undefined) {
@@ -88,12 +78,13 @@ export class Runner {
   close(): void {
     this.#isClosed = true
     clearTimeout(this.#retry)
-    clearInterval(this.#beat)
+    clearInterval(this.#watchdog)
+    this.#renewal.close()
     this.#socket?.destroy()
   }
 
   get #hasWork(): boolean {
-    return !this.#isClosed && this.#wanted !== undefined && this.#wanted.length > 0
+    return !this.#isClosed && this.#renewal.hasInstances
   }
 
   #connectSoon(waitMs: number): void {
@@ -107,8 +98,7 @@ export class Runner {
       const socket = connect(socketPath(this.#options.directory))
       socket.on('connect', () => {
         this.#socket = socket
-        this.#isTold = false
-        this.#sendWanted(socket)
+        this.#renewal.connected((message) => sendMessage(socket, message))
       })
       receiveMessages(socket, (message) => {
         const { kind, instances } = message as RunnerMessage
@@ -124,38 +114,15 @@ export class Runner {
         // Its instances have ended with it.
         if (this.#socket !== undefined && !this.#isClosed) this.#options.onState([])
         this.#socket = undefined
+        this.#renewal.disconnected()
         if (this.#hasWork) this.#connectSoon(RETRY_MS)
         resolve()
       })
     })
   }
 
-  #sendWanted(socket: Socket): void {
-    // Instances of an outdated list may run elsewhere by now.
-    if (this.#wanted === undefined || !this.#options.isCurrent()) return
-    this.#isTold = true
-    sendMessage(socket, { kind: 'alive' })
-    sendMessage(socket, { kind: 'run', instances: this.#wanted })
-  }
-
-  #sayAlive(socket: Socket): void {
-    if (!this.#options.isCurrent()) this.#sayLate(socket)
-    // A node that has just started stands behind what a former process of it has wished for, until it has a list of its own.
-    else if (this.#isTold || this.#wanted === undefined) sendMessage(socket, { kind: 'alive' })
-    else this.#sendWanted(socket)
-  }
-
-  /** For those alone that are still wanted, since a list that says otherwise cannot be sent now. */
-  #sayLate(socket: Socket): void {
-    const agoMs = this.#options.heardAgoMs()
-    if (this.#wanted === undefined || !Number.isFinite(agoMs)) return
-    const ids = this.#wanted.filter(this.#options.mayOverlap).map(({ id }) => id)
-    sendMessage(socket, { kind: 'late', agoMs, ids })
-  }
-
   /** Called regularly. The time is counted in calls, since a node that was stopped has heard nobody. */
-  #live(): void {
-    if (this.#socket !== undefined) this.#sayAlive(this.#socket)
+  #replaceIfSilent(): void {
     this.#silentMs = this.#hasWork ? this.#silentMs + ALIVE_MS : 0
     if (this.#silentMs < SILENCE_MS) return
     this.#silentMs = 0

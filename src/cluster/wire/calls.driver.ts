@@ -9,8 +9,10 @@
 import { randomInt } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
 import { BinaryReader } from '../../base/binary.ts'
+import type { MonotonicClock } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 import { transientBytes } from '../../base/transient.ts'
 import type { PeerNetwork } from './channels.ts'
 import { PAYLOAD_BYTES_MAX } from './frame.ts'
@@ -62,7 +64,7 @@ export class Calls {
       load.asked.size >= this.#limits.asked ||
       (load.asked.size > 0 && load.askedBytes + length > this.#limits.askedBytes)
     if (isFull) return refused(`too many questions to ${to} are open`)
-    const { network, channel } = this.#options
+    const { network, channel, clock = systemClock } = this.#options
     if (!network.send(to, channel, frame)) {
       return refused(
         network.isConnected(to) ? `too much waits for ${to}` : `${to} cannot be reached`,
@@ -70,9 +72,9 @@ export class Calls {
     }
     load.askedBytes += length
     const { promise, resolve } = Promise.withResolvers<Result<T, CallFailure>>()
-    const timer = setTimeout(() => end(noAnswer(`${to} does not answer`)), timeoutMs)
+    const timer = clock.after(timeoutMs, () => end(noAnswer(`${to} does not answer`)))
     const end = (result: Result<T, CallFailure>) => {
-      clearTimeout(timer)
+      timer.cancel()
       load.asked.delete(number)
       load.askedBytes -= length
       this.#drop(to, load)
@@ -206,6 +208,7 @@ export type CallsOptions = {
   readonly channel: Channel
   readonly serve: CallServer
   readonly limits?: Partial<CallLimits>
+  readonly clock?: MonotonicClock | undefined
 }
 
 /**
