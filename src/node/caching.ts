@@ -1,5 +1,5 @@
 import { parseAddress } from '../cluster/wire/index.ts'
-import { isLoopback, isWildcard } from './access/guard.ts'
+import { isWildcard } from './access/guard.ts'
 import type { Config } from './config/config.ts'
 import { isForThisMachine } from './stop-delay.ts'
 
@@ -18,7 +18,7 @@ export function cachingOf(config: Config, url: string): Readonly<Record<string, 
   const { host, caching, cluster } = config
   const inner = parseAddress(cluster?.listen ?? '')?.host ?? LOCAL
   const others = [inner, ...(caching.port === undefined ? [] : [host])].filter(
-    (name) => !isLoopback(name),
+    (name) => name !== 'localhost',
   )
   const all = others.find(isWildcard)
   return {
