@@ -88,7 +88,11 @@ export class CallSite {
     nodeFlags: readonly string[],
   ): Promise<CallSite> {
     mkdirSync(directory)
-    const cluster = await ClusterFixture.found(names, { directory, nodeFlags: () => nodeFlags })
+    const cluster = await ClusterFixture.found(names, {
+      directory,
+      host: '127.0.0.1',
+      nodeFlags: () => nodeFlags,
+    })
     const site = new CallSite(cluster)
     await Promise.all(site.nodes.map((node) => node.start()))
     await Promise.all(site.nodes.map((node) => node.ready()))

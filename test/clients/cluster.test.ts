@@ -38,7 +38,10 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven on a cluster', () =
 
   beforeAll(async () => {
     expect(missing).toBeUndefined()
-    cluster = await ClusterFixture.found(NODES, { directory: temporaryDirectory() })
+    cluster = await ClusterFixture.found(NODES, {
+      directory: temporaryDirectory(),
+      host: '127.0.0.1',
+    })
     for (const id of NODES) cluster.node(id).launch()
     await Promise.all(NODES.map((id) => cluster.node(id).ready()))
     clients = new Map(NODES.map((id) => [id, new Client({ port: cluster.node(id).httpPort })]))

@@ -1,7 +1,6 @@
 import { createCipheriv, createHash } from 'node:crypto'
 import { Agent, request as httpRequest, type IncomingHttpHeaders } from 'node:http'
 import { connect, type Socket } from 'node:net'
-import type { Server } from '../fixture/server.ts'
 
 /** An HTTP answer, its body whole. */
 export type Answer = {
@@ -13,6 +12,9 @@ export type Answer = {
 
 export type Body = string | Uint8Array
 
+/** The host is 127.0.0.1 if absent. */
+type Address = { readonly host?: string; readonly port: number }
+
 type SendOptions = {
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Body
@@ -22,11 +24,11 @@ type SendOptions = {
 
 /** Requests to one server over kept-alive connections; the targets are sent as they are given. */
 export class Client {
-  readonly #server: Pick<Server, 'port'>
+  readonly #server: Address
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 64 })
   readonly #headers: Readonly<Record<string, string>>
 
-  constructor(server: Pick<Server, 'port'>, headers: Readonly<Record<string, string>> = {}) {
+  constructor(server: Address, headers: Readonly<Record<string, string>> = {}) {
     this.#server = server
     this.#headers = headers
   }
@@ -40,9 +42,10 @@ export class Client {
     const bytes = body === undefined ? undefined : Buffer.from(body)
     const headers: Record<string, string | number> = { ...this.#headers, ...options.headers }
     if (bytes !== undefined && chunked !== true) headers['Content-Length'] = bytes.length
+    const { host = '127.0.0.1', port } = this.#server
     return new Promise((resolve, reject) => {
       const request = httpRequest(
-        { port: this.port, host: '127.0.0.1', method, path: target, headers, agent: this.#agent },
+        { port, host, method, path: target, headers, agent: this.#agent },
         (response) => {
           const parts: Buffer[] = []
           response.on('data', (part: Buffer) => parts.push(part))

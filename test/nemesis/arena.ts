@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterStatus } from '../../src/cluster/membership/index.ts'
 import { LIMITS } from '../../src/cluster/rabia/options.ts'
 import { ClusterFixture, type ClusterNode, sendRequest } from '../fixture/cluster.ts'
+import { loopbackAddress } from '../fixture/port.ts'
 import { FaultProxy } from './fault-proxy.ts'
 import { SmallDisk } from './small-disk.ts'
 import { ownsConnection } from './socket-owner.ts'
@@ -46,14 +47,18 @@ export class Arena {
     const { seed, founders, directory = tmpdir(), withSmallDisk = false, launcher } = options
     const own = mkdtempSync(join(directory, 'aether-arena-'))
     let cluster: ClusterFixture | undefined
+    const host = await loopbackAddress()
     const proxy = new FaultProxy({
       seed,
+      host,
       dialer: (from, to) =>
         cluster?.running().find((node) => ownsConnection(node.pid, from, to))?.id,
     })
     const route = (node: string, port: number) => proxy.open(node, port)
     cluster = await ClusterFixture.found(founders, {
-      ...{ directory: own, route },
+      directory: own,
+      host,
+      route,
       ...(launcher && { launcher }),
     })
     const last = cluster.node(founders.at(-1) ?? '')

@@ -22,6 +22,8 @@ export type LinkFault =
 
 export type FaultProxyOptions = {
   readonly seed: number
+  /** Where the nodes listen; 127.0.0.1 if absent. */
+  readonly host?: string
   /** Who dials from this port of loopback to `to`; undefined if it is nobody of the cluster. */
   dialer(fromPort: number, toPort: number): string | undefined
 }
@@ -123,7 +125,8 @@ export class FaultProxy {
       return
     }
     this.effects.connections++
-    const far = connect({ host: '127.0.0.1', port, allowHalfOpen: true, noDelay: true })
+    const { host = '127.0.0.1' } = this.#options
+    const far = connect({ host, port, allowHalfOpen: true, noDelay: true })
     const pipes = [
       new Pipe(near, far, this.#link(dialer, target), this.effects),
       new Pipe(far, near, this.#link(target, dialer), this.effects),

@@ -23,7 +23,10 @@ const own = new Set(
 let cluster: ClusterFixture
 
 beforeAll(async () => {
-  cluster = await ClusterFixture.found(NODES, { directory: temporaryDirectory() })
+  cluster = await ClusterFixture.found(NODES, {
+    directory: temporaryDirectory(),
+    host: '127.0.0.1',
+  })
   for (const id of NODES) cluster.node(id).launch()
   await Promise.all(NODES.map((id) => cluster.node(id).ready()))
   await cluster.authorize()

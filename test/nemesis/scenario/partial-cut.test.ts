@@ -11,8 +11,8 @@ let clients: readonly Client[]
 beforeAll(async () => {
   arena = await Arena.open({ seed: 11, founders: NODES })
   await arena.start()
-  const { credentials } = arena.cluster
-  clients = NODES.map((id) => new Client({ port: arena.node(id).httpPort }, credentials))
+  const { credentials, host } = arena.cluster
+  clients = NODES.map((id) => new Client({ host, port: arena.node(id).httpPort }, credentials))
 }, 60_000)
 
 afterAll(async () => {

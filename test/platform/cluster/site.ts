@@ -40,7 +40,7 @@ export class Site {
 
   /** The address of a node's router. */
   router(id: string): string {
-    return `http://127.0.0.1:${this.#ports.get(id)}`
+    return `http://${this.arena.cluster.host}:${this.#ports.get(id)}`
   }
 
   /** A command of the administrator, to the node `at`. */
