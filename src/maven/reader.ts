@@ -94,9 +94,15 @@ export class Reader {
   ): Promise<Result<FoundFile | Arriving, Refusal>> {
     const found = await this.#search(repository, layout)
     if (!found.ok) return found
-    if ('place' in found.value) return ok(found.value)
-    const { lacking } = found.value
     const { proxies } = this.#parts
+    if ('place' in found.value) {
+      const isRefreshed =
+        layout.kind === 'other' && (await proxies?.refresh(repository, layout, found.value))
+      if (!isRefreshed) return ok(found.value)
+      const again = await this.#search(repository, layout)
+      return again.ok ? ok('place' in again.value ? again.value : found.value) : again
+    }
+    const { lacking } = found.value
     const got = proxies === undefined ? ok(false) : await get(proxies, lacking)
     if (!got.ok) return got
     if (typeof got.value !== 'boolean') return ok(got.value)

@@ -50,6 +50,7 @@ export class HttpRemotes implements Remotes {
       const { statusCode, headers } = response
       return ok({
         status: statusCode,
+        redirectedTo: response.redirectUrls.at(-1)?.href,
         headers: Object.fromEntries(
           Object.entries(headers).map(([name, value]) => [name, [value].flat()[0]]),
         ),

@@ -33,6 +33,8 @@ export type Remote = {
 
 export type RemoteAnswer = {
   readonly status: number
+  /** Where the last redirect led; undefined without one. */
+  readonly redirectedTo?: string | undefined
   /** By their names in lowercase. */
   readonly headers: Readonly<Record<string, string | undefined>>
   /** As it is sent. Throws when it ends before its time. Read it, or call `discard`. */

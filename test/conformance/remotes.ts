@@ -70,7 +70,8 @@ export function describeRemotes(name: string, open: () => Promise<RemotesHarness
       harness.answer('moved', { status: 307, headers: { Location: `${elsewhere.url}/there` } })
       elsewhere.answer('there', { body: 'found' })
       const before = harness.requests.length
-      const { status, body } = await get('near', { accept: 'any' }, credentials)
+      const { status, body, redirectedTo } = await get('near', { accept: 'any' }, credentials)
+      expect(redirectedTo).toBe(`${elsewhere.url}/there`)
       expect([status, await textOf(body)]).toEqual([200, 'found'])
       const own = harness.requests.slice(before).filter(({ path }) => path !== 'there')
       expect(own.map(({ path }) => path)).toEqual(['near', 'moved'])

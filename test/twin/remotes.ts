@@ -40,7 +40,8 @@ export class RemotesTwin implements Remotes {
       if (reply.fault === 'no-answer') return err({ kind: 'no-answer', reason: 'nobody is there' })
       const answer = answerOf(reply)
       const { location } = answer.headers
-      if (answer.status === 304 || location === undefined) return ok(answer)
+      const redirectedTo = redirects === 0 ? undefined : `${at.url}/${at.path}`
+      if (answer.status === 304 || location === undefined) return ok({ ...answer, redirectedTo })
       const isNear = location.startsWith(`${url}/`)
       const end = isNear ? url.length : location.lastIndexOf('/')
       at = { url: location.slice(0, end), path: location.slice(end + 1) }

@@ -109,11 +109,17 @@ export class Ownership {
     return ok(undefined)
   }
 
-  /** A group is ours if artifacts of it were deployed and none were fetched. */
   async #groupClaimOn(layout: RemotePath): Promise<Result<string | undefined, Refusal>> {
-    if (layout.kind === 'other') return ok(undefined)
-    const group = layout.home.slice(0, Math.max(0, layout.home.lastIndexOf('/')))
-    if (group === '' || this.#shared.has(group)) return ok(undefined)
+    for (const group of groupDirectoriesOf(layout)) {
+      const claim = await this.#claimOnGroup(group)
+      if (!claim.ok || claim.value !== undefined) return claim
+    }
+    return ok(undefined)
+  }
+
+  /** A group is ours if artifacts of it were deployed and none were fetched. */
+  async #claimOnGroup(group: string): Promise<Result<string | undefined, Refusal>> {
+    if (this.#shared.has(group)) return ok(undefined)
     const { repositories, tree } = this.#parts
     for (const { name } of repositories.proxies()) {
       const isFetched = await tree.has(name, group)
@@ -155,18 +161,43 @@ export class Ownership {
     return ok(sources)
   }
 
-  async #has(repository: string, { kind, home }: RemotePath): Promise<Result<boolean, Refusal>> {
-    if (kind !== 'other') {
-      const isThere = await this.#parts.tree.has(repository, home)
-      if (!isThere.ok || !isThere.value) return isThere
-      const known = await this.#parts.facts.of(repository, home)
-      return known.ok ? ok(known.value.files.length > 0) : known
+  /** Whether the path belongs to an artifact of this hosted repository. */
+  async #has(repository: string, layout: RemotePath): Promise<Result<boolean, Refusal>> {
+    const { home } = layout
+    if (layout.kind !== 'other') return this.#hasArtifact(repository, home)
+    // The file may lie beside an artifact's versions, or in one of them.
+    for (const directory of lastDirectoriesOf(home, 2)) {
+      const has = await this.#hasArtifact(repository, directory)
+      if (!has.ok || has.value) return has
     }
-    // Each version of an sbt plugin has its own home.
-    const artifact = home.slice(0, Math.max(0, home.lastIndexOf('/')))
-    const versions = await this.#parts.tree.directories(repository, artifact, 1)
-    return versions.ok ? ok(versions.value.length > 0) : versions
+    const module = IVY_MODULE.exec(home)?.[1]
+    if (module === undefined) return ok(false)
+    const children = await this.#parts.tree.directories(repository, module, LOOKS_MAX)
+    return children.ok ? ok(children.value.some((name) => /^\d/.test(name))) : children
   }
+
+  async #hasArtifact(repository: string, home: string): Promise<Result<boolean, Refusal>> {
+    const isThere = await this.#parts.tree.has(repository, home)
+    if (!isThere.ok || !isThere.value) return isThere
+    const known = await this.#parts.facts.of(repository, home)
+    return known.ok ? ok(known.value.files.length > 0) : known
+  }
+}
+
+/** Ivy and sbt keep files below `organisation/module/version`, under names that Maven would not. */
+const IVY_MODULE = /^(.+\/.+)\/\d[^/]*(?:\/[^/]+)?$/
+
+/** The directories that may be the group of the path's artifact. */
+function groupDirectoriesOf({ kind, home }: RemotePath): readonly string[] {
+  // Outside Maven's layout a file may lie in a group, in an artifact or in a version.
+  return kind === 'other' ? lastDirectoriesOf(home, 3) : lastDirectoriesOf(home, 2).slice(1)
+}
+
+/** The directory and those above it, `count` at most and never the root. */
+function lastDirectoriesOf(directory: string, count: number): readonly string[] {
+  const names = directory === '' ? [] : directory.split('/')
+  const length = Math.min(count, names.length)
+  return Array.from({ length }, (_, up) => names.slice(0, names.length - up).join('/'))
 }
 
 const DEPLOY_IT = 'If you need this version, deploy it too.'

@@ -4,7 +4,8 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { bytesOf } from '../content.ts'
 import type { ArtifactFacts, FactSource } from '../facts.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../layout.ts'
-import { isPage, mediaTypeOf } from '../media-type.ts'
+import { isDirectory } from '../listing.ts'
+import { isImmutable, isPage, mediaTypeOf } from '../media-type.ts'
 import type { Metadata } from '../metadata.ts'
 import { parseMetadataHint } from '../metadata-hint.ts'
 import type { FoundFile } from '../reader.ts'
@@ -71,6 +72,23 @@ export class ProxyCache {
       if (opened.ok && typeof opened.value !== 'boolean') this.#report.missed(proxy.name)
       return opened
     })
+  }
+
+  /**
+   * Refreshes an old copy of a file that can change, such as `archetype-catalog.xml`, at the
+   * upstream that it came from. True when its record has to be read again. The copy stays if that
+   * fails, or if the upstream has deleted the file.
+   */
+  async refresh(repository: Repository, layout: OtherPath, found: FoundFile): Promise<boolean> {
+    if (isImmutable(layout)) return false
+    const source = proxiesOf(repository).find(
+      (proxy) => placeOf(proxy, layout).partitionKey === found.place.partitionKey,
+    )
+    if (source === undefined || this.#copies.isCurrent(source, layout, found.stored)) return false
+    const verdict = await this.#ownership.judge([source], layout)
+    if (!verdict.ok || verdict.value.asked.length === 0) return false
+    await this.#copies.fetch(source, layout)
+    return true
   }
 
   /** When this resolves nothing more is fetched or stored. */
@@ -159,7 +177,9 @@ export class ProxyCache {
     if (all.length === 0 && this.#parts.repositories.proxies().length === 0) {
       return withoutRemotes(repository, layout)
     }
-    if (all.length === 0 || !isRemoteFile(layout)) return ok(false)
+    if (all.length === 0) return ok(false)
+    const isFile = await this.#mayBeFile(repository, layout)
+    if (!isFile.ok || !isFile.value) return isFile
     const verdict = await this.#ownership.judge(all, layout)
     if (!verdict.ok) return verdict
     const { asked, spared } = verdict.value
@@ -180,6 +200,18 @@ export class ProxyCache {
     const reason =
       spared.find(({ remedy }) => remedy !== undefined) ?? (asked.length === 0 && spared[0])
     return reason ? err(sparedRefusal(repository, layout, reason)) : ok(false)
+  }
+
+  /** Upstreams take requests for directories, pages and their index for a sign of scraping. */
+  async #mayBeFile(
+    repository: Repository,
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Result<boolean, Refusal>> {
+    if (layout.kind === 'artifact' || layout.version !== undefined) return ok(true)
+    const { path } = layout
+    if (path.startsWith('.') || isPage(mediaTypeOf(path))) return ok(false)
+    const isKnownDirectory = await isDirectory(this.#parts, repository, path)
+    return isKnownDirectory.ok ? ok(!isKnownDirectory.value) : isKnownDirectory
   }
 
   async #metadataOf(
@@ -261,14 +293,6 @@ async function readPassedOn({ body }: ArrivingFile): Promise<Result<Metadata, Re
 function parse(bytes: Uint8Array): Result<Metadata, Refusal> {
   const parsed = parseMetadataHint(bytes)
   return parsed.ok ? parsed : err(refusal('corrupt', parsed.error.detail))
-}
-
-/** Not a directory, a page about one, or an index: remotes take requests for these as a sign that somebody copies them. */
-function isRemoteFile(layout: ArtifactPath | OtherPath): boolean {
-  if (layout.kind === 'artifact' || layout.version !== undefined) return true
-  const mediaType = mediaTypeOf(layout.path)
-  const isKnownType = mediaType !== 'application/octet-stream'
-  return isKnownType && !isPage(mediaType) && !layout.path.startsWith('.')
 }
 
 /** Every build with Maven wants these, and only Central can have them. */

@@ -125,7 +125,7 @@ export class RemoteCopies {
     const found = await this.#parts.store.file(placeOf(proxy, path))
     if (!found.ok) return found
     if (found.value === undefined) return undefined
-    if (this.#isCurrent(proxy, path, found.value)) return ok(true)
+    if (this.isCurrent(proxy, path, found.value)) return ok(true)
     const late = this.#parts.sleep(REFRESH_MS_MAX).then(() => ok(true))
     return Promise.race([this.#once(proxy, path).ended, late])
   }
@@ -153,7 +153,7 @@ export class RemoteCopies {
     const found = await this.#parts.store.file(placeOf(proxy, path))
     if (!found.ok) return found
     const copy = found.value
-    if (copy !== undefined && this.#isCurrent(proxy, path, copy)) return ok(true)
+    if (copy !== undefined && this.isCurrent(proxy, path, copy)) return ok(true)
     const key = keyOf(proxy, path)
     // When there was a file before, one missing answer is not enough.
     const isGone = (looks: number) => looks >= (copy === undefined ? 1 : 2)
@@ -188,7 +188,8 @@ export class RemoteCopies {
     return noted.ok ? ok(true) : noted
   }
 
-  #isCurrent(proxy: ProxyRepository, path: RemotePath, { record }: StoredFile): boolean {
+  /** Whether the copy is served without asking its remote. */
+  isCurrent(proxy: ProxyRepository, path: RemotePath, { record }: StoredFile): boolean {
     if (isImmutable(path) || proxy.offline) return true
     const ageMs = this.#clock.nowMs() - (record.origin?.checkedMs ?? 0)
     return ageMs >= 0 && ageMs < proxy.metadataAgeMsMax

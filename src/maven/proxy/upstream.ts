@@ -148,6 +148,11 @@ export class Upstream {
     if (!answered.ok) return this.#failed(path, answered.error.reason)
     const answer = answered.value
     const { status } = answer
+    // Web servers redirect the name of a directory to its listing.
+    if (answer.redirectedTo?.endsWith(`/${path}/`)) {
+      answer.discard()
+      return this.#decided('absent')
+    }
     if (status === 200) {
       const taken = await take({ ...answer, body: resumedBody(answer, get) })
       if (taken.ok) return this.#decided('taken')
