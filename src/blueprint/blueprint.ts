@@ -10,6 +10,13 @@ export type Blueprint = {
   readonly requires: readonly Requirement[]
   readonly slices: readonly SliceWish[]
   readonly routes: readonly Route[]
+  /** How long instances stay healthy before this version is good; see `minHealthyMsOf`. */
+  readonly minHealthyMs?: number | undefined
+}
+
+/** The blueprint's `min_healthy_time`, or the default. */
+export function minHealthyMsOf({ minHealthyMs }: Pick<Blueprint, 'minHealthyMs'>): number {
+  return minHealthyMs ?? DEFAULT_MIN_HEALTHY_MS
 }
 
 export type Requirement = {
@@ -59,6 +66,9 @@ const DEFAULT_MEMORY = '512MB'
 /** A large Spring Boot service takes half a minute on a small machine. */
 const DEFAULT_START_TIMEOUT = '2m'
 
+/** Programs that fail after opening their port mostly do so within a second or two. */
+const DEFAULT_MIN_HEALTHY_MS = 5_000
+
 const Instances = z.int(INSTANCES_RULE).min(0, INSTANCES_RULE).max(INSTANCES_MAX, INSTANCES_RULE)
 
 const Bytes = z
@@ -70,14 +80,20 @@ const Bytes = z
     return z.NEVER
   })
 
-const Duration = z
-  .union([z.string(), z.number()], 'must be a duration such as "30s"')
-  .transform((given, context) => {
-    const ms = parseDuration(given)
+function duration(parse: (given: string | number) => number | undefined) {
+  const rule = 'must be a duration such as "30s"'
+  return z.union([z.string(), z.number()], rule).transform((given, context) => {
+    const ms = parse(given)
     if (ms !== undefined) return ms
-    context.addIssue('must be a duration such as "30s"')
+    context.addIssue(rule)
     return z.NEVER
   })
+}
+
+const Duration = duration(parseDuration)
+const DurationOrZero = duration((given) =>
+  /^0\s*(m?s|m)?$/.test(String(given)) ? 0 : parseDuration(given),
+)
 
 /** Users write numbers and booleans for variables; the program gets them as text. */
 const Text = z.union([z.string(), z.number(), z.boolean()], 'must be text').transform(String)
@@ -111,6 +127,7 @@ const File = z.strictObject({
   blueprint: z.strictObject({
     name: z.string().regex(NAME, `must have ${NAME_RULE}`),
     requires: z.array(z.string()).default([]),
+    minHealthyTime: DurationOrZero.optional(),
   }),
   slices: z.record(z.string(), Slice),
   routing: z.record(z.string(), RouteSettings).default({}),
@@ -120,7 +137,7 @@ export { File as BlueprintFile }
 
 /** The blueprint in the tables of a file, or all their faults. */
 export function readBlueprint(file: z.output<typeof File>): Blueprint | readonly Fault[] {
-  const { name, requires } = file.blueprint
+  const { name, requires, minHealthyTime } = file.blueprint
   const slices = Object.entries(file.slices).map(([key, given]) => sliceOf(key, given))
   const names = slices.flatMap((slice) => ('name' in slice ? slice.name : []))
   const routes = Object.entries(file.routing).map(([key, target]) => routeOf(key, target, names))
@@ -138,6 +155,7 @@ export function readBlueprint(file: z.output<typeof File>): Blueprint | readonly
     requires: requirements.filter(isSound),
     slices: slices.filter(isSound),
     routes: routes.filter(isSound),
+    minHealthyMs: minHealthyTime,
   }
 }
 

@@ -18,6 +18,8 @@ export type Fare = {
   readonly state: 'starting' | 'healthy' | 'unhealthy' | 'stopping' | 'waiting' | 'failed'
   /** How often it has crashed since it was assigned to the node. */
   readonly restarts: number
+  /** For how long it has been healthy without a break. Older nodes do not report it. */
+  readonly healthyMs?: number | undefined
   /** Why it is not healthy, in words. */
   readonly reason?: string | undefined
 }
@@ -36,6 +38,10 @@ export type Wanted = {
   readonly isSingleton: boolean
   /** Its instances have directories on their nodes, and never move. */
   readonly hasData: boolean
+  /** An instance replaces an old one only after it has been healthy for this long. Default: 0. */
+  readonly minHealthyMs?: number
+  /** The build has never been part of a healthy version. */
+  readonly isNew?: boolean
 }
 
 /** A node as the coordinator knows it. */

@@ -18,7 +18,8 @@ export type Situation = {
 /**
  * The next instances of a slice: one step towards `wanted`. Call it again after each change. Pure.
  *
- * New instances start beside the old ones, which leave as the new ones become healthy, so that never fewer serve than before.
+ * New instances start beside the old ones, which leave when the new ones have stayed healthy, so
+ * that never fewer serve than before.
  * Singletons and instances with data are replaced in place instead, one after the other.
  */
 export function nextInstances(
@@ -54,7 +55,8 @@ function replaceInPlace(
   const old = staying.filter(({ build }) => build !== wanted.build)
   const renewed = staying.filter(({ build }) => build === wanted.build)
   const next = old.find((instance) => !isServing(instance)) ?? old[0]
-  if (next === undefined || !renewed.every(isServing)) return remaining
+  const isDone = (instance: Instance) => isStable(instance, wanted, situation)
+  if (next === undefined || !renewed.every(isDone)) return remaining
   return remaining.map((instance) =>
     instance.id === next.id ? { ...instance, build: wanted.build } : instance,
   )
@@ -68,7 +70,7 @@ function replaceBeside(
   const staying = kept.filter(({ isLeaving }) => !isLeaving)
   const renewed = staying.filter(({ build }) => build === wanted.build)
   const old = staying.filter(({ build }) => build !== wanted.build)
-  const healthy = renewed.filter((instance) => isHealthy(instance, situation)).length
+  const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
   const missing = wanted.instances - renewed.length
   const atOnce = Math.ceil(wanted.instances / STEPS) - (renewed.length - healthy)
   const started = start(wanted, old.length === 0 ? missing : Math.min(missing, atOnce), situation)
@@ -127,6 +129,19 @@ export function isHealthy({ id, build }: Instance, { fareOf }: Pick<Situation, '
   return fare?.state === 'healthy' && fare.build === build
 }
 
+function isStable(instance: Instance, { minHealthyMs = 0 }: Wanted, situation: Situation): boolean {
+  const fare = situation.fareOf(instance.id)
+  return fare?.build === instance.build && hasStayedHealthy(fare, minHealthyMs)
+}
+
+/** On an older node, which reports no time, being healthy is enough. */
+export function hasStayedHealthy(
+  { state, healthyMs }: Pick<Fare, 'state' | 'healthyMs'>,
+  minHealthyMs: number,
+): boolean {
+  return state === 'healthy' && (healthyMs ?? minHealthyMs) >= minHealthyMs
+}
+
 /** The progress of a change. */
 export type Progress =
   | { readonly kind: 'done' }
@@ -143,10 +158,12 @@ export function progressOf(
   for (const { id, build } of renewed) {
     const fare = situation.fareOf(id)
     if (fare?.build !== build || fare.state === 'healthy') continue
-    const isHopeless = fare.state === 'failed' || fare.restarts >= CRASHES_MAX
+    // A build that was healthy before may be waiting for the very change that is under way.
+    const hasRelapsed = fare.state === 'unhealthy' && wanted.isNew
+    const isHopeless = fare.state === 'failed' || fare.restarts >= CRASHES_MAX || hasRelapsed
     if (isHopeless) return { kind: 'failed', instance: id, reason: fare.reason ?? 'it has crashed' }
   }
-  const healthy = renewed.filter((instance) => isHealthy(instance, situation)).length
+  const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
   if (healthy === wanted.instances && current.length === healthy) return { kind: 'done' }
   const isWaiting = current.length > renewed.length || healthy < renewed.length
   if (renewed.length >= wanted.instances || isWaiting) return { kind: 'under-way' }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { err, type Result } from '../base/result.ts'
 import type { BlueprintStatus } from '../node/index.ts'
+import { RolloutWait } from './blueprint-wait.ts'
 import { type Failure, refused } from './failure.ts'
 import { plain } from './plain.ts'
 import type { Session } from './session.ts'
@@ -16,7 +17,7 @@ export function askBlueprint(
 
 /**
  * Waits until `revision` of the blueprint is healthy, be it as a canary, and reports the progress of each instance on stderr. Refused with the
- * reason and the last log lines when it fails, and as soon as it is not awaited any more.
+ * reason and the last log lines when it fails or stalls, and as soon as it is not awaited any more.
  */
 export async function untilHealthy(
   name: string,
@@ -26,7 +27,7 @@ export async function untilHealthy(
 ): Promise<Result<BlueprintStatus, Failure>> {
   const told = new Map<string, string>()
   let silentMs: number | undefined
-  let wasCanary = false
+  const rollout = new RolloutWait(revision)
   for (;;) {
     if (!isAwaited()) return err(refused(`nobody waits for revision ${revision} any more`))
     const status = await askBlueprint(name, session)
@@ -39,39 +40,27 @@ export async function untilHealthy(
       continue
     }
     silentMs = undefined
-    const { state, failure, revision: current, waitingFor, instances, canary } = status.value
-    const lines = instances.map(({ id, node, state, lifecycle, reason }): [string, string] => {
-      // An earlier node has only the former.
-      const fares = lifecycle ?? state
-      return [id, `${id} on ${node}: ${fares}${reason === undefined ? '' : `, ${reason}`}`]
-    })
-    for (const { service } of status.value.requires) {
-      const fares = waitingFor.includes(service) ? 'ACTIVATING' : 'ACTIVE'
-      lines.push([service, `${service}: ${fares}`])
-    }
-    tell(lines, told, session)
-    if (failure !== undefined && failure.revision >= revision && state !== 'changing') {
-      return err(failed(name, status.value))
-    }
-    const [broken] = status.value.failedServices ?? []
-    if (broken !== undefined) {
-      const next = `See what it says: aether logs ${broken}`
-      return err(refused(`${broken} does not start, and ${name} needs it`, next))
-    }
-    const isCanary = canary?.revision === revision
-    const isThere = isCanary ? isWhole(canary) : state === 'healthy' && current >= revision
-    if (isThere && waitingFor.length === 0) return status
-    if (wasCanary && !isCanary && current < revision) {
-      return err(refused(`the canary of ${name} was ended meanwhile`))
-    }
-    wasCanary = isCanary
-    if (state === 'deleting') return err(refused(`${name} was deleted meanwhile`))
+    tell(progressLines(status.value), told, session)
+    const outcome = rollout.outcomeOf(status.value, performance.now())
+    if (outcome !== undefined) return outcome
     await sleep(POLL_MS)
   }
 }
 
-function isWhole({ slices }: Pick<BlueprintStatus, 'slices'>): boolean {
-  return slices.every(({ healthy, wanted }) => healthy >= wanted)
+/** The state of each instance and service, by its name. */
+function progressLines(status: BlueprintStatus): readonly [string, string][] {
+  const { instances, requires, waitingFor, minHealthyMs = 0 } = status
+  const lines = instances.map((instance): [string, string] => {
+    const { id, node, state, lifecycle, reason, healthyMs = minHealthyMs } = instance
+    const isYoung = state === 'healthy' && healthyMs < minHealthyMs
+    const note = isYoung ? `has to stay healthy for ${minHealthyMs / 1_000} s` : reason
+    // An older node reports no lifecycle.
+    return [id, `${id} on ${node}: ${lifecycle ?? state}${note === undefined ? '' : `, ${note}`}`]
+  })
+  for (const { service } of requires) {
+    lines.push([service, `${service}: ${waitingFor.includes(service) ? 'ACTIVATING' : 'ACTIVE'}`])
+  }
+  return lines
 }
 
 const POLL_MS = 300
@@ -104,26 +93,6 @@ function tell(
     if (!json) surroundings.stderr.write(`  ${plain(key)}: ended\n`)
     told.delete(key)
   }
-}
-
-function failed(name: string, { failure, revision, state }: BlueprintStatus): Failure {
-  const { instance, slice = '', reason = '', log = [], revision: tried = 0 } = failure ?? {}
-  const isBack = state !== 'failed'
-  const what = `${instance ?? slice}: ${reason}`
-  return {
-    ...refused(
-      `${name} revision ${tried} did not become healthy: ${plain(what)}`,
-      isBack
-        ? `The version before it keeps running, as revision ${revision}.`
-        : `See aether logs ${name}.`,
-    ),
-    lines: log.map(quoted),
-  }
-}
-
-/** A line of a program's log, below what is said of it. */
-export function quoted(line: string): string {
-  return `  | ${plain(line)}`
 }
 
 function isStatus(value: unknown): value is BlueprintStatus {

@@ -15,6 +15,7 @@ export function definePlatform(program: Command, run: Run): void {
     .option('--name <name>', 'of the blueprint and the path (default: the name of the jar)')
     .option('--memory <size>', 'memory limit, such as 512MB')
     .option('--health <path>', 'path that answers with 2xx when the program is ready')
+    .option('--min-healthy-time <duration>', 'how long it has to stay healthy (default: 5s)')
     .option(
       '--env <name=value...>',
       'environment variables; secret:<name> as the value is a secret',

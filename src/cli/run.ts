@@ -10,6 +10,7 @@ export type RunFlags = {
   readonly name?: string
   readonly memory?: string
   readonly health?: string
+  readonly minHealthyTime?: string
   readonly env?: readonly string[]
 }
 
@@ -37,7 +38,7 @@ export async function run(jar: string, flags: RunFlags, session: Session): Outco
   const { memory, health } = flags
   const settings = { instances: 1, ...(memory && { memory }), ...(health && { health }), env }
   const text = stringify({
-    blueprint: { name, requires: ['http-routing'] },
+    blueprint: { name, requires: ['http-routing'], min_healthy_time: flags.minHealthyTime },
     slices: { [`${GROUP}:${name}:${VERSION}`]: settings },
     routing: { [`/${name}/*`]: name },
   })

@@ -40,10 +40,17 @@ export async function changeVersion(
   const wished = await session.server.askFor('PUT', path, isService, { version: to })
   if (!wished.ok) return wished
   const change = { name, from, to, isInside }
+  const startMs = performance.now()
   for (;;) {
     const found = await findChange(change, session)
     if (!found.ok) return found
-    if (isInside || found.value.next === undefined) return ok(change)
+    const { next } = found.value
+    if (isInside || next === undefined) return ok(change)
+    if (performance.now() - startMs > (next.nodes.length + 1) * NODE_TIMEOUT_MS) {
+      const done = next.nodes.join(', ') || 'no node'
+      const message = `gave up waiting for ${name} ${to}, which runs on ${done} so far`
+      return err(refused(message, `The upgrade goes on: aether infra list, aether logs ${name}`))
+    }
     await sleep(POLL_MS)
   }
 }
@@ -74,3 +81,6 @@ function isList(value: unknown): value is ServiceList {
 }
 
 const POLL_MS = 250
+
+/** For each node: longer than the old process takes to drain and the new one to time out twice. */
+const NODE_TIMEOUT_MS = 3 * 60_000

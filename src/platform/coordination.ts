@@ -5,6 +5,7 @@ import {
   type Host,
   type Instance,
   isHealthy,
+  minHealthyMsOf,
   nextInstances,
   type Progress,
   progressOf,
@@ -76,8 +77,8 @@ function decideOn(name: string, world: World, room: Room): Decision {
     hasVersion: ({ build }) => sliceOf(record, build) !== undefined,
     newId: () => `${name}.${slice}.${next++}`,
   })
-  const wanted = (record?.wish.slices ?? []).map(wantedOf)
-  const tried = canarySlices(record).map(wantedOf)
+  const wanted = record === undefined ? [] : desiredSlices(record)
+  const tried = desiredCanarySlices(record)
   const isTried = ({ build }: Instance) => tried.some((it) => it.build === build)
   const dropped = [...new Set(assigned.instances.map(({ slice }) => slice))]
     .filter((slice) => !wanted.some((it) => it.slice === slice))
@@ -102,7 +103,8 @@ function decideOn(name: string, world: World, room: Room): Decision {
     const others = staying.filter(({ slice }) => slice === it.slice)
     // What the version before suffers from too, such as a missing database, speaks against neither.
     const isBlamed = others.length === 0 || others.some((one) => isHealthy(one, situationOf('')))
-    return isBlamed ? next : { ...next, progress: { kind: 'under-way' as const } }
+    const isExcused = next.progress.kind === 'failed' && !isBlamed
+    return isExcused ? { ...next, progress: { kind: 'under-way' as const } } : next
   })
   const instances = [...steps, ...trials].flatMap((one) => one.instances)
   const isOver = record === undefined && instances.length === 0
@@ -111,6 +113,25 @@ function decideOn(name: string, world: World, room: Room): Decision {
     assignment: isOver ? undefined : { next, instances },
     progress: progressOfAll(tried.length > 0 ? trials : steps),
   }
+}
+
+/** Until a version is healthy, its instances have to stay healthy for a while to count. */
+function desiredSlices({ wish, good, state }: BlueprintRecord): readonly Wanted[] {
+  if (state === 'healthy') return wish.slices.map(wantedOf)
+  return wish.slices.map((slice) => ({
+    ...wantedOf(slice),
+    minHealthyMs: minHealthyMsOf(wish),
+    isNew: !good?.slices.some(({ build }) => build === slice.build),
+  }))
+}
+
+function desiredCanarySlices(record: BlueprintRecord | undefined): readonly Wanted[] {
+  if (record?.canary === undefined) return []
+  const { version, hasStarted } = record.canary
+  const minHealthyMs = minHealthyMsOf(version)
+  return canarySlices(record).map((slice) => {
+    return { ...wantedOf(slice), minHealthyMs, isNew: !hasStarted }
+  })
 }
 
 type Step = {
@@ -183,7 +204,7 @@ export function nextRecord(
   const { wish, good, state, failure, failed = [], canary } = record
   if (progress.kind === 'under-way') return undefined
   if (canary !== undefined) return afterTrial({ ...record, canary }, progress, log)
-  // A version that was healthy once keeps running and is never rolled back automatically.
+  // A version that has stayed healthy once keeps running and is never rolled back automatically.
   if (state === 'healthy') return undefined
   if (progress.kind === 'done') {
     // A failed version can become healthy later, for instance when its database is up.

@@ -1,5 +1,5 @@
 import type { NodeId } from '../base/ids.ts'
-import type { Requirement, Route } from '../blueprint/index.ts'
+import { minHealthyMsOf, type Requirement, type Route } from '../blueprint/index.ts'
 import type { SliceState } from '../slice/index.ts'
 import { canarySlices } from './canary.ts'
 import type { Read } from './coordination.ts'
@@ -48,8 +48,14 @@ export type BlueprintStatus = BlueprintSummary & {
   readonly canary?: {
     readonly revision: number
     readonly percent: number
+    /** All its instances have stayed healthy for `minHealthyMs`. */
+    readonly hasStarted?: boolean
     readonly slices: readonly SliceSummary[]
   }
+  /** Of the latest version, which may be the canary. Older nodes report neither. */
+  readonly minHealthyMs?: number
+  /** The longest of its slices. */
+  readonly startTimeoutMs?: number
   /** Why the last change was taken back or has failed. */
   readonly failure?: Failure | undefined
   /** Services that have yet to be ACTIVE. */
@@ -193,6 +199,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       canarySlices(record),
       own.filter(({ isCanary = false }) => isCanary),
     )
+    const latest = canary?.version ?? wish
     const isWhole = slices.every(({ healthy, wanted }) => healthy >= wanted)
     const { revision, appliedMs, by, requires, routes } = wish
     const waitingFor = requires.flatMap(({ service }) => (view.isActive(service) ? [] : service))
@@ -202,8 +209,15 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       ...{ name, revision, appliedMs, by, requires, routes, slices, failure, waitingFor },
       failedServices: waitingFor.filter(view.hasFailed),
       instances: own,
+      minHealthyMs: minHealthyMsOf(latest),
+      startTimeoutMs: Math.max(0, ...latest.slices.map(({ startTimeoutMs }) => startTimeoutMs)),
       ...(canary && {
-        canary: { revision: canary.version.revision, percent: canary.percent, slices: tried },
+        canary: {
+          revision: latest.revision,
+          percent: canary.percent,
+          hasStarted: canary.hasStarted,
+          slices: tried,
+        },
       }),
       state: state === 'healthy' && !isWhole ? 'degraded' : state,
     }

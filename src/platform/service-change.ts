@@ -4,7 +4,7 @@
  * Pure: every step is one write to the record, so that a change goes on wherever it was interrupted.
  */
 import type { Digest, NodeId } from '../base/ids.ts'
-import type { Fare } from '../blueprint/index.ts'
+import { type Fare, hasStayedHealthy } from '../blueprint/index.ts'
 import type { Jar, ServiceRecord, ServiceVersion } from './records.ts'
 
 /** The record after somebody has asked for `version`: again after a failure, or to return to the current one. */
@@ -70,9 +70,11 @@ export function advanced(
   const trying = waiting.find(({ id }) => id === next.trying)?.id
   if (trying === undefined) return { ...record, next: { ...next, trying: waiting[0]?.id } }
   const fare = fareOf(trying, next.jar.digest)
-  if (fare?.state === 'healthy') return taken(record, trying)
-  const isHopeless = fare?.state === 'failed' || (fare?.restarts ?? 0) >= CRASHES_MAX
-  return isHopeless ? takenBack(record, trying, fare?.reason ?? 'it has crashed') : undefined
+  if (fare === undefined) return undefined
+  if (hasStayedHealthy(fare, MIN_HEALTHY_MS)) return taken(record, trying)
+  if (fare.state === 'healthy') return undefined
+  const isHopeless = ['failed', 'unhealthy'].includes(fare.state) || fare.restarts >= CRASHES_MAX
+  return isHopeless ? takenBack(record, trying, fare.reason ?? 'it has crashed') : undefined
 }
 
 function completed(record: ServiceRecord): ServiceRecord {
@@ -85,6 +87,9 @@ function completed(record: ServiceRecord): ServiceRecord {
 function leftWith({ left = [] }: ServiceRecord, version: string): readonly string[] {
   return [...left.filter((it) => it !== version), version].slice(-LEFT_MAX)
 }
+
+/** Shorter than for applications, since the nodes take it one after the other. */
+const MIN_HEALTHY_MS = 3_000
 
 /** A single crash may have a passing cause. */
 const CRASHES_MAX = 2

@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '../base/system-clock.driver.ts'
+import { HealthyTimes } from './healthy-times.ts'
 import { LeaseRenewal, type NodeLease } from './lease-renewal.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
 import { socketPath } from './place.disk.ts'
@@ -22,6 +23,7 @@ export type RunnerOptions = NodeLease & {
  */
 export class Runner {
   readonly #options: RunnerOptions
+  readonly #healthyTimes = new HealthyTimes()
   readonly #renewal: LeaseRenewal
   #socket: Socket | undefined
   #retry: NodeJS.Timeout | undefined
@@ -103,7 +105,9 @@ export class Runner {
       receiveMessages(socket, (message) => {
         const { kind, instances } = message as RunnerMessage
         this.#silentMs = 0
-        if (kind === 'state' && !this.#isClosed) this.#options.onState(instances)
+        if (kind === 'state' && !this.#isClosed) {
+          this.#options.onState(this.#healthyTimes.complete(instances, performance.now()))
+        }
         resolve()
       })
       socket.on('error', ({ code }: NodeJS.ErrnoException) => {

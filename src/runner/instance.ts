@@ -1,3 +1,4 @@
+import type { After, Phase } from './instance-phase.ts'
 import type { InstanceSpec, InstanceState, InstanceStatus } from './protocol.ts'
 import type { Health, InstanceInput, RunnerEffect, Usage } from './supervisor.ts'
 
@@ -48,6 +49,7 @@ export class Instance {
       pid: this.#pid,
       startedMs: Math.round(this.#startedMs),
       restarts: this.#restarts,
+      healthyMs: this.#healthyMs,
       ...this.#usage,
       reason: this.#reason,
     }
@@ -59,6 +61,12 @@ export class Instance {
     if (phase.kind === 'stopping' || phase.kind === 'gone') return 'stopping'
     if (this.#crashes >= CRASHES_MAX) return 'failed'
     return phase.kind === 'starting' ? 'starting' : 'waiting'
+  }
+
+  get #healthyMs(): number {
+    const phase = this.#phase
+    if (phase.kind !== 'up' || phase.misses >= MISSES_MAX) return 0
+    return Math.round(phase.passed.lastMs - phase.passed.firstMs)
   }
 
   /** When the next `tick` is needed, if a node was there at `aliveMs` last. */
@@ -288,8 +296,9 @@ export class Instance {
           kind: 'up',
           sinceMs: turn.nowMs,
           answeredMs: turn.nowMs,
+          passed: { firstMs: turn.nowMs, lastMs: turn.nowMs },
           misses: 0,
-          probeMs: turn.nowMs + PROBE_MS,
+          probeMs: turn.nowMs + PROBE_AGAIN_MS,
         }
         return true
       }
@@ -308,43 +317,15 @@ export class Instance {
       return false
     }
     const misses = health.isHealthy ? 0 : phase.misses + 1
-    const probeMs = turn.nowMs + (health.isHealthy ? PROBE_MS : PROBE_AGAIN_MS)
-    this.#phase = { ...phase, answeredMs, misses, probeMs }
+    const firstMs = before === 'healthy' ? phase.passed.firstMs : turn.nowMs
+    const passed = health.isHealthy ? { firstMs, lastMs: turn.nowMs } : phase.passed
+    const isYoung = turn.nowMs - firstMs < YOUNG_MS
+    const probeMs = turn.nowMs + (health.isHealthy && !isYoung ? PROBE_MS : PROBE_AGAIN_MS)
+    this.#phase = { ...phase, answeredMs, passed, misses, probeMs }
     this.#reason = health.isHealthy || misses < MISSES_MAX ? undefined : health.reason
-    return this.#state !== before
+    return isYoung || this.#state !== before
   }
 }
-
-type Phase =
-  /** From the wish for a process until it is healthy. `complaint`: what the last probe found. */
-  | {
-      readonly kind: 'starting'
-      readonly untilMs: number
-      readonly probeMs: number
-      readonly complaint: string | undefined
-    }
-  /** `misses`: probes in a row that found it unwell. */
-  | {
-      readonly kind: 'up'
-      readonly sinceMs: number
-      readonly answeredMs: number
-      readonly misses: number
-      readonly probeMs: number
-    }
-  /** `isHurried`: its node is away, and its grace was cut short for that. */
-  | {
-      readonly kind: 'stopping'
-      readonly killMs: number
-      readonly after: After
-      readonly isHurried: boolean
-    }
-  | { readonly kind: 'pausing'; readonly untilMs: number }
-  /** Not running until a node says that it should. */
-  | { readonly kind: 'away' }
-  | { readonly kind: 'gone' }
-
-/** What follows when the process has ended. */
-type After = 'start' | 'pause' | 'away' | 'go'
 
 const NEVER = Number.POSITIVE_INFINITY
 const NO_USAGE: Usage = { memoryBytes: 0, cpuMs: 0 }
@@ -362,6 +343,9 @@ const CALM_MS = 5 * 60_000
 const PROBE_FIRST_MS = 5
 const PROBE_AGAIN_MS = 1_000
 const PROBE_MS = 5_000
+
+/** An instance is probed every second for this long: a rollout waits for its `healthyMs`. */
+const YOUNG_MS = 10_000
 
 /** A single slow answer, for instance during a garbage collection, is harmless. */
 const MISSES_MAX = 3

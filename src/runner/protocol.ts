@@ -65,6 +65,8 @@ export type InstanceStatus = {
   readonly startedMs: number
   /** Of this revision. */
   readonly restarts: number
+  /** For how long it had been healthy at its last passed health check. Older runners omit it. */
+  readonly healthyMs?: number | undefined
   readonly memoryBytes: number
   readonly cpuMs: number
   /** Why it is not healthy, in words for its owner. */

@@ -112,7 +112,7 @@ export class CallSite {
   /** Runs so many instances of each; resolves with them when all are healthy. */
   async run(stock: number, load: number): Promise<readonly Running[]> {
     const slices = `"bench:stock:1.0" = ${stock}\n"bench:load:1.0" = ${load}\n`
-    const text = `[blueprint]\nname = "bench"\n[slices]\n${slices}`
+    const text = `[blueprint]\nmin_healthy_time = 0\nname = "bench"\n[slices]\n${slices}`
     await this.ask('POST', '/api/v1/blueprints', Buffer.from(text))
     for (;;) {
       const answer = await this.ask('GET', '/api/v1/blueprints/bench')

@@ -27,8 +27,14 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   mutant(
     'replace all instances with data at once',
     ROLLOUT,
-    '!renewed.every(isServing)',
+    '!renewed.every(isDone)',
     'renewed.length > wanted.instances',
+  ),
+  mutant(
+    'take a moment of health for a good version',
+    ROLLOUT,
+    '(healthyMs ?? minHealthyMs) >= minHealthyMs',
+    '(healthyMs ?? minHealthyMs) >= 0',
   ),
   mutant(
     'make room twice at a time',

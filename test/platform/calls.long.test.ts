@@ -39,7 +39,14 @@ function run(...args: string[]): Promise<Ran> {
 }
 
 async function apply(name: string, slices: readonly string[]): Promise<void> {
-  const text = ['[blueprint]', `name = "${name}"`, '[slices]', ...slices, '']
+  const text = [
+    '[blueprint]',
+    'min_healthy_time = 0',
+    `name = "${name}"`,
+    '[slices]',
+    ...slices,
+    '',
+  ]
   writeFileSync(join(directory, `${name}.toml`), text.join('\n'))
   expect(await run('blueprint', 'apply', `${name}.toml`)).toMatchObject({ exitCode: 0 })
 }

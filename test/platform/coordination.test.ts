@@ -160,6 +160,50 @@ describe('a rolling change', () => {
   })
 })
 
+describe.each(['brief', 'sick'])('a version that is healthy only for a second (%s)', (build) => {
+  const isRolledBack = (world: PlatformWorld) =>
+    world.state === 'healthy' && world.blueprint?.record.failure?.revision === 2
+
+  test('replaces no instance, and is rolled back', () => {
+    const world = healthyWorld(3, slice())
+    const before = world.instances
+    world.apply(slice({ build }))
+    expect(world.until(() => isRolledBack(world))).toBe(true)
+    expect(world.instances).toEqual(before)
+  })
+
+  test('takes the place of only one instance with data', () => {
+    const world = healthyWorld(3, slice({ hasData: true }))
+    world.apply(slice({ hasData: true, build }))
+    world.until(() => {
+      expect(world.builds().filter((it) => it === 'v1').length).toBeGreaterThanOrEqual(2)
+      return isRolledBack(world)
+    })
+    expect(world.builds()).toEqual(['v1', 'v1', 'v1'])
+  })
+
+  test('is rolled back as a singleton', () => {
+    const world = healthyWorld(1, slice({ instances: 1, isSingleton: true }))
+    world.apply(slice({ instances: 1, isSingleton: true, build }))
+    expect(world.until(() => isRolledBack(world))).toBe(true)
+    expect(world.builds()).toEqual(['v1'])
+  })
+
+  test('fails as a first version, and stays failed', () => {
+    const world = new PlatformWorld(1)
+    world.apply(slice({ build }))
+    expect(world.until(() => world.state === 'healthy', 100)).toBe(false)
+    expect(world.state).toBe('failed')
+  })
+
+  test('never counts as started as a canary', () => {
+    const world = healthyWorld(3, slice())
+    world.tryOut(10, slice({ build }))
+    expect(world.until(() => world.blueprint?.record.canary?.hasStarted === true, 100)).toBe(false)
+    expect(isRolledBack(world)).toBe(true)
+  })
+})
+
 describe('whatever happens', () => {
   const seeds = Array.from({ length: 60 }, (_, at) => at + 1)
 
@@ -174,7 +218,7 @@ describe('whatever happens', () => {
       if (random.chance(0.02) && up === 3) world.crash(at)
       if (random.chance(0.05)) world.start(at)
       if (random.chance(0.02)) {
-        const build = `${random.chance(0.3) ? 'bad' : 'v'}${tick}`
+        const build = `${['bad', 'brief', 'sick'][random.int(0, 7)] ?? 'v'}${tick}`
         world.apply(slice({ build, instances: random.int(1, 4) }), slice({ ...single, build }))
       }
       world.tick()

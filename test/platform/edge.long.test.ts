@@ -54,7 +54,8 @@ beforeAll(async () => {
   }) }`
   const manifest = `Manifest-Version: 1.0\nSlice-Artifact: com.acme:front:1.0\nSlice-Main: main.mjs\n\n`
   const files = { 'META-INF/MANIFEST.MF': manifest, 'main.mjs': main }
-  expect(await run('run', await writeJar(directory, 'front.jar', files))).toMatchObject({
+  const jar = await writeJar(directory, 'front.jar', files)
+  expect(await run('run', jar, '--min-healthy-time', '0')).toMatchObject({
     exitCode: 0,
   })
 })

@@ -67,7 +67,7 @@ function apply(
     const config = `{ routes = ${JSON.stringify(routes).replaceAll('":', '"=')} }`
     return `"g:${slice}:1" = { instances = ${instances}, config = ${config} }`
   })
-  const head = `[blueprint]\nname = "${name}"\nrequires = ["http-routing"]\n[slices]\n`
+  const head = `[blueprint]\nmin_healthy_time = 0\nname = "${name}"\nrequires = ["http-routing"]\n[slices]\n`
   writeFileSync(join(directory, 'it.toml'), `${head}${lines.join('\n')}\n[routing]\n${routing}\n`)
   return run('blueprint', 'apply', 'it.toml')
 }

@@ -34,10 +34,13 @@ function runWith(stdin: string, ...args: string[]): Promise<Ran> {
 
 let token = ''
 
+const AT_ONCE = ['--min-healthy-time', '0']
+
 /** A slice that answers with `word`, and does some other things that programs do. */
-function slice(word: string): Promise<string> {
+function slice(word: string, code = ''): Promise<string> {
   const main = `
     console.log('${word} is up')
+    ${code}
     const { AETHER_URL, SECRET } = process.env
     export default {
       async fetch(request) {
@@ -66,7 +69,7 @@ async function ask(path: string): Promise<string> {
 test('a jar runs with one command', async () => {
   token = server.token ?? ''
   await runWith('mellon', 'secret', 'set', 'word')
-  const ran = await run('run', await slice('hello'), '--env', 'SECRET=secret:word')
+  const ran = await run('run', await slice('hello'), '--env', 'SECRET=secret:word', ...AT_ONCE)
   expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('is healthy') })
   address = /http:\S+\/hello/.exec(ran.stdout)?.[0] ?? ''
   expect(await ask('/x')).toBe('hello /x /hello')
@@ -74,7 +77,7 @@ test('a jar runs with one command', async () => {
 
 test('the same command replaces it after the next build, without a failed request', async () => {
   const words = new Set<string>()
-  const replaced = run('run', await slice('again'))
+  const replaced = run('run', await slice('again'), ...AT_ONCE)
   let isDone = false
   void replaced.then(() => {
     isDone = true
@@ -83,6 +86,14 @@ test('the same command replaces it after the next build, without a failed reques
   expect((await replaced).exitCode).toBe(0)
   words.add(await ask('/'))
   expect([...words]).toEqual(['hello / /hello', 'again / /hello'])
+})
+
+test('one that crashes a second after it has opened its port replaces nothing', async () => {
+  const pid = await ask('/pid')
+  const brief = await slice('brief', 'setTimeout(() => process.exit(7), 1_000)')
+  const { exitCode, stderr } = await run('run', brief)
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('ended with code 7')])
+  expect(await ask('/pid')).toBe(pid)
 })
 
 test('one that crashes starts again, and its log tells of it', async () => {

@@ -152,3 +152,16 @@ test('nobody leaves what serves, whatever happens in between, and in the end all
     }),
   )
 })
+
+test('a node keeps the current version until the next one has stayed healthy', () => {
+  const record = { isInside: false, current: ONE, next: { ...TWO, nodes: [], trying: NODES[0] } }
+  const after = (fare) =>
+    advanced(record, {
+      members: NODES.map((id) => ({ id, isUp: true })),
+      isRequired: true,
+      fareOf: () => ({ build: '2', state: 'healthy', restarts: 0, ...fare }),
+    })
+  expect(after({ healthyMs: 1_000 })).toBeUndefined()
+  expect(after({ healthyMs: 3_000 })?.next?.nodes).toEqual(['n1'])
+  expect(after({ state: 'unhealthy' })?.failure).toMatchObject({ version: '2', node: 'n1' })
+})

@@ -41,7 +41,13 @@ async function store(name: string, source: string): Promise<void> {
 
 /** A blueprint with one slice, and no `[routing]`. */
 function apply(name: string): Promise<Ran> {
-  const lines = ['[blueprint]', `name = "${name}"`, 'requires = ["http-routing"]', '[slices]']
+  const lines = [
+    '[blueprint]',
+    'min_healthy_time = 0',
+    `name = "${name}"`,
+    'requires = ["http-routing"]',
+    '[slices]',
+  ]
   writeFileSync(
     join(directory, `${name}.toml`),
     [...lines, `"com.acme:${name}:1.0" = 1`].join('\n'),

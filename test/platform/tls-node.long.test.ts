@@ -77,6 +77,7 @@ test('routes, maps and caches work', async () => {
   await run('infra', 'install', 'caching')
   await run('deploy', jar)
   const blueprint = `[blueprint]
+    min_healthy_time = 0
     name = "front"
     requires = ["http-routing", "caching"]
     [slices]

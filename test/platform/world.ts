@@ -49,7 +49,10 @@ export function slice(options: SliceOptions = {}): DeployedSlice {
   }
 }
 
-/** Nodes that carry out what the coordinator decides, in steps of half a second. Builds that begin with `bad` never become healthy. */
+/**
+ * Nodes that carry out what the coordinator decides, in steps of half a second. Builds that begin with `bad` never become healthy; `brief` ones crash a second
+ * after they did, and `sick` ones fail their health checks from then on.
+ */
 export class PlatformWorld {
   readonly machines: readonly Machine[]
   blueprint: Read<BlueprintRecord> | undefined
@@ -216,7 +219,8 @@ export class PlatformWorld {
       const isWanted = instance?.isLeaving === false && instance.build === process.build
       if (!isWanted && process.leavingTicks++ >= DRAIN_TICKS) machine.processes.delete(id)
       process.ticks++
-      if (this.#isBad(process) && process.ticks >= START_TICKS) {
+      const isOver = process.build.startsWith('brief') && process.ticks > START_TICKS + BRIEF_TICKS
+      if (isOver || (this.#isBad(process) && process.ticks >= START_TICKS)) {
         process.ticks = 0
         process.restarts++
       }
@@ -236,7 +240,7 @@ export class PlatformWorld {
   }
 
   #isHealthy(process: Process): boolean {
-    return process.ticks >= START_TICKS && !this.#isBad(process)
+    return process.ticks >= START_TICKS && !this.#isBad(process) && !isSick(process)
   }
 
   #fareOf(process: Process): Fare {
@@ -244,11 +248,17 @@ export class PlatformWorld {
     return {
       build,
       restarts,
-      state: this.#isHealthy(process) ? 'healthy' : 'starting',
+      state: this.#isHealthy(process) ? 'healthy' : isSick(process) ? 'unhealthy' : 'starting',
+      healthyMs: this.#isHealthy(process) ? (process.ticks - START_TICKS) * TICK_MS : 0,
       reason: restarts > 0 ? 'ended with code 1' : undefined,
     }
   }
 }
 
+function isSick({ build, ticks }: Process): boolean {
+  return build.startsWith('sick') && ticks > START_TICKS + BRIEF_TICKS
+}
+
+const BRIEF_TICKS = 2
 const START_TICKS = 4
 const DRAIN_TICKS = 2

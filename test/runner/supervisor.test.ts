@@ -96,9 +96,26 @@ test('probes often at first, and rarely once it is healthy', () => {
   probed(step, 'a', SILENT)
   expect(pass(49)).toEqual([])
   expect(pass(1)).toEqual(['probe a'])
+  for (let second = 0; second < 10; second++) {
+    probed(step, 'a', WELL)
+    expect(pass(1_000)).toEqual(['probe a'])
+  }
   probed(step, 'a', WELL)
   expect(pass(4_999)).toEqual([])
   expect(pass(1)).toEqual(['probe a'])
+})
+
+test('counts healthy time up to the last passed check, and anew after it was unhealthy', () => {
+  const { step, up, pass, status } = supervised()
+  up(spec('a'))
+  const times = [WELL, SILENT, WELL, SILENT, SILENT, SILENT, WELL, WELL].map((health) => {
+    pass(1_000)
+    probed(step, 'a', health)
+    return status('a')?.healthyMs
+  })
+  expect(times).toEqual([1_000, 1_000, 3_000, 3_000, 3_000, 0, 0, 1_000])
+  step({ kind: 'ended', id: 'a', reason: 'ended with code 1' })
+  expect(status('a')?.healthyMs).toBe(0)
 })
 
 test('finds an instance unwell after three bad answers, and does not kill it as long as it answers', () => {
@@ -146,9 +163,9 @@ test('ends what may not outlive its node, within 2 s, and starts it only with an
   const { step, up, pass, state } = supervised()
   const single = spec('a', { outlivesNodeMs: 3_000, graceMs: 30_000 })
   up(single)
-  pass(2_900)
+  expect(pass(2_900)).toEqual(['probe a'])
   step({ kind: 'alive' })
-  expect(pass(2_999)).toEqual(['probe a'])
+  expect(pass(2_999)).toEqual([])
   expect(pass(1)).toEqual(['terminate a'])
   expect(pass(1_500)).toEqual(['kill a'])
   step({ kind: 'ended', id: 'a', reason: 'was killed' })

@@ -17,6 +17,9 @@ export type DevBlueprint = {
 export const DEV_GROUP = 'dev'
 export const DEV_VERSION = '1-SNAPSHOT'
 
+/** A developer wants the new code at once, and sees a crash in the log. */
+const AT_ONCE = { min_healthy_time: 0 }
+
 type Table = {
   readonly blueprint?: { readonly name?: string }
   readonly slices?: Readonly<Record<string, unknown>>
@@ -45,7 +48,7 @@ export function devBlueprint(
   const [first] = own
   const name = devName(own.length === 1 && first !== undefined ? first.artifactId : 'slices')
   const text = stringify({
-    blueprint: { name, requires: ['http-routing'] },
+    blueprint: { name, requires: ['http-routing'], ...AT_ONCE },
     slices: Object.fromEntries(own.map((project) => [devArtifact(project), settingsOf({})])),
     routing: Object.fromEntries(own.map(({ artifactId }) => [`/${artifactId}/*`, artifactId])),
   })
@@ -81,7 +84,7 @@ function adapted(table: Table, projects: readonly SliceProject[]): Omit<DevBluep
     if (project === undefined) return [key, { ...settings, instances: 1 }]
     return [devArtifact(project), settingsOf(settings)]
   })
-  const blueprint = { ...table.blueprint, name }
+  const blueprint = { ...table.blueprint, name, ...AT_ONCE }
   const text = stringify({ ...table, blueprint, slices: Object.fromEntries(slices) })
   return { name, projects, text }
 }

@@ -51,7 +51,7 @@ beforeAll(async () => {
   // Four ledgers for sixteen fronts: most calls go to another node as soon as one ledger is missing.
   const slices =
     '"com.acme:ledger:1" = 4\n"com.acme:front:1" = { instances = 16, memory = "96MB" }\n'
-  writeFileSync(file, `[blueprint]\nname = "calls"\n[slices]\n${slices}`)
+  writeFileSync(file, `[blueprint]\nmin_healthy_time = 0\nname = "calls"\n[slices]\n${slices}`)
   const applied = await site.run(['blueprint', 'apply', file])
   if (applied.exitCode !== 0) throw new Error(applied.stderr)
 })

@@ -23,6 +23,7 @@ async function apply(version: string, at = 'n1') {
   writeFileSync(
     file,
     `[blueprint]
+min_healthy_time = 0
 name = "hello"
 requires = ["http-routing"]
 [slices."com.acme:hello:${version}"]

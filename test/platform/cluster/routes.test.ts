@@ -27,7 +27,13 @@ beforeAll(async () => {
   site = await Site.open()
   for (const name of ['left', 'right']) {
     await site.store(name, '1.0', PROGRAM)
-    const lines = ['[blueprint]', `name = "${name}"`, 'requires = ["http-routing"]', '[slices]']
+    const lines = [
+      '[blueprint]',
+      'min_healthy_time = 0',
+      `name = "${name}"`,
+      'requires = ["http-routing"]',
+      '[slices]',
+    ]
     writeFileSync(
       join(site.directory, `${name}.toml`),
       [...lines, `"com.acme:${name}:1.0" = 2`, ''].join('\n'),

@@ -36,7 +36,7 @@ beforeAll(async () => {
     'Manifest-Version: 1.0\nSlice-Artifact: com.acme:app:1.0\nSlice-Main: main.mjs\n\n'
   const files = { 'META-INF/MANIFEST.MF': manifest, 'main.mjs': MAIN }
   const jar = await writeJar(directory, 'app.jar', files)
-  const ran = await run('run', jar, '--memory', '128MB')
+  const ran = await run('run', jar, '--memory', '128MB', '--min-healthy-time', '0')
   expect(ran).toMatchObject({ exitCode: 0 })
   address = /http:\S+\/app/.exec(ran.stdout)?.[0] ?? ''
 })

@@ -31,14 +31,14 @@ beforeAll(async () => {
   const file = join(site.directory, 'job.toml')
   writeFileSync(
     file,
-    '[blueprint]\nname = "job"\n[slices."com.acme:job:1"]\nsingleton = true\nmemory = "128MB"\n',
+    '[blueprint]\nmin_healthy_time = 0\nname = "job"\n[slices."com.acme:job:1"]\nsingleton = true\nmemory = "128MB"\n',
   )
   expect(await site.run(['blueprint', 'apply', file])).toMatchObject({ exitCode: 0 })
   await site.store('web', '1', "export default { fetch: () => new Response('') }")
   const other = join(site.directory, 'web.toml')
   writeFileSync(
     other,
-    '[blueprint]\nname = "web"\n[slices."com.acme:web:1"]\ninstances = 3\nmemory = "128MB"\n',
+    '[blueprint]\nmin_healthy_time = 0\nname = "web"\n[slices."com.acme:web:1"]\ninstances = 3\nmemory = "128MB"\n',
   )
   expect(await site.run(['blueprint', 'apply', other])).toMatchObject({ exitCode: 0 })
 })

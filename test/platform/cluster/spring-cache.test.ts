@@ -7,6 +7,7 @@ import { springCacheJar } from '../../clients/spring.ts'
 import { Site } from './site.ts'
 
 const BLUEPRINT = `[blueprint]
+min_healthy_time = 0
 name = "prices"
 requires = ["http-routing", "caching"]
 

@@ -43,7 +43,7 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
   function apply(version: string, ...flags: string[]) {
     const file = join(site.directory, 'hello.toml')
     const lines = [
-      ...['[blueprint]', 'name = "hello"', 'requires = ["http-routing"]'],
+      ...['[blueprint]', 'min_healthy_time = 0', 'name = "hello"', 'requires = ["http-routing"]'],
       ...[`[slices."com.acme:hello:${version}"]`, 'instances = 3', 'memory = "96MB"'],
       ...[`env = { PAGE = '''${browser.page}''' }`, '[routing]', '"/hello/*" = "hello"', ''],
     ]

@@ -1,0 +1,20 @@
+import type { InstanceStatus } from './protocol.ts'
+
+/** Adds `healthyMs` to the reports of an older runner, counted from when this node saw them. */
+export class HealthyTimes {
+  #sinceMs: ReadonlyMap<string, number> = new Map()
+
+  complete(statuses: readonly InstanceStatus[], nowMs: number): readonly InstanceStatus[] {
+    const healthy = statuses.filter((it) => it.state === 'healthy' && it.healthyMs === undefined)
+    this.#sinceMs = new Map(healthy.map(keyOf).map((key) => [key, this.#sinceMs.get(key) ?? nowMs]))
+    return statuses.map((status) => {
+      const sinceMs = this.#sinceMs.get(keyOf(status))
+      return sinceMs === undefined ? status : { ...status, healthyMs: Math.round(nowMs - sinceMs) }
+    })
+  }
+}
+
+/** Changes with each restart, also one that falls between two reports. */
+function keyOf({ id, startedMs }: InstanceStatus): string {
+  return `${id} ${startedMs}`
+}
