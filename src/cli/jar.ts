@@ -1,6 +1,7 @@
-import { type Entry, openPromise, type ZipFile } from 'yauzl'
+import type { Entry, ZipFile } from 'yauzl'
 import { err, ok, type Result } from '../base/result.ts'
 import { parsePom } from '../maven/index.ts'
+import { openZip } from '../slice/zip.disk.ts'
 import { type Failure, fileFailure, refused } from './failure.ts'
 
 /** A Maven project described in a jar; a jar that bundles others has several. */
@@ -32,7 +33,7 @@ export async function readEmbeddedProjects(
 ): Promise<Result<readonly EmbeddedProject[], Failure>> {
   let zip: ZipFile
   try {
-    zip = await openPromise(path, { autoClose: false, lazyEntries: true })
+    zip = await openZip(path)
   } catch (error) {
     if (error instanceof Error && 'code' in error) return err(fileFailure(path, error))
     return err(refused(`${path} is not a jar: ${reasonOf(error)}`))
@@ -48,7 +49,7 @@ export async function readEmbeddedProjects(
 
 /** The first file of a jar whose name is like this; undefined when there is none, or no readable jar. */
 export async function readFromJar(path: string, name: RegExp): Promise<Uint8Array | undefined> {
-  const zip = await openPromise(path, { autoClose: false, lazyEntries: true }).catch(() => {})
+  const zip = await openZip(path).catch(() => {})
   if (zip === undefined) return undefined
   try {
     for await (const entry of zip.eachEntry()) {

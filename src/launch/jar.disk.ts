@@ -1,9 +1,11 @@
 import { stat } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
-import { type Entry, openPromise, type ZipFile } from 'yauzl'
+import type { Entry, ZipFile } from 'yauzl'
 import { err, ok, type Result } from '../base/result.ts'
 import { MANIFEST_PATH, parseAttributes, parseManifest } from '../slice/index.ts'
+import { openZip } from '../slice/zip.disk.ts'
 import {
+  canBeUnpacked,
   classFileOf,
   describeLibrary,
   type JarRefusal,
@@ -28,7 +30,7 @@ export async function withJar<T>(
   path: string,
   use: (zip: ZipFile, entries: ReadonlyMap<string, Entry>) => Promise<T>,
 ): Promise<T> {
-  const zip = await openPromise(path, { autoClose: false, lazyEntries: true })
+  const zip = await openZip(path)
   try {
     if (zip.entryCount > ENTRIES_MAX) throw new Error(`more than ${ENTRIES_MAX} entries`)
     const entries = new Map<string, Entry>()
@@ -61,7 +63,15 @@ async function inspect(
   const nestedFile = nested && classFileOf(nested.mainClass, entries, nested.classes)
   const versions = [file, nestedFile].map((name) => javaOf(zip, name && entries.get(name)))
   const javaLeast = Math.max(JAVA_LEAST, ...(await Promise.all(versions)))
-  return ok({ kind: 'java', mainClass, javaLeast, nested })
+  const names = [...entries.keys()]
+  return ok({
+    kind: 'java',
+    mainClass,
+    javaLeast,
+    nested: nested && nestedFile && canBeUnpacked(nested, names) ? nested : undefined,
+    isWar: names.some((name) => name.startsWith('WEB-INF/')),
+    usesPlay: entries.has('play/core/server/ProdServerStart.class'),
+  })
 }
 
 /** The main section of the manifest; after it come digests, possibly many. */

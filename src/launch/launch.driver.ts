@@ -1,4 +1,5 @@
 import { chmodSync, chownSync, mkdirSync } from 'node:fs'
+import { link } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -6,7 +7,7 @@ import { err, ok, type Result } from '../base/result.ts'
 import { extractAll, extractNested } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
-import { jvmOptions, sharesClassesItself } from './jvm-options.ts'
+import { jvmOptions, ownOptions, sharesClassesItself } from './jvm-options.ts'
 import { LISTENING } from './listening.ts'
 import type { HostedModule } from './module-host.driver.ts'
 import type { JarRefusal, Program } from './program.ts'
@@ -96,29 +97,47 @@ async function startOf(
 }
 
 async function startJava(
-  { javaLeast, nested }: Extract<Program, { kind: 'java' }>,
+  program: JavaProgram,
   options: LaunchOptions,
-  { files, home, work }: Place,
+  place: Place,
 ): Promise<Result<Start, JarRefusal>> {
   const { memoryBytes, env, args, user } = options
+  const { javaLeast, usesPlay } = program
+  const { home, work } = place
   const javas = await findJavas(process.env, user !== undefined)
   const java = chooseJava(javas, javaLeast, options.java)
   if (java === undefined) return err({ detail: describeMissing(javas, javaLeast, options.java) })
-  const jar = nested === undefined ? options.jar : await extractNested(options.jar, nested, files)
-  const own = OWN_OPTIONS.map((name) => env[name] ?? '').join(' ')
+  const jar = await jarToRun(program, options.jar, place)
+  const own = ownOptions(env, java.version)
+  const hasPidFile = usesPlay && !own.some((option) => /^-D(play\.server\.)?pidfile\./.test(option))
+  const ours = [...jvmOptions(memoryBytes, java.version, own), ...(hasPidFile ? NO_PID_FILE : [])]
   const sharing = sharesClassesItself(own)
     ? []
     : await shareClasses({ java, jar, home, work, user })
   return ok({
     command: java.path,
-    args: [...jvmOptions(memoryBytes, java.version, own), ...sharing, '-jar', jar, ...args],
+    args: [...ours, ...sharing, '-jar', jar, ...args],
     // glibc gives each core several heaps, and keeps what was freed in each.
     env: { MALLOC_ARENA_MAX: '2' },
   })
 }
 
-/** Variables from which Java itself takes options. */
-const OWN_OPTIONS = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS']
+type JavaProgram = Extract<Program, { kind: 'java' }>
+
+/** Play refuses to start beside the RUNNING_PID that a crash has left. */
+const NO_PID_FILE = ['-Dpidfile.path=/dev/null']
+
+async function jarToRun({ nested, isWar }: JavaProgram, jar: string, place: Place) {
+  // Unpacking only saves time.
+  if (nested !== undefined) return extractNested(jar, nested, place.files).catch(() => jar)
+  if (!isWar) return jar
+  // Spring Boot serves the pages of a war only if it is named so. Java resolves symbolic links.
+  const war = join(place.home, 'application.war')
+  return link(jar, war).then(
+    () => war,
+    ({ code }: NodeJS.ErrnoException) => (code === 'EEXIST' ? war : jar),
+  )
+}
 
 /** The newest Java that can load its classes, or the wanted version; `javas` are sorted. */
 function chooseJava(

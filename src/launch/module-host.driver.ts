@@ -4,8 +4,9 @@
  *     export default app                          // anything with `fetch(request)`, such as a Hono application, or the function itself
  *     export const slice = defineSlice({ methods, start(context), stop() })
  *
- * A module may have both, or neither: then it listens on PORT itself.
+ * A module may have both, or neither. One that listens on PORT itself gets the requests there.
  */
+import { subscribe } from 'node:diagnostics_channel'
 import {
   createServer,
   type IncomingMessage,
@@ -63,6 +64,19 @@ const http: HttpRoutes = {
   unregister: async (...given) => (await registry()).unregister(...given),
 }
 
+/** The host's own server, from when it is about to listen. */
+let server: Server | undefined
+let listensItself = false
+// Node publishes this before it binds, so the port can still be freed for the module.
+subscribe('tracing:net.server.listen:asyncStart', (message) => {
+  const { server: other, options } = message as { server: unknown; options: { port?: unknown } }
+  if (other === server || String(options.port) !== process.env['PORT']) return
+  listensItself = true
+  if (server === undefined) return
+  refuseIfHostIsNeeded()
+  server.close().closeAllConnections()
+})
+
 const module: Exports = await import(pathToFileURL(main).href)
 const handler = handlerIn(module)
 const methods = module.slice?.methods
@@ -71,13 +85,13 @@ for (const [name, method] of Object.entries(methods ?? {})) {
   process.stderr.write(`methods.${name} is no method: make it with defineMethod of aether/slice\n`)
   process.exit(1)
 }
-const server = handler === undefined && module.slice === undefined ? undefined : await serve()
+if (handler !== undefined || module.slice !== undefined) await serve()
 // For later starts: this process may be killed before it writes the cache.
 flushCompileCache()
 
 process.once('SIGTERM', async () => {
   // Answers requests under way; longer ones are cut off while there is still time for `stop`.
-  const isAnswered = server && new Promise((resolve) => server.close(resolve))
+  const isAnswered = server && new Promise((resolve) => server?.close(resolve))
   const doors = await Promise.all([opening, trunks])
   for (const each of doors) each?.leave()
   const cut = setTimeout(() => {
@@ -96,16 +110,26 @@ function handlerIn({ default: main, fetch }: Exports): Fetch | undefined {
   return fetch
 }
 
-async function serve(): Promise<Server> {
+function refuseIfHostIsNeeded(): void {
+  if (Object.keys(methods ?? {}).length === 0 && routes === undefined) return
+  const reason = 'it listens on PORT itself, where Aether serves its methods and registered routes'
+  process.stderr.write(`${reason}: export a fetch function instead, or use one of its \`ports\`\n`)
+  process.exit(1)
+}
+
+async function serve(): Promise<void> {
   await module.slice?.start?.(contextOf({ identity, configuration, log, http }))
   const registered = await registering
   hasStarted = true
+  if (listensItself) refuseIfHostIsNeeded()
   await registered?.begin().catch(({ message }: Error) => {
     // Without a stack: nothing is wrong with the code.
     process.stderr.write(`its routes are refused: ${message}\n`)
     process.exit(1)
   })
+  if (listensItself) return
   const started = createServer({ shouldUpgradeCallback: asksForFrames })
+  server = started
   started.on('request', offerTrunk)
   started.on('request', answer)
   started.on('request', (_, response) => {
@@ -122,7 +146,6 @@ async function serve(): Promise<Server> {
   await new Promise<void>((resolve) =>
     started.listen(Number(process.env['PORT']), process.env['HOST'], resolve),
   )
-  return started
 }
 
 function asksForFrames({ headers }: IncomingMessage): boolean {

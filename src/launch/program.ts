@@ -5,8 +5,10 @@ export type Program =
       readonly mainClass: string
       /** The oldest version of Java that can load its main class. */
       readonly javaLeast: number
-      /** Undefined: all its classes lie where Java looks for them. */
+      /** Undefined: it is run as it is. */
       readonly nested?: NestedClasses | undefined
+      readonly isWar: boolean
+      readonly usesPlay: boolean
     }
   | {
       readonly kind: 'module'
@@ -24,6 +26,15 @@ export type NestedClasses = {
   readonly libraries: string
 }
 
+/**
+ * Whether the unpacked application would behave as under `java -jar`. Spring's devtools take an
+ * unpacked one for a developer's and switch themselves on.
+ */
+export function canBeUnpacked({ libraries }: NestedClasses, names: readonly string[]): boolean {
+  const files = names.filter((name) => name.startsWith(libraries) && !name.endsWith('/'))
+  return !files.some((name) => /spring-boot-devtools|\//.test(name.slice(libraries.length)))
+}
+
 /** Why a jar cannot be run, and what to do. */
 export type JarRefusal = { readonly detail: string }
 
@@ -32,10 +43,10 @@ export function describeLibrary(names: Iterable<string>): string {
   const found = [...names]
   const has = (pattern: RegExp) => found.some((name) => pattern.test(name))
   if (has(/^WEB-INF\//)) {
-    return 'it is a war, which needs a servlet container: build an executable jar, for instance with spring-boot-maven-plugin and <packaging>jar</packaging>'
+    return 'it is a war without a Main-Class, which needs a servlet container: make it executable, for instance with spring-boot-maven-plugin'
   }
   if (has(/\.class$/)) {
-    return 'it is a library: its manifest names no Main-Class. Build an executable jar with all that it needs, for instance with spring-boot-maven-plugin or maven-shade-plugin'
+    return 'it is a library: its manifest names no Main-Class. Build an executable jar with all that it needs, for instance with spring-boot-maven-plugin or maven-shade-plugin. If there is one with a classifier, name that: "groupId:artifactId:version:all"'
   }
   if (has(/\.(java|kt|scala|groovy)$/)) {
     return 'it has only sources: run the jar of the same name without -sources'

@@ -6,6 +6,7 @@ import { constants, setPriority } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Semaphore } from '../base/semaphore.ts'
+import { SingleFlight } from '../base/single-flight.ts'
 import type { Java } from './javas.process.ts'
 
 export type SharedClasses = {
@@ -25,7 +26,14 @@ export type SharedClasses = {
  * restart finds the archive as soon as there is one. Java ignores an archive that is not its own, as after an update; then the
  * next preparation has a new one made.
  */
-export async function shareClasses(shared: SharedClasses): Promise<readonly string[]> {
+export function shareClasses(shared: SharedClasses): Promise<readonly string[]> {
+  // No instance may get the option while the file is still being written for another one.
+  return preparations.of(`${shared.work} ${shared.java.path}`, () => prepare(shared))
+}
+
+const preparations = new SingleFlight<readonly string[]>()
+
+async function prepare(shared: SharedClasses): Promise<readonly string[]> {
   const { java, home, work } = shared
   if (java.version < JAVA_LEAST) return []
   const key = await identityOf(java)

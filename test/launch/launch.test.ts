@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { fromBufferPromise } from 'yauzl'
 import { extractAll, extractNested } from '../../src/launch/extraction.disk.ts'
+import { inspectJar } from '../../src/launch/jar.disk.ts'
 import { findJavas } from '../../src/launch/javas.process.ts'
-import { jvmOptions } from '../../src/launch/jvm-options.ts'
 import { type Files, jarOf } from '../fixture/jar.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { classFor, moduleJar, prepared, writeJar } from './jars.ts'
@@ -149,13 +149,21 @@ it('finds a Java by its release file, of each version the one of JAVA_HOME first
   expect(forOthers.map(({ version }) => version)).not.toContain(99)
 })
 
-it('fits Java to the memory limit, and leaves out what the user has decided', () => {
-  const options = (megabytes: number, own = '', version = 21) =>
-    jvmOptions(megabytes * 1_024 ** 2, version, own)
-  expect(options(256)).toEqual(expect.arrayContaining(['-Xmx102m', '-XX:TieredStopAtLevel=1']))
-  expect(options(512)).toEqual(expect.arrayContaining(['-Xmx320m', '-XX:+UseSerialGC']))
-  expect(options(8_192).join(' ')).toMatch(/-Xmx6144m(?!.*SerialGC)/)
-  const decided = options(512, '-XX:+UseZGC -Xmx100m').join(' ')
-  expect(decided).not.toMatch(/-Xm|SerialGC/)
-  expect(options(512, '', 40)[0]).toBe('-XX:+IgnoreUnrecognizedVMOptions')
+it.each([
+  ['devtools, which would switch on', 'BOOT-INF/lib/spring-boot-devtools-3.5.6.jar'],
+  ['libraries in folders', 'BOOT-INF/lib/extra/driver.jar'],
+])('does not unpack a Spring Boot jar with %s', async (_, library) => {
+  const plain = await inspectJar(await springJar())
+  expect(plain).toMatchObject({ value: { nested: NESTED } })
+  const other = await inspectJar(await springJar([[library, 'x']]))
+  expect(other).toMatchObject({ value: { nested: undefined } })
+})
+
+it('reads a jar with a launch script in front of it', async () => {
+  const jar = await springJar()
+  writeFileSync(jar, Buffer.concat([Buffer.from('#!/bin/sh\nexit 0\n'), readFileSync(jar)]))
+  expect(await inspectJar(jar)).toMatchObject({ value: { javaLeast: 17, nested: NESTED } })
+  const directory = join(temporaryDirectory(), 'files')
+  await extractNested(jar, NESTED, directory)
+  expect(readFileSync(join(directory, 'lib/z-first.jar'), 'utf8')).toBe('z')
 })

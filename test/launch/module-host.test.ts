@@ -1,5 +1,5 @@
 import { request } from 'node:http'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Instance, moduleJar, prepared } from './jars.ts'
 
 /** What a user deploys: a handler with a part in another file, and what it is told of its life. */
@@ -174,4 +174,25 @@ it('does not start a slice whose methods are none, and says which', async () => 
   const jar = await moduleJar('export const slice = { methods: { count() {} } }', [])
   const refusal = 'methods.count is no method: make it with defineMethod of aether/slice'
   await expect(prepared(jar).then(Instance.start)).rejects.toThrow(refusal)
+})
+
+const OWN_SERVER = `import { createServer } from 'node:http'
+  const listen = () => createServer((_, response) => response.end('mine'))
+    .listen(process.env.PORT, process.env.HOST)
+  `
+
+it.each([
+  ['when it starts', 'export const slice = { start: listen }'],
+  ['some time later', 'export const slice = { start() { setTimeout(listen, 100) } }'],
+  ['and exports its application', 'listen(); export default (request, response) => {}'],
+])('leaves PORT to a module that listens on it %s', async (_, source) => {
+  const own = await Instance.start(await prepared(await moduleJar(OWN_SERVER + source)))
+  onTestFinished(() => own.stop())
+  await expect.poll(async () => (await fetch(own.url)).text()).toBe('mine')
+})
+
+it('says why a slice with methods cannot listen on PORT itself', async () => {
+  const source = 'export const slice = { start: listen, methods: { count: { invoke() {} } } }'
+  const jar = await moduleJar(OWN_SERVER + source)
+  await expect(prepared(jar).then(Instance.start)).rejects.toThrow('listens on PORT itself')
 })
