@@ -41,8 +41,11 @@ export async function repoSet(
   if (Object.keys(settings.value).length === 0) {
     return err(badUsage('there is nothing to change', 'See aether repo set --help.'))
   }
+  const overrides = await withEarlierOverrides(name, flags, session)
+  if (!overrides.ok) return overrides
   const path = `${REPOSITORIES}/${name}`
-  const changed = await server.askFor('PATCH', path, isRepository, settings.value)
+  const changes = { ...settings.value, ...overrides.value }
+  const changed = await server.askFor('PATCH', path, isRepository, changes)
   if (!changed.ok) return changed
   return ok({ data: changed.value, text: tableOf([changed.value]) })
 }
@@ -62,6 +65,21 @@ export async function repoRemove(name: string, session: Session): Outcome {
   const kept =
     'If it fetched files from another server, they are served again when you add it again.'
   return ok({ data: removed.value, text: `Removed ${name}. ${kept}` })
+}
+
+/** A checksum override is added to those of other files, so that the command in an error is safe. */
+async function withEarlierOverrides(
+  name: string,
+  { checksumOverrides: added }: RepoFlags,
+  { server }: Session,
+): Promise<Result<Pick<Repository, 'checksumOverrides'>, Failure>> {
+  if (!added) return ok({})
+  const listed = await server.askFor('GET', REPOSITORIES, isRepositoryList)
+  if (!listed.ok) return listed
+  const earlier = listed.value.repositories.find((each) => each.name === name)?.checksumOverrides
+  const pathOf = (override: string) => override.slice(0, override.lastIndexOf('='))
+  const others = (earlier ?? []).filter((each) => pathOf(each) !== pathOf(added))
+  return ok({ checksumOverrides: [...others, added] })
 }
 
 async function switchAll(
@@ -133,6 +151,7 @@ function tableOf(repositories: readonly Repository[]): string {
 function notesOn(repository: Repository): string {
   const { type, versions, offline, allow = [], deny = [], username, isDeclared } = repository
   const { storageBytesMax = 0, metadataMaxAgeMinutes, snapshotBuildsMax, adminOnly } = repository
+  const { bearer, header, notFoundStatuses = [], checksumOverrides = [] } = repository
   const usualMinutes = versions === 'snapshot' ? 5 : 60
   const usual = type === 'proxy' ? 'release' : 'any'
   return [
@@ -141,6 +160,10 @@ function notesOn(repository: Repository): string {
     allow.length > 0 && `allow ${allow.join(',')}`,
     deny.length > 0 && `deny ${deny.join(',')}`,
     username !== undefined && `as ${username}`,
+    bearer && 'bearer',
+    header !== undefined && `header ${header}`,
+    notFoundStatuses.length > 0 && `not-found-statuses ${notFoundStatuses.join(',')}`,
+    checksumOverrides.length > 0 && `checksum-overrides (${checksumOverrides.length})`,
     storageBytesMax > 0 && `storage-bytes-max ${showBytes(storageBytesMax)}`,
     metadataMaxAgeMinutes !== undefined &&
       metadataMaxAgeMinutes !== usualMinutes &&
@@ -166,6 +189,10 @@ type Repository = Named & {
   readonly allow?: readonly string[]
   readonly deny?: readonly string[]
   readonly username?: string
+  readonly bearer?: boolean
+  readonly header?: string
+  readonly notFoundStatuses?: readonly number[]
+  readonly checksumOverrides?: readonly string[]
   readonly storageBytesMax?: number
   readonly metadataMaxAgeMinutes?: number
   readonly snapshotBuildsMax?: number

@@ -13,6 +13,8 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
   readonly offline?: boolean
   readonly members?: string
   readonly password?: true
+  readonly header?: string
+  readonly checksumOverrides?: string
   readonly certificateAuthority?: string
 }
 
@@ -22,9 +24,14 @@ export async function settingsOf(
   name: string,
   surroundings: Surroundings,
 ): Promise<Result<Readonly<Record<string, unknown>>, Failure>> {
+  if (flags.header?.includes(':')) {
+    const next = 'Give only its name, such as --header Private-Token. The value is asked for.'
+    return err(badUsage('--header takes no value of the header', next))
+  }
   const settings: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(flags)) {
-    if (value === '') settings[key] = null
+    if (value === '' || (key === 'bearer' && !value)) settings[key] = null
+    else if (key === 'checksumOverrides') settings[key] = [value]
     else settings[key] = LISTS.has(key) ? String(value).split(',').map(trimmed) : value
   }
   if (certificateAuthority !== undefined) {
@@ -32,20 +39,30 @@ export async function settingsOf(
     if (!text.ok) return text
     settings['certificateAuthority'] = text.value
   }
-  if (password === true) {
-    const value = await readSecret(`the password for ${name}`, surroundings)
+  const isToken = Boolean(settings['bearer'] || settings['header'])
+  if (password === true || (isToken && !PASSWORDS.some((key) => settings[key]))) {
+    const value = await readSecret(
+      `the ${isToken ? 'token' : 'password'} for ${name}`,
+      surroundings,
+    )
     if (value === '')
-      return err(badUsage('there was no password', 'Type it, or hand it in: < file'))
+      return err(
+        badUsage(
+          `there was no ${isToken ? 'token' : 'password'}`,
+          'Type it, or hand it in: < file',
+        ),
+      )
     settings['password'] = value
   }
-  // One way to the password replaces the others.
-  const given = PASSWORDS.filter((key) => key in settings)
-  if (given.length > 0) for (const key of PASSWORDS) settings[key] ??= null
-  if (settings['username'] === null) for (const key of PASSWORDS) settings[key] = null
+  // One source of the password replaces the others, and so does one way to send it.
+  if (PASSWORDS.some((key) => key in settings)) for (const key of PASSWORDS) settings[key] ??= null
+  if (LOGINS.some((key) => settings[key])) for (const key of LOGINS) settings[key] ??= null
+  else if (LOGINS.some((key) => key in settings)) for (const key of PASSWORDS) settings[key] = null
   return ok(settings)
 }
 
 const LISTS: ReadonlySet<string> = new Set(['allow', 'deny', 'members'])
+const LOGINS = ['username', 'bearer', 'header']
 const PASSWORDS = ['password', 'passwordFile', 'passwordVariable']
 
 function trimmed(text: string): string {

@@ -48,6 +48,12 @@ function withSettings(command: Command): Command {
     .option('--metadata-max-age-minutes <number>', 'how old its lists of versions may be')
     .option('--storage-bytes-max <size>', 'limit for its files, such as 50GB')
     .option('--username <name>', 'for the other server')
+    .option('--bearer', 'instead of a user: send the password as a Bearer token')
+    .option('--no-bearer', 'send no token')
+    .option(
+      '--header <name>',
+      'instead of a user: send the password as this header, such as Private-Token',
+    )
     .option('--password', 'ask for the password, or take it from standard input; it is stored')
     .option('--password-file <path>', 'a file with the password, on every node')
     .option('--password-variable <name>', 'an environment variable with it, on every node')
@@ -57,6 +63,14 @@ function withSettings(command: Command): Command {
       'the HTTP proxy on the way there; with a password, rather HTTPS_PROXY of the nodes',
     )
     .option('--timeout-seconds <number>', 'how long to wait for its answer')
+    .option(
+      '--not-found-statuses <statuses>',
+      '401 or 403, if that is its answer for missing files',
+    )
+    .option(
+      '--checksum-overrides <path=sha256>',
+      'accept this file with these bytes, whatever checksum is published; adds to earlier ones',
+    )
     .option('--members <names>', 'of a group, in the order in which they are asked')
     .option('--admin-only', 'only administrators may deploy')
     .option('--no-admin-only', 'whoever may deploy may do so here')

@@ -22,6 +22,8 @@ export const FEATURES = {
   canaries: 4,
   /** Routes that keep their prefix, and slices with sticky sessions. */
   'route-options': 5,
+  /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */
+  'upstream-settings': 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -11,6 +11,7 @@ import { MavenHttp } from './http.ts'
 import { JsonService } from './json-service.ts'
 import { Mirror, mirrorMethods } from './mirror/index.ts'
 import { recorded } from './mirror/recorder.http.ts'
+import { decompress } from './proxy/decompress.driver.ts'
 import { Adoption, ArtifactSources, Ownership, ProxyCache, RemoteStorage } from './proxy/index.ts'
 import { type FoundFile, Reader } from './reader.ts'
 import { Repositories } from './repository.ts'
@@ -117,7 +118,7 @@ export const slice = defineSlice({
     const serverId = context.newRequestId()
     const outside = { serverId, remotes, log, sleep, count, uploadBytesMax, privateGroups }
     storage = new RemoteStorage({ store, tree, repositories, sleep })
-    proxies = new ProxyCache({ store, storage, tree, facts, repositories, ...outside })
+    proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (home: string) => proxies?.forget(home)
     const anyIn = (repository: string) => explained().anyIn(repository)
     book = new RepositoryBook({ ...context, repositories, sleep, refresh, anyIn })

@@ -356,8 +356,9 @@ export class Reader {
     }
     const own = parts.filter((part) => part !== undefined)
     const others = (await this.#parts.proxies?.metadata(repository, layout)) ?? ok([])
-    if (!others.ok) return others
-    const found = [...own, ...withoutPrefixesOf(own, others.value)]
+    // Our own plugins are found by their prefixes while an upstream is down.
+    if (!others.ok && own.length === 0) return others
+    const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
     return ok(found.length === 1 ? found[0] : mergeMetadata(found))
   }
 }

@@ -36,6 +36,10 @@ export type ProxyRepository = Remote & {
   readonly storageBytesMax: number
   /** Serves what is here and asks nobody. */
   readonly offline: boolean
+  /** Statuses besides 404 and 410 that the other server answers for missing files. */
+  readonly notFoundStatuses?: readonly number[] | undefined
+  /** `path=checksum`: the SHA-256 or SHA-1 that a file must have, whatever its server publishes. */
+  readonly checksumOverrides?: readonly string[] | undefined
   /** No setting: the servers through which the request came that is being answered, see `via.ts`. */
   readonly via?: string
 }

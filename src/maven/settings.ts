@@ -20,11 +20,15 @@ const RemoteUrl = z.string().check(
   z.overwrite((url) => url.replace(/\/+$/, '')),
 )
 
-/** GroupIds that stand for all below them too. A variable has them in one text. */
+/** A variable has a list in one text. */
+function list(example: string) {
+  const error = `must be a list like ["${example}"]`
+  return z.union([z.array(z.string()), z.pipe(z.string(), z.transform(splitList))], { error })
+}
+
+/** GroupIds that stand for all below them too. */
 const Groups = z.pipe(
-  z.union([z.array(z.string()), z.pipe(z.string(), z.transform(splitList))], {
-    error: 'must be a list like ["com.acme"]',
-  }),
+  list('com.acme'),
   z.array(
     z
       .string()
@@ -35,6 +39,39 @@ const Groups = z.pipe(
         ),
       ),
   ),
+)
+
+const NotFoundStatuses = z.pipe(
+  z.pipe(
+    z.unknown(),
+    z.transform((given) => splitList(String(given)).map(Number)),
+  ),
+  z.custom<number[]>(
+    (statuses) => (statuses as number[]).every((each) => each === 401 || each === 403),
+    'must be a list of 401, 403 or both',
+  ),
+)
+
+const ChecksumOverrides = z.pipe(
+  list('org/lib/lib/1.0/lib-1.0.pom=<SHA-256>'),
+  z.array(
+    z
+      .string()
+      .check(
+        z.regex(
+          /^[^/].*=(?:[0-9a-f]{40}|[0-9a-f]{64})$/i,
+          'must be the path of a file in the repository, =, and its SHA-256 or SHA-1',
+        ),
+      ),
+  ),
+)
+
+/** The message leaves out what was given, which may contain the token. */
+const HeaderName = z.string().check(
+  z.refine((name) => /^[a-z][\w-]*$/i.test(name), {
+    error: 'header must be only a name, such as Private-Token; its value is the password',
+    params: { isSentence: true },
+  }),
 )
 
 const Versions = z.enum(['release', 'snapshot', 'any'])
@@ -81,6 +118,9 @@ const Remote = z.strictObject({
   offline: z.exactOptional(boolean()),
   /** For a repository that wants to know who asks; the password is in the file, or in the environment variable. */
   username: z.exactOptional(z.string()),
+  /** Instead of a user: the password is a Bearer token, or the value of this header. */
+  bearer: z.exactOptional(boolean()),
+  header: z.exactOptional(HeaderName),
   passwordFile: z.exactOptional(z.string()),
   passwordVariable: z.exactOptional(z.string()),
   /** A PEM file with the authority that signed its certificate. */
@@ -91,6 +131,10 @@ const Remote = z.strictObject({
   ),
   /** How long to wait for its answer, without the body. Lower: a slow server fails; higher: clients give up first. */
   timeoutSeconds: z.exactOptional(integer(1, SECONDS_MAX)),
+  /** What it answers for missing files, besides 404 and 410. */
+  notFoundStatuses: z.exactOptional(NotFoundStatuses),
+  /** For files whose published checksum is wrong. */
+  checksumOverrides: z.exactOptional(ChecksumOverrides),
 })
 
 /** The cluster can keep the password too. In a file it would be readable by whoever reads the other settings. */
@@ -208,14 +252,21 @@ function refuseCredentials(
   name: string,
   {
     username,
+    bearer,
+    header,
     password,
     passwordFile,
     passwordVariable,
   }: Extract<RepositorySettings[string], { type: 'proxy' }>,
 ): string | undefined {
   const passwords = [password, passwordFile, passwordVariable].filter((each) => each !== undefined)
-  if (passwords.length === (username === undefined ? 0 : 1)) return undefined
-  return `the repository ${name} needs a username together with either password_file or password_variable`
+  const ways = [username, bearer || undefined, header].filter((each) => each !== undefined)
+  if (ways.length > 1) return `the repository ${name} takes only one of username, bearer and header`
+  if (passwords.length === ways.length) return undefined
+  if (ways.length === 1 && username === undefined) {
+    return `the repository ${name} needs its token in either password_file or password_variable`
+  }
+  return `the repository ${name} needs a username (or bearer, or header) together with either password_file or password_variable`
 }
 
 function splitList(text: string): string[] {

@@ -7,6 +7,7 @@ import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Artifacts, Bundled, Opened } from '../platform/services.driver.ts'
 import { isSoon } from '../platform/soon.driver.ts'
+import { isSameName } from '../slice/index.ts'
 import { readSliceJar } from '../slice/jar.disk.ts'
 import type { SourceBook } from './api/artifact-api.ts'
 import type { MirrorBook, MirrorKeys } from './api/mirror-api.ts'
@@ -89,8 +90,8 @@ function repositoriesOf(
   isKnownByAll: Cluster['isKnownByAll'],
 ): RepositoryBook & SourceBook & SearchBook {
   const call = (method: string, input: object) => callOf<unknown>(repository, method, input)
-  const callIfKnown = async (method: string, input: object) =>
-    (await isSoon(() => isKnownByAll('repository-settings')))
+  const callIfKnown = async (method: string, input: object, settings: object = {}) =>
+    (await isSoon(() => isKnownByAll(featureOf(settings))))
       ? call(method, input)
       : err(MIXED_CLUSTER)
   return {
@@ -99,15 +100,25 @@ function repositoriesOf(
       const isPlain = Object.keys(settings).every((key) => key === 'url')
       return isPlain && isKnownByAll('repositories')
         ? call('addRepository', { name, settings })
-        : callIfKnown('addRepository', { name, settings })
+        : callIfKnown('addRepository', { name, settings }, settings)
     },
-    change: (name, settings) => callIfKnown('changeRepository', { name, settings }),
+    change: (name, settings) => callIfKnown('changeRepository', { name, settings }, settings),
     remove: (name) => call('removeRepository', { name }),
     switchRemotes: (offline) => callIfKnown('switchRemotes', { offline }),
     explain: (through, artifact) => call('explain', { repository: through, artifact }),
     search: (text) => call('search', { text }),
     refresh: (artifact) => callIfKnown('refresh', { artifact }),
   }
+}
+
+/** An older node would ignore these: it would ask without the token, and be told "not found". */
+const UPSTREAM_SETTINGS = ['bearer', 'header', 'notFoundStatuses', 'checksumOverrides']
+
+function featureOf(settings: object): 'upstream-settings' | 'repository-settings' {
+  const isNew = Object.entries(settings).some(
+    ([key, value]) => value !== null && UPSTREAM_SETTINGS.some((name) => isSameName(name, key)),
+  )
+  return isNew ? 'upstream-settings' : 'repository-settings'
 }
 
 const MIXED_CLUSTER = {

@@ -1,10 +1,11 @@
 import { readFile } from 'node:fs/promises'
-import { Agent as HttpAgent } from 'node:http'
+import { type AgentOptions, Agent as HttpAgent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls'
 import got, { type Got, type Request, RequestError, type Response } from 'got'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Remote, RemoteAnswer, RemoteFailure, Remotes } from '../slice/index.ts'
+import { isExemptFromProxy } from './no-proxy.ts'
 import { RedirectGate } from './redirect-gate.ts'
 
 /** A public repository counts the connections of an address; more would not make a build faster. */
@@ -66,30 +67,40 @@ export class HttpRemotes implements Remotes {
 
   /** The way to a remote changes with its settings. */
   async #connectionsOf(remote: Remote): Promise<Result<Got, RemoteFailure>> {
-    const { url, certificateAuthority, httpProxy, timeoutMs } = remote
-    const key = JSON.stringify([url, certificateAuthority, httpProxy, timeoutMs])
+    const { url, certificateAuthority, httpProxy, timeoutMs, header } = remote
+    const key = JSON.stringify([url, certificateAuthority, httpProxy, timeoutMs, header])
     const known = this.#connections.get(key)
     if (known !== undefined) return ok(known)
     const authority = await authorityOf(certificateAuthority)
     if (!authority.ok) return authority
-    const connections = connectionsTo(remote, this.#version, authority.value)
+    const proxies = httpProxiesOf(httpProxy, process.env)
+    if (!proxies.ok) return proxies
+    const connections = connectionsTo(remote, proxies.value, this.#version, authority.value)
     this.#connections.set(key, connections)
     return ok(connections)
   }
 }
 
 function connectionsTo(
-  { url, httpProxy, timeoutMs = ANSWER_MS_MAX }: Remote,
+  { url, header, timeoutMs = ANSWER_MS_MAX }: Remote,
+  { proxyEnv, noProxy }: HttpProxies,
   version: string,
   authority: SecureContext | undefined,
 ): Got {
-  const proxyEnv =
-    httpProxy === undefined ? process.env : { HTTP_PROXY: httpProxy, HTTPS_PROXY: httpProxy }
-  const limits = { keepAlive: true, maxSockets: CONNECTIONS_MAX, proxyEnv }
-  const gate = new RedirectGate(new URL(url), proxiesIn(proxyEnv))
+  const home = new URL(url)
+  const proxyHosts = Object.values(proxyEnv).map((proxy) => new URL(proxy).hostname)
+  const gate = new RedirectGate(home, new Set(proxyHosts))
+  const limits = { keepAlive: true, maxSockets: CONNECTIONS_MAX }
   const secure = authority === undefined ? {} : { secureContext: authority }
+  const agentsWith = (options: AgentOptions) => ({
+    http: new HttpAgent(options),
+    https: new HttpsAgent({ ...options, ...secure }),
+  })
+  const direct = agentsWith(limits)
+  const proxied = proxyHosts.length === 0 ? direct : agentsWith({ ...limits, proxyEnv })
+  const agentsFor = (target: URL) => (isExemptFromProxy(noProxy, target) ? direct : proxied)
   return got.extend({
-    agent: { http: new HttpAgent(limits), https: new HttpsAgent({ ...limits, ...secure }) },
+    agent: agentsFor(home),
     headers: { 'user-agent': `Aether/${version}` },
     // Otherwise the whole page of an error is read into memory.
     throwHttpErrors: false,
@@ -99,14 +110,41 @@ function connectionsTo(
     timeout: { ...TIMEOUT, response: timeoutMs, socket: Math.max(IDLE_MS_MAX, timeoutMs) },
     maxRedirects: REDIRECTS_MAX,
     dnsLookup: gate.lookup,
-    hooks: { beforeRedirect: [({ url }) => gate.check(new URL(url as URL | string))] },
+    hooks: {
+      beforeRedirect: [
+        (options) => {
+          const target = new URL(options.url as URL | string)
+          gate.check(target)
+          options.agent = agentsFor(target)
+          // got removes only the credentials that it knows, such as `Authorization`.
+          if (header !== undefined && target.origin !== home.origin) {
+            delete options.headers[header.toLowerCase()]
+          }
+        },
+      ],
+    },
   })
 }
 
-/** The hosts of the HTTP proxies that the usual variables name. */
-function proxiesIn(env: NodeJS.ProcessEnv): ReadonlySet<string> {
-  const names = ['http_proxy', 'https_proxy', 'HTTP_PROXY', 'HTTPS_PROXY']
-  return new Set(names.flatMap((name) => URL.parse(env[name] ?? '')?.hostname ?? []))
+/** `proxyEnv` is for Node's agents, which read `NO_PROXY` unlike other programs and do not get it. */
+type HttpProxies = { readonly proxyEnv: Readonly<Record<string, string>>; readonly noProxy: string }
+
+/** The HTTP proxy of the setting, or else those of the usual variables. */
+function httpProxiesOf(
+  setting: string | undefined,
+  env: NodeJS.ProcessEnv,
+): Result<HttpProxies, RemoteFailure> {
+  const variable = (name: string) => (env[name.toLowerCase()] || env[name] || '').trim()
+  const proxyEnv: Record<string, string> = {}
+  for (const name of ['HTTP_PROXY', 'HTTPS_PROXY']) {
+    const given = setting ?? variable(name)
+    if (given === '') continue
+    // As for curl, `proxy:3128` is enough.
+    proxyEnv[name] = given.includes('://') ? given : `http://${given}`
+    if (URL.canParse(proxyEnv[name])) continue
+    return noAnswer(`${setting === undefined ? name : 'http_proxy'} is not like http://proxy:3128`)
+  }
+  return ok({ proxyEnv, noProxy: setting === undefined ? variable('NO_PROXY') : '' })
 }
 
 /** Made once, since reading some hundred certificates for each connection takes long. */
@@ -139,17 +177,21 @@ function responseOf(stream: Request): Promise<Response> {
   })
 }
 
-async function authorizationOf({
-  username,
-  password: stored,
-  passwordFile,
-  passwordVariable,
-}: Remote): Promise<Result<Record<string, string>, RemoteFailure>> {
-  if (username === undefined) return ok({})
+/** The header that carries the password or the token. */
+async function authorizationOf(
+  remote: Remote,
+): Promise<Result<Record<string, string>, RemoteFailure>> {
+  const { username, bearer, header, password: stored, passwordFile, passwordVariable } = remote
+  if (username === undefined && header === undefined && !bearer) return ok({})
   const password = stored ? ok(stored) : await passwordOf(passwordFile, passwordVariable)
   if (!password.ok) return password
-  const credentials = Buffer.from(`${username}:${password.value}`).toString('base64')
-  return ok({ authorization: `Basic ${credentials}` })
+  if (username !== undefined) {
+    const credentials = Buffer.from(`${username}:${password.value}`).toString('base64')
+    return ok({ authorization: `Basic ${credentials}` })
+  }
+  const token = password.value.trim()
+  if (!/^[\x20-\x7e]+$/.test(token)) return noAnswer('its token is not one line of ASCII')
+  return ok(header === undefined ? { authorization: `Bearer ${token}` } : { [header]: token })
 }
 
 async function passwordOf(

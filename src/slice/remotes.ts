@@ -18,6 +18,10 @@ export type Remote = {
   readonly url: string
   /** Sent with the password, to this server only. */
   readonly username?: string | undefined
+  /** Instead of a user: the password is sent as a Bearer token. */
+  readonly bearer?: boolean | undefined
+  /** Instead of a user: the password is the value of this header, such as `Private-Token`. */
+  readonly header?: string | undefined
   readonly password?: string | undefined
   /** A file that contains the password. It is read for each request, so a new one counts at once. */
   readonly passwordFile?: string | undefined

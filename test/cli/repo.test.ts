@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type Server, startServer } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
-import { Client } from '../http/client.ts'
+import { Client, detailOf } from '../http/client.ts'
 import { file, metadataOf } from '../maven/proxy/proxy-fixture.ts'
 import { aether, temporaryDirectory, writeJar } from './fixture.ts'
 
@@ -138,6 +138,42 @@ describe('a remote repository', () => {
     await repo('remove', 'private')
   })
 
+  test('is asked with a token in the way that was named last', async () => {
+    const sent = async (version: number) => {
+      await client.get(`gitlab/org/token/lib/${version}/lib-${version}.pom`)
+      const { authorization, 'private-token': token } = upstream.requests.at(-1)?.headers ?? {}
+      return [authorization, token]
+    }
+    await repoWith('one\n', 'add', 'gitlab', '--url', upstream.url, '--header', 'Private-Token')
+    expect(await sent(1)).toEqual([undefined, 'one'])
+    const changed = await repoWith('s3cret\r\n', 'set', 'gitlab', '--bearer', '--json')
+    expect(JSON.parse(changed.stdout)).toMatchObject({ bearer: true, password: 'stored' })
+    expect(await sent(2)).toEqual(['Bearer s3cret', undefined])
+    await repo('set', 'gitlab', '--no-bearer')
+    expect(await sent(3)).toEqual([undefined, undefined])
+    await repo('remove', 'gitlab')
+  })
+
+  test('is mended by the commands that its errors name', async () => {
+    await repo('add', 'odd', '--url', upstream.url)
+    const mend = async (path: string) => {
+      const detail = detailOf(await client.get(`odd/${path}`))
+      const command = detail.slice(detail.lastIndexOf('aether repo ')).split(' ').slice(2)
+      expect(await repo(...command)).toMatchObject({ exitCode: 0, stderr: '' })
+    }
+    const [missing = '', ...wrong] = [1, 2, 3].map((at) => `org/odd/lib/${at}/lib-${at}.pom`)
+    upstream.answer(missing, { status: 403 })
+    await mend(missing)
+    expect((await client.get(`odd/${missing}`)).status).toBe(404)
+    for (const path of wrong) {
+      upstream.answer(path, { ...file('other'), body: '<project/>' })
+      await mend(path)
+    }
+    for (const path of wrong) expect((await client.get(`odd/${path}`)).status).toBe(200)
+    expect((await repo('list')).stdout).toContain('not-found-statuses 403; checksum-overrides (2)')
+    await repo('remove', 'odd')
+  })
+
   test('is listed with what differs from the usual', async () => {
     await repo('add', 'big', '--url', upstream.url, '--storage-bytes-max', '50GB')
     const changed = await repo('set', 'big', '--metadata-max-age-minutes', '10')
@@ -214,6 +250,24 @@ test.each([
   [['add', 'releases', '--url', 'http://127.0.0.1/'], 'already'],
   [['add', 'other', '--url', 'ftp://127.0.0.1/'], 'address of a Maven repository'],
   [['add', 'other', '--url', 'http://me:secret@127.0.0.1/'], 'without user'],
+  [['add', 'other', '--url', 'http://127.0.0.1/', '--header', 'Job-Token: x'], 'only its name'],
+  [['add', 'other', '--url', 'http://127.0.0.1/', '--bearer'], 'there was no token'],
+  [['add', 'other', '--url', 'http://127.0.0.1/', '--not-found-statuses', '500'], '401, 403'],
+  [['add', 'other', '--url', 'http://127.0.0.1/', '--checksum-overrides', 'a.pom'], 'SHA-256'],
+  [
+    [
+      'add',
+      'other',
+      '--url',
+      'http://127.0.0.1/',
+      '--bearer',
+      '--username',
+      'ci',
+      '--password-file',
+      'f',
+    ],
+    'only one of',
+  ],
   [['add', 'other'], 'aether repo add other --url'],
   [['add', 'central'], 'aether repo add central --url'],
   [['add', 'other', '--members', 'nowhere'], 'nowhere, which is no repository'],

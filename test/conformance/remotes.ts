@@ -81,6 +81,23 @@ export function describeRemotes(name: string, open: () => Promise<RemotesHarness
       expect(other?.headers).not.toHaveProperty('authorization')
     })
 
+    test.each([
+      [{ bearer: true }, 'authorization', 'Bearer t0ken'],
+      [{ header: 'Private-Token' }, 'private-token', 't0ken'],
+      [{ header: 'Authorization' }, 'authorization', 't0ken'],
+    ])('sends a token with %j, but not to where it is redirected', async (how, name, value) => {
+      const { remote, elsewhere } = harness
+      harness.answer('first', { status: 302, headers: { Location: `${remote.url}/second` } })
+      harness.answer('second', { status: 302, headers: { Location: `${elsewhere.url}/third` } })
+      elsewhere.answer('third', { body: 'found' })
+      const { body } = await get('first', {}, { ...how, password: 't0ken' })
+      expect(await textOf(body)).toBe('found')
+      const second = harness.requests.findLast(({ path }) => path === 'second')
+      expect(second?.headers[name]).toBe(value)
+      expect(elsewhere.requests.at(-1)?.path).toBe('third')
+      expect(JSON.stringify(elsewhere.requests.at(-1))).not.toContain('t0ken')
+    })
+
     test('gives up on a server that redirects for ever', async () => {
       const Location = `${harness.remote.url}/round`
       harness.answer('round', { status: 302, headers: { Location } })

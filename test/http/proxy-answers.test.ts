@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
@@ -58,8 +59,8 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
   'sends a page instead of the file': { reply: { body: PAGE }, status: 503 },
   'sends half a zip file': { reply: { body: 'PK\u0003\u0004' }, status: 503 },
-  'sends it compressed': {
-    reply: { body: jar, headers: { ...sum, 'Content-Encoding': 'gzip' } },
+  'sends another file, compressed': {
+    reply: { body: gzipSync('other'), headers: { ...sum, 'Content-Encoding': 'gzip' } },
     status: 503,
   },
 }
@@ -125,6 +126,8 @@ test.each(NAMES)('the other server %s', async (name) => {
   // Nothing of a later member is served while an earlier one cannot tell.
   upstream.answer(`later/${file}`, { body: jar, headers: sum })
   upstream.answer(`r${index}/${file}`, reply)
+  // A server that wants a password wants it for the file that is known too.
+  if (reply.status === 401) upstream.answer(`r${index}/${metadata}`, reply)
   const answer = await client.get(`group${index}/${file}`)
   expect(answer.status).toBe(status === 404 ? 200 : status)
   const direct = await client.get(`r${index}/${file}`)

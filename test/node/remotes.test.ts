@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { HttpRemotes } from '../../src/node/remotes.ts'
 import type { Remote } from '../../src/slice/index.ts'
 import { describeRemotes } from '../conformance/remotes.ts'
@@ -113,6 +113,29 @@ test('goes through the HTTP proxy of the usual variables, except to hosts of NO_
   expect(httpProxy.requests).toEqual([`GET ${first.url}/a`])
   vi.unstubAllEnvs()
   httpProxy.close()
+})
+
+test('decides for each redirect whether it goes through the HTTP proxy', async () => {
+  const httpProxy = await startHttpProxy()
+  onTestFinished(() => {
+    vi.unstubAllEnvs()
+    httpProxy.close()
+  })
+  vi.stubEnv('http_proxy', httpProxy.url.replace('http://', ''))
+  first.answer('away', { status: 302, headers: { Location: `${second.url}/there` } })
+  second.answer('there', {})
+  for (const noProxy of ['127.0.0.0/8', `127.0.0.1:${first.port}`, `127.0.0.1:${second.port}`]) {
+    vi.stubEnv('no_proxy', noProxy)
+    expect(await statusOf(first, 'away')).toBe(200)
+  }
+  expect(httpProxy.requests).toEqual([`GET ${second.url}/there`, `GET ${first.url}/away`])
+})
+
+test('names what is wrong with a token or a proxy, without the secret', async () => {
+  const token = await statusOf({ url: first.url, bearer: true, password: 'sec\nret' }, 'a')
+  expect(token).toBe('its token is not one line of ASCII')
+  const proxy = await statusOf({ url: first.url, httpProxy: 'http://me:secret@127.0.0.1:x' }, 'a')
+  expect(proxy).toBe('http_proxy is not like http://proxy:3128')
 })
 
 test('waits for an answer as long as it is told', async () => {

@@ -19,6 +19,8 @@ export type Request = {
 /** Other servers in memory: each path of any of them has the reply that it was given, else 404. */
 export class RemotesTwin implements Remotes {
   readonly requests: (Request & { readonly url: string })[] = []
+  /** The reply for paths that were given none. */
+  missing: Reply = { status: 404 }
   readonly #replies = new Map<string, Reply>()
 
   /** `path` may have the URL of one remote before it. */
@@ -27,12 +29,14 @@ export class RemotesTwin implements Remotes {
   }
 
   async get(
-    { url, username, password }: Remote,
+    { url, username, bearer, header, password }: Remote,
     path: string,
     headers: Readonly<Record<string, string>> = {},
   ): Promise<Result<RemoteAnswer, RemoteFailure>> {
     const credentials = Buffer.from(`${username}:${password}`).toString('base64')
-    const own = password === undefined ? {} : { authorization: `Basic ${credentials}` }
+    const authorization = bearer ? `Bearer ${password}` : `Basic ${credentials}`
+    const login = header === undefined ? { authorization } : { [header.toLowerCase()]: password }
+    const own = password === undefined ? {} : login
     let at = { url, path }
     for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
       this.requests.push({ ...at, headers: { ...headers, ...(at.url === url ? own : {}) } })
@@ -50,7 +54,7 @@ export class RemotesTwin implements Remotes {
   }
 
   #replyAt({ url, path }: { readonly url: string; readonly path: string }): Reply {
-    return this.#replies.get(`${url}/${path}`) ?? this.#replies.get(path) ?? { status: 404 }
+    return this.#replies.get(`${url}/${path}`) ?? this.#replies.get(path) ?? this.missing
   }
 }
 

@@ -13,7 +13,8 @@ import { type Refusal, refusal, storeRefusal } from '../refusal.ts'
 import type { ProxyRepository, Repositories } from '../repository.ts'
 import type { ArtifactStore, Place, StoredFile } from '../store.ts'
 import type { Tree } from '../tree.ts'
-import { END_BYTES, flawByForm, START_BYTES } from './arrival.ts'
+import { END_BYTES, flawByForm } from './arrival.ts'
+import { START_BYTES } from './error-page.ts'
 import type { RemoteStorage } from './remote-storage.ts'
 
 type AdoptionParts = {

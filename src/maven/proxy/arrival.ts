@@ -1,10 +1,8 @@
-/**
- * Verifies files that came from another server. Many servers and proxies answer requests for missing files with an HTML page and
- * status 200, and Maven would cache that page as a jar forever.
- */
+/** Checks of a file that came from another server: by its checksums, and by its format. */
 import { text } from '../../base/bytes.ts'
 import { parseChecksumFile } from '../checksum.ts'
 import type { Sums } from '../record.ts'
+import { isErrorPage, START_BYTES, textOf } from './error-page.ts'
 
 /** What a server says of a file; empty when it says nothing. */
 export type ExpectedSums = Partial<Pick<Sums, 'sha256' | 'sha1'>>
@@ -22,11 +20,11 @@ export function announcedSums(headers: Readonly<Record<string, string | undefine
   return Object.fromEntries(found) as ExpectedSums
 }
 
-/** The checksum in a `.sha1` file; nothing when the file contains anything else. */
-export function sumInFile(bytes: Uint8Array): ExpectedSums {
+/** The checksum in a checksum file; nothing when the file contains anything else. */
+export function sumInFile(bytes: Uint8Array, algorithm: keyof ExpectedSums = 'sha1'): ExpectedSums {
   try {
-    const sum = parseChecksumFile(text(bytes), 'sha1')
-    return sum.ok ? { sha1: sum.value } : {}
+    const sum = parseChecksumFile(text(bytes), algorithm)
+    return sum.ok ? { [algorithm]: sum.value } : {}
   } catch {
     return {}
   }
@@ -54,30 +52,43 @@ export function algorithmsOf(sums: ExpectedSums): readonly ('sha256' | 'sha1')[]
   return (['sha256', 'sha1'] as const).filter((algorithm) => sums[algorithm] !== undefined)
 }
 
-/** How much of the beginning and the end of a file is checked. A zip ends with 22 bytes and a comment of up to 64 KiB. */
-export const START_BYTES = 1_024
+/** How much of a file's end is checked. A zip ends with 22 bytes and a comment of up to 64 KiB. */
 export const END_BYTES = 22 + 65_535
 
 const ZIP = /\.(?:jar|war|ear|aar|rar|hpi|zip)$/i
 const XML = /\.(?:pom|xml)$/i
-const PAGE = /^\uFEFF?\s*<(?:!doctype html|html)\b/i
+const JSON_FILE = /\.(?:module|json)$/i
+const SIGNATURE = /\.[a-z]\w*\.asc$/i
+const BINARY =
+  /\.(?:t?gz|t?xz|bz2|zst|7z|tar|exe|dll|so|dylib|msi|pkg|dmg|deb|rpm|apk|klib|jpi|nbm|png|jpe?g)$/i
 
-/** What the format shows to be wrong, for a file without a known checksum. `start` and `end` are its first and last bytes. */
-export function flawByForm(path: string, start: Uint8Array, end: Uint8Array): string | undefined {
-  if (isPageFor(path, start)) return 'it sends a web page instead of the file'
-  const beginning = String.fromCharCode(...start)
-  if (ZIP.test(path) && !endsAsZip(end)) return 'the received file is not a complete zip file'
-  if (XML.test(path) && !(/^\W*</.test(beginning) && endsAsXml(path, end))) {
-    return 'the received file is not a complete XML file'
-  }
-  return undefined
+/** Whether the name says enough about a file to tell it from a web page. */
+export function hasKnownFormat(path: string): boolean {
+  return [ZIP, XML, JSON_FILE, SIGNATURE, BINARY].some((format) => format.test(path))
 }
 
-/** Whether a file that begins like this is a web page, such as one that says "not found", in the place of another file. */
-export function isPageFor(path: string, start: Uint8Array): boolean {
-  return (
-    !/\.html?$/i.test(path) && PAGE.test(String.fromCharCode(...start.subarray(0, START_BYTES)))
-  )
+/**
+ * What the format shows to be wrong, for a file without a known checksum. `start` and `end` are its
+ * first and last bytes.
+ */
+export function flawByForm(path: string, start: Uint8Array, end: Uint8Array): string | undefined {
+  if (isErrorPage(path, start)) return 'it sends a web page or an error message instead of the file'
+  if (ZIP.test(path) && !endsAsZip(end)) return 'the received file is not a complete zip file'
+  if (XML.test(path) && !(/^\W*</.test(String.fromCharCode(...start)) && endsAsXml(path, end))) {
+    return 'the received file is not a complete XML file'
+  }
+  const text = textOf(start)
+  if (text === undefined) return undefined
+  const ending = String.fromCharCode(...end.subarray(-START_BYTES)).replaceAll('\0', '')
+  if (JSON_FILE.test(path) && !(/^\s*[[{]/.test(text) && /[\]}]\s*$/.test(ending))) {
+    return 'the received file is not a complete JSON file'
+  }
+  if (SIGNATURE.test(path) && !ending.includes('-----END ')) {
+    return 'the received file is not a complete signature'
+  }
+  // Plugins of protoc are called `.exe` on all systems, and some are scripts.
+  if (BINARY.test(path) && !text.startsWith('#!')) return 'it sends text instead of a binary file'
+  return undefined
 }
 
 /** Works for UTF-16 too: without its zero bytes, element names are the same in all encodings that POMs use. */

@@ -19,9 +19,10 @@ import {
 } from '../repository.ts'
 import type { SnapshotDirectory } from '../snapshot.ts'
 import type { ArrivingFile } from './arriving-file.ts'
+import { collectMetadata } from './metadata-sources.ts'
 import { Ownership, type Spared } from './ownership.ts'
 import { buildsIn, metadataHere } from './remote-builds.ts'
-import { placeOf, RemoteCopies, type RemoteCopiesParts } from './remote-copies.ts'
+import { placeOf, REFRESH_MS_MAX, RemoteCopies, type RemoteCopiesParts } from './remote-copies.ts'
 import { RemoteReport, type RemoteStatus } from './remote-report.ts'
 
 export type ProxyCacheParts = RemoteCopiesParts & {
@@ -132,22 +133,14 @@ export class ProxyCache {
   ): Promise<Result<readonly Metadata[], Refusal>> {
     const verdict = await this.#ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
-    const { asked, isSourceKnown } = verdict.value
-    const looks = asked.map(async (proxy) => ({
-      proxy,
-      found: await this.#metadataOf(proxy, layout),
-    }))
-    const found: Metadata[] = []
-    for (const each of await Promise.all(looks)) {
-      if (each.found.ok) {
-        if (each.found.value !== undefined) found.push(each.found.value)
-        continue
-      }
-      if (each.found.error.kind === 'looped') continue
-      // One that never had the artifact does not hide what its source lists.
-      if (!isSourceKnown || asked[0] === each.proxy) return each.found
-    }
-    return ok(found)
+    return collectMetadata(verdict.value, {
+      read: (proxy) => this.#metadataOf(proxy, layout),
+      hasCopy: async (proxy) => {
+        const copy = await this.#parts.store.file(placeOf(proxy, layout))
+        return copy.ok && copy.value !== undefined
+      },
+      deadline: () => this.#parts.sleep(REFRESH_MS_MAX),
+    })
   }
 
   /** The builds of a `-SNAPSHOT` version that the remotes list, as if all their files were here. */

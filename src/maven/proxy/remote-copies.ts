@@ -6,10 +6,10 @@ import { encodePath } from '../path.ts'
 import type { Sums } from '../record.ts'
 import { type Refusal, refusal } from '../refusal.ts'
 import type { ProxyRepository } from '../repository.ts'
-import type { ArtifactStore, Place, StoredFile } from '../store.ts'
-import type { Tree } from '../tree.ts'
+import type { Place, StoredFile } from '../store.ts'
 import { Absences } from './absences.ts'
 import { type ArrivingFile, Fetch } from './arriving-file.ts'
+import type { Decompress } from './content-encoding.ts'
 import { FetchLeases } from './fetch-lease.ts'
 import { Interruptible } from './interruptible.ts'
 import { RemoteIntake } from './remote-intake.ts'
@@ -18,9 +18,8 @@ import { type Fetched, Upstream, type UpstreamParts, type UpstreamState } from '
 import { viaHeader } from './via.ts'
 
 export type RemoteCopiesParts = Omit<UpstreamParts, 'clock'> & {
-  readonly store: ArtifactStore
   readonly storage: RemoteStorage
-  readonly tree: Tree
+  readonly decompress: Decompress
   readonly uploadBytesMax: number
   /** Names this server to others; see `via.ts`. */
   readonly serverId: string
@@ -30,7 +29,7 @@ export type RemoteCopiesParts = Omit<UpstreamParts, 'clock'> & {
 export type RemotePath = ArtifactPath | MetadataPath | OtherPath
 
 /** When there is a copy, requests wait no longer than this for a newer one. */
-const REFRESH_MS_MAX = 5_000
+export const REFRESH_MS_MAX = 5_000
 
 /** The files of a large build. */
 const PASSED_ON_MAX = 10_000

@@ -1,39 +1,34 @@
 import type { PartialBlob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
-import { CHECKSUM_FILE_BYTES_MAX } from '../checksum.ts'
-import { bytesOf } from '../content.ts'
 import { recordOperations } from '../file-upload.ts'
 import { type Content, type IntakeLimits, takeIn } from '../intake.ts'
-import type { ArtifactPath, MetadataPath, OtherPath } from '../layout.ts'
-import { METADATA_BYTES_MAX, parseMetadataHint } from '../metadata-hint.ts'
+import { METADATA_BYTES_MAX } from '../metadata-hint.ts'
 import { type FileRecord, INLINE_BODY_BYTES_MAX, type Origin, type Sums } from '../record.ts'
 import { type Refusal, refusal, storeRefusal } from '../refusal.ts'
-import type { ProxyRepository } from '../repository.ts'
 import type { ArtifactStore, Place, StoredFile } from '../store.ts'
 import type { Tree } from '../tree.ts'
-import {
-  algorithmsOf,
-  announcedSums,
-  areDifferent,
-  END_BYTES,
-  type ExpectedSums,
-  flawByForm,
-  flawBySums,
-  isPageFor,
-  START_BYTES,
-  sumInFile,
-} from './arrival.ts'
+import { algorithmsOf, areDifferent, type ExpectedSums, flawBySums } from './arrival.ts'
 import type { ArrivingFile } from './arriving-file.ts'
+import { type Decompress, type Encoding, encodingOf, fileIn } from './content-encoding.ts'
+import { isErrorPage } from './error-page.ts'
 import type { RemoteStorage } from './remote-storage.ts'
 import { SharedBody } from './shared-body.ts'
-import type { Fault, Taken, Upstream, UpstreamRequest } from './upstream.ts'
+import type { Fault, Taken } from './upstream.ts'
+import {
+  type Expectation,
+  expectationOf,
+  overrideOf,
+  type Requested,
+  sumsAtOnce,
+  verify,
+} from './verification.ts'
 
 /** What is known when a body begins to arrive. */
 type Arrived = {
   readonly arriving: Arriving
   readonly answer: RemoteAnswer
-  readonly sum: Promise<Result<ExpectedSums, Fault>>
+  readonly expectation: Promise<Result<Expectation, Fault>>
   /** The checksums that the file had when it was here before. */
   readonly before: ExpectedSums
   readonly limits: IntakeLimits
@@ -45,14 +40,11 @@ type IntakeParts = {
   readonly storage: RemoteStorage
   readonly tree: Tree
   readonly uploadBytesMax: number
+  readonly decompress: Decompress
 }
 
 /** A file that a remote sends. */
-export type Arriving = {
-  readonly proxy: ProxyRepository
-  readonly upstream: Upstream
-  readonly request: UpstreamRequest
-  readonly layout: ArtifactPath | MetadataPath | OtherPath
+export type Arriving = Requested & {
   readonly place: Place
   /** The copy that it replaces. */
   readonly existing: StoredFile | undefined
@@ -79,48 +71,63 @@ export class RemoteIntake {
 
   async take(arriving: Arriving, answer: RemoteAnswer): Promise<Taken> {
     const { headers, body, discard } = answer
-    const encoding = headers['content-encoding'] ?? 'identity'
-    if (encoding !== 'identity') {
-      discard()
-      return atFault(`it sends the file as ${encoding}, which nobody asked for`)
-    }
-    const { layout } = arriving
-    const isMetadata = layout.kind === 'metadata'
-    const announced = announcedSums(headers)
-    const before = await this.#parts.storage.evicted(arriving.place)
-    if (!before.ok || areDifferent(announced, before.value)) {
+    const { store, storage, uploadBytesMax } = this.#parts
+    const isMetadata = arriving.layout.kind === 'metadata'
+    const before = overrideOf(arriving) ? ok({}) : await storage.evicted(arriving.place)
+    if (!before.ok || areDifferent(sumsAtOnce(arriving, answer), before.value)) {
       discard()
       return err({ by: 'us', refusal: before.ok ? changed(arriving) : before.error })
     }
-    // Metadata may change between the two requests.
-    const isKnown = isMetadata || algorithmsOf(announced).length > 0
-    const sum = isKnown ? Promise.resolve(ok(announced)) : sumBeside(arriving)
     const length = headers['content-length']
-    const { store, uploadBytesMax } = this.#parts
     const arrived: Arrived = {
-      ...{ arriving, answer, sum, before: before.value, timeMs: store.nowMs() },
+      arriving,
+      answer,
+      expectation: expectationOf(arriving, answer),
+      before: before.value,
+      timeMs: store.nowMs(),
       limits: {
         maxBytes: isMetadata ? METADATA_BYTES_MAX : uploadBytesMax,
         ...(length === undefined ? {} : { sizeBytes: Number(length) }),
       },
     }
+    const encoding = encodingOf(headers['content-encoding'])
     const { sizeBytes = 0, maxBytes } = arrived.limits
-    if (sizeBytes > INLINE_BODY_BYTES_MAX && sizeBytes <= maxBytes && !isMetadata) {
+    const isLarge = sizeBytes > INLINE_BODY_BYTES_MAX && sizeBytes <= maxBytes
+    if (isLarge && !isMetadata && encoding === undefined)
       return this.#takeShared(arrived, sizeBytes)
-    }
     const content = await takeIn(body, store.blobs, arrived.limits)
-    return content.ok ? this.#keep(arrived, content.value) : err(faultOf(content.error))
+    if (!content.ok) return err(faultOf(content.error))
+    if (encoding === undefined) return this.#keep(arrived, content.value)
+    return this.#keepEncoded(arrived, content.value, encoding)
+  }
+
+  async #keepEncoded(arrived: Arrived, body: Content, encoding: Encoding): Promise<Taken> {
+    const expected = await arrived.expectation
+    if (!expected.ok) {
+      await this.#parts.store.release(body)
+      return expected
+    }
+    const { path } = arrived.arriving.layout
+    const { maxBytes } = arrived.limits
+    const labelled = { path, encoding, body, expected: expected.value.sums, maxBytes }
+    const file = await fileIn(this.#parts, labelled)
+    if (file.ok) return this.#keep(arrived, file.value)
+    if (file.error.kind !== 'interrupted') return err(faultOf(file.error))
+    return err({
+      by: 'file',
+      reason: `the file is labelled ${encoding}, and cannot be decompressed`,
+    })
   }
 
   /** Clients read the body while it is stored. On a full disk they still get it. */
   async #takeShared(arrived: Arrived, sizeBytes: number): Promise<Taken> {
-    const { arriving, answer, sum, limits, timeMs } = arrived
+    const { arriving, answer, expectation, limits, timeMs } = arrived
     const { store } = this.#parts
     const body = this.#share(answer.body, sizeBytes)
     const { path } = arriving.layout
     const begin = (first: Uint8Array) => {
-      if (isPageFor(path, first)) return
-      arriving.begin({ sizeBytes, timeMs, sums: announcedSums(answer.headers), body })
+      if (isErrorPage(path, first)) return
+      arriving.begin({ sizeBytes, timeMs, sums: sumsAtOnce(arriving, answer), body })
     }
     this.#sharedBodies += 1
     try {
@@ -134,9 +141,7 @@ export class RemoteIntake {
         : err(faultOf(content.error))
       if (!content.ok && content.error.kind === 'no-space') {
         const sums = await body.passOn()
-        const expected = await sum
-        const isKnown = sums && expected.ok && algorithmsOf(expected.value).length > 0
-        if (isKnown && flawBySums(sums, expected.value) === undefined) {
+        if (sums !== undefined && (await hasChecksum(expectation, sums))) {
           arriving.passedOn(sums)
           body.verify()
           return taken
@@ -155,17 +160,14 @@ export class RemoteIntake {
 
   /** Clients need not wait for the end of the file until all of it is on the disk. */
   async #verifyEarly(
-    { sum, before }: Arrived,
+    { expectation, before }: Arrived,
     body: SharedBody,
     { whole }: PartialBlob,
   ): Promise<void> {
     const blob = await whole
-    const expected = await sum
-    if (blob === undefined || !expected.ok || algorithmsOf(expected.value).length === 0) return
+    if (blob === undefined) return
     const sums = { sha256: blob.digest, sha1: blob.sha1 }
-    if (flawBySums(sums, expected.value) === undefined && !areDifferent(sums, before)) {
-      body.verify()
-    }
+    if ((await hasChecksum(expectation, sums)) && !areDifferent(sums, before)) body.verify()
   }
 
   #share(source: AsyncIterable<Uint8Array>, sizeBytes: number): SharedBody {
@@ -176,13 +178,17 @@ export class RemoteIntake {
 
   /** Verifies and records what has arrived. */
   async #keep(
-    { arriving, answer: { headers }, sum, before, timeMs }: Arrived,
+    { arriving, answer: { headers }, expectation, before, timeMs }: Arrived,
     content: Content,
     body?: SharedBody,
   ): Promise<Taken> {
-    const expected = await sum
+    const expected = await expectation
+    const received = { content, contentType: headers['content-type'] }
     const checked = expected.ok
-      ? await this.#check(arriving.layout, content, expected.value)
+      ? await verify(this.#parts.store.blobs, arriving, {
+          ...received,
+          expectation: expected.value,
+        })
       : expected
     if (checked.ok && areDifferent(content.sums, before)) {
       await this.#parts.store.release(content)
@@ -193,38 +199,11 @@ export class RemoteIntake {
       if (arriving.layout.kind !== 'metadata') await this.#passOn(arriving, content, timeMs)
       const { etag, 'last-modified': lastModified } = headers
       const origin = { url: arriving.proxy.url, etag, lastModified }
-      const verified = expected.ok ? algorithmsOf(expected.value) : []
+      const verified = expected.ok ? algorithmsOf(expected.value.sums) : []
       return this.#record(arriving, content, { origin, verified, timeMs })
     }
     await this.#parts.store.release(content)
     return checked
-  }
-
-  async #check(
-    layout: Arriving['layout'],
-    content: Content,
-    expected: ExpectedSums,
-  ): Promise<Taken> {
-    const flawed = flawBySums(content.sums, expected)
-    if (flawed !== undefined) return atFault(flawed)
-    const { blobs } = this.#parts.store
-    const { source, sizeBytes } = content
-    if (layout.kind === 'metadata') {
-      const bytes = await bytesOf(blobs, source)
-      if (!bytes.ok) return err({ by: 'us', refusal: bytes.error })
-      const parsed = parseMetadataHint(bytes.value)
-      return parsed.ok
-        ? ok(undefined)
-        : atFault(`the received file is not valid metadata: ${parsed.error.detail}`)
-    }
-    if (algorithmsOf(expected).length > 0) return ok(undefined)
-    const start = await bytesOf(blobs, source, { start: 0, end: Math.min(START_BYTES, sizeBytes) })
-    if (!start.ok) return err({ by: 'us', refusal: start.error })
-    const last = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
-    const end = await bytesOf(blobs, source, last)
-    if (!end.ok) return err({ by: 'us', refusal: end.error })
-    const flaw = flawByForm(layout.path, start.value, end.value)
-    return flaw === undefined ? ok(undefined) : atFault(flaw)
   }
 
   /** If another node has recorded the file meanwhile, its record stays. */
@@ -301,28 +280,22 @@ function changed({ proxy, layout }: Arriving): Refusal {
   return refusal('withheld', detail)
 }
 
-/** The checksum in the `.sha1` file, for a server that sends none in its headers. */
-async function sumBeside({
-  upstream,
-  request: { path, headers },
-}: Arriving): Promise<Result<ExpectedSums, Fault>> {
-  const found = await upstream.read({ path: `${path}.sha1`, headers }, CHECKSUM_FILE_BYTES_MAX)
-  return found.ok ? ok(found.value === undefined ? {} : sumInFile(found.value)) : found
+/** Whether a checksum is known, and the file has it. */
+async function hasChecksum(expectation: Arrived['expectation'], sums: Sums): Promise<boolean> {
+  const expected = await expectation
+  if (!expected.ok || algorithmsOf(expected.value.sums).length === 0) return false
+  return flawBySums(sums, expected.value.sums) === undefined
 }
 
-/** A body that ends early or has another length than announced is the remote's fault. */
+/** Whose fault it is that a body could not be taken in. */
 function faultOf(refusal: Refusal): Fault {
   switch (refusal.kind) {
     case 'interrupted':
       return { by: 'remote', reason: 'the file ended early' }
     case 'invalid':
     case 'too-large':
-      return { by: 'remote', reason: `the file has the wrong size: ${refusal.detail}` }
+      return { by: 'file', reason: `the file has the wrong size: ${refusal.detail}` }
     default:
       return { by: 'us', refusal }
   }
-}
-
-function atFault(reason: string): Taken {
-  return err({ by: 'remote', reason })
 }

@@ -1,11 +1,20 @@
-import { concat } from '../../base/bytes.ts'
 import type { Clock } from '../../base/clock.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Log, RemoteAnswer, Remotes } from '../../slice/index.ts'
-import { type Refusal, refusal } from '../refusal.ts'
+import type { Refusal } from '../refusal.ts'
 import type { ProxyRepository } from '../repository.ts'
+import { KnownFiles, type KnownFilesParts } from './known-files.ts'
 import { type Admission, RemoteHealth } from './remote-health.ts'
 import { resumedBody } from './resumed-body.ts'
+import { type Get, type ProbeOutcome, probe, startOf } from './upstream-probe.ts'
+import {
+  hasCredentials,
+  notFoundRemedy,
+  type Retry,
+  unavailable,
+  withheld,
+} from './upstream-refusal.ts'
+import { ABSENT, DENIED, isRateLimit, LOOPED, retryAfterMsOf, WITHHELD } from './upstream-status.ts'
 
 /** Retried, since Gradle gives up on a whole repository after one 503. */
 const ATTEMPTS_MAX = 2
@@ -13,11 +22,7 @@ const ATTEMPTS_MAX = 2
 /** Gradle disconnects after 30 s without an answer. */
 const WAIT_MS_MAX = 20_000
 
-/** The `Retry-After` for clients. With a long one they would fail at once. */
-const RETRY_AFTER_S = 5
-const RETRY_AFTER_S_MAX = 60
-
-export type UpstreamParts = {
+export type UpstreamParts = KnownFilesParts & {
   readonly remotes: Remotes
   readonly clock: Clock
   readonly log: Log
@@ -43,10 +48,12 @@ export type UpstreamState = {
 /** Enough to see whether one file or the whole server is at fault. */
 const ERRORS_MAX = 10
 
-/** The outcome of a body: stored, or a fault. Faults of the remote are retried. */
+/** The outcome of a body: stored, or a fault. Those of the remote and of the file are retried. */
 export type Taken = Result<void, Fault>
 export type Fault =
   | { readonly by: 'remote'; readonly reason: string }
+  /** The server works, but what it sends is not the file. `remedy` is a sentence. */
+  | { readonly by: 'file'; readonly reason: string; readonly remedy?: string }
   | { readonly by: 'us'; readonly refusal: Refusal }
 
 /** `unchanged` only answers conditional requests. `looped`: the remote has asked us for the same file. */
@@ -60,25 +67,32 @@ export type UpstreamRequest = {
   readonly conditions: Readonly<Record<string, string>>
 }
 
+type Take = (answer: RemoteAnswer) => Promise<Taken>
+
 /** One attempt: a final outcome, or the reason for another attempt. */
-type Tried =
-  | { readonly final: Result<Fetched, Refusal> }
-  | { readonly reason: string; readonly restMs?: number }
+type Tried = { readonly final: Result<Fetched, Refusal> } | Retry
 
 /**
- * The server behind a `proxy` repository. Only its definite "not found" becomes `absent`. Every other failure is refused with a
- * status that clients do not cache.
+ * The server behind a `proxy` repository. Only its definite "not found" becomes `absent`. Every
+ * other failure is refused with a status that clients do not cache.
  */
 export class Upstream {
   readonly #parts: UpstreamParts
   readonly #proxy: ProxyRepository
   readonly #health = new RemoteHealth()
+  readonly #known: KnownFiles
   readonly #requests: Partial<Record<RemoteOutcome, number>> = {}
   #errors: readonly RemoteError[] = []
+  /** The path of all failures since the last success; null if they were not for one file only. */
+  #onlyFailing: string | null | undefined
+  /** The probe that may lift a new block. Requests wait for it. */
+  #diagnosis: Promise<void> | undefined
+  #isDiagnosing = false
 
   constructor(parts: UpstreamParts, proxy: ProxyRepository) {
     this.#parts = parts
     this.#proxy = proxy
+    this.#known = new KnownFiles(parts, proxy)
   }
 
   /** Since this node started, or the settings of the repository changed. */
@@ -88,98 +102,51 @@ export class Upstream {
   }
 
   /** Fetches a file and passes its body to `take`. */
-  async fetch(
-    request: UpstreamRequest,
-    take: (answer: RemoteAnswer) => Promise<Taken>,
-  ): Promise<Result<Fetched, Refusal>> {
+  async fetch(request: UpstreamRequest, take: Take): Promise<Result<Fetched, Refusal>> {
     let waitedMs = 0
-    let restMs = 0
+    let last: Retry | undefined
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      await this.#diagnosis
       const admission = this.#health.admit(this.#nowMs())
       if (admission.kind === 'blocked') break
       if (admission.kind === 'rests') {
         waitedMs += admission.waitMs
-        restMs = admission.waitMs
+        last = { reason: this.#lastReason(), ...last, restMs: admission.waitMs }
         if (waitedMs > WAIT_MS_MAX) break
         await this.#parts.sleep(admission.waitMs)
       }
       const tried = await this.#try(request, take)
       if ('final' in tried) return tried.final
-      restMs = tried.restMs ?? 0
+      last = tried
     }
-    return err(this.#undecided(restMs))
+    return err(unavailable(this.#proxy, last ?? { reason: this.#lastReason() }))
   }
 
-  /** A small file that accompanies another one; undefined when there is none. */
-  async read(
-    { path, headers }: Omit<UpstreamRequest, 'conditions'>,
+  /** The beginning of the checksum file of a file that is arriving; undefined if there is none. */
+  async readChecksum(
+    request: UpstreamRequest,
+    extension: string,
     bytesMax: number,
   ): Promise<Result<Uint8Array | undefined, Fault>> {
-    const { remotes } = this.#parts
-    const answered = await remotes.get(this.#proxy, path, headers)
+    const get = this.#getter(request)
+    const path = `${request.path}.${extension}`
+    const answered = await get(path)
     if (!answered.ok) return err({ by: 'remote', reason: answered.error.reason })
-    const { status, body, discard } = answered.value
-    if (status !== 200) {
-      discard()
-      if (ABSENT.has(status)) return ok(undefined)
-      return err({ by: 'remote', reason: `it answers ${status} for ${path}` })
-    }
-    const parts: Uint8Array[] = []
-    try {
-      for await (const part of body) {
-        parts.push(part)
-        if (parts.reduce((sum, { length }) => sum + length, 0) <= bytesMax) continue
-        discard()
-        return ok(undefined)
-      }
-    } catch (cause) {
-      return err({ by: 'remote', reason: `${path} ended early: ${(cause as Error).message}` })
-    }
-    return ok(concat(parts))
-  }
-
-  async #try(
-    { path, headers, conditions }: UpstreamRequest,
-    take: (answer: RemoteAnswer) => Promise<Taken>,
-  ): Promise<Tried> {
-    const get = (further: Readonly<Record<string, string>>) =>
-      this.#parts.remotes.get(this.#proxy, path, { ...headers, ...further })
-    const answered = await get(conditions)
-    if (!answered.ok) return this.#failed(path, answered.error.reason)
     const answer = answered.value
-    const { status } = answer
-    // Web servers redirect the name of a directory to its listing.
-    if (answer.redirectedTo?.endsWith(`/${path}/`)) {
-      answer.discard()
-      return this.#decided('absent')
-    }
-    if (status === 200) {
-      const taken = await take({ ...answer, body: resumedBody(answer, get) })
-      if (taken.ok) return this.#decided('taken')
-      if (taken.error.by === 'remote') return this.#failed(path, taken.error.reason)
-      return { final: err(taken.error.refusal) }
+    if (answer.status === 200) {
+      return startOf(answer.body, bytesMax).then(ok, (cause: Error) =>
+        err({ by: 'remote', reason: `${path} ended early: ${cause.message}` }),
+      )
     }
     answer.discard()
-    if (ABSENT.has(status)) return this.#decided('absent')
-    if (status === LOOPED) return this.#decided('looped')
-    if (status === 304 && Object.keys(conditions).length > 0) return this.#decided('unchanged')
-    if (status === 429 || (status === 403 && this.#proxy.username === undefined)) {
-      this.count('refused')
-      const restMs = this.#health.rest(this.#nowMs(), restMsOf(answer, this.#nowMs()))
-      return this.#tryAgain(path, `it wants fewer requests (${status})`, restMs)
+    const { status } = answer
+    if (ABSENT.has(status)) return ok(undefined)
+    if (isRateLimit(answer)) this.#rest(answer)
+    else if (DENIED.has(status)) {
+      const isAbsent = this.#meansAbsent(status) || (await probe(get, [request.path])) === 'serves'
+      if (isAbsent) return ok(undefined)
     }
-    if (REFUSED.has(status)) {
-      this.count('refused')
-      this.#note(path, `it answers ${status}`)
-      return { final: err(this.#refused(status)) }
-    }
-    return this.#failed(path, `it answers ${status}`)
-  }
-
-  #decided(fetched: Fetched): Tried {
-    this.count(fetched)
-    this.#health.succeed()
-    return { final: ok(fetched) }
+    return err({ by: 'remote', reason: `it answers ${status} for ${path}` })
   }
 
   count(outcome: RemoteOutcome): void {
@@ -187,62 +154,150 @@ export class Upstream {
     this.#parts.count({ repository: this.#proxy.name, outcome })
   }
 
-  #note(path: string, reason: string): void {
+  /** `absentStatus` means "not found" this time. */
+  async #try(request: UpstreamRequest, take: Take, absentStatus?: number): Promise<Tried> {
+    const { path, conditions } = request
+    const get = this.#getter(request)
+    const answered = await get(path, conditions)
+    if (!answered.ok) {
+      this.#onlyFailing = null
+      return this.#failed(request, answered.error.reason)
+    }
+    const answer = answered.value
+    const { status } = answer
+    // Web servers redirect the name of a directory to its listing.
+    const isDirectory = answer.redirectedTo?.endsWith(`/${path}/`)
+    if (status === 200 && !isDirectory) {
+      // The client's next request may come before this file is stored.
+      this.#known.add(path)
+      const body = resumedBody(answer, (headers) => get(path, headers))
+      return this.#received(request, await take({ ...answer, body }))
+    }
+    answer.discard()
+    if (ABSENT.has(status) || isDirectory) return this.#decided('absent')
+    if (status === LOOPED) return this.#decided('looped')
+    if (status === 304 && Object.keys(conditions).length > 0) return this.#decided('unchanged')
+    if (isRateLimit(answer)) return this.#limited(path, answer)
+    if (status === absentStatus) return this.#decided('absent')
+    if (DENIED.has(status)) return this.#denied(request, take, answer)
+    if (WITHHELD.has(status)) return this.#refused(path, status)
+    return this.#failed(request, `it answers ${status}`)
+  }
+
+  #received(request: UpstreamRequest, taken: Taken): Tried {
+    if (taken.ok) return this.#decided('taken')
+    const fault = taken.error
+    if (fault.by === 'us') return { final: err(fault.refusal) }
+    this.#known.remove(request.path)
+    if (fault.by === 'remote') return this.#failed(request, fault.reason)
+    this.count('failed')
+    this.#succeeded()
+    return { ...fault, reason: this.#note(request.path, fault.reason) }
+  }
+
+  /** Finds out whether 401 or 403 is about this file, or about all requests of this node. */
+  async #denied(request: UpstreamRequest, take: Take, answer: RemoteAnswer): Promise<Tried> {
+    const { path } = request
+    const { status } = answer
+    // Nobody is told to come back later for a file that does not exist.
+    if ('retry-after' in answer.headers) return this.#refused(path, status)
+    const isAnonymous = !hasCredentials(this.#proxy)
+    if (this.#meansAbsent(status)) {
+      // The setting does not turn an expired password into "not found".
+      const outcome = isAnonymous ? 'serves' : await this.#probe(request)
+      if (outcome === 'fails') return this.#failed(request, `it answers ${status}`)
+      return outcome === 'refuses' ? this.#refused(path, status) : this.#decided('absent')
+    }
+    if (!isAnonymous) return this.#refused(path, status)
+    const outcome = await this.#probe(request, answer)
+    // A rate limit may have ended just before the probe, so the file is requested once more.
+    if (outcome === 'serves') return this.#try(request, take, status)
+    if (outcome === 'fails') return this.#failed(request, `it answers ${status}`)
+    if (status === 401) return this.#refused(path, status)
+    const remedy = notFoundRemedy(this.#proxy, status)
+    if (outcome === 'refuses') return { ...this.#limited(path, answer), remedy }
+    this.count('refused')
+    const reason = this.#note(path, `it answers ${status}`)
+    return { final: err(unavailable(this.#proxy, { reason, remedy })) }
+  }
+
+  #meansAbsent(status: number): boolean {
+    return this.#proxy.notFoundStatuses?.includes(status) === true
+  }
+
+  async #probe(request: UpstreamRequest, denial?: RemoteAnswer): Promise<ProbeOutcome> {
+    return probe(this.#getter(request), await this.#known.except(request.path), denial)
+  }
+
+  #getter({ headers }: UpstreamRequest): Get {
+    return (path, more) => this.#parts.remotes.get(this.#proxy, path, { ...headers, ...more })
+  }
+
+  #decided(fetched: Fetched): Tried {
+    this.count(fetched)
+    this.#succeeded()
+    return { final: ok(fetched) }
+  }
+
+  #succeeded(): void {
+    this.#health.succeed()
+    this.#onlyFailing = undefined
+  }
+
+  #limited(path: string, answer: RemoteAnswer): Retry {
+    this.count('refused')
+    const reason = this.#note(path, `it wants fewer requests (${answer.status})`)
+    return { reason, restMs: this.#rest(answer) }
+  }
+
+  #rest(answer: RemoteAnswer): number {
+    return this.#health.rest(this.#nowMs(), retryAfterMsOf(answer, this.#nowMs()))
+  }
+
+  #failed(request: UpstreamRequest, reason: string): Retry {
+    const { path } = request
+    this.count('failed')
+    this.#onlyFailing = this.#onlyFailing === undefined || this.#onlyFailing === path ? path : null
+    const isNewBlock = this.#health.fail(this.#nowMs())
+    if (this.#health.state(this.#nowMs()).kind === 'blocked' && !this.#isDiagnosing) {
+      const diagnosis = this.#diagnose(request, isNewBlock ? reason : undefined)
+      if (isNewBlock) this.#diagnosis = diagnosis
+    }
+    return { reason: this.#note(path, reason) }
+  }
+
+  /** Lifts the block if only some files fail. Otherwise the reason of a new block is logged. */
+  async #diagnose(request: UpstreamRequest, reason: string | undefined): Promise<void> {
+    this.#isDiagnosing = true
+    const outcome = await this.#probe(request).catch(() => 'fails')
+    this.#isDiagnosing = false
+    if (outcome === 'serves' || (outcome === 'unknown' && this.#onlyFailing !== null)) {
+      this.#health.succeed()
+    } else if (reason !== undefined) {
+      const { name, url } = this.#proxy
+      const message = 'a remote repository keeps failing and gets no requests for a while'
+      this.#parts.log.warn({ repository: name, url, reason }, message)
+    }
+  }
+
+  #refused(path: string, status: number): Tried {
+    this.count('refused')
+    this.#note(path, `it answers ${status}`)
+    return { final: err(withheld(this.#proxy, status)) }
+  }
+
+  /** Returns the reason with its path. */
+  #note(path: string, reason: string): string {
     const error = { timeMs: this.#nowMs(), reason: `${path}: ${reason}` }
     this.#errors = [error, ...this.#errors].slice(0, ERRORS_MAX)
+    return error.reason
   }
 
-  #tryAgain(path: string, reason: string, restMs?: number): Tried {
-    this.#note(path, reason)
-    return { reason, ...(restMs === undefined ? {} : { restMs }) }
-  }
-
-  #failed(path: string, reason: string): Tried {
-    this.count('failed')
-    const { log } = this.#parts
-    const { name, url } = this.#proxy
-    if (this.#health.fail(this.#nowMs())) {
-      const message = 'a remote repository keeps failing and gets no requests for a while'
-      log.warn({ repository: name, url, reason }, message)
-    }
-    return this.#tryAgain(path, reason)
-  }
-
-  #undecided(restMs: number): Refusal {
-    const { name, url } = this.#proxy
-    const detail = `'${name}' cannot tell whether this file exists: ${url} fails (${this.#errors[0]?.reason}). Try again.`
-    const retryAfterS = Math.max(RETRY_AFTER_S, Math.ceil(restMs / 1_000))
-    return {
-      ...refusal('unavailable', detail),
-      retryAfterS: Math.min(retryAfterS, RETRY_AFTER_S_MAX),
-    }
-  }
-
-  #refused(status: number): Refusal {
-    const { name, url, username } = this.#proxy
-    const advice =
-      username === undefined
-        ? 'Give the repository a username and a password_file.'
-        : `Check the password of ${username}.`
-    const detail = `${url} refuses '${name}' this file (${status}).`
-    return refusal('withheld', status === 451 ? detail : `${detail} ${advice}`)
+  #lastReason(): string {
+    return this.#errors[0]?.reason ?? 'it wants fewer requests'
   }
 
   #nowMs(): number {
     return this.#parts.clock.nowMs()
   }
-}
-
-/** RFC 5842, 7.2. */
-const LOOPED = 508
-
-const ABSENT: ReadonlySet<number> = new Set([404, 410])
-const REFUSED: ReadonlySet<number> = new Set([401, 403, 407, 451])
-
-/** `Retry-After` contains seconds or a date. */
-function restMsOf({ headers }: RemoteAnswer, nowMs: number): number | undefined {
-  const wanted = headers['retry-after']
-  if (wanted === undefined) return undefined
-  const ms = /^\d+$/.test(wanted) ? Number(wanted) * 1_000 : Date.parse(wanted) - nowMs
-  return Number.isNaN(ms) ? undefined : Math.max(0, ms)
 }

@@ -138,7 +138,8 @@ const REMEDIES: readonly Remedy[] = [
   },
   {
     reason: /answers 40[13]|\(403\)|password/,
-    remedy: (set) => `Check its user and password: ${set} --username <name> --password`,
+    remedy: (set) =>
+      `Check its user and password: ${set} --username <name> --password. If it answers so for missing files: ${set} --not-found-statuses <401 or 403>`,
   },
   {
     reason: /answers 407/,

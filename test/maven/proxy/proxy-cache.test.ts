@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { gzipSync } from 'node:zlib'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { proxySettings } from '../../../src/maven/repository.ts'
 import { file, metadataOf, openProxy } from './proxy-fixture.ts'
@@ -64,6 +65,7 @@ describe('a release', () => {
 })
 
 const PAGE = '<!DOCTYPE html><html>Not found</html>'
+const GZIP = { 'Content-Encoding': 'gzip' }
 
 test.each([
   ['500', { status: 500 }, 'unavailable'],
@@ -80,7 +82,11 @@ test.each([
   ['a wrong checksum', { ...file('a'), body: 'b' }, 'unavailable'],
   ['a page instead of the file', { body: PAGE }, 'unavailable'],
   ['half a zip', { body: 'PK\u0003\u0004' }, 'unavailable'],
-  ['a compressed file', file('x', { 'Content-Encoding': 'gzip' }), 'unavailable'],
+  [
+    'half a compressed file',
+    { body: gzipSync('PK').subarray(0, 12), headers: GZIP },
+    'unavailable',
+  ],
 ] as const)('%s never becomes "not found", and nothing is kept', async (_, reply, refusal) => {
   proxy.remotes.answer(JAR, reply)
   expect(await proxy.get(JAR)).toBe(refusal)
@@ -167,9 +173,11 @@ test('a version that new metadata name is looked for again at once', async () =>
 
 test('asks a remote that fails only now and then', async () => {
   proxy.remotes.answer(POM, { status: 500 })
+  proxy.remotes.answer(METADATA, { status: 500 })
   proxy.remotes.answer(JAR, file('jar'))
+  expect(await proxy.get(METADATA)).toBe('unavailable')
   for (let i = 0; i < 5; i++) expect(await proxy.get(POM)).toBe('unavailable')
-  expect(proxy.asked()).toEqual([POM, POM, POM])
+  expect(proxy.asked()).toEqual([METADATA, METADATA, POM])
   expect(await proxy.get(JAR)).toBe('unavailable')
   proxy.pass(0.3)
   expect(await proxy.get(JAR)).toBe('jar')

@@ -1,6 +1,8 @@
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
-import { parseLayout } from '../../../src/maven/layout.ts'
+import { bytesOf } from '../../../src/maven/content.ts'
+import { parseLayout, partitionKeyOf } from '../../../src/maven/layout.ts'
+import { decompress } from '../../../src/maven/proxy/decompress.driver.ts'
 import { ProxyCache } from '../../../src/maven/proxy/proxy-cache.ts'
 import { RemoteStorage } from '../../../src/maven/proxy/remote-storage.ts'
 import { Reader } from '../../../src/maven/reader.ts'
@@ -42,6 +44,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
       ...{ remotes, log, sleep, uploadBytesMax: 1_000_000, serverId: 'here' },
       count: ({ outcome }: { outcome: string }) => outcomes.push(outcome),
       privateGroups: ['com.own'],
+      decompress,
     }
     const storage = new RemoteStorage({
       ...parts,
@@ -90,6 +93,22 @@ export async function openProxy(settings: RepositorySettings = {}) {
     /** What was counted, in order. */
     outcomes,
     get,
+    /** Why a file is refused. */
+    why: async (path: string): Promise<string | undefined> => {
+      const [repository, layout] = [node.repositories.find('public'), parseLayout(path)]
+      if (!repository.ok || layout.kind === 'metadata' || layout.kind === 'checksum') return
+      const file = await node.reader.file(repository.value, layout)
+      return file.ok ? undefined : file.error.detail
+    },
+    /** The bytes that are stored of a file of `central`. */
+    stored: async (path: string): Promise<Buffer | undefined> => {
+      const place = { partitionKey: partitionKeyOf('central', path), path }
+      const found = await parts.store.file(place)
+      if (!found.ok || found.value === undefined) return undefined
+      const source = await parts.store.sourceOf(place, found.value)
+      const bytes = source.ok ? await bytesOf(parts.store.blobs, source.value) : source
+      return bytes.ok ? Buffer.from(bytes.value) : undefined
+    },
     /** Writes down what was used and added, as happens a moment later. */
     note: () => node.storage.note(),
     status: async () => {

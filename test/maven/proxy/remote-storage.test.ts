@@ -48,6 +48,7 @@ test('tells how requests to a remote fare', async () => {
   expect(good).toMatchObject({ name: 'central', url, state: 'ok', hits: 1, misses: 2, errors: [] })
   expect(good?.requests).toEqual({ taken: 2 })
   proxy.remotes.answer(jarOf('c'), { status: 500 })
+  for (const name of 'ab') proxy.remotes.answer(jarOf(name), { status: 500 })
   for (let i = 0; i < 2; i++) await proxy.get(jarOf('c'))
   const [bad] = await proxy.status()
   expect(bad).toMatchObject({ state: 'blocked', requests: { taken: 2, failed: 3 } })

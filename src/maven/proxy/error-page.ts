@@ -1,0 +1,82 @@
+/**
+ * Recognises error pages. Many servers and proxies send them with status 200, and Maven would keep
+ * such a page as a jar for ever.
+ */
+
+/** How much of a file's beginning is examined. Pages may begin with long comments. */
+export const START_BYTES = 4_096
+
+/** An error in plain text is a line or two. A longer text that begins like one is a document. */
+const PLAIN_ERROR_LENGTH_MAX = 512
+
+/** Whether a file that begins like this is an error message in HTML, XML, JSON or plain text. */
+export function isErrorPage(path: string, start: Uint8Array): boolean {
+  const text = textOf(start)?.trim()
+  if (text === undefined) return false
+  const markup = text.replace(XML_PROLOG, '')
+  if (XML_ERROR.test(markup) || isJsonError(text)) return true
+  if (text.length <= PLAIN_ERROR_LENGTH_MAX && PLAIN_ERROR.test(text)) return true
+  if (isHtmlName(path)) return HTML_ERROR_TITLE.test(markup)
+  return HTML_DOCUMENT.test(markup) || (!/\.xml$/i.test(path) && HTML_FRAGMENT.test(markup))
+}
+
+export function isHtmlName(path: string): boolean {
+  return /\.x?html?$/i.test(path)
+}
+
+/** The ASCII of a text in any usual encoding; undefined when the bytes are no text. */
+export function textOf(bytes: Uint8Array): string | undefined {
+  const latin1 = String.fromCharCode(...bytes.subarray(0, START_BYTES))
+  const isUtf16 = /^(?:\xff\xfe|\xfe\xff)/.test(latin1)
+  const text = isUtf16 ? latin1.slice(2).replaceAll('\0', '') : latin1.replace(/^\xef\xbb\xbf/, '')
+  return /[^\t\n\f\r\x20-\xff]/.test(text) ? undefined : text
+}
+
+const XML_PROLOG = /^(?:(?:<\?xml[^>]*>|<!--.*?-->)\s*)+/s
+
+const HTML_DOCUMENT = /^<(?:!doctype\s+html|html|head|body|title|h1|center)[\s>]/i
+
+/** These may also be the root of an XML file. */
+const HTML_FRAGMENT = /^<(?:script|meta|style|link|iframe|div|span|table|pre|h\d|br|[abp])[\s/>]/i
+
+/** S3, Google Cloud Storage and Azure. */
+const XML_ERROR = /^<(?:errors?|errorresponse)[\s>]/i
+
+const REASONS = [
+  'not found',
+  'no such (?:file|key)',
+  'forbidden',
+  'unauthori[sz]ed',
+  'access denied',
+  'authentication required',
+  'bad (?:request|gateway)',
+  'too many requests',
+  'rate limit exceeded',
+  'internal server error',
+  'service (?:temporarily )?unavailable',
+  'gateway time-?out',
+].join('|')
+
+const STATUS = String.raw`(?:(?:error|http(?:/[\d.]+)?)[\s:-]*)?(?:[45]\d\d\W*)?`
+const REASON = String.raw`${STATUS}(?:(?:file|page|resource|artifact) )?(?:${REASONS})\b`
+const PLAIN_ERROR = new RegExp(String.raw`^(?:${REASON}|error(?: code)?:? \d{3}|error: )`, 'i')
+const HTML_ERROR_TITLE = new RegExp(
+  String.raw`<(?:title|h1)>\s*(?:${REASON}|(?:error\W*)?[45]\d\d\b|error\s*<|(?:sign|log) ?in\b)`,
+  'i',
+)
+
+/** The keys of errors of Artifactory, GitLab, GitHub, Spring, OAuth and RFC 9457. */
+const ERROR_KEY = /^(?:errors?|message|detail)$/i
+const KEY_BESIDE_ERROR =
+  /^(?:status(?:_?code)?|code|type|title|instance|path|timestamp|success|request_?id|error_\w+|documentation_url)$/i
+
+function isJsonError(text: string): boolean {
+  if (!text.startsWith('{')) return false
+  try {
+    const keys = Object.keys(JSON.parse(text) as object)
+    const others = keys.filter((key) => !ERROR_KEY.test(key))
+    return others.length < keys.length && others.every((key) => KEY_BESIDE_ERROR.test(key))
+  } catch {
+    return false
+  }
+}

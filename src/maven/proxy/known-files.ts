@@ -1,0 +1,71 @@
+import { encodePath } from '../path.ts'
+import { isFileKey } from '../record.ts'
+import type { ProxyRepository } from '../repository.ts'
+import type { ArtifactStore } from '../store.ts'
+import type { Tree } from '../tree.ts'
+
+export type KnownFilesParts = { readonly store: ArtifactStore; readonly tree: Tree }
+
+/** The upstream may have deleted one. More probes would only add to a rate limit. */
+const PROBED_MAX = 2
+
+/** One more, since the file in question may be among them. */
+const RECENT_MAX = PROBED_MAX + 1
+
+/** Directories searched for a stored file. The first artifact is a handful below the root. */
+const DIRECTORIES_MAX = 50
+
+/**
+ * Files that an upstream has served. Requesting one again shows whether a failure concerns the
+ * whole server or a single file. All paths are percent-encoded.
+ */
+export class KnownFiles {
+  readonly #parts: KnownFilesParts
+  readonly #proxy: ProxyRepository
+  /** The latest first. */
+  #recent: readonly string[] = []
+
+  constructor(parts: KnownFilesParts, proxy: ProxyRepository) {
+    this.#parts = parts
+    this.#proxy = proxy
+  }
+
+  add(path: string): void {
+    this.remove(path)
+    this.#recent = [path, ...this.#recent].slice(0, RECENT_MAX)
+  }
+
+  remove(path: string): void {
+    this.#recent = this.#recent.filter((each) => each !== path)
+  }
+
+  /** What to probe with; empty when no node has fetched another file. */
+  async except(path: string): Promise<readonly string[]> {
+    const found = new Set(this.#recent.filter((each) => each !== path))
+    if (found.size >= PROBED_MAX) return [...found].slice(0, PROBED_MAX)
+    for await (const stored of this.#stored()) {
+      if (stored !== path) found.add(stored)
+      if (found.size >= PROBED_MAX) break
+    }
+    return [...found]
+  }
+
+  /** Files that other nodes fetched, or this one before its restart. */
+  async *#stored(): AsyncGenerator<string> {
+    const { store, tree } = this.#parts
+    const { name, url } = this.#proxy
+    const directories = ['']
+    for (let searched = 0; searched < DIRECTORIES_MAX; searched++) {
+      const home = directories.pop()
+      if (home === undefined) return
+      const prefix = home === '' ? '' : `${home}/`
+      const page = await store.artifacts.scan(`${name}/${home}`, prefix, {})
+      const below = await tree.directories(name, home, DIRECTORIES_MAX)
+      if (!page.ok || !below.ok) return
+      for (const entry of page.value.entries.filter(({ sortKey }) => isFileKey(sortKey))) {
+        if (store.decode(entry).record.origin?.url === url) yield encodePath(entry.sortKey)
+      }
+      directories.push(...below.value.map((child) => prefix + child))
+    }
+  }
+}

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest'
+import { isExemptFromProxy } from '../../src/node/no-proxy.ts'
+
+test.each([
+  ['corp.example', 'corp.example', true],
+  ['corp.example', 'nexus.eu.corp.example:8081', true],
+  ['corp.example', 'notcorp.example', false],
+  ['corp.example', 'corp.example.org', false],
+  ['.corp.example', 'corp.example', true],
+  ['*.corp.example', 'nexus.corp.example', true],
+  ['CORP.Example.', 'nexus.corp.example', true],
+  ['corp.example', 'nexus.corp.example.', true],
+  [' a.example ,\tb.example c.example,', 'c.example', true],
+  ['*', 'any.example', true],
+  ['*', '192.0.2.1', true],
+  ['', 'any.example', false],
+  [',.', 'any.example', false],
+  ['corp.example:8081', 'nexus.corp.example:8081', true],
+  ['corp.example:8081', 'corp.example', false],
+  ['corp.example:80', 'corp.example', true],
+  ['10.0.0.0/8', '10.200.3.4:8081', true],
+  ['10.0.0.0/8', '11.0.0.1', false],
+  ['10.1.2.3/20', '10.1.15.255', true],
+  ['10.1.2.3/20', '10.1.16.0', false],
+  ['10.0.0.0/33', '10.0.0.0', false],
+  ['10.0.0.0/8', 'ten.example', false],
+  ['10.0.0.1', '10.0.0.1', true],
+  ['10.0.0.1', '10.0.0.11', false],
+  ['0.0.1', '10.0.0.1', false],
+  ['10.0.0.1-10.0.0.9', '10.0.0.9', true],
+  ['10.0.0.9-10.0.0.1', '10.0.0.5', false],
+  ['localhost', '127.0.0.1', false],
+  ['::1', '[::1]:8081', true],
+  ['0:0:0:0:0:0:0:1', '[::1]', true],
+  ['[::1]:8081', '[::1]:8081', true],
+  ['fd00::/8', '[fd12::1]', true],
+  ['fd00::/8', '[fe80::1]', false],
+  ['::/0', '10.0.0.1', false],
+])('NO_PROXY=%j covers %s: %s', (noProxy, host, isExempt) => {
+  expect(isExemptFromProxy(noProxy, new URL(`http://${host}/`))).toBe(isExempt)
+})
