@@ -1,95 +1,65 @@
-import { defineConfig } from 'vitest/config'
+import { join } from 'node:path'
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+
+type Suite = NonNullable<TestProjectInlineConfiguration['test']>
 
 /** Where `.ci/run` wants the results as JSON, to count them. */
 const report = process.env['AETHER_TEST_REPORT']
 
-/** Far above what anything waited for needs, so that a busy machine fails no test. */
-const expect = { poll: { timeout: 20_000 } }
+/** Each test file and each node is a new process: they share what was compiled. */
+process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled')
 
-/** Proofs that take many seconds: simulations, exhaustive models, and nodes as processes of their own. */
+/** Proofs that take many seconds: simulations, exhaustive models, and nodes as processes. */
 const LONG = 'test/**/*.long.test.ts'
+
+/** The folders of the suites that need real clients, several nodes or containers. */
+const CLIENTS = 'test/clients'
+const CLUSTER = 'test/nemesis/scenario'
+const PLATFORM = 'test/platform/cluster'
+const CONTAINERS = 'test/containers'
+
+const MINUTE = 60_000
 
 export default defineConfig({
   test: {
-    // One core less if absent, which is half of two.
+    // Node runs the source as it is, which takes a third less time than through Vite.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    setupFiles: ['test/fixture/setup.ts'],
     maxWorkers: '100%',
+    // Time limits only end tests that hang: they are far above what a busy machine needs.
+    expect: { poll: { timeout: 20_000 } },
+    hookTimeout: 2 * MINUTE,
     reporters: report === undefined ? ['default'] : ['default', ['json', { outputFile: report }]],
     tags: [{ name: 'ci', description: 'A test outside of `npm test` that `.ci/run` runs too.' }],
     projects: [
-      {
-        extends: true,
-        test: {
-          name: 'unit',
-          include: ['test/**/*.test.ts'],
-          exclude: [
-            'test/clients/**',
-            'test/containers/**',
-            'test/bench/**',
-            'test/nemesis/scenario/**',
-            'test/platform/cluster/**',
-            LONG,
-          ],
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
-          expect,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'long',
-          include: [LONG],
-          testTimeout: 300_000,
-          hookTimeout: 60_000,
-          expect,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'clients',
-          include: ['test/clients/**/*.test.ts'],
-          testTimeout: 600_000,
-          hookTimeout: 120_000,
-          expect,
-          fileParallelism: false,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'cluster',
-          include: ['test/nemesis/scenario/**/*.test.ts'],
-          testTimeout: 300_000,
-          hookTimeout: 120_000,
-          expect,
-          fileParallelism: false,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'platform',
-          include: ['test/platform/cluster/**/*.test.ts'],
-          testTimeout: 600_000,
-          hookTimeout: 120_000,
-          expect,
-          fileParallelism: false,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'containers',
-          include: ['test/containers/**/*.test.ts'],
-          // What removes containers after a crash is a container too, of an image that is not ours.
-          env: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
-          expect,
-          fileParallelism: false,
-        },
-      },
+      project({
+        name: 'unit',
+        include: ['test/**/*.test.ts'],
+        exclude: [LONG, ...[CLIENTS, CLUSTER, PLATFORM, CONTAINERS].map(testsIn)],
+        testTimeout: MINUTE,
+        // Many of these wait for a process or a disk, during which another one can have the core.
+        maxWorkers: '200%',
+        sequence: { groupOrder: 1 },
+      }),
+      project({ name: 'long', include: [LONG], testTimeout: 5 * MINUTE }),
+      project({ name: 'clients', include: [testsIn(CLIENTS)], testTimeout: 10 * MINUTE }),
+      project({ name: 'cluster', include: [testsIn(CLUSTER)], testTimeout: 5 * MINUTE }),
+      project({ name: 'platform', include: [testsIn(PLATFORM)], testTimeout: 10 * MINUTE }),
+      project({
+        name: 'containers',
+        include: [testsIn(CONTAINERS)],
+        // What removes containers after a crash is a container too, of an image that is not ours.
+        env: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
+        testTimeout: 2 * MINUTE,
+      }),
     ],
   },
 })
+
+function project(test: Suite): TestProjectInlineConfiguration {
+  return { extends: true, test }
+}
+
+function testsIn(folder: string): string {
+  return `${folder}/**/*.test.ts`
+}
