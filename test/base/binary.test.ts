@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BinaryReader, encodeBinary } from '../../src/base/binary.ts'
 import { hex, utf8 } from '../../src/base/bytes.ts'
+import { codePoint } from '../fixture/unicode.ts'
 
 test('numbers have their most significant byte first', () => {
   const bytes = encodeBinary((writer) =>
@@ -17,7 +18,7 @@ test('numbers have their most significant byte first', () => {
 test('a reader gives back what was written', () => {
   const number = fc.nat({ max: 2 ** 48 - 1 })
   fc.assert(
-    fc.property(number, fc.string({ unit: 'binary' }), fc.uint8Array(), (count, word, rest) => {
+    fc.property(number, fc.string({ unit: codePoint }), fc.uint8Array(), (count, word, rest) => {
       const bytes = encodeBinary((writer) => writer.uint48(count).sizedText(word).bytes(rest))
       const reader = new BinaryReader(bytes)
       expect([reader.uint48(), reader.sizedText()]).toEqual([count, word])

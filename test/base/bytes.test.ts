@@ -1,10 +1,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareBytes, concat, hex, text, utf8 } from '../../src/base/bytes.ts'
+import { codePoint } from '../fixture/unicode.ts'
 
 test('utf8 and text are inverse', () => {
   fc.assert(
-    fc.property(fc.string({ unit: 'binary' }), (value) => {
+    fc.property(fc.string({ unit: codePoint }), (value) => {
       expect(text(utf8(value))).toBe(value)
     }),
   )

@@ -4,7 +4,7 @@ import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { parseMetadataHint } from '../../src/maven/index.ts'
 import {
   aether,
@@ -45,10 +45,10 @@ test('deploys a jar with its own POM and checksums, and the metadata last', asyn
 test('announces the length and sends the body as soon as the server agrees', async () => {
   const server = await startServer()
   const jar = await appJar()
-  const startMs = performance.now()
+  // The timer that sends a body without an agreement never fires.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
   await aether(['deploy', jar, '--server', server.url])
-  // Without listening for the agreement each of the two bodies would wait for a second.
-  expect(performance.now() - startMs).toBeLessThan(2_000)
   const put = server.requests.find(({ line }) => line === `PUT ${RELEASES}/1.0/app-1.0.jar`)
   expect(put?.headers).toMatchObject({
     expect: '100-continue',

@@ -30,12 +30,4 @@ export class Random {
   }
 }
 
-/** The seed in the variable SEED, to replay a run, or a new one; printed in either case. */
-export function chooseSeed(): number {
-  const given = process.env['SEED']
-  const seed = given === undefined ? Math.floor(Math.random() * 2 ** 31) : Number(given)
-  console.log(`SEED=${seed} replays this run`)
-  return seed
-}
-
 const POOL_BYTES = 8 * 1_024 * 1_024

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Digest } from '../../src/base/ids.ts'
 import type { BlobStore, ByteRange, PartialBlob } from '../../src/base/port.ts'
+import { rounds } from '../fixture/seed.ts'
 import { seededBytes } from '../twin/random.ts'
 
 const MIB = 1_024 * 1_024
@@ -65,7 +66,7 @@ export function blobStoreConformance(open: () => Promise<BlobStore>): void {
           expect(read.equals(bytes.subarray(start, end))).toBe(true)
         },
       ),
-      { numRuns: 40 },
+      { numRuns: rounds(12, 40) },
     )
   })
 

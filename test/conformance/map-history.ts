@@ -7,10 +7,11 @@ import { expect, test } from 'vitest'
 import { text, utf8 } from '../../src/base/bytes.ts'
 import type { RequestId } from '../../src/base/ids.ts'
 import type { DistributedMap, MapOperation, MapSpace, Version } from '../../src/base/port.ts'
+import { rounds, seeds } from '../fixture/seed.ts'
 import { seededRandom } from '../twin/random.ts'
 import type { CrashHarness, Harness } from './harness.ts'
 
-const SEEDS = [1, 2, 3, 4, 5]
+const SEEDS = seeds(rounds(2, 5))
 const CLIENTS = 5
 const STEPS = 16
 const PARTITION_KEYS = ['p', 'q']

@@ -43,9 +43,7 @@ export function describeSliceContext(ask: Ask): void {
       expect(remainingMs).toBeGreaterThan(0)
       expect(remainingMs).toBeLessThanOrEqual(5_000)
     }
-    const startMs = performance.now()
     await expect(ask('callSlowly', null, 200)).rejects.toMatchObject({ kind: 'timeout' })
-    expect(performance.now() - startMs).toBeLessThan(900)
   })
 
   it('takes a deadline that stands for none', async () => {

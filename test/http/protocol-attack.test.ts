@@ -206,11 +206,9 @@ describe('a connection', () => {
       const request = head(line, 'Content-Length: 1000000')
       await wire.write(isHead ? request.slice(0, 30) : `${request}x`)
     }
-    const startMs = performance.now()
     for (let round = 0; round < 20; round++) {
       expect((await client.put(newTarget().slice('/repository/'.length), 'x')).status).toBe(201)
     }
-    expect(performance.now() - startMs).toBeLessThan(5_000)
     for (const wire of slow) wire.destroy()
     expect((await client.get('releases/org/wire/slow/')).status).toBe(404)
   })

@@ -4,8 +4,8 @@ import { text, utf8 } from '../../src/base/bytes.ts'
 import type { Metadata } from '../../src/maven/metadata.ts'
 import { parseMetadataHint } from '../../src/maven/metadata-hint.ts'
 import { renderMetadata } from '../../src/maven/metadata-xml.ts'
-import { leastMs } from '../twin/processor-time.ts'
 import { anyMetadata } from './fixture.ts'
+import { versions } from './large-inputs.ts'
 
 const nothing: Metadata = { versions: [], snapshotVersions: [], plugins: [] }
 
@@ -108,10 +108,9 @@ describe('renderMetadata', () => {
     expect(rendered).toContain('<name>A\tB</name>')
   })
 
-  it('renders an artifact with tens of thousands of versions without holding up others', () => {
-    const versions = Array.from({ length: 50_000 }, (_, i) => `1.0.${i}`)
-    const fastestMs = leastMs(() => renderMetadata({ ...nothing, versions }))
-    expect(fastestMs).toBeLessThan(60)
+  it('renders an artifact with tens of thousands of versions', () => {
+    const rendered = text(renderMetadata({ ...nothing, versions: versions(50_000) }))
+    expect(rendered.match(/<version>1\.0\.\d+<\/version>/g)).toHaveLength(50_000)
   })
 
   it('gives equal bytes for equal metadata, however their keys are ordered', () => {

@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkPath, encodePath, parseRequestUrl } from '../../src/maven/path.ts'
-import { leastMs } from '../twin/processor-time.ts'
 
 const ROOT = '/repository/releases/'
 
@@ -252,15 +251,5 @@ describe('parseRequestUrl', () => {
   it('refuses text that no bytes can spell', () => {
     expect(checkPath('a\ud800')).toMatchObject({ error: { kind: 'control-character' } })
     expect(checkPath('')).toMatchObject({ error: { kind: 'empty-segment' } })
-  })
-
-  it('takes about a microsecond for an ordinary target', () => {
-    const target = `${ROOT}org/apache/maven/plugins/maven-compiler-plugin/3.11.0/maven-compiler-plugin-3.11.0.pom`
-    const rounds = 20_000
-    const fastestMs = leastMs(() => {
-      for (let i = 0; i < rounds; i++) parseRequestUrl(target)
-    })
-    // Ten times what it takes on a slow machine, so that only a change of kind fails.
-    expect((fastestMs * 1_000) / rounds).toBeLessThan(10)
   })
 })

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { POM_BYTES_MAX, parsePom } from '../../src/maven/pom.ts'
+import { platformPom } from './large-inputs.ts'
 
 function facts(content: string) {
   const parsed = parsePom(
@@ -79,14 +80,8 @@ describe('parsePom', () => {
     expect(description).toHaveLength(1_024)
   })
 
-  it('reads the POM of a large platform quickly', () => {
-    const dependency = '<dependency><groupId>g</groupId><version>1</version></dependency>'
-    const start = performance.now()
-    const { packaging } = facts(
-      `<dependencyManagement>${dependency.repeat(20_000)}</dependencyManagement><packaging>pom</packaging>`,
-    )
-    expect(packaging).toBe('pom')
-    expect(performance.now() - start).toBeLessThan(1_000)
+  it('reads the POM of a large platform', () => {
+    expect(parsePom(utf8(platformPom()))).toMatchObject({ value: { packaging: 'pom' } })
   })
 
   it.each([

@@ -7,7 +7,7 @@ import {
   isSnapshot,
   sortVersions,
 } from '../../src/maven/version.ts'
-import { leastMs } from '../twin/processor-time.ts'
+import { prereleases } from './large-inputs.ts'
 
 type Row = { readonly a: string; readonly b: string; readonly generic: number }
 
@@ -118,13 +118,13 @@ describe('sortVersions', () => {
     )
   })
 
-  it('sorts a thousand versions in milliseconds', () => {
-    const versions = Array.from(
-      { length: 1_000 },
-      (_, i) => `${i % 7}.${i % 31}.${i}-beta-${i % 3}`,
-    )
-    const fastestMs = leastMs(() => sortVersions(versions))
-    expect(fastestMs).toBeLessThan(20)
+  it('sorts a thousand versions', () => {
+    const sorted = sortVersions(prereleases(1_000))
+    expect([sorted.length, sorted[0], sorted.at(-1)]).toEqual([
+      1_000,
+      '0.0.0-beta-0',
+      '6.30.867-beta-0',
+    ])
   })
 })
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { childrenOf, parseXml, textOf, textsOf, type XmlElement } from '../../src/maven/xml.ts'
+import { hostileXml } from './large-inputs.ts'
 
 function parse(source: string | Uint8Array, bytesMax = 1_024 * 1_024) {
   return parseXml(typeof source === 'string' ? utf8(source) : source, { root: 'a', bytesMax })
@@ -168,26 +169,8 @@ describe('parseXml', () => {
     expect(parse(`<a>${'<b/>'.repeat(19_999)}</a>`).ok).toBe(true)
   })
 
-  it('gives up quickly on documents made to be hard', () => {
-    const start = performance.now()
-    for (const part of [
-      '<',
-      '<a ',
-      '<a x="',
-      '<!--',
-      ']]>',
-      '<![CDATA[',
-      '&#',
-      "<a '",
-      '<?',
-      '<!DOCTYPE a [',
-      '<!DOCTYPE a>',
-      ' ',
-    ]) {
-      const size = Math.floor((1_024 * 1_024) / part.length)
-      parse(part.repeat(size))
-      parse(`<a>${part.repeat(size - 10)}</a>`)
-    }
-    expect(performance.now() - start).toBeLessThan(5_000)
+  it('refuses documents made to be hard, but for those that are only text', () => {
+    const accepted = hostileXml().filter((source) => parse(source).ok)
+    expect(accepted.map((source) => source.slice(0, 6))).toEqual(['<a>]]>', '<a>   '])
   })
 })

@@ -1,6 +1,7 @@
 /** The language of the scenarios. */
 import type { NodeId } from '../../src/base/ids.ts'
 import type { Ballot, Effect, LogRecord } from '../../src/cluster/rabia/index.ts'
+import { rounds, seeds } from '../fixture/seed.ts'
 import { File } from '../twin/disk-tree.ts'
 import { logOf } from './machine.ts'
 import type { LinkConditions } from './network.ts'
@@ -13,7 +14,7 @@ export const [n1, n2, n3, n4, n5, n6, n7] = Array.from(
   (_, i) => `n${i + 1}`,
 ) as NodeId[] as [NodeId, NodeId, NodeId, NodeId, NodeId, NodeId, NodeId]
 
-const SEEDS = [1, 2]
+const SEEDS = seeds(rounds(1, 4))
 
 /** Clients that keep a slot under way nearly all the time. */
 const BUSY = { clients: 6, thinkUs: [20 * MILLISECOND, 200 * MILLISECOND] } as const

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest'
+import { rounds, seeds } from '../fixture/seed.ts'
 import { FAULTS_MIN, SECONDS_MIN, SLOTS_MIN, simulate } from './simulation.ts'
 import { shrink, tryTwice } from './trial.ts'
 
 describe('seeds', () => {
-  for (const seed of [1, 2, 3])
+  for (const seed of seeds(rounds(1, 3)))
     test(`seed ${seed} has a long history without a violation, and has it again`, async () => {
       const { history, failure, replay } = await tryTwice(seed)
       expect(failure, replay).toBeUndefined()

@@ -7,10 +7,11 @@ import { assert } from '../../src/base/assert.ts'
 import type { ConsensusLog } from '../../src/storage/log.disk.ts'
 import type { LogEntry } from '../../src/storage/log-frame.ts'
 import { entry, openLog } from '../conformance/consensus-log.ts'
+import { seeds } from '../fixture/seed.ts'
 import { type DiskCall, DiskTwin, type DiskTwinOptions, failure } from '../twin/disk.ts'
 
 const directory = '/log'
-const SEEDS = [1, 2, 3, 4]
+const SEEDS = seeds(4)
 /** So that both drops of the first life happen in one segment. */
 const SEGMENT_BYTES = 4 * 4_096
 const NEVER = Number.POSITIVE_INFINITY

@@ -3,6 +3,7 @@ import type { Digest, NodeId } from '../../../src/base/ids.ts'
 import type { BlobReplication } from '../../../src/cluster/blob/blob-replication.driver.ts'
 import { entriesOf } from '../../../src/cluster/blob/manifest.ts'
 import { blobOf, blobStoreConformance, inPieces, readAll } from '../../conformance/blob-store.ts'
+import { rounds } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 import { BlobWorld, type BlobWorldOptions, chunkFiles, openOn, rot } from './blob-world.ts'
 
@@ -236,7 +237,9 @@ describe('uploads', () => {
   test('survive connections that break', async () => {
     const random = seededRandom(11)
     const world = await openWorld({ seed: 11, breaks: 0.02, delayMs: 2, waitMs: 20_000 })
-    const blobs = Array.from({ length: 12 }, (_, i) => blobOf(50 + i, 1 + random() * 6 * MIB))
+    const blobs = Array.from({ length: rounds(3, 12) }, (_, i) =>
+      blobOf(50 + i, 1 + random() * 6 * MIB),
+    )
     await Promise.all(
       blobs.map(async ({ bytes }, i) => {
         const name = `n${1 + (i % 3)}`

@@ -1,7 +1,10 @@
-import { expect, test } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import { type QuietSigns, quietPeriod } from '../../../src/cluster/blob/quiet-period.driver.ts'
+import { useVirtualTime } from '../../fixture/virtual-time.ts'
 
 const FAST = { lookMs: 2, staleMs: 5, quietMs: 20 }
+
+beforeEach(useVirtualTime)
 
 /** How long it takes when `signs` tells this of each moment, in ms since the beginning. */
 async function waitedMs(signs: (atMs: number) => QuietSigns): Promise<number> {
@@ -56,10 +59,8 @@ test('it is not quiet when this node has stood still, whatever it knew before', 
   const waiting = waitedMs((atMs) => {
     if (atMs < 15 || hasStood) return signs()
     hasStood = true
-    const untilMs = performance.now() + 60
-    while (performance.now() < untilMs) {
-      // Nothing else runs meanwhile, as in a machine that is paused.
-    }
+    // Nothing else runs meanwhile, as in a machine that is paused.
+    vi.advanceTimersByTime(60)
     return signs()
   })
   expect(await waiting).toBeGreaterThanOrEqual(15 + 60 + 20)

@@ -1,14 +1,18 @@
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { Condition, MapSpace } from '../../../src/base/port.ts'
 import { RECORDS_RETAINED } from '../../../src/cluster/map/replica/history.ts'
 import { RELAY_CHANNEL } from '../../../src/cluster/wire/index.ts'
+import { seeds } from '../../fixture/seed.ts'
+import { useVirtualTime } from '../../fixture/virtual-time.ts'
 import { eventually } from './host-world.ts'
 import { MapWorld, type MapWorldOptions } from './map-world.ts'
 
 let world: MapWorld
 let requestLast = 0
+
+beforeEach(useVirtualTime)
 
 afterEach(async () => {
   await world.stop()
@@ -80,7 +84,7 @@ describe('a failover', () => {
     expect(await read(2, 'k')).toBe('2')
   })
 
-  test.each([1, 2, 3])('makes no write happen twice or not at all, seed %i', async (seed) => {
+  test.each(seeds(3))('makes no write happen twice or not at all, seed %i', async (seed) => {
     await openWorld({ seed, waitMs: 20_000 })
     world.network.delayMs = 2
     let last: Condition = 'absent'

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { seeds } from '../../fixture/seed.ts'
 import { type Exploration, explore } from './replica-explorer.ts'
 
 const SEEDS = 30
@@ -6,7 +7,7 @@ const SEEDS = 30
 /** Names the seed that shows it again. */
 function exploreSeeds(shape: Omit<Exploration, 'seed'>): Record<string, number> {
   const sums: Record<string, number> = {}
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seeds(SEEDS)) {
     try {
       const { counts, ...happened } = explore({ ...shape, seed })
       for (const [name, count] of Object.entries({ ...counts, ...happened })) {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'
+import { SEED } from '../../fixture/seed.ts'
 import { Random } from '../../sim/random.ts'
 import { eventually, HostWorld } from './host-world.ts'
 
@@ -9,8 +10,6 @@ const CLIENTS = 6
 
 /** Seconds of a client's patience, in which the test finds a node that serves. */
 const PATIENCE_MS = 10_000
-
-const SEED = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31))
 
 test(`what is answered stays while nodes die, links are cut and frames are lost (SEED=${SEED})`, async () => {
   const random = new Random(SEED)

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
+import { rounds, SEED } from '../../fixture/seed.ts'
 import { RolesWorld } from './roles-world.ts'
 
 const n1 = 'n1' as NodeId
@@ -11,23 +12,21 @@ const MIB = 1_024 * 1_024
 const [FULL, HARDLY_ANY, ROOM] = [300 * MIB, 450 * MIB, 1_000 * MIB]
 
 /** So many histories a scenario; `SEED=n` runs that one. */
-const SEEDS = 3
+const SEEDS = rounds(1, 3)
 
 /** What happens in a world, and to `victim`, any of its nodes. */
 type Scenario = (world: RolesWorld, victim: NodeId) => Promise<void>
 
 /** Each seed with each number of nodes, after it has run for long enough that all are steady. */
 async function each(scenario: Scenario, counts: readonly number[] = [3, 5]): Promise<void> {
-  const fixed = process.env['SEED']
-  const first = fixed === undefined ? Math.floor(Math.random() * 2 ** 31) : Number(fixed)
-  for (let i = 0; i < (fixed === undefined ? SEEDS : 1); i++) {
+  for (let i = 0; i < SEEDS; i++) {
     for (const count of counts) {
-      const world = new RolesWorld(first + i, count)
+      const world = new RolesWorld(SEED + i, count)
       try {
         expect(await versionAfter(world, 5)).toBe(1)
         await scenario(world, world.random.pick(world.ids))
       } catch (cause) {
-        throw new Error(`SEED=${first + i} (${count} nodes): ${(cause as Error).message}`, {
+        throw new Error(`SEED=${SEED + i} (${count} nodes): ${(cause as Error).message}`, {
           cause,
         })
       }

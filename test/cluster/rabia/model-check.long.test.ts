@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { SEED } from '../../fixture/seed.ts'
 import { check, type Explored, type Model, wander } from './model.ts'
 import { random } from './random.ts'
 
@@ -23,9 +24,8 @@ test.each<[string, Model]>([
 })
 
 test('a slot is safe on random paths of 5 members through 10 phases', () => {
-  const seed = Math.floor(Math.random() * 2 ** 32)
-  report(`5 members, 10 phases, seed ${seed}`, () =>
-    wander({ members: 5, phases: 10 }, random(seed), 1_000, 300),
+  report(`5 members, 10 phases, seed ${SEED}`, () =>
+    wander({ members: 5, phases: 10 }, random(SEED), 1_000, 300),
   )
 })
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { seeds } from '../../fixture/seed.ts'
 import { a, b, c, d, e } from './fixture.ts'
 import { type Soak, soak } from './soak.ts'
 
@@ -22,7 +23,7 @@ test.each<Omit<Soak, 'seed' | 'events'>>([
   { members: [a, b], candidates: [c, d], joiners: [c, d], limits: FEW },
 ])('$members (and $candidates, keeping $limits) agree under random schedules', (cluster) => {
   let slots = 0
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seeds(SEEDS)) {
     const options = { ...cluster, seed, events: EVENTS }
     try {
       slots += soak(options)

@@ -5,11 +5,12 @@ import type { Digest, NodeId } from '../../../src/base/ids.ts'
 import type { Ballot, Batch, Message } from '../../../src/cluster/rabia/index.ts'
 import { batchId } from '../../../src/cluster/rabia/index.ts'
 import { decodeMessage, encodeMessage } from '../../../src/cluster/wire/index.ts'
+import { codePoint } from '../../fixture/unicode.ts'
 import { a, b, Cluster, c } from '../rabia/fixture.ts'
 
 const number = fc.maxSafeNat()
 const positive = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })
-const name = fc.string({ unit: 'binary', minLength: 1, maxLength: 20 })
+const name = fc.string({ unit: codePoint, minLength: 1, maxLength: 20 })
 const node = fc.constantFrom(a, b, c)
 const boot = fc.constantFrom('0f', 'b/c')
 const digest = fc
@@ -21,7 +22,7 @@ const id = fc.tuple(node, boot, number).map((parts) => batchId(...parts))
 const request = fc.record({
   client: name,
   seq: positive,
-  command: fc.string({ unit: 'binary', maxLength: 300 }),
+  command: fc.string({ unit: codePoint, maxLength: 300 }),
 })
 
 const batch: fc.Arbitrary<Batch> = fc

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
+import { SEED } from '../../fixture/seed.ts'
 import { Random } from '../../sim/random.ts'
 import { Arena, type ArenaOptions } from '../arena.ts'
 import { checkHistory } from '../history.ts'
@@ -23,11 +24,9 @@ export async function trial(
   scenario: (trial: Trial) => Promise<void>,
   options: Pick<ArenaOptions, 'launcher'> = {},
 ): Promise<void> {
-  const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31))
-  console.log(`SEED=${seed}`)
-  const arena = await Arena.open({ ...options, seed, founders })
+  const arena = await Arena.open({ ...options, seed: SEED, founders })
   const workload = new Workload({
-    random: new Random(seed).split('workload'),
+    random: new Random(SEED).split('workload'),
     clients: CLIENTS,
     name: 'trial',
     nodes: () => arena.nodes(),

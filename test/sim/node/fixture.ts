@@ -1,13 +1,14 @@
 /** The language of the scenarios of whole nodes. */
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { MapChange } from '../../cluster/map/map-model.ts'
+import { rounds, seeds } from '../../fixture/seed.ts'
 import { Random } from '../random.ts'
 import { SECOND } from '../world.ts'
 import type { MapOutcome } from './coordinator.ts'
 import { PARTITIONS } from './map-clients.ts'
 import { Platform, type PlatformOptions } from './platform.ts'
 
-const SEEDS = [1, 2]
+const SEEDS = seeds(rounds(1, 4))
 
 /** Runs `play` on some seeds, with clients at work and all checkers, and closes; what fails names its seed. */
 export async function onPlatforms(
