@@ -5,7 +5,6 @@ import { BLOB_MUTANTS, REMOVAL_MUTANTS, ROUTING_MUTANTS } from './cluster-list.t
 import { MUTANTS } from './list.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
-import { isItsTurn, TURNS } from './turn.ts'
 
 const ALL = [
   ...MUTANTS,
@@ -26,15 +25,4 @@ test.each(ALL)('"$name" fits the sources', ({ edits }) => {
 
 test('no two mutants have one name', () => {
   expect(new Set(ALL.map(({ name }) => name)).size).toBe(ALL.length)
-})
-
-test('each mutant is tried once in ten commits in a row, and each commit tries some', () => {
-  expect(TURNS).toBe(10)
-  for (const first of [1, 7, 1_234]) {
-    const commits = Array.from({ length: TURNS }, (_, i) => first + i)
-    const tried = commits.map((commit) => ALL.filter(({ name }) => isItsTurn(name, commit)))
-    expect(new Set(tried.flat())).toEqual(new Set(ALL))
-    expect(tried.flat()).toHaveLength(ALL.length)
-    expect(Math.min(...tried.map(({ length }) => length))).toBeGreaterThan(0)
-  }
 })

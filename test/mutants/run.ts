@@ -1,10 +1,9 @@
 /**
  * Puts one deliberate bug at a time into a copy of the shipped sources and shows which property notices; on every core at once.
- * Each copy has to pass the type checker. Fails when a mutant survives.
+ * Each copy has to pass the type checker. Fails unless every mutant is killed: a run that times out is
+ * inconclusive.
  *
- * npm run mutants -- [pattern of names] [--commit N]
- *
- * With `--commit` only those are tried whose turn it is at the commit with this number.
+ * npm run mutants -- [pattern of names]
  */
 import { spawn } from 'node:child_process'
 import {
@@ -18,13 +17,12 @@ import {
 } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { BLOB_MUTANTS, REMOVAL_MUTANTS, ROUTING_MUTANTS } from './cluster-list.ts'
 import { MUTANTS } from './list.ts'
 import type { Mutant } from './mutant.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
-import { isItsTurn } from './turn.ts'
+import { judge, SURVIVED, type Verdict, verdictOfProperties, verdictOfTests } from './verdict.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const COPIED = [
@@ -55,11 +53,11 @@ const SCENARIOS = [
   ['sim/scenario-members', 'sim/scenario-snapshot'],
 ]
 
-/** A mutant that hangs is as dead as one that fails. On a busy machine the tests take a minute without one. */
+/** On a busy machine a check takes a minute without a mutant. */
 const TIMEOUT_MS = 4 * 60_000
 
 /** One line of a terminal. */
-const KILLER_LENGTH_MAX = 110
+const REASON_LENGTH_MAX = 110
 
 /** What is tried on the mutants that are not of consensus; the programs come first. */
 const OTHERS = [
@@ -87,12 +85,7 @@ const OTHERS = [
   },
 ] as const
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { commit: { type: 'string' } },
-})
-const pattern = new RegExp(positionals[0] ?? '')
-const { commit } = values
+const pattern = new RegExp(process.argv[2] ?? '')
 
 const ALL = [...MUTANTS, ...OTHERS.flatMap(({ mutants }) => mutants)]
 for (const { name, edits } of ALL) {
@@ -102,19 +95,21 @@ for (const { name, edits } of ALL) {
   }
 }
 const withoutMutant = await Promise.all(
-  [REPLICATION, CONSENSUS].map((program) => killedBy(ROOT, [program])),
+  [REPLICATION, CONSENSUS].map((program) => tryProperties(ROOT, [program])),
 )
 for (const found of withoutMutant) {
   // It would count as the death of every mutant.
-  if (found !== undefined) throw new Error(`without a mutant: ${found}`)
+  if (found.kind !== 'survived') throw new Error(`without a mutant: ${found.reason}`)
 }
-const wanted = ALL.filter(({ name }) => pattern.test(name) && (!commit || isItsTurn(name, +commit)))
+const wanted = ALL.filter(({ name }) => pattern.test(name))
 const width = Math.max(...wanted.map(({ name }) => name.length))
 const waiting = [...wanted.entries()]
-let survivors = 0
+const counts = { killed: 0, survived: 0, inconclusive: 0 }
 await Promise.all(Array.from({ length: availableParallelism() }, tryAll))
-console.log(`${wanted.length - survivors} of ${wanted.length} mutants killed`)
-if (survivors > 0 || wanted.length === 0) process.exitCode = 1
+console.log(
+  `${counts.killed} killed, ${counts.survived} survived, ${counts.inconclusive} inconclusive`,
+)
+if (counts.killed < wanted.length || wanted.length === 0) process.exitCode = 1
 
 /** Tries one mutant after the other, in a copy of its own. */
 async function tryAll(): Promise<void> {
@@ -127,19 +122,24 @@ async function tryAll(): Promise<void> {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const [i, mutant] = next
       const begin = performance.now()
-      const killer = await killerOf(mutant, directory)
+      const verdict = await tryMutant(mutant, directory)
       const seconds = ((performance.now() - begin) / 1_000).toFixed(1).padStart(5)
       const number = String(i + 1).padStart(2)
-      console.log(`${number}  ${mutant.name.padEnd(width)}  ${seconds} s  ${killer ?? 'SURVIVES'}`)
-      if (killer === undefined) survivors++
+      console.log(`${number}  ${mutant.name.padEnd(width)}  ${seconds} s  ${describe(verdict)}`)
+      counts[verdict.kind]++
     }
   } finally {
     rmSync(directory, { recursive: true })
   }
 }
 
-/** The property that notices the mutant, or undefined. */
-async function killerOf(mutant: Mutant, directory: string): Promise<string | undefined> {
+function describe(verdict: Verdict): string {
+  if (verdict.kind === 'survived') return 'SURVIVES'
+  const reason = verdict.reason.slice(0, REASON_LENGTH_MAX)
+  return verdict.kind === 'killed' ? reason : `INCONCLUSIVE: ${reason}`
+}
+
+async function tryMutant(mutant: Mutant, directory: string): Promise<Verdict> {
   const originals = new Map<string, string>()
   try {
     for (const { file, find, put } of mutant.edits) {
@@ -154,41 +154,35 @@ async function killerOf(mutant: Mutant, directory: string): Promise<string | und
     const check = ['node_modules/typescript/bin/tsc', '--noEmit', '-p', 'tsconfig.mutants.json']
     const { status, output } = await run(directory, check)
     if (status !== 0) throw new Error(`${mutant.name} is no program:\n${output}`)
-    const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
-    if (other === undefined) {
-      let killer = await killedByProperty(mutant, directory)
-      for (const names of SCENARIOS) killer ??= await killedByScenario(names, directory)
-      return killer
-    }
-    const { program, tests } = other
-    const killer = program && (await killedBy(directory, [program]))
-    return killer ?? (await killedByScenario(tests, directory))
+    return await judge(checksOf(mutant, directory))
   } finally {
     for (const [path, source] of originals) writeFileSync(path, source)
   }
 }
 
-async function killedByProperty(mutant: Mutant, directory: string): Promise<string | undefined> {
-  const scope = mutant.edits.some(({ file }) => /slot|electorate/.test(file)) ? 'slot' : 'log'
-  return killedBy(directory, [CONSENSUS, scope])
+/** The cheap ones first. */
+function checksOf(mutant: Mutant, directory: string): (() => Promise<Verdict>)[] {
+  const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
+  if (other === undefined) {
+    const scope = mutant.edits.some(({ file }) => /slot|electorate/.test(file)) ? 'slot' : 'log'
+    const scenarios = SCENARIOS.map((names) => () => tryScenarios(names, directory))
+    return [() => tryProperties(directory, [CONSENSUS, scope]), ...scenarios]
+  }
+  const { program, tests } = other
+  const scenarios = () => tryScenarios(tests, directory)
+  return program ? [() => tryProperties(directory, [program]), scenarios] : [scenarios]
 }
 
-/** What the properties in that program say. */
-async function killedBy(
-  directory: string,
-  command: readonly string[],
-): Promise<string | undefined> {
+async function tryProperties(directory: string, command: readonly string[]): Promise<Verdict> {
   const { status, output } = await run(directory, command)
-  if (status === null) return 'properties: no end to them'
-  if (status !== 0) return 'properties: the run itself fails'
-  return output.trim().slice(0, KILLER_LENGTH_MAX) || undefined
+  return verdictOfProperties(status, output)
 }
 
-async function killedByScenario(
+async function tryScenarios(
   names: readonly string[],
   directory: string,
   report = join(directory, 'report.json'),
-): Promise<string | undefined> {
+): Promise<Verdict> {
   const files = names.map((name) => `/${name}.test.ts`)
   // Another mutant's may be there still.
   rmSync(report, { force: true })
@@ -198,24 +192,21 @@ async function killedByScenario(
   ]
   const command = ['node_modules/vitest/vitest.mjs', 'run', ...options, ...files]
   const { status } = await run(directory, command)
-  if (status === 0) return undefined
-  if (status === null) return 'scenarios: no end to them'
-  if (!existsSync(report)) {
-    const found = directory === ROOT ? 'no report' : await killedByScenario(names, ROOT, report)
-    if (found !== undefined) throw new Error(`${names} without a mutant: ${found}`)
-    return 'scenarios: the run itself fails'
-  }
-  const { testResults } = JSON.parse(readFileSync(report, 'utf8')) as Report
-  const failed = testResults.flatMap((file) => file.assertionResults)
-  const title = failed.find((result) => result.status === 'failed')?.title
-  if (title === undefined) throw new Error('the scenarios do not run at all')
-  return `scenario: ${title}`.slice(0, KILLER_LENGTH_MAX)
+  if (status === 0) return SURVIVED
+  if (status === null) return { kind: 'inconclusive', reason: 'the scenarios timed out' }
+  if (existsSync(report)) return verdictOfTests(JSON.parse(readFileSync(report, 'utf8')))
+  if (directory === ROOT) throw new Error(`${names} leave no report without a mutant`)
+  const clean = await tryScenarios(names, ROOT, report)
+  if (clean.kind !== 'survived') throw new Error(`${names} without a mutant: ${clean.reason}`)
+  return { kind: 'killed', reason: 'scenarios: the run itself fails' }
 }
 
 /** Runs a program of Node's in the directory. */
 function run(directory: string, command: readonly string[]): Promise<Ended> {
   // A report that somebody else waits for must not get the failures that are wanted here.
-  const { AETHER_TEST_REPORT: _, ...env } = process.env
+  const { AETHER_TEST_REPORT: _, ...inherited } = process.env
+  // All rounds, and the seeds that are known to find the mutants.
+  const env = { ...inherited, AETHER_TEST_ALL: '1', SEED: '1' }
   const child = spawn(process.execPath, command, {
     cwd: directory,
     env,
@@ -235,9 +226,3 @@ function run(directory: string, command: readonly string[]): Promise<Ended> {
 
 /** The status is null when there was no end in time, or a signal. */
 type Ended = { readonly status: number | null; readonly output: string }
-
-type Report = {
-  readonly testResults: readonly {
-    readonly assertionResults: readonly { readonly title: string; readonly status: string }[]
-  }[]
-}
