@@ -1,40 +1,65 @@
-// Prints `N passed, N failed` for the reports (vitest's JSON) in a directory. Arguments: the exit status of the run, the
-// directory. Exits with 1 when the run claims success and the reports do not bear it out.
-import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+// Prints each step's time, every failure, and last `N passed, N failed`; exits with 1 after a
+// failure. The argument is a directory with the list of steps and their reports in vitest's JSON.
+import { existsSync, readFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 
-const [status, directory] = process.argv.slice(2)
-const reports = readdirSync(directory).map((name) => {
-  return { name, ...JSON.parse(readFileSync(join(directory, name), 'utf8')) }
-})
+/** Steps that prove nothing unless tests have run. */
+const TEST_STEPS = ['unit', 'tagged', 'containers']
 
-let passed = 0
-let failed = 0
-for (const report of reports) {
-  passed += report.numPassedTests
-  failed += report.numFailedTests
-  // A file that cannot be loaded has failed without a test of its own.
-  failed += report.testResults.filter(
-    (file) =>
-      file.status === 'failed' && !file.assertionResults.some((test) => test.status === 'failed'),
-  ).length
+/** The exit code of `timeout` when the limit was reached. */
+const TIMED_OUT = 124
+
+const [directory] = process.argv.slice(2)
+const steps = readFileSync(join(directory, 'steps'), 'utf8').trim().split('\n').map(readStep)
+const failures = steps.flatMap((step) => step.failures.map((text) => `${step.name}: ${text}`))
+
+print('\n== summary')
+for (const { name, seconds, failures } of steps) {
+  print(`${name.padEnd(20)}${duration(seconds)}  ${failures.length === 0 ? 'ok' : 'FAILED'}`)
+}
+print(`${'total'.padEnd(20)}${duration(sum('seconds'))}`)
+for (const failure of failures) print(`FAILED ${failure}`)
+if (failures.length > 0 && process.env.SEED) print(`SEED=${process.env.SEED} replays this run`)
+print(`${sum('passed')} passed, ${failures.length} failed`)
+process.exitCode = failures.length === 0 ? 0 : 1
+
+function readStep(line) {
+  const [name, status, seconds] = line.split(' ')
+  const path = join(directory, `${name}.json`)
+  const files = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')).testResults : []
+  const tests = files.flatMap((file) => file.assertionResults)
+  const passed = tests.filter((test) => test.status === 'passed').length
+  const failures = files.flatMap((file) => failuresIn(file, name))
+  if (failures.length === 0) {
+    if (Number(status) === TIMED_OUT) failures.push('reached its time limit')
+    else if (status !== '0') failures.push(`exit code ${status}`)
+    else if (passed === 0 && TEST_STEPS.includes(name)) failures.push('no test ran')
+  }
+  return { name, seconds: Number(seconds), passed, failures }
 }
 
-// What these need is there or was brought: none of their tests has a reason not to run.
-for (const suite of status === '0' ? ['clients', 'platform', 'containers'] : []) {
-  const report = reports.find(({ name }) => name === `${suite}.json`)
-  if (report === undefined) failed += complain(`the suite ${suite} left no report`)
-  else if (report.numPassedTests === 0) failed += complain(`no test of the suite ${suite} ran`)
-  else if (report.numPendingTests > 0)
-    failed += complain(`${report.numPendingTests} tests of the suite ${suite} were skipped`)
+function failuresIn({ name, status, assertionResults }, step) {
+  const file = relative('.', name)
+  const failed = assertionResults.filter((test) => test.status === 'failed')
+  if (status === 'failed' && failed.length === 0) return [`${file} failed outside of its tests`]
+  // What these tests need was installed, so none has a reason not to run.
+  const isRequired = (test) =>
+    step === 'containers' || (step === 'tagged' && test.tags?.includes('ci'))
+  const skipped = assertionResults.filter((test) => test.status === 'skipped' && isRequired(test))
+  return [
+    ...failed.map((test) => `${file}: ${test.fullName}`),
+    ...skipped.map((test) => `${file}: ${test.fullName} was skipped`),
+  ]
 }
-if (status !== '0' && failed === 0)
-  failed += complain('a step failed that is not a test; see above')
 
-process.stdout.write(`${passed} passed, ${failed} failed\n`)
-process.exitCode = failed === 0 ? 0 : 1
+function sum(field) {
+  return steps.reduce((total, step) => total + step[field], 0)
+}
 
-function complain(text) {
-  process.stderr.write(`${text}\n`)
-  return 1
+function duration(seconds) {
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`.padStart(6)
+}
+
+function print(line) {
+  process.stdout.write(`${line}\n`)
 }

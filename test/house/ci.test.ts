@@ -1,3 +1,4 @@
+/** The scripts in `.ci`, with `npm`, `docker` and the tools replaced by scripts that do as they are told. */
 import { execFile } from 'node:child_process'
 import {
   cpSync,
@@ -10,217 +11,178 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 
 const ROOT = join(import.meta.dirname, '../..')
 
-/** What an `npm run` of a step does: leaves a report, if any, and ends. */
-type Step = { readonly report?: object; readonly exitCode?: number }
+const STEPS = ['tools', 'install', 'lint', 'types', 'unused', 'unit', 'tagged']
 
-const CHECK: Step = { report: report({ passed: 40, skipped: 2 }) }
-const LONG: Step = { report: report({ passed: 3 }) }
-const CLIENTS: Step = { report: report({ passed: 2 }) }
-const PLATFORM: Step = { report: report({ passed: 4 }) }
-const CONTAINERS: Step = { report: report({ passed: 8 }) }
-const ALL: Steps = {
-  check: CHECK,
-  long: LONG,
-  clients: CLIENTS,
-  platform: PLATFORM,
-  containers: CONTAINERS,
+/** What `npm` does for arguments that match the key: it leaves a report, if any, and ends. */
+const GREEN = {
+  test: { report: report({ passed: 40, skipped: 2 }) },
+  '*test:tagged': { report: report({ passed: 5, skipped: 9 }) },
+  '*vitest*': { report: report({ passed: 60 }) },
+  '*test:containers*': { report: report({ passed: 8 }) },
 }
 
-test('sums the tests of all suites', async () => {
-  expect(await runCi(ALL)).toMatchObject({
-    exitCode: 0,
-    lastLine: '57 passed, 0 failed',
-    engine: [],
+describe('.ci/run', () => {
+  test('prints the time of each step, and sums the tests', async () => {
+    const { exitCode, summary } = await run(['.ci/run'])
+    expect(exitCode).toBe(0)
+    expect(summary.map((line) => line.replace(/ +\d+:\d\d/, ''))).toEqual([
+      ...STEPS.map((name) => `${name}  ok`),
+      'total',
+      '45 passed, 0 failed',
+    ])
+  })
+
+  test('uses the fixed seed, whatever its surroundings say', async () => {
+    const { calls } = await run(['.ci/run'], { env: { SEED: '9', AETHER_TEST_ALL: '1' } })
+    expect(calls).toContain('SEED= ALL= test')
+  })
+
+  test('runs all steps after a failure, and names every failure', async () => {
+    const npm = {
+      '*biome*': { exitCode: 1 },
+      test: { report: report({ passed: 38, failed: 2 }), exitCode: 1 },
+    }
+    const { exitCode, summary } = await run(['.ci/run'], { npm })
+    expect(exitCode).toBe(1)
+    expect(summary.slice(-4)).toEqual([
+      'FAILED lint: exit code 1',
+      'FAILED unit: a.test.ts: failed 1',
+      'FAILED unit: a.test.ts: failed 2',
+      '43 passed, 3 failed',
+    ])
+  })
+
+  test.each([
+    ['npm ci fails', { ci: { exitCode: 1 } }, 'install: exit code 1'],
+    ['a step hangs', { test: { exitCode: 124 } }, 'unit: reached its time limit'],
+    ['a suite leaves no report', { '*test:tagged': {} }, 'tagged: no test ran'],
+    ['no test runs', { test: { report: report({}) } }, 'unit: no test ran'],
+    [
+      'a test file cannot be loaded',
+      { test: { report: report({ passed: 1, isBroken: true }), exitCode: 1 } },
+      'unit: a.test.ts failed outside of its tests',
+    ],
+    [
+      'a tagged test is skipped',
+      { '*test:tagged': { report: report({ passed: 1, skipped: 1, tags: ['ci'] }) } },
+      'tagged: a.test.ts: skipped 1 was skipped',
+    ],
+  ])('fails when %s', async (_case, npm, failure) => {
+    const { exitCode, summary } = await run(['.ci/run'], { npm })
+    expect(exitCode).toBe(1)
+    expect(summary.slice(-2)).toEqual([`FAILED ${failure}`, expect.stringMatching(/, 1 failed$/)])
   })
 })
 
-const OF_COMMIT_57 = ['run sim -- --seeds 100 --seed 5701', 'run mutants -- --commit 57']
+describe('npm run test:all', () => {
+  const stepsOf = (summary: string[]) => summary.slice(0, -2).map((line) => line.split(' ')[0])
 
-test.each<[History, readonly string[]]>([
-  ['whole', OF_COMMIT_57],
-  ['shallow', OF_COMMIT_57],
-  ['unknown', ['run sim -- --seeds 100 --seed 1', 'run mutants --']],
-])(
-  'tries what it is the turn of, and all mutants if that is unknown: %s',
-  async (history, rotation) => {
-    expect(await runCi(ALL, { history })).toMatchObject({ exitCode: 0, rotation })
-  },
-)
+  test('runs everything with all rounds, and with another seed each time', async () => {
+    const [first, second] = await Promise.all([run(['.ci/all']), run(['.ci/all'])])
+    expect(stepsOf(first.summary).join(' ')).toBe(
+      'compile tests rules sim nemesis-control nemesis-repository mutants containers',
+    )
+    expect(first.summary.at(-1)).toBe('68 passed, 0 failed')
+    expect(first.calls[1]).toMatch(/^SEED=(\d+) ALL=1 .*--sequence.seed \1 /)
+    expect(first.calls[1]).not.toBe(second.calls[1])
+  })
 
-test('runs a Docker engine of its own while it needs one, if none is reachable', async () => {
-  const ran = await runCi(ALL, { engine: 'startable' })
-  expect(ran).toMatchObject({ exitCode: 0, lastLine: '57 passed, 0 failed' })
-  expect(ran.engine).toEqual([expect.stringContaining('started --host unix:///'), 'stopped'])
+  test.each([
+    ['test/maven', ['compile', 'tests']],
+    ['./test/sim/', ['compile', 'tests', 'sim']],
+  ])('runs only what belongs to %s', async (folder, steps) => {
+    const { summary, calls } = await run(['.ci/all', folder], { env: { SEED: '9' } })
+    expect(stepsOf(summary)).toEqual(steps)
+    expect(calls[1]).toMatch(/^SEED=9 .* test\/(maven|sim)\/$/)
+  })
+
+  test('refuses a folder that does not exist, and names those that do', async () => {
+    const ran = await run(['.ci/all', 'test/mavn'])
+    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('test/maven/') })
+  })
+
+  test('fails when a test with containers is skipped', async () => {
+    const npm = { '*test:containers*': { report: report({ passed: 7, skipped: 1 }) } }
+    expect((await run(['.ci/all'], { npm })).summary.at(-1)).toBe('67 passed, 1 failed')
+  })
 })
 
-test('starts the engine with less when it does not start with all', async () => {
-  const ran = await runCi(ALL, { engine: 'without-layers' })
-  expect(ran).toMatchObject({ exitCode: 0, lastLine: '57 passed, 0 failed' })
-  expect(ran.engine.map((line) => line.split(' ')[0])).toEqual(['failed', 'started', 'stopped'])
+describe('.ci/with-docker', () => {
+  test.each([
+    ['reachable', 0, []],
+    ['startable', 0, ['started', 'stopped']],
+    ['without-layers', 0, ['failed', 'started', 'stopped']],
+    ['broken', 1, ['failed', 'failed', 'failed', 'failed']],
+  ])('with an engine that is %s', async (engine, exitCode, calls) => {
+    const ran = await run(['.ci/with-docker', 'docker', 'version'], { engine })
+    expect(ran).toMatchObject({ exitCode, calls })
+  })
+
+  test('ends as its command does, and stops the engine', async () => {
+    const ran = await run(['.ci/with-docker', 'sh', '-c', 'exit 7'], { engine: 'startable' })
+    expect(ran).toMatchObject({ exitCode: 7, calls: ['started', 'stopped'] })
+  })
 })
 
-test('fails when no engine is reachable and none starts', async () => {
-  const ran = await runCi(ALL, { engine: 'broken' })
-  expect(ran).toMatchObject({ exitCode: 1, lastLine: '49 passed, 1 failed' })
-})
-
-test.each<[string, Partial<Steps>, string]>([
-  ['npm ci fails', { install: { exitCode: 1 } }, '0 passed, 1 failed'],
-  ['the linter fails', { check: { exitCode: 1 } }, '0 passed, 1 failed'],
-  [
-    'tests of the gate fail',
-    { check: { report: report({ passed: 37, failed: 3 }), exitCode: 1 } },
-    '37 passed, 3 failed',
-  ],
-  [
-    'a long proof fails',
-    { long: { report: report({ passed: 2, failed: 1 }), exitCode: 1 } },
-    '42 passed, 1 failed',
-  ],
-  [
-    'a test with a client fails',
-    { clients: { report: report({ passed: 1, failed: 1 }), exitCode: 1 } },
-    '44 passed, 1 failed',
-  ],
-  [
-    'a test file cannot be loaded',
-    { clients: { report: report({ passed: 1, broken: 1 }), exitCode: 1 } },
-    '44 passed, 1 failed',
-  ],
-  [
-    'a test with a client is skipped',
-    { clients: { report: report({ passed: 1, skipped: 1 }) } },
-    '56 passed, 1 failed',
-  ],
-  ['the suite with clients leaves no report', { clients: {} }, '55 passed, 1 failed'],
-  ['the suite with containers leaves no report', { containers: {} }, '49 passed, 1 failed'],
-  ['no test with containers runs', { containers: { report: report({}) } }, '49 passed, 1 failed'],
-  [
-    'a test with containers is skipped',
-    { containers: { report: report({ passed: 7, skipped: 1 }) } },
-    '56 passed, 1 failed',
-  ],
-  ['the image cannot be built', { containers: { exitCode: 1 } }, '49 passed, 1 failed'],
-])('fails when %s', async (_case, steps, lastLine) => {
-  const ran = await runCi({ ...ALL, ...steps })
-  expect(ran.lastLine).toBe(lastLine)
-  expect(ran.exitCode).not.toBe(0)
-})
-
-type Steps = {
-  readonly install?: Step
-  readonly check: Step
-  readonly long: Step
-  readonly clients: Step
-  readonly platform: Step
-  readonly containers: Step
-}
-
-/** Whether a Docker engine is reachable, or starts, or starts when it need not put file systems into layers. */
-type Engine = 'reachable' | 'startable' | 'without-layers' | 'broken'
-
-/** What the clone has of the commits; the rest may be there to be fetched. */
-type History = 'whole' | 'shallow' | 'unknown'
-
-type Machine = { readonly engine?: Engine; readonly history?: History }
-
-/**
- * Runs `.ci/run` in a directory in which `npm`, `javac`, `docker` and all else are scripts that do as they are told. `engine` is
- * what became of `dockerd`, line by line, and `rotation` what was asked of the proofs that are others at each commit.
- */
-async function runCi(steps: Steps, { engine = 'reachable', history = 'whole' }: Machine = {}) {
+/** `calls` has a line for each call of `npm`, and for each start and end of `dockerd`. */
+async function run(
+  [command, ...args]: string[],
+  { npm = {}, env = {}, engine = 'reachable' } = {},
+) {
   const root = mkdtempSync(join(tmpdir(), 'aether-ci-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   cpSync(join(ROOT, '.ci'), join(root, '.ci'), { recursive: true })
-  const script = (name: string, text: string) => {
-    mkdirSync(join(root, 'bin'), { recursive: true })
+  for (const folder of ['bin', 'test/maven', 'test/sim']) {
+    mkdirSync(join(root, folder), { recursive: true })
+  }
+  const script = (name: string, text: string) =>
     writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
-  }
-  const action = ({ report, exitCode = 0 }: Step = {}) => {
-    const leave = report && `echo '${JSON.stringify(report)}' > "$AETHER_TEST_REPORT"; `
-    return `${leave ?? ''}exit ${exitCode}`
-  }
-  script('javac', '')
-  script('mvn', '')
-  script('gradle', '')
-  script('chromium', '')
-  const whole = join(root, 'whole')
-  if (history === 'whole') writeFileSync(whole, '')
+  const log = join(root, 'calls.log')
+  const cases = Object.entries({ ...GREEN, ...npm }).map(([pattern, { report, exitCode = 0 }]) => {
+    const leave = report ? `echo '${JSON.stringify(report)}' > "$AETHER_TEST_REPORT"; ` : ''
+    return `${pattern}) ${leave}exit ${exitCode} ;;`
+  })
   script(
-    'git',
-    `case "$*" in
-      'rev-parse --is-shallow-repository') [ -e ${whole} ] && echo false || echo true ;;
-      'fetch --quiet --unshallow') [ ${history} = shallow ] && touch ${whole} ;;
-      'rev-list --count --first-parent HEAD') [ -e ${whole} ] && echo 57 || echo 1 ;;
-      *) exit 8 ;;
-    esac`,
+    'npm',
+    `echo "SEED=$SEED ALL=$AETHER_TEST_ALL $*" >> ${log}
+    case "$*" in ${cases.join('\n')} esac`,
   )
-  const rotation = join(root, 'rotation.log')
-  const log = join(root, 'engine.log')
+  script('sudo', 'shift; exec "$@"')
+  writeFileSync(join(root, '.ci/install-tools'), '#!/bin/sh\n')
   script('docker', engine === 'reachable' ? 'exit 0' : `[ -e ${root}/engine.up ]`)
   script(
     'dockerd',
-    `fail() { echo "failed $*" >> ${log}; exit 1; }
+    `fail() { echo failed >> ${log}; exit 1; }
     case "${engine} $*" in
-      broken*) fail "$@" ;;
+      broken*) fail ;;
       *storage-driver=vfs*) ;;
-      without-layers*) fail "$@" ;;
+      without-layers*) fail ;;
     esac
     trap 'rm ${root}/engine.up; echo stopped >> ${log}; exit 0' TERM
-    echo "started $*" >> ${log}
+    echo started >> ${log}
     touch ${root}/engine.up
     while :; do sleep 0.05; done`,
   )
-  script(
-    'npm',
-    `case "$*" in
-      ci) ${action(steps.install)} ;;
-      'run check') ${action(steps.check)} ;;
-      'exec -- vitest run --project long') ${action(steps.long)} ;;
-      'exec -- vitest run --project clients') [ "$AETHER_REQUIRE_CLIENTS" = 1 ] || exit 9; ${action(steps.clients)} ;;
-      'exec -- vitest run --project containers') docker version || exit 7; ${action(steps.containers)} ;;
-      'run sim '* | 'run mutants '*) echo "$*" >> ${rotation} ;;
-      'exec -- vitest run --project platform') ${action(steps.platform)} ;;
-      'exec -- vitest run --project cluster' | 'exec -- node '*) exit 0 ;;
-      *) exit 8 ;;
-    esac`,
-  )
   const PATH = [join(root, 'bin'), dirname(process.execPath), process.env['PATH']].join(delimiter)
-  const linesOf = (path: string) =>
-    existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n') : []
-  return new Promise<Run>((resolve) => {
-    execFile(join(root, '.ci/run'), { env: { ...process.env, PATH } }, (error, stdout) => {
-      resolve({
-        exitCode: error === null ? 0 : Number(error.code ?? 1),
-        lastLine: stdout.trimEnd().split('\n').at(-1),
-        engine: linesOf(log),
-        rotation: linesOf(rotation),
-      })
-    })
+  const { exitCode, stdout, stderr } = await new Promise((resolve) => {
+    execFile(join(root, command), args, { env: { PATH, ...env } }, (error, stdout, stderr) =>
+      resolve({ exitCode: error?.code ?? 0, stdout, stderr }),
+    )
   })
+  const summary = stdout.split('== summary\n')[1]?.trimEnd().split('\n') ?? []
+  const calls = existsSync(log) ? readFileSync(log, 'utf8').trimEnd().split('\n') : []
+  return { exitCode, stderr, summary, calls }
 }
 
-type Run = {
-  readonly exitCode: number
-  readonly lastLine: string | undefined
-  readonly engine: readonly string[]
-  readonly rotation: readonly string[]
-}
-
-function report({ passed = 0, failed = 0, skipped = 0, broken = 0 }): object {
-  const failure = { status: 'failed', assertionResults: [{ status: 'failed' }] }
-  return {
-    numPassedTests: passed,
-    numFailedTests: failed,
-    numPendingTests: skipped,
-    testResults: [
-      { status: 'passed', assertionResults: [{ status: 'passed' }] },
-      ...Array.from({ length: failed }, () => failure),
-      ...Array.from({ length: broken }, () => ({ status: 'failed', assertionResults: [] })),
-    ],
-  }
+/** Of one file, as vitest writes it. */
+function report({ passed = 0, failed = 0, skipped = 0, isBroken = false, tags = [] }) {
+  const assertionResults = Object.entries({ passed, failed, skipped }).flatMap(([status, count]) =>
+    Array.from({ length: count }, (_, at) => ({ status, fullName: `${status} ${at + 1}`, tags })),
+  )
+  const status = failed > 0 || isBroken ? 'failed' : 'passed'
+  return { testResults: [{ name: 'a.test.ts', status, assertionResults }] }
 }
