@@ -95,7 +95,7 @@ const TARGETS: Readonly<Record<string, string>> = {
   'a prefix with an escape': '/%72epository/releases/canary.jar',
   'a prefix in capitals': '/REPOSITORY/releases/canary.jar',
   'a prefix behind a parent': '/x/../repository/releases/canary.jar',
-  'a prefix behind two slashes': '//repository/releases/canary.jar',
+  'a parent behind two slashes': '//repository/releases/../infra/canary.jar',
   'a prefix behind a backslash': '\\repository\\releases\\canary.jar',
   'a URL of somewhere else': 'http://169.254.169.254/repository/releases/canary.jar',
   'a URL of a file': 'file:///etc/passwd',

@@ -35,6 +35,19 @@ it('serves below the prefix what it serves without, and leads nobody out of it',
   expect(page.body.toString()).toContain('up at https://mirror.example/tools/maven\n')
 })
 
+it('serves clients whose base URL ends with a slash, with the same rights', async () => {
+  const headers = { Authorization: `Bearer ${server.token}` }
+  const jar = JAR.replaceAll('1.0', '2.0')
+  expect((await client.send('PUT', `//${jar}`, { body: 'y' })).status).toBe(401)
+  expect((await client.send('PUT', `//${jar}`, { headers, body: 'y' })).status).toBe(201)
+  for (const path of [`/${jar}`, `//${jar}`, `/tools/maven//${jar}`]) {
+    expect((await client.send('GET', path, { headers })).body.toString()).toBe('y')
+    expect((await client.send('GET', path)).status).toBe(401)
+  }
+  expect((await client.send('GET', '//health/ready')).status).toBe(200)
+  expect((await client.send('GET', '//metrics')).status).toBe(401)
+})
+
 it('answers probes with the prefix and without, and nothing more without a token', async () => {
   for (const path of ['/health/ready', '/tools/maven/health/ready']) {
     expect((await client.send('GET', path)).status).toBe(200)

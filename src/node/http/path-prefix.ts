@@ -1,4 +1,18 @@
 /**
+ * The target as the node routes it: without `prefix`, and with one slash in front. A base URL that
+ * ends with a slash, joined with a path that begins with one, gives `//repository/…`.
+ */
+export function routedTarget(target: string, prefix: string): string {
+  const merged = withOneLeadingSlash(target)
+  return prefix === '' ? merged : withOneLeadingSlash(withoutPrefix(merged, prefix))
+}
+
+function withOneLeadingSlash(target: string): string {
+  if (target[0] === '/' && target[1] !== '/') return target
+  return target.replace(/^(https?:\/\/[^/?#]*)?\/{2,}(?=[^/?])/i, '$1/')
+}
+
+/**
  * Removes `prefix` from a request target, as it comes from a proxy that keeps the prefix. Other targets stay the same, such as
  * those of direct health checks. Nothing is decoded.
  */

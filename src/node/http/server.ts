@@ -19,7 +19,7 @@ import { connectionLimit } from './connection-limit.ts'
 import { Connections, SILENT_MS } from './connections.ts'
 import { HttpExchange } from './exchange.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
-import { withoutPrefix } from './path-prefix.ts'
+import { routedTarget } from './path-prefix.ts'
 import { RETRY_SOON } from './refusal.ts'
 import type { TlsIdentity } from './tls.ts'
 
@@ -193,7 +193,7 @@ export class HttpServer {
     // `*` means the server as a whole (RFC 9110 §9.3.7).
     if (method === 'OPTIONS' && request.url === '*') request.url = '/'
     // Here and for all that follow.
-    request.url = withoutPrefix(request.url ?? '', this.#parts.pathPrefix)
+    request.url = routedTarget(request.url ?? '', this.#parts.pathPrefix)
     const { path, authority } = splitTarget(request.url)
     const violation = violationOf(request)
     if (violation !== undefined) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withoutPrefix } from '../../../src/node/http/path-prefix.ts'
+import { routedTarget, withoutPrefix } from '../../../src/node/http/path-prefix.ts'
 
 test.each([
   ['/maven/repository/releases/a.jar', '/repository/releases/a.jar'],
@@ -14,4 +14,14 @@ test.each([
 ])('%s is %s', (target, expected) => {
   expect(withoutPrefix(target, '/maven')).toBe(expected)
   expect(withoutPrefix(target, '')).toBe(target)
+})
+
+test.each([
+  ['//repository/releases/a//b.jar', '', '/repository/releases/a//b.jar'],
+  ['///api/v1/status?a=//b', '', '/api/v1/status?a=//b'],
+  ['http://a//repository/', '', 'http://a/repository/'],
+  ['http://a/repository//b', '', 'http://a/repository//b'],
+  ['//maven//repository/', '/maven', '/repository/'],
+])('%s below the prefix %j is routed as %s', (target, prefix, expected) => {
+  expect(routedTarget(target, prefix)).toBe(expected)
 })
