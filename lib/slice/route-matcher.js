@@ -4,16 +4,18 @@ import { decoded } from './request-parts.js'
 /** Finds the route of a request as the router does: the most specific one, in whatever order they were registered. */
 export class RouteMatcher {
   #patterns
+  #hasHosts
 
   constructor(routes) {
     this.#patterns = routes.map(patternOf).sort((a, b) => (a.rank < b.rank ? -1 : 1))
+    this.#hasHosts = routes.some(({ host }) => host !== undefined)
   }
 
   /**
    * Undefined when there is no route for the request. Never rejects: `failed` is told of errors that are not for the client.
    */
   answer(request, failed) {
-    const { method, host, path } = partsOf(request)
+    const { method, host, path } = partsOf(request, this.#hasHosts)
     const found = this.#patterns.find(
       (pattern) => takes(pattern.route.method, method) && matches(pattern, host, path),
     )
@@ -22,7 +24,7 @@ export class RouteMatcher {
 
   /** For a request without a route. */
   refuse(request) {
-    const { host, path } = partsOf(request)
+    const { host, path } = partsOf(request, this.#hasHosts)
     const there = this.#patterns.filter((pattern) => matches(pattern, host, path))
     if (there.length === 0) return problem(404, `Nothing is registered for ${path}.`)
     const methods = METHODS.filter((it) => there.some(({ route }) => takes(route.method, it)))
@@ -38,9 +40,10 @@ function patternOf(route) {
   const path = route.path.replace(/[^\x21-\x7e]+/g, encodeURIComponent)
   const parts = path.split('/')
   const isPrefix = parts.at(-1) === '*'
-  const source = parts.map((part) => {
-    if (part.startsWith('{')) return '/([^/]+)'
-    return part === '*' ? '(?:/(.*))?' : `/${part.replace(/[.*+?^$()|[\]\\]/g, '\\$&')}`
+  // Slashes in a row count as one, except within what `*` stands for.
+  const source = parts.slice(1).map((part) => {
+    if (part.startsWith('{')) return '/+([^/]+)'
+    return part === '*' ? '(?:/(.*))?' : `/+${part.replace(/[.*+?^$()|[\]\\]/g, '\\$&')}`
   })
   const names = parts.filter((part) => part === '*' || part.startsWith('{'))
   // Compared as text, the first difference decides: a host, no prefix, then the parts from the left, and the method.
@@ -49,7 +52,7 @@ function patternOf(route) {
   return {
     route,
     names: names.map((name) => name.replace(/[{}]/g, '')),
-    pattern: new RegExp(`^${source.join('').slice(1)}$`),
+    pattern: new RegExp(`^${source.join('')}$`),
     rank: [hostRank(route.host), isPrefix ? 1 : 0, ...kinds, method].join(''),
   }
 }
@@ -75,9 +78,12 @@ function matches({ route, pattern }, host, path) {
   return (route.host === undefined || isHost) && pattern.test(path)
 }
 
-function partsOf({ method, url }) {
+/** The router has chosen by the header `Host`; behind a proxy the URL may name another host. */
+function partsOf(request, needsHost) {
+  const { method, url } = request
   const [, host, path] = /^[^/]*\/\/(?:[^@/]*@)?(\[[^\]]*\]|[^:/?#]*)[^/?#]*([^?#]*)/.exec(url)
-  return { method, host: host.toLowerCase().replace(/\.$/, ''), path: path || '/' }
+  const name = (needsHost && request.headers.get('host')?.replace(/:\d*$/, '')) || host
+  return { method, host: name.toLowerCase().replace(/\.$/, ''), path: path || '/' }
 }
 
 async function answerWith({ route, names, pattern }, path, request, failed) {

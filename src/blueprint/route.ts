@@ -10,6 +10,8 @@ export type Route = RoutePattern & {
   readonly call?: RoutedCall | undefined
   /** The slice gets the whole path, with the part before `/*`. */
   readonly keepsPrefix?: true | undefined
+  /** The slice's redirects and cookie paths reach the client unchanged. */
+  readonly skipsRewrite?: true | undefined
 }
 
 /** `placeOrder(body)`. The parameters are parts of the path, then of the query; `body` is the JSON that the client sends. */
@@ -22,6 +24,7 @@ export const RouteSettings = z.preprocess(
     {
       slice: z.string('must be the name of a slice'),
       keepPrefix: z.boolean('must be true or false').default(false),
+      rewrite: z.boolean('must be true or false').default(true),
     },
     { error: ({ code }) => (code === 'invalid_type' ? 'must be the name of a slice' : undefined) },
   ),
@@ -32,7 +35,7 @@ const WITHOUT_BODY = new Set(['GET', 'HEAD', 'OPTIONS'])
 /** Reads a line such as `"GET:/api/orders/{orderId}" = "get-order-status:getOrderStatus(orderId)"`. */
 export function routeOf(
   key: string,
-  { slice: target, keepPrefix }: z.output<typeof RouteSettings>,
+  { slice: target, keepPrefix, rewrite }: z.output<typeof RouteSettings>,
   names: readonly string[],
 ): Route | Fault {
   const refuse = (detail: string): Fault => ({ path: ['routing', key], detail })
@@ -49,7 +52,7 @@ export function routeOf(
   if (!names.includes(slice)) {
     return refuse(`there is no slice "${slice}"; there are ${names.join(', ')}`)
   }
-  const route = { ...pattern.value, slice }
+  const route = { ...pattern.value, slice, ...(!rewrite && { skipsRewrite: true as const }) }
   // Other routes have no prefix to remove.
   const keepsPrefix = keepPrefix && path.endsWith('/*') && path !== '/*'
   if (name === undefined) return keepsPrefix ? { ...route, keepsPrefix } : route

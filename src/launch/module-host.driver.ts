@@ -21,6 +21,7 @@ import type { HttpRoutes, Method } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
 import type { CallDoor } from '../calls/answer.http.ts'
 import type { TrunkDoor } from '../calls/trunk-door.http.ts'
+import { publicUrlOf } from './public-url.ts'
 import { contextOf } from './slice-context.driver.ts'
 
 /** The node's description of the module, in AETHER_SLICE. */
@@ -172,6 +173,7 @@ function answer(...[request, response]: Parameters<RequestListener>): void {
     response.end()
     return
   }
+  request.url = publicUrlOf(request.url ?? '/', request.headers)
   listener ??= import('@hono/node-server').then(({ getRequestListener }) =>
     getRequestListener(respond, { errorHandler: describeFailure }),
   )

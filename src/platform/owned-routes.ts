@@ -23,6 +23,7 @@ export type OwnedRoute = RegisteredRoute & {
   readonly slice: string
   readonly call?: RoutedCall | undefined
   readonly keepsPrefix?: true | undefined
+  readonly skipsRewrite?: true | undefined
   /** Of a registered route, the builds whose instances have it. */
   readonly builds?: readonly string[]
   /** Whether the version that is to run has it; an earlier one may still need it. */
@@ -138,7 +139,8 @@ export function routeFeaturesOf({
 }: Pick<Blueprint, 'routes' | 'slices'>): readonly ('routes' | 'route-options')[] {
   const features: ('routes' | 'route-options')[] = []
   if (routes.some(({ host }) => host !== undefined)) features.push('routes')
-  if (routes.some(({ keepsPrefix }) => keepsPrefix) || slices.some(({ isSticky }) => isSticky)) {
+  const hasOptions = routes.some(({ keepsPrefix, skipsRewrite }) => keepsPrefix || skipsRewrite)
+  if (hasOptions || slices.some(({ isSticky }) => isSticky)) {
     features.push('route-options')
   }
   return features

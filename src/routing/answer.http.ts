@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream'
 import { ChunkedBody } from './chunked-body.ts'
 import type { Client } from './client.tcp.ts'
 import type { JsonInput } from './json-input.ts'
-import { parseResponseHead, type ResponseHead } from './response-head.ts'
+import { mayBeginHead, parseResponseHead, type ResponseHead } from './response-head.ts'
 import { tunnel } from './tunnel.tcp.ts'
 import { atEndOfTurn } from './turn.driver.ts'
 
@@ -23,6 +23,8 @@ export type Passage = {
   readonly bodyBytesMax?: number | undefined
   /** Asked when the program is overloaded: true when another one gets the request, and not the client this answer. */
   readonly goesOn?: () => boolean
+  /** Changes the headers of the answer, names and values in turn, before the client gets them. */
+  readonly editHeaders?: ((headers: string[], status: number) => void) | undefined
 }
 
 /**
@@ -87,20 +89,20 @@ export class Answer {
   #takeHead(bytes: Buffer): Progress {
     const whole = this.#partial === undefined ? bytes : Buffer.concat([this.#partial, bytes])
     const end = whole.indexOf(BLANK_LINE)
+    if ((end < 0 ? whole.length : end) > HEAD_BYTES_MAX) return 'nonsense'
     if (end < 0) {
       this.#partial = Buffer.from(whole)
-      return whole.length > HEAD_BYTES_MAX ? 'nonsense' : 'more'
+      return mayBeginHead(whole.toString('latin1')) ? 'more' : 'nonsense'
     }
     this.#partial = undefined
     const { request, response, expects } = this.#passage
-    const text = whole.toString('latin1', 0, end)
-    const head = parseResponseHead(text, request.method ?? '')
+    const head = parseResponseHead(whole.toString('latin1', 0, end), request.method ?? '')
     const rest = whole.subarray(end + BLANK_LINE.length)
     if (head === undefined) return 'nonsense'
     if (head.status === 101) {
       if (expects !== 'upgrade') return 'nonsense'
       this.#head = head
-      this.#toClient = tunnel(response, this.#program, `${text}\r\n\r\n`)
+      this.#toClient = tunnel(response, this.#program, upgradeHead(this.#passage, head))
       this.#toClient(rest)
       return 'more'
     }
@@ -110,7 +112,8 @@ export class Answer {
     this.#head = head
     if (head.body === 'chunked') this.#chunks = new ChunkedBody()
     else if (head.body !== 'until-close') this.#left = head.body
-    if (head.body !== 0 && rest.length === 0) response.flushHeaders()
+    // Sends the head now. `flushHeaders` would encode its bytes above 0x7F once more, as UTF-8.
+    if (head.body !== 0 && rest.length === 0) response.write('', 'latin1')
     return this.#takeBody(rest, head)
   }
 
@@ -151,9 +154,20 @@ function portable(bytes: Buffer): string | Buffer {
   return bytes.length <= SMALL_BYTES ? bytes.toString('latin1') : Buffer.from(bytes)
 }
 
-/** False when Node finds characters in it that no head may have. */
-function tell({ request, response, client, expects }: Passage, head: ResponseHead): boolean {
+/** The head of a 101 for the client, with its blank line. */
+function upgradeHead({ client, editHeaders }: Passage, head: ResponseHead): string {
+  const headers = ['Connection', 'Upgrade', 'Upgrade', head.upgrade ?? 'websocket', ...head.headers]
+  editHeaders?.(headers, head.status)
+  let text = `HTTP/1.1 101 ${head.reason}\r\n`
+  for (let at = 0; at < headers.length; at += 2) text += `${headers[at]}: ${headers[at + 1]}\r\n`
+  return `${text}X-Request-Id: ${client.requestId}\r\n\r\n`
+}
+
+/** False when Node refuses to send it. */
+function tell(passage: Passage, head: ResponseHead): boolean {
+  const { request, response, client, expects, editHeaders } = passage
   const headers = head.headers as string[]
+  editHeaders?.(headers, head.status)
   try {
     if (head.status >= 200) {
       headers.push('X-Request-Id', client.requestId)

@@ -14,6 +14,8 @@ export type Program = Candidate & {
   readonly upstream: Upstream
   readonly isRouter: boolean
   readonly isCanary: boolean
+  /** The ids of the instances behind it. */
+  readonly instances: readonly string[]
 }
 
 /** What has been decided of a request before. */
@@ -22,6 +24,8 @@ export type Way = {
   readonly isFromRouter: boolean
   /** It is for the canary of its route. */
   readonly isForCanary: boolean
+  /** The instance that its sticky cookie names. */
+  readonly stickyInstance: string | undefined
 }
 
 /** The programs of one version. */
@@ -39,6 +43,7 @@ const LOOK_MS = 250
 /** Knows the programs of each route and their connections, and chooses one for each request. */
 export class Balancer {
   readonly #log: Log | undefined
+  readonly #random: () => number
   readonly #upstreams = new Map<string, Upstream>()
   readonly #budgets = new Map<string, RetryBudget>()
   #programs = new Map<Route, Programs>()
@@ -47,8 +52,9 @@ export class Balancer {
     for (const budget of this.#budgets.values()) budget.look(LOOK_MS)
   }, LOOK_MS).unref()
 
-  constructor(log: Log | undefined) {
+  constructor(log: Log | undefined, random: () => number) {
     this.#log = log
+    this.#random = random
   }
 
   /** Instances with requests under way, by the names of `nameOf`. */
@@ -80,8 +86,9 @@ export class Balancer {
   }
 
   /**
-   * The next program after those at `tried` did not take the request: an instance on this node; then one elsewhere, unless the request comes
-   * from another router; then one of the other version; a leaving one last.
+   * The next program after those at `tried` did not take the request: that of its sticky cookie; an
+   * instance on this node; then one elsewhere, unless the request comes from another router; then
+   * one of the other version; a leaving one last.
    */
   choose(route: Route, tried: readonly Upstream[], way: Way): Program | undefined {
     const programs = this.#of(route)
@@ -90,7 +97,12 @@ export class Balancer {
     const groups = (way.isForCanary ? [canary, programs] : [programs, canary]).flatMap(
       ({ here, elsewhere }) => (way.isFromRouter ? [here] : [here, elsewhere]),
     )
-    return choose([...groups, leaving], tried, Math.random)
+    const { stickyInstance } = way
+    if (stickyInstance !== undefined) {
+      const sticky = groups.flat().find(({ instances }) => instances.includes(stickyInstance))
+      if (sticky !== undefined) groups.unshift([sticky])
+    }
+    return choose([...groups, leaving], tried, this.#random)
   }
 
   /** For retries of requests to the route. */
@@ -138,10 +150,8 @@ export class Balancer {
   }
 
   #programsAt(targets: readonly Target[], isCanary: boolean): readonly Program[] {
-    const upstreams = targets.map((target) => this.#upstreamOf(target))
-    return [...new Set(upstreams)].map((upstream) =>
-      programOf(upstream, upstreams.filter((it) => it === upstream).length, isCanary),
-    )
+    const byUpstream = Map.groupBy(targets, (target) => this.#upstreamOf(target))
+    return [...byUpstream].map(([upstream, behind]) => programOf(upstream, behind, isCanary))
   }
 
   #budgetOf(slice: string): RetryBudget {
@@ -186,13 +196,15 @@ function isLeaving(target: Target): boolean {
   return 'port' in target && target.isLeaving
 }
 
-function programOf(upstream: Upstream, instances: number, isCanary: boolean): Program {
+function programOf(upstream: Upstream, targets: readonly Target[], isCanary: boolean): Program {
+  const instances = targets.map(({ instance }) => instance)
   return {
     upstream,
     isCanary,
+    instances,
     isRouter: upstream.isRouter,
     get load() {
-      return upstream.inFlight / instances
+      return upstream.inFlight / instances.length
     },
     get isEjected() {
       return upstream.isEjected

@@ -40,10 +40,11 @@ export class ChunkedBody {
   }
 
   #endLine(): boolean {
-    const line = this.#line.trimEnd()
+    if (!this.#line.endsWith('\r\n')) return false
+    const line = this.#line.slice(0, -2)
     this.#line = ''
     if (this.#state === 'size') {
-      const digits = /^[0-9a-f]{1,12}(?=$|[;\s])/i.exec(line)?.[0]
+      const digits = SIZE.exec(line)?.[1]
       if (digits === undefined) return false
       this.#left = Number.parseInt(digits, 16)
       this.#state = this.#left === 0 ? 'trailer' : 'data'
@@ -51,9 +52,15 @@ export class ChunkedBody {
       this.#state = 'size'
       return line === ''
     } else if (line === '') this.#state = 'done'
+    else return TRAILER.test(line)
     return true
   }
 }
+
+/** Twelve digits are an exact number. Some servers pad it with spaces. */
+const SIZE = /^0*([0-9a-f]{1,12})[ \t]*(?:;[\t -~\x80-\xff]*)?$/i
+
+const TRAILER = /^[\w!#$%&'*+.^`|~-]+:[\t -~\x80-\xff]*$/
 
 /** Sizes with their extensions, and trailers, which are dropped. */
 const LINE_LENGTH_MAX = 16 * 1_024

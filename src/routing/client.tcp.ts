@@ -1,14 +1,17 @@
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { BlockList, isIPv6 } from 'node:net'
+import { BlockList, isIP, isIPv6 } from 'node:net'
+import { addressOf, readProxyHeaders } from './proxy-headers.ts'
 
 /** The client of a request, as far as the router knows it. */
 export type Client = {
   /** Another router of the cluster, which has the request from its client. */
   readonly isRouter: boolean
+  /** The peer is a trusted proxy, or a router. */
+  readonly isProxied: boolean
   /** Its own address: the last one that is no trusted proxy. */
   readonly address: string
-  /** All addresses that the request has come from, its own first. */
+  /** Its own address, then those of the trusted proxies that the request has passed. */
   readonly forwardedFor: string
   readonly scheme: 'http' | 'https'
   /** For the program's `Host`. */
@@ -16,6 +19,8 @@ export type Client = {
   /** The host as the client sees it, when there is a proxy in front of the router. */
   readonly publicHost: string
   readonly publicPort: string
+  /** What a proxy in front of the router has removed from the path. */
+  readonly prefix: string
   /** Its own, if that is harmless in a log, or a new one. */
   readonly requestId: string
 }
@@ -48,44 +53,57 @@ export function clientOf(
   hop: string,
   proxies: TrustedProxies,
 ): Client {
-  const peer = withoutMapping(socket.remoteAddress ?? '')
+  const peer = addressOf(socket.remoteAddress ?? '')
   const isRouter = hop !== '' && headers['aether-hop'] === hop
   const ownScheme = 'encrypted' in socket ? 'https' : 'http'
   // HTTP/1.0 needs none.
   const host = headers.host ?? 'localhost'
   const given = headers['x-request-id']
   const requestId = typeof given === 'string' && HARMLESS_ID.test(given) ? given : randomUUID()
-  if (!isRouter && !proxies.has(peer)) {
-    const publicPort = portOf(host, ownScheme)
-    const seen = { address: peer, forwardedFor: peer, scheme: ownScheme, publicPort } as const
-    return { isRouter, host, publicHost: host, requestId, ...seen }
+  const isProxied = isRouter || proxies.has(peer)
+  const told = isProxied ? readProxyHeaders(headers) : undefined
+  const before = told?.addresses ?? []
+  // The first router has checked the list.
+  const addresses = isRouter && before.length > 0 ? before : trustedPart(before, peer, proxies)
+  const scheme = told?.scheme ?? ownScheme
+  const publicHost = told?.host ?? host
+  return {
+    isRouter,
+    isProxied,
+    address: (isRouter ? text(headers['x-real-ip']) : undefined) ?? addresses[0] ?? peer,
+    forwardedFor: addresses.join(', '),
+    scheme,
+    host,
+    publicHost,
+    publicPort: told?.port ?? portOf(publicHost, scheme),
+    prefix: told?.prefix ?? '',
+    requestId,
   }
-  const before = text(headers['x-forwarded-for']) ?? text(headers['x-real-ip'])
-  const forwardedFor = before === undefined ? peer : isRouter ? before : `${before}, ${peer}`
-  const told = text(headers['x-forwarded-proto'])
-  const scheme = told === undefined ? ownScheme : told.startsWith('https') ? 'https' : 'http'
-  const publicHost = text(headers['x-forwarded-host']) ?? host
-  const publicPort = text(headers['x-forwarded-port']) ?? portOf(publicHost, scheme)
-  const address = before === undefined ? peer : ownAddress(forwardedFor, proxies)
-  const seen = { address, forwardedFor, scheme, publicPort } as const
-  return { isRouter, host, publicHost, requestId, ...seen }
 }
 
 /** What every log and shell takes as a word; the ids of most clouds are among them. */
 const HARMLESS_ID = /^[\w.:;=+/-]{1,128}$/
 
-function ownAddress(forwardedFor: string, proxies: TrustedProxies): string {
-  const addresses = forwardedFor.split(',').map((address) => address.trim())
-  return addresses.findLast((address) => !proxies.has(address)) ?? addresses[0] ?? ''
+/**
+ * The addresses from the client to `peer`. What precedes the last untrusted one was made up by the
+ * client, and frameworks take the first address for the client's.
+ */
+function trustedPart(
+  before: readonly string[],
+  peer: string,
+  proxies: TrustedProxies,
+): readonly string[] {
+  const addresses = [peer]
+  for (const address of before.toReversed()) {
+    if (isIP(address) === 0) break
+    addresses.unshift(address)
+    if (!proxies.has(address)) break
+  }
+  return addresses
 }
 
 function portOf(host: string, scheme: Client['scheme']): string {
   return /:(\d+)$/.exec(host)?.[1] ?? (scheme === 'https' ? '443' : '80')
-}
-
-/** A socket for IPv6 gives the addresses of IPv4 in its own notation. */
-function withoutMapping(address: string): string {
-  return address.startsWith('::ffff:') ? address.slice(7) : address
 }
 
 function text(value: string | string[] | undefined): string | undefined {

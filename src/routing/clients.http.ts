@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { Server as SecureServer } from 'node:https'
-import type { Socket } from 'node:net'
+import { Socket } from 'node:net'
 import { Stillness } from './stillness.tcp.ts'
 
 /** The most further requests that a client may send before it has its answer; they wait, and take some kilobytes each. */
@@ -62,6 +62,7 @@ export class Clients {
     if (connection === undefined) return
     const { headers } = request
     if ('content-length' in headers || 'transfer-encoding' in headers) {
+      response.prependListener('finish', () => closeAfterBody(request))
       response.on('close', () => linger(request))
     }
     if (this.#isClosing) response.shouldKeepAlive = false
@@ -78,6 +79,23 @@ export class Clients {
     }
     connection.response = response
     serve()
+  }
+
+  /**
+   * Answers a request that cannot be parsed with `text`, and ends its connection. False when the
+   * connection is cut off within a request that was taken, which is logged on its own.
+   */
+  refuse(socket: Socket, text: string): boolean {
+    const response = this.#connections.get(socket)?.response
+    if (response !== undefined && !(response.writableFinished && response.req.complete)) {
+      if (socket.writable && !response.headersSent) socket.write(text, 'latin1')
+      socket.destroy()
+      return false
+    }
+    socket.end(text, 'latin1')
+    const timer = setTimeout(() => socket.destroy(), LINGER_MS).unref()
+    socket.once('close', () => clearTimeout(timer))
+    return true
   }
 
   /** Ends every connection after its current or next request, or when none comes; resolves when the last one has ended. */
@@ -101,6 +119,23 @@ export class Clients {
 /** Then the response has given its socket away without having ended; who speaks over it may be silent for long. */
 function isTunnel(response: ServerResponse | undefined): boolean {
   return response !== undefined && response.socket === null && !response.writableFinished
+}
+
+/**
+ * After the answer to `Connection: close`, Node's server calls `destroySoon`. With a body still
+ * arriving that resets the connection, and a client that is busy sending never reads the answer.
+ */
+function closeAfterBody(request: IncomingMessage): void {
+  if (request.complete) return
+  const { socket } = request
+  socket.destroySoon = () => {
+    const close = () => Socket.prototype.destroySoon.call(socket)
+    if (request.complete) close()
+    else {
+      socket.end()
+      request.once('end', close)
+    }
+  }
 }
 
 function linger(request: IncomingMessage): void {

@@ -1,9 +1,9 @@
-import { connect, type Socket } from 'node:net'
 import type { Line } from '../calls/trunk.tcp.ts'
 import { Answer, type Passage } from './answer.http.ts'
 import type { ResponseHead } from './response-head.ts'
 import { Stillness, type Wire } from './stillness.tcp.ts'
 import { atEndOfTurn } from './turn.driver.ts'
+import { UpstreamSocket } from './upstream-socket.tcp.ts'
 
 export type Address = { readonly host: string; readonly port: number }
 
@@ -122,12 +122,13 @@ export class Connection {
     this.#socket.destroy()
   }
 
-  #connect(address: Address): Socket {
+  #connect(address: Address): UpstreamSocket {
     const callback = (length: number) => {
       this.#take(INCOMING.subarray(0, length))
       return true
     }
-    return connect({ ...address, noDelay: true, onread: { buffer: INCOMING, callback } })
+    const onread = { buffer: INCOMING, callback }
+    return new UpstreamSocket({ noDelay: true, onread }).connect(address)
   }
 
   #sendBody(passage: Passage): void {
@@ -166,10 +167,10 @@ export class Connection {
   }
 
   #take(bytes: Buffer): void {
-    const progress = this.#answer?.take(bytes)
+    const progress = this.#passage && this.#answer?.take(bytes)
     if (progress === 'more') return
     // Unexpected data without a request.
-    if (progress === undefined || this.#passage === undefined) this.close()
+    if (progress === undefined) this.close()
     else if (progress === 'nonsense' || progress === 'refused') this.#finish(progress)
     else this.#finish('answered', progress === 'whole')
   }
@@ -182,9 +183,15 @@ export class Connection {
     else if (head === undefined) this.#finish('no-answer')
     else {
       // With this framing, the end of the connection completes the answer.
-      if (head.body === 'until-close' && !this.#hasFailed) this.#answer?.end()
+      if (head.body === 'until-close' && this.#hasEndedCleanly(head)) this.#answer?.end()
       this.#finish('answered')
     }
+  }
+
+  /** A program that refuses a body without reading it cannot close but with a reset. */
+  #hasEndedCleanly({ status }: ResponseHead): boolean {
+    if (status >= 300 && this.#passage?.body !== undefined) return true
+    return !this.#hasFailed && !(this.#socket instanceof UpstreamSocket && this.#socket.isReset)
   }
 
   /** `isWhole`: nothing more of the answer is to come. */

@@ -1,19 +1,25 @@
 import { CALL_BYTES_MAX } from '../calls/index.ts'
-import { Balancer, type Log } from './balancer.tcp.ts'
+import type { Passage } from './answer.http.ts'
+import { Balancer, type Log, type Program, type Way } from './balancer.tcp.ts'
 import { callOf, FOR_CANARY, type Incoming, passageOf, passageOfCall } from './passage.http.ts'
-import { refuse, refuseFor } from './refusal.http.ts'
+import { rewriteHeaders } from './public-urls.ts'
+import { refuse, refuseFor, refuseUnserved } from './refusal.http.ts'
 import type { RequestTarget } from './request-target.ts'
-import type { Match, Route, RouteTable } from './route-table.ts'
+import { type Match, type Route, RouteFinder, type RouteTable } from './route-table.ts'
+import { stickyCookie, stickyInstanceOf } from './sticky-cookie.ts'
 import type { Answered } from './traffic.ts'
 import type { Upstream } from './upstream.tcp.ts'
 
 /** Brings requests to the programs of their routes. */
 export class Forwarder {
   readonly #balancer: Balancer
+  readonly #random: () => number
   #hop = ''
+  #finder = new RouteFinder([])
 
-  constructor(log: Log | undefined) {
-    this.#balancer = new Balancer(log)
+  constructor(log: Log | undefined, random: () => number) {
+    this.#balancer = new Balancer(log, random)
+    this.#random = random
   }
 
   /** Instances with requests under way. */
@@ -31,8 +37,9 @@ export class Forwarder {
   }
 
   /** Replaces the routes; requests under way are not affected. */
-  use({ routes, hop }: RouteTable): void {
+  use({ routes, hop }: RouteTable, finder: RouteFinder): void {
     this.#hop = hop
+    this.#finder = finder
     this.#balancer.use(routes)
   }
 
@@ -42,7 +49,7 @@ export class Forwarder {
 
   /** Tries one program after the other until one takes the request. */
   async forward(incoming: Incoming, target: RequestTarget, match: Match): Promise<void> {
-    const { request, response, client } = incoming
+    const { request, response } = incoming
     const { route } = match
     const bodyBytesMax = bodyBytesMaxOf(route)
     if (Number(request.headers['content-length'] ?? 0) > bodyBytesMax) {
@@ -57,7 +64,7 @@ export class Forwarder {
     }
     if (route.timeoutMs !== undefined) limitTime(incoming, route.slice, route.timeoutMs)
     const tried: Upstream[] = []
-    const way = { isFromRouter: client.isRouter, isForCanary: isForCanary(incoming, route) }
+    const way = this.#wayOf(incoming, route)
     const next = () => this.#balancer.choose(route, tried, way)
     const budget = this.#balancer.budgetOf(route)
     budget?.count()
@@ -77,30 +84,56 @@ export class Forwarder {
         call === undefined || isRouter
           ? passageOf(incoming, target, isRouter ? { hop, isCanary } : match)
           : passageOfCall(incoming, call.value)
-      const goesOn = () => next() !== undefined && takeRepeat()
-      const outcome = await upstream.forward({ ...passage, bodyBytesMax, goesOn })
+      // Another instance would not have the session, so one failure does not move a client.
+      const isSticky = program.instances.includes(way.stickyInstance ?? '')
+      const goesOn = () => !isSticky && next() !== undefined && takeRepeat()
+      const editHeaders = isRouter
+        ? undefined
+        : this.#editor(incoming, target, match, program, isSticky)
+      const outcome = await upstream.forward({ ...passage, bodyBytesMax, goesOn, editHeaders })
       if (outcome === 'answered') return
       if (outcome === 'not-taken' || outcome === 'refused') program = next()
       // A kept connection may be closed at any moment, so the same program is asked again when there is no other.
-      else if (outcome === 'no-answer' && takeRepeat()) program = next() ?? program
+      else if (outcome === 'no-answer' && takeRepeat())
+        program = isSticky ? program : (next() ?? program)
       else {
         refuseFor(outcome, response, route.slice, bodyBytesMax)
         return
       }
     }
-    const { blueprint, slice } = route
-    const detail =
-      blueprint === ''
-        ? `Nothing answers at ${slice} of this machine.`
-        : `No instance of ${slice} can take requests now. See: aether blueprint status ${blueprint}`
-    refuse(response, 503, detail, { 'Retry-After': '1' })
+    refuseUnserved(response, route)
   }
-}
 
-/** Decided for each request, by the first router that it comes to. */
-function isForCanary({ request, client }: Incoming, { canary }: Route): boolean {
-  if (client.isRouter) return request.headers[FOR_CANARY] !== undefined
-  return canary !== undefined && Math.random() * 100 < canary.percent
+  /** The version is drawn for each request, by the first router that it comes to. */
+  #wayOf({ request, client }: Incoming, route: Route): Way {
+    const { canary, isSticky } = route
+    return {
+      isFromRouter: client.isRouter,
+      isForCanary: client.isRouter
+        ? request.headers[FOR_CANARY] !== undefined
+        : canary !== undefined && this.#random() * 100 < canary.percent,
+      stickyInstance: isSticky && stickyInstanceOf(request.headers.cookie, route),
+    }
+  }
+
+  /** What changes the headers of an instance's answer. `hasCookie`: the client's names it. */
+  #editor(
+    { client }: Incoming,
+    { path }: RequestTarget,
+    { route, prefix }: Match,
+    { upstream, instances }: Program,
+    hasCookie: boolean,
+  ): Passage['editHeaders'] {
+    return (headers, status) => {
+      if (!route.skipsRewrite) {
+        const routeOf = (other: string) => this.#finder.find('GET', other, client.host)?.route
+        rewriteHeaders(headers, { client, route, prefix, path, port: upstream.port, routeOf })
+      }
+      if (route.isSticky && !hasCookie && (status >= 200 || status === 101)) {
+        headers.push('Set-Cookie', stickyCookie(route, instances[0] ?? '', client))
+      }
+    }
+  }
 }
 
 /** RFC 9110 §9.2.2: a proxy never repeats others. A body is gone when it was sent. */

@@ -3,7 +3,7 @@ import type { Expectation, Passage } from './answer.http.ts'
 import { type CallRefusal, type CallRequest, callRequest } from './call-request.ts'
 import { JsonInput } from './json-input.ts'
 import { requestHead, withoutBody } from './request-head.ts'
-import type { RequestTarget } from './request-target.ts'
+import { pathAfter, type RequestTarget, withMergedSlashes } from './request-target.ts'
 import type { Route, RoutedCall } from './route-table.ts'
 
 /** A request as it has come. */
@@ -22,12 +22,15 @@ export function passageOf(
   way: { readonly prefix: string } | { readonly hop: string; readonly isCanary: boolean },
 ): Passage {
   const { request, client, expects } = incoming
-  const { method = '', rawHeaders } = request
+  const { method = '' } = request
+  // Servers and older routers take even `Content-Length: 0` for a body, and refuse to upgrade.
+  const rawHeaders = expects === 'upgrade' ? withoutBody(request.rawHeaders) : request.rawHeaders
   const added = expects === undefined ? [] : [...EXPECTED[expects]]
   const prefix = 'prefix' in way ? way.prefix : ''
   if ('hop' in way) added.push('Aether-Hop', way.hop, ...(way.isCanary ? [FOR_CANARY, '1'] : []))
-  else if (prefix !== '') added.push('X-Forwarded-Prefix', prefix)
-  const target = (path.slice(prefix.length) || '/') + query
+  const removed = client.prefix + prefix
+  if (removed !== '') added.push('X-Forwarded-Prefix', removed)
+  const target = pathAfter(prefix, path) + query
   return { ...incoming, head: requestHead({ method, target, rawHeaders, client, added }) }
 }
 
@@ -38,7 +41,7 @@ export function callOf(
   route: Route & { readonly call: RoutedCall },
 ): Result<CallRequest, CallRefusal> {
   const { headers } = request
-  return callRequest(route, path, new URLSearchParams(query), {
+  return callRequest(route, withMergedSlashes(path), new URLSearchParams(query), {
     framing: body,
     contentType: headers['content-type'],
     contentLength: headers['content-length'],
@@ -50,7 +53,8 @@ export function passageOfCall(incoming: Incoming, call: CallRequest): Passage {
   const { request, response, client, expects } = incoming
   const { target, headers, start, body } = call
   const isAwaited = expects === 'continue' && body !== undefined
-  const added = isAwaited ? [...EXPECTED.continue, ...headers] : headers
+  const added = isAwaited ? [...EXPECTED.continue, ...headers] : [...headers]
+  if (client.prefix !== '') added.push('X-Forwarded-Prefix', client.prefix)
   const rawHeaders = withoutBody(request.rawHeaders)
   return {
     head: requestHead({ method: 'POST', target, rawHeaders, client, added }) + start,

@@ -2,13 +2,17 @@ import type { ServerResponse } from 'node:http'
 import { showBytes } from '../base/quantity.ts'
 import type { CallRefusal } from './call-request.ts'
 import type { Outcome } from './connection.tcp.ts'
+import type { Route } from './route-table.ts'
 
 const TITLES = {
+  302: 'Found',
   308: 'Permanent redirect',
   400: 'Bad request',
   404: 'Not found',
   405: 'Method not allowed',
+  408: 'Request timeout',
   413: 'Content too large',
+  417: 'Expectation failed',
   431: 'Header fields too large',
   502: 'Bad gateway',
   503: 'Unavailable',
@@ -26,7 +30,7 @@ export function refuse(
   headers: Readonly<Record<string, string>> = {},
 ): void {
   if (response.headersSent || response.destroyed) return
-  const text = JSON.stringify({ type: 'about:blank', title: TITLES[status], status, detail })
+  const text = problemOf(status, detail)
   response.writeHead(status, {
     'Content-Type': 'application/problem+json',
     'Content-Length': Buffer.byteLength(text),
@@ -34,6 +38,11 @@ export function refuse(
     ...headers,
   })
   response.end(text)
+}
+
+/** The body of an answer of the router itself (RFC 9457). */
+export function problemOf(status: keyof typeof TITLES, detail: string): string {
+  return JSON.stringify({ type: 'about:blank', title: TITLES[status], status, detail })
 }
 
 /** Answers for a program that has failed. */
@@ -54,6 +63,15 @@ export function refuseFor(
     const hint = 'It may have done what was asked.'
     refuse(response, 502, `${slice} closed the connection without an answer. ${hint}`)
   }
+}
+
+/** Answers when no program has taken the request. */
+export function refuseUnserved(response: ServerResponse, { blueprint, slice }: Route): void {
+  const detail =
+    blueprint === ''
+      ? `Nothing answers at ${slice} of this machine.`
+      : `No instance of ${slice} can take requests now. See: aether blueprint status ${blueprint}`
+  refuse(response, 503, detail, { 'Retry-After': '1' })
 }
 
 /** Why a client's request cannot become a call. */

@@ -1,5 +1,6 @@
 /** What a program learns of the client. */
 type ClientView = {
+  readonly isProxied: boolean
   readonly address: string
   readonly forwardedFor: string
   readonly scheme: string
@@ -32,7 +33,9 @@ export function requestHead({ method, target, rawHeaders, client, added }: Reque
     const name = rawHeaders[at] as string
     const key = name.toLowerCase().replaceAll('_', '-')
     if (DROPPED.has(key) || key.startsWith('aether-') || named?.has(key)) continue
-    if (name.includes('_') && FRAMING.has(key)) continue
+    const hasUnderscore = name.includes('_')
+    if (hasUnderscore && FRAMING.has(key)) continue
+    if ((hasUnderscore || !client.isProxied) && isOfProxy(key)) continue
     head += `${name}: ${rawHeaders[at + 1]}\r\n`
   }
   head += `X-Forwarded-For: ${client.forwardedFor}\r\nX-Forwarded-Proto: ${client.scheme}\r\n`
@@ -40,6 +43,11 @@ export function requestHead({ method, target, rawHeaders, client, added }: Reque
   head += `X-Real-IP: ${client.address}\r\nX-Request-Id: ${client.requestId}\r\n`
   for (let at = 0; at < added.length; at += 2) head += `${added[at]}: ${added[at + 1]}\r\n`
   return `${head}\r\n`
+}
+
+/** What only a trusted proxy may say, such as the `X-Forwarded-User` of a sign-on proxy. */
+function isOfProxy(key: string): boolean {
+  return key.startsWith('x-forwarded-') || key.startsWith('x-original-') || key === 'x-rewrite-url'
 }
 
 /** `Connection` may name further headers that are for this connection alone. */
@@ -71,4 +79,11 @@ const DROPPED = new Set([
   ...['connection', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'upgrade', 'expect', 'host'],
   ...['forwarded', 'x-forwarded-for', 'x-forwarded-proto', 'x-forwarded-host'],
   ...['x-forwarded-prefix', 'x-forwarded-port', 'x-real-ip', 'x-request-id'],
+  // Frameworks also read these, some before the above, and proxies pass on what clients put there.
+  ...['x-forwarded', 'forwarded-for', 'x-original-forwarded-for', 'x-client-ip', 'client-ip'],
+  ...['true-client-ip', 'cf-connecting-ip', 'fastly-client-ip', 'x-cluster-client-ip'],
+  ...['proxy-client-ip', 'wl-proxy-client-ip', 'x-envoy-external-address'],
+  ...['x-forwarded-ssl', 'x-forwarded-scheme', 'x-forwarded-protocol', 'front-end-https'],
+  ...['x-url-scheme', 'x-scheme', 'x-proxied-https', 'x-forwarded-server'],
+  ...['x-forwarded-path', 'x-forwarded-context', 'x-script-name'],
 ])

@@ -27,20 +27,24 @@ const SPECIAL = new Set([
 /** Most headers are told by their length alone to be none of these. */
 const SPECIAL_LENGTHS = new Set([...SPECIAL].map(({ length }) => length))
 
-const STATUS_LINE = /^HTTP\/1\.(\d) ([1-9]\d\d)(?: (.*))?$/
+/** RFC 9112 §4 and §5: a status line and fields, with none but the characters that they allow. */
+const HEAD =
+  /^HTTP\/1\.(\d) ([1-9]\d\d)(?: ([\t -~\x80-\xff]*))?(?:\r\n[\w!#$%&'*+.^`|~-]+:[\t -~\x80-\xff]*)*$/
 
-/**
- * Reads a head up to its blank line, without that; undefined for anything but HTTP/1. Node checks the characters of names and
- * values when they are passed on.
- */
+/** Whether more bytes can make a head of `text`. Otherwise its blank line may never come. */
+export function mayBeginHead(text: string): boolean {
+  return 'HTTP/1.'.startsWith(text.slice(0, 7)) && !/[^\r]\n|\r[^\n]/.test(text)
+}
+
+/** Reads a head up to its blank line, without that; undefined for anything but valid HTTP/1. */
 export function parseResponseHead(text: string, method: string): ResponseHead | undefined {
-  let at = endOfLine(text, 0)
-  const start = STATUS_LINE.exec(text.slice(0, at))
+  const start = HEAD.exec(text)
   if (start === null) return undefined
+  let at = endOfLine(text, 0)
   const status = Number(start[2])
   const headers: string[] = []
   let length: string | undefined
-  let encoding: string | undefined
+  let isChunked = false
   let keptMs: number | undefined
   let upgrade: string | undefined
   /** What it names is for one connection alone. */
@@ -49,25 +53,28 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
     const begin = at + 2
     at = endOfLine(text, begin)
     const colon = text.indexOf(':', begin)
-    if (colon < 0 || colon > at) return undefined
     const name = text.slice(begin, colon)
-    const value = text.slice(colon + 1, at).trim()
+    const value = valueIn(text, colon + 1, at)
     const key = SPECIAL_LENGTHS.has(name.length) ? name.toLowerCase() : ''
     if (!SPECIAL.has(key)) headers.push(name, value)
     else if (key === 'content-length') {
-      if (!/^\d+$/.test(value) || (length !== undefined && length !== value)) return undefined
+      if (!LENGTH.test(value) || (length !== undefined && length !== value)) return undefined
       length = value
-    } else if (key === 'transfer-encoding') encoding = value.toLowerCase()
-    else if (key === 'connection') connection += `,${value.toLowerCase()}`
+    } else if (key === 'transfer-encoding') {
+      // The router offers programs no other coding.
+      if (value.toLowerCase() !== 'chunked') return undefined
+      isChunked = true
+    } else if (key === 'connection') connection += `,${value.toLowerCase()}`
     else if (key === 'keep-alive') keptMs = secondsIn(value)
     else if (key === 'upgrade') upgrade = value
   }
-  if (encoding !== undefined && encoding !== 'chunked') return undefined
-  const isEmpty = method === 'HEAD' || status === 204 || status === 304 || status < 200
-  // RFC 9112 §6.3: with both the length counts for nothing.
-  if (length !== undefined && encoding === undefined) headers.push('Content-Length', length)
-  const framed = encoding ?? (length === undefined ? 'until-close' : Number(length))
-  const body = isEmpty ? 0 : (framed as BodyFraming)
+  const hasNoLength = status === 204 || status < 200
+  const isEmpty = method === 'HEAD' || status === 304 || hasNoLength
+  // RFC 9112 §6.3: with both the length counts for nothing, and the connection is not reused.
+  const isAmbiguous = length !== undefined && isChunked
+  if (length !== undefined && !isAmbiguous && !hasNoLength) headers.push('Content-Length', length)
+  const framed = isChunked ? 'chunked' : length === undefined ? 'until-close' : Number(length)
+  const body = isEmpty ? 0 : framed
   const isOld = start[1] === '0'
   const isLast = connection.includes('close') || (isOld && !connection.includes('keep-alive'))
   return {
@@ -75,11 +82,24 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
     reason: start[3] ?? '',
     headers: withoutNamed(headers, connection),
     body,
-    isKept: !isLast && body !== 'until-close',
+    isKept: !isLast && !isAmbiguous && body !== 'until-close',
     keptMs,
     upgrade,
   }
 }
+
+/** Fifteen digits are an exact number. */
+const LENGTH = /^0*\d{1,15}$/
+
+/** Without spaces and tabs around it. `trim` would also cut 0xA0 off a character of UTF-8. */
+function valueIn(text: string, from: number, to: number): string {
+  let [begin, end] = [from, to]
+  while (begin < end && text.charCodeAt(begin) <= SPACE) begin++
+  while (end > begin && text.charCodeAt(end - 1) <= SPACE) end--
+  return text.slice(begin, end)
+}
+
+const SPACE = 0x20
 
 function endOfLine(text: string, from: number): number {
   const end = text.indexOf('\r\n', from)

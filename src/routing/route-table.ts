@@ -1,5 +1,6 @@
 import type { Edge } from './edge.ts'
 import { PathFinder } from './path-finder.ts'
+import { withMergedSlashes } from './request-target.ts'
 
 /** The routing table that the router gets from its node. */
 export type RouteTable = {
@@ -26,6 +27,8 @@ export type Route = {
   readonly source?: 'blueprint' | 'registered' | undefined
   /** The program gets the whole path, with the part before `/*`. */
   readonly keepsPrefix?: true | undefined
+  /** Redirects and cookie paths of the program are passed on unchanged. */
+  readonly skipsRewrite?: true | undefined
   /** A cookie keeps each client on one instance. An older router ignores it. */
   readonly isSticky?: true | undefined
   /** How long a program may take from the end of the request to the beginning of its answer. */
@@ -66,8 +69,9 @@ export class RouteFinder {
     this.#anyHost = new PathFinder(byHost.get(undefined) ?? [])
   }
 
-  /** `path` has no query; `host` is the header, or the authority of the target. */
-  find(method: string, path: string, host = ''): Match | undefined {
+  /** `requested` is a path without query; `host` is the header, or the authority of the target. */
+  find(method: string, requested: string, host = ''): Match | undefined {
+    const path = withMergedSlashes(requested)
     if (this.#hosts.size > 0) {
       const name = nameIn(host)
       for (let from = 0; from >= 0; from = name.indexOf('.', from + 1)) {

@@ -7,20 +7,19 @@ import type { Expectation } from './answer.http.ts'
 import type { Log } from './balancer.tcp.ts'
 import { CHALLENGES, challengeMatch } from './challenges.ts'
 import { type Client, clientOf, TrustedProxies } from './client.tcp.ts'
+import { type ClientError, unreadableRequestOf } from './client-error.http.ts'
 import { Clients } from './clients.http.ts'
 import { type Edge, PLAIN } from './edge.ts'
 import { Forwarder } from './forwarder.http.ts'
 import { HostCertificates } from './host-certificates.tcp.ts'
-import { nameOf, redirectOf } from './redirect.ts'
+import { lacksSlash, nameOf, redirectOf } from './redirect.ts'
 import { refuse } from './refusal.http.ts'
-import { faultOf } from './request-fault.ts'
+import { faultOf, HEAD_BYTES_MAX } from './request-fault.ts'
 import { parseTarget, type RequestTarget } from './request-target.ts'
 import { type Match, RouteFinder, type RouteTable } from './route-table.ts'
 import type { TrafficReport } from './traffic.ts'
 import { Visits } from './visits.http.ts'
 
-/** What Node takes by default, as the programs in slices do; HAProxy has the same limit. */
-const HEAD_BYTES_MAX = 16 * 1_024
 /** A client that has not sent its head by then is slow on purpose. */
 const HEADERS_MS = 60_000
 /** A client that has not agreed on keys by then holds a connection for nothing. */
@@ -33,6 +32,8 @@ const OPTIONS = {
   maxHeaderSize: HEAD_BYTES_MAX,
   headersTimeout: HEADERS_MS,
   requestTimeout: 0,
+  // Node would refuse it without a reason or a log line; `faultOf` gives both.
+  requireHostHeader: false,
   optimizeEmptyRequests: true,
   // Node would set and clear it with each request; `Clients` closes idle connections.
   keepAliveTimeout: 0,
@@ -57,8 +58,9 @@ export class HttpRouter {
   /** Requests that came before the routes. */
   #early: (() => void)[] | undefined
 
-  constructor(log?: Log) {
-    this.#forwarder = new Forwarder(log)
+  /** `random` gives numbers from 0 to 1, for the choice of versions and instances. */
+  constructor(log?: Log, random: () => number = Math.random) {
+    this.#forwarder = new Forwarder(log, random)
   }
 
   get version(): string {
@@ -114,7 +116,7 @@ export class HttpRouter {
     this.#finder = new RouteFinder(table.routes)
     this.#useEdge(table.edge ?? PLAIN)
     const routes = [...table.routes, ...(this.#challenge ? [this.#challenge.route] : [])]
-    this.#forwarder.use({ ...table, routes })
+    this.#forwarder.use({ ...table, routes }, this.#finder)
     this.#visits.use(routes)
     const early = this.#early
     this.#early = undefined
@@ -147,6 +149,8 @@ export class HttpRouter {
     this.#clients.watch(server)
     server.on('request', (request, response) => this.#take(request, response))
     server.on('checkContinue', (request, response) => this.#take(request, response, 'continue'))
+    server.on('checkExpectation', (request, response) => this.#take(request, response))
+    server.on('clientError', (error, socket) => this.#refuseUnreadable(error, socket as Socket))
     server.on('upgrade', (request, socket: Socket, first) => {
       socket.on('error', () => {})
       socket.unshift(first)
@@ -180,7 +184,7 @@ export class HttpRouter {
     const match = target && this.#find(method, target.path, headers.host)
     const incoming = { request, response, client, body: bodyOf(request), expects, programs: [] }
     this.#visits.begin(incoming, match?.route)
-    const fault = faultOf(request.httpVersion, request.rawHeaders, headers)
+    const fault = faultOf(request.httpVersion, request.rawHeaders, headers, client.isRouter)
     const secure = target && this.#redirect(client, target)
     if (target === undefined)
       refuse(response, 400, 'The target of the request is not a valid path.')
@@ -189,7 +193,24 @@ export class HttpRouter {
     else if (secure !== undefined)
       refuse(response, 308, `This is at ${secure}.`, { Location: secure })
     else if (match === undefined) this.#refuseUnknown(response, target.path, headers.host)
-    else void this.#forwarder.forward(incoming, target, match)
+    else if (
+      expects !== 'upgrade' &&
+      lacksSlash(method, target.path, match.prefix, headers.accept)
+    ) {
+      const page = `${client.prefix}${match.prefix}/${target.query}`
+      refuse(response, 302, `This is at ${page}.`, { Location: page })
+    } else void this.#forwarder.forward(incoming, target, match)
+  }
+
+  #refuseUnreadable(error: ClientError, socket: Socket): void {
+    // The parser reports each further packet of a request that was refused.
+    if (socket.writableEnded && error.code?.startsWith('HPE_')) return
+    const unreadable = unreadableRequestOf(error)
+    // Browsers open connections that they never use.
+    if (unreadable === undefined || socket.bytesRead === 0) socket.destroy()
+    else if (this.#clients.refuse(socket, unreadable.response)) {
+      this.#visits.refused(unreadable, socket)
+    }
   }
 
   /** Challenges come before the routes of their host. */
@@ -232,9 +253,10 @@ function listen(
 }
 
 /** Other protocols, such as HTTP/2 without TLS, are offers that a server may ignore. */
-function asksForWebSocket({ headers }: IncomingMessage): boolean {
-  const hasBody = 'content-length' in headers || 'transfer-encoding' in headers
-  return headers.upgrade?.toLowerCase() === 'websocket' && !hasBody
+function asksForWebSocket(request: IncomingMessage): boolean {
+  // Java 11 to 18 send `Content-Length: 0` with the handshake.
+  const isOffered = /(?:^|,)\s*websocket\s*(?:,|$)/i.test(request.headers.upgrade ?? '')
+  return isOffered && bodyOf(request) === undefined
 }
 
 function bodyOf({ headers }: IncomingMessage): 'as-is' | 'chunked' | undefined {

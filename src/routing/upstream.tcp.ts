@@ -36,6 +36,10 @@ export class Upstream {
     return this.#options.name
   }
 
+  get port(): number {
+    return this.#options.address.port
+  }
+
   get isRouter(): boolean {
     return this.#options.isRouter
   }

@@ -1,7 +1,9 @@
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Expectation } from './answer.http.ts'
+import type { UnreadableRequest } from './client-error.http.ts'
 import type { Incoming } from './passage.http.ts'
+import { addressOf } from './proxy-headers.ts'
 import type { Route } from './route-table.ts'
 import { DURATIONS_S, nameOfTraffic, newTraffic, type RouteTraffic } from './traffic.ts'
 
@@ -55,22 +57,31 @@ export class Visits {
       traffic.receivedBytes += socket.bytesRead - (this.#read.get(socket) ?? 0)
       this.#read.set(socket, socket.bytesRead)
       const ending = { status: statusOf(response, expects), seconds, sentBytes }
-      count(traffic, visitor, ending)
+      traffic.underWay--
+      traffic.retries += Math.max(0, visitor.programs.length - 1)
+      count(traffic, ending)
       this.log?.write(() => lineOf(traffic, visitor, ending))
     }
     // An upgraded connection leaves its response.
     if (expects === 'upgrade') socket.once('close', end)
     else response.once('close', end)
   }
+
+  /** Counts and logs a request that could not be parsed. */
+  refused(request: UnreadableRequest, socket: Socket): void {
+    const { requestId, method, path, status, detail } = request
+    const sentBytes = request.response.length
+    const remote = addressOf(socket.remoteAddress ?? '')
+    count(this.#unrouted, { status, seconds: 0, sentBytes })
+    const fields = { requestId, method, path, status, sentBytes, remote, detail }
+    this.log?.write(() => JSON.stringify({ level: 'info', message: 'request', ...fields }))
+  }
 }
 
-function count(traffic: RouteTraffic, { programs }: Visitor, ending: Ending): void {
-  const { status, seconds, sentBytes } = ending
+function count(traffic: RouteTraffic, { status, seconds, sentBytes }: Ending): void {
   const { requests, durations } = traffic
-  traffic.underWay--
   traffic.seconds += seconds
   traffic.sentBytes += sentBytes
-  traffic.retries += Math.max(0, programs.length - 1)
   const kind = Math.floor(status / 100)
   requests[kind] = (requests[kind] ?? 0) + 1
   const found = DURATIONS_S.findIndex((limit) => seconds <= limit)

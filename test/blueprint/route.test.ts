@@ -35,6 +35,12 @@ test.each([
   expect(routeFeaturesOf(blueprint)).toEqual([])
 })
 
+test('rewriting can be switched off', () => {
+  const blueprint = blueprintOf('"/shop/*" = { slice = "web", rewrite = false }')
+  expect(blueprint.routes).toEqual([{ path: '/shop/*', slice: 'web', skipsRewrite: true }])
+  expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
+})
+
 test('sticky sessions need nodes that know them', () => {
   const blueprint = blueprintOf('', 'sticky = true')
   expect(blueprint.slices[0]?.isSticky).toBe(true)

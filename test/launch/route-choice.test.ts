@@ -39,7 +39,10 @@ test('an instance takes the same of its routes as the router', async () => {
     const registry = new RouteRegistry(async () => {})
     await registry.register(...routes)
     const failed = (cause: unknown) => expect.unreachable(`${cause}`)
-    await registry.matcher.answer(new Request(`http://${host}${path}`, { method }), failed)
+    // Behind a proxy the URL has another host than the header.
+    const proxied = new Request(`https://b.example${path}`, { method, headers: { host } })
+    const direct = new Request(`http://${host}${path}`, { method })
+    await registry.matcher.answer(list.length % 2 === 0 ? proxied : direct, failed)
     const place = { blueprint: '', slice: '', targets: [], source: 'registered' } as const
     const finder = new RouteFinder(routes.map((route) => ({ ...route, ...place })))
     const { route: found } = finder.find(method, path, host) ?? {}

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, expect, test } from 'vitest'
 import { Place } from './place.ts'
 
@@ -22,7 +21,7 @@ test('a request goes to the instance that has less to do', async () => {
   )
   const { port } = await place.router(...ports)
   const slow = ask(port, 'POST')
-  while (taken[0] === taken[1]) await sleep(5)
+  await expect.poll(() => taken).toContain(1)
   const busy = taken.indexOf(1)
   for (let count = 0; count < 20; count++) await ask(port)
   expect(taken[busy]).toBe(1)

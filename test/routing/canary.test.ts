@@ -25,7 +25,7 @@ async function answersOf(port: number): Promise<Readonly<Record<string, number>>
   return answers
 }
 
-/** Beyond it lies one run of a million. */
+/** Beyond it lies one seed of a million. */
 const TOLERANCE = 70
 
 test('a canary gets its share, and the other version all that it does not take', async () => {

@@ -2,9 +2,15 @@ import { expect, test } from 'vitest'
 import { choose } from '../../src/routing/choice.ts'
 import { Ejection, mayEject } from '../../src/routing/ejection.ts'
 import { RetryBudget } from '../../src/routing/retry-budget.ts'
+import { SEED } from '../fixture/seed.ts'
+import { seededRandom } from '../twin/random.ts'
 
+const random = seededRandom(SEED)
 const program = (name: string, load: number, isEjected = false) => ({
-  ...{ name, load, isEjected, upstream: { name } },
+  name,
+  load,
+  isEjected,
+  upstream: { name },
 })
 const [here, busy, far, out] = [
   program('here', 1),
@@ -14,7 +20,7 @@ const [here, busy, far, out] = [
 ]
 
 test('a program of the first group is chosen, however busy it is', () => {
-  expect(choose([[], [busy], [far]], [], Math.random)).toBe(busy)
+  expect(choose([[], [busy], [far]], [], random)).toBe(busy)
 })
 
 test('of two at random the less loaded one is chosen', () => {
@@ -32,11 +38,11 @@ test('of two at random the less loaded one is chosen', () => {
 
 test('one that has not taken the request is not asked again, and an ejected one last', () => {
   const groups = [[out, here], [far]]
-  expect(choose(groups, [], Math.random)).toBe(here)
-  expect(choose(groups, [here.upstream], Math.random)).toBe(far)
-  expect(choose(groups, [here.upstream, far.upstream], Math.random)).toBe(out)
+  expect(choose(groups, [], random)).toBe(here)
+  expect(choose(groups, [here.upstream], random)).toBe(far)
+  expect(choose(groups, [here.upstream, far.upstream], random)).toBe(out)
   const all = [here, far, out].map(({ upstream }) => upstream)
-  expect(choose(groups, all, Math.random)).toBeUndefined()
+  expect(choose(groups, all, random)).toBeUndefined()
 })
 
 test('a program is ejected after five failures in a row, each time for longer', () => {

@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Place } from './place.ts'
@@ -112,6 +113,16 @@ describe('an answer', () => {
       /\r\n\r\nall$/,
     ],
     [
+      'with its encoding twice, as Java proxies send it',
+      `HTTP/1.1 200 OK\r\n${'Transfer-Encoding: chunked\r\n'.repeat(2)}\r\n3 \r\nall\r\n0\r\n\r\n`,
+      /\r\n\r\n3\r\nall\r\n0\r\n\r\n$/,
+    ],
+    [
+      'with a file name in UTF-8',
+      'HTTP/1.1 200 OK\r\nContent-Disposition: inline; filename=voil\xc3\xa0\r\n\r\n',
+      /filename=voil\xc3\xa0\r\n/,
+    ],
+    [
       'with two lengths',
       'HTTP/1.1 200 OK\r\nContent-Length: 3\r\nContent-Length: 4\r\n\r\nall',
       /^HTTP\/1.1 502 /,
@@ -133,6 +144,27 @@ describe('an answer', () => {
     const client = place.client(port, 'GET /shop/ HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n')
     expect(await client.ended()).toMatch(expected)
   })
+})
+
+test.each(['HTTP/1.1 200 OK\nContent-Length: 0\n\n', '220 mail.test ready\r\n'])(
+  'a program that says %j and waits is a bad gateway at once',
+  async (text) => {
+    const { port } = await place.router(await place.rawProgram((_, socket) => socket.write(text)))
+    await place.client(port, 'GET /shop/ HTTP/1.1\r\nHost: a\r\n\r\n').until('HTTP/1.1 502 ')
+  },
+)
+
+test('a program that sends more after its answer loses the connection', async () => {
+  const asked = Promise.withResolvers<Socket>()
+  const program = await place.rawProgram((_, socket) => {
+    socket.write('HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nall')
+    asked.resolve(socket)
+  })
+  const { port } = await place.router(program)
+  const get = () => place.client(port, 'GET /shop/ HTTP/1.1\r\nHost: a\r\n\r\n').until('all')
+  await get()
+  await new Promise((resolve) => asked.promise.then((socket) => socket.write('!', resolve)))
+  expect(await get()).toMatch(/^HTTP\/1.1 200 .*all$/s)
 })
 
 describe('when a connection is closed without an answer', () => {

@@ -60,8 +60,8 @@ test.each([
   ['dots that only some programs see', get('/shop/..;a=b/hidden')],
 ])('a request with %s is refused, and no program gets it', async (_, text) => {
   seen.length = 0
-  const answer = await place.client(port, text).until('\r\n\r\n')
-  expect(answer).toMatch(/^HTTP\/1.1 400 /)
+  const answer = await place.client(port, text).until('"}')
+  expect(answer).toMatch(/^HTTP\/1.1 400 .*"detail":"\w/s)
   expect(seen).toEqual([])
 })
 
@@ -110,7 +110,7 @@ test.each([
     get('/shop/a', 'X-A: \xe4\xff'),
     'GET /a HTTP/1.1\r\nHost: a\r\nX-A: \xe4\xff\r\n\r\n',
   ],
-  ['dots in its path', get('/shop/x/%2e%2E/../shop//./a'), 'GET /a HTTP/1.1\r\nHost: a\r\n\r\n'],
+  ['dots in its path', get('/shop/x/%2e%2E/../shop//./a'), 'GET //a HTTP/1.1\r\nHost: a\r\n\r\n'],
 ])('%s: the program gets what the router has understood', async (_, text, expected) => {
   seen.length = 0
   // The next one follows at once.

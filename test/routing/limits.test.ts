@@ -1,40 +1,52 @@
-import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Place } from './place.ts'
 
 const place = new Place()
 afterAll(() => place.end())
+
+// The time limits of routes run in virtual time.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
+afterEach(() => void vi.useRealTimers())
 
 const head = (...lines: string[]) =>
   ['POST /shop/ HTTP/1.1', 'Host: a', 'Connection: close', ...lines, '', ''].join('\r\n')
 
 test('a program that does not answer within the time of its route loses the request', async () => {
   const closed = Promise.withResolvers<void>()
-  let received = ''
+  const half = Promise.withResolvers<void>()
+  const whole = Promise.withResolvers<void>()
   const program = await place.rawProgram((text, socket) => {
-    received = text
+    if (text.endsWith('ab')) half.resolve()
+    if (text.endsWith('abcd')) whole.resolve()
     socket.once('close', closed.resolve)
   })
   const { port, router } = await place.limitedRouter({ timeoutMs: 100 }, program)
   const client = place.client(port, `${head('Content-Length: 4')}ab`)
-  while (!received.endsWith('ab')) await sleep(5)
+  await half.promise
   // The time begins when the whole request has come.
-  await sleep(200)
+  vi.advanceTimersByTime(200)
   expect(router.busy).toHaveLength(1)
   client.socket.write('cd')
+  await whole.promise
+  vi.advanceTimersByTime(100)
   expect(await client.ended()).toMatch(/^HTTP\/1.1 504 .*web has not answered within 100 ms/s)
-  expect(received).toMatch(/abcd$/)
   await closed.promise
   expect(router.busy).toHaveLength(0)
 })
 
 test('an answer that has begun in time may take longer', async () => {
-  const program = await place.program((_, response) => {
+  const late = Promise.withResolvers<void>()
+  const program = await place.program(async (_, response) => {
     response.write('first')
-    setTimeout(() => response.end('last'), 300)
+    await late.promise
+    response.end('last')
   })
   const { port } = await place.limitedRouter({ timeoutMs: 100 }, program)
-  expect(await place.client(port, head('Content-Length: 0')).ended()).toMatch(/first[\s\S]*last/)
+  const client = place.client(port, head('Content-Length: 0'))
+  await client.until('first')
+  vi.advanceTimersByTime(300)
+  late.resolve()
+  expect(await client.ended()).toMatch(/first[\s\S]*last/)
 })
 
 test('a body that is too long is refused: at once when its length is told, else as soon as it is', async () => {
@@ -49,7 +61,7 @@ test('a body that is too long is refused: at once when its length is told, else 
   const client = place.client(port, head('Transfer-Encoding: chunked'))
   const chunk = `400\r\n${'a'.repeat(1_024)}\r\n`
   client.socket.write(chunk + chunk)
-  while (!received.endsWith(chunk + chunk)) await sleep(5)
+  await expect.poll(() => received).toContain(chunk + chunk)
   client.socket.write('1\r\na\r\n')
   expect(await client.until('\r\n\r\n')).toMatch(/^HTTP\/1.1 413 /)
 })

@@ -1,4 +1,4 @@
-import { createServer, type RequestListener } from 'node:http'
+import { createServer, type IncomingHttpHeaders, type RequestListener, request } from 'node:http'
 import {
   type AddressInfo,
   connect,
@@ -6,8 +6,11 @@ import {
   type Server,
   type Socket,
 } from 'node:net'
+import { text as textOf } from 'node:stream/consumers'
 import type { Route } from '../../src/routing/route-table.ts'
 import { HttpRouter } from '../../src/routing/router.http.ts'
+import { SEED } from '../fixture/seed.ts'
+import { seededRandom } from '../twin/random.ts'
 
 type RunningRouter = {
   readonly router: HttpRouter
@@ -24,13 +27,13 @@ export class Place {
     return this.limitedRouter({}, ...ports)
   }
 
-  /** `limits` are those of the route. */
-  async limitedRouter(
-    limits: Pick<Route, 'timeoutMs' | 'bodyBytesMax' | 'canary'>,
-    ...ports: readonly number[]
-  ): Promise<RunningRouter> {
+  /** `limits` are those of the route, or any other of its settings. */
+  async limitedRouter(limits: Partial<Route>, ...ports: readonly number[]): Promise<RunningRouter> {
     const warnings: string[] = []
-    const router = new HttpRouter({ warn: (_, message) => warnings.push(message) })
+    const router = new HttpRouter(
+      { warn: (_, message) => warnings.push(message) },
+      seededRandom(SEED),
+    )
     const targets = ports.map((port, at) => ({ instance: `web.${at}`, port, isLeaving: false }))
     const routes = [{ path: '/shop/*', blueprint: 'shop', slice: 'web', targets, ...limits }]
     router.use({ version: '1', hop: 'secret', routes })
@@ -84,6 +87,20 @@ export class Place {
   }
 }
 
+type Answer = { status: number; headers: IncomingHttpHeaders; body: string }
+
+/** Sends a request without a body, with its path as it is written. */
+export function ask(port: number, path: string, headers = {}, method = 'GET'): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    request({ host: '127.0.0.1', port, path, method, headers, agent: false }, (response) => {
+      const { statusCode: status = 0, headers } = response
+      textOf(response).then((body) => resolve({ status, headers, body }), reject)
+    })
+      .on('error', reject)
+      .end()
+  })
+}
+
 export class Client {
   readonly socket: Socket
   #received = ''
@@ -103,8 +120,10 @@ export class Client {
   until(part: string): Promise<string> {
     return new Promise((resolve, reject) => {
       this.#look = () => {
-        if (this.#received.includes(part)) resolve(this.#received)
-        else if (this.socket.closed) reject(new Error(`ended after ${this.#received}`))
+        if (this.#received.includes(part)) {
+          this.#look = () => {}
+          resolve(this.#received)
+        } else if (this.socket.closed) reject(new Error(`ended after ${this.#received}`))
       }
       this.#look()
     })

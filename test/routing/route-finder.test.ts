@@ -85,7 +85,7 @@ function takes({ method, host, path }: Pattern, asked: Required<Pattern>): boole
     host === asked.host ||
     (host[0] === '*' && asked.host!.endsWith(host.slice(1)))
   const expression = path.replace(/\/\*$/, '(?:/.*)?').replaceAll('{p}', '[^/]+')
-  return isMethod && isHost && new RegExp(`^${expression}$`).test(asked.path)
+  return isMethod && isHost && new RegExp(`^${expression}$`).test(asked.path.replace(/\/+/g, '/'))
 }
 
 test('the route that is found is the best of all that take the request', () => {

@@ -21,6 +21,7 @@ test.each([
   ['GET', '/shop/about/us', 'any /shop/*', '/shop'],
   ['GET', '/shop', 'any /shop/*', '/shop'],
   ['GET', '/shop/', 'any /shop/*', '/shop'],
+  ['GET', '//shop//admin/users', 'any /shop/admin/*', '/shop/admin'],
   ['GET', '/shopping', 'any /*', ''],
   ['GET', '/shop/admin/users', 'any /shop/admin/*', '/shop/admin'],
   ['POST', '/api/orders', 'POST /api/orders', ''],
@@ -66,7 +67,8 @@ test('tells which methods a path takes', () => {
 test.each([
   ['/a/b?x=/../y', '/a/b', '?x=/../y'],
   ['/a/../b', '/b', ''],
-  ['/a/./b//c', '/a/b/c', ''],
+  ['/a/./b//c', '/a/b//c', ''],
+  ['/a//../b//', '/a/b//', ''],
   ['/a/%2e%2E/admin', '/admin', ''],
   ['/../../x', '/x', ''],
   ['/a/..', '/', ''],

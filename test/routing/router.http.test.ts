@@ -1,10 +1,13 @@
-import { createHash, randomBytes } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { HttpRouter } from '../../src/routing/router.http.ts'
+import { freePort } from '../fixture/port.ts'
+import { SEED } from '../fixture/seed.ts'
+import { seededBytes, seededRandom } from '../twin/random.ts'
 
 const servers: { close(): void }[] = []
 afterAll(() => {
@@ -42,7 +45,7 @@ let router: HttpRouter
 let port = 0
 
 beforeEach(async () => {
-  router = new HttpRouter()
+  router = new HttpRouter(undefined, seededRandom(SEED))
   port = await router.listen('127.0.0.1', 0)
   servers.push({ close: () => void router.close() })
 })
@@ -101,7 +104,7 @@ describe('a request', () => {
     'carries a large body with %s both ways',
     async (framing) => {
       routeTo(await program((incoming, response) => incoming.pipe(response)))
-      const sent = randomBytes(3_000_000)
+      const sent = seededBytes(SEED, 3_000_000)
       const headers = framing === 'content-length' ? { 'content-length': sent.length } : {}
       const { body } = await ask(
         '/shop/',
@@ -139,8 +142,7 @@ describe('a request', () => {
   })
 
   test('goes to another instance when one takes no connections', async () => {
-    const gone = await program(() => {})
-    servers.pop()?.close()
+    const gone = await freePort()
     routeTo(gone, await program((_, response) => response.end('here')))
     for (let count = 0; count < 4; count++) {
       const { body } = await ask('/shop/', { method: 'POST' }, Readable.from(['x']))
@@ -169,8 +171,7 @@ describe('an answer', () => {
     routeTo(
       await program((_, response) => {
         response.writeHead(200, { 'content-length': 100 })
-        response.write('half')
-        setTimeout(() => response.destroy(), 20)
+        response.write('half', () => response.destroy())
       }),
     )
     await expect(ask('/shop/')).rejects.toThrow(/aborted|socket hang up/)

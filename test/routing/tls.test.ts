@@ -3,7 +3,7 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeEach, expect, test } from 'vitest'
 import type { Certificate, Edge } from '../../src/routing/index.ts'
 import type { HttpRouter } from '../../src/routing/router.http.ts'
 import { freePort } from '../fixture/port.ts'
@@ -42,7 +42,7 @@ function use(
   router.use({ version, hop: 'secret', routes, edge })
 }
 
-beforeAll(async () => {
+beforeEach(async () => {
   program = await place.program((asked, response) => {
     asked.pipe(response.writeHead(200, { 'X-Seen': `${asked.headers['x-forwarded-proto']}` }))
   })
@@ -112,7 +112,9 @@ test('a host with a certificate is reached with TLS alone, on the port that the 
   const host = `a.shop.test:${port}`
   expect(await ask(host, '/b?c=1')).toEqual(['308', `https://a.shop.test:${tlsPort}/b?c=1`])
   // The system or a container leads its port 80 here.
-  expect(await ask('a.shop.test', '//b/../c')).toEqual(['308', 'https://a.shop.test/c'])
+  expect(await ask('a.shop.test', '//b/../c')).toEqual(['308', 'https://a.shop.test//c'])
+  const proxied = await ask('a.shop.test', '/b', 'X-Forwarded-Prefix: /edge\r\n')
+  expect(proxied).toEqual(['308', 'https://a.shop.test/edge/b'])
   expect(await ask(host, '/.well-known/acme-challenge/x')).toEqual(['200', undefined])
   expect(await ask(host, '/', 'X-Forwarded-Proto: https\r\n')).toEqual(['200', undefined])
   expect(await ask(host, '/', 'Aether-Hop: secret\r\n')).toEqual(['200', undefined])

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Instance, moduleJar, prepared } from '../launch/jars.ts'
-import { Place } from './place.ts'
+import { ask, Place } from './place.ts'
 
 const place = new Place()
 let instance: Instance
@@ -14,10 +14,13 @@ export default async (request) => {
   if (pathname === '/sockets') {
     return Response.json(process.getActiveResourcesInfo().filter((it) => it === 'TCPSocketWrap').length)
   }
+  if (pathname.startsWith('/url')) return new Response(request.url)
   if (pathname === '/echo') return new Response(request.body, { status: 201 })
   if (pathname === '/slow') {
+    const isStopping = new Promise((resolve) => process.once('SIGTERM', resolve))
     console.log('asked')
-    await new Promise((resolve) => setTimeout(resolve, 500))
+    await isStopping
+    await new Promise((resolve) => setTimeout(resolve, 50))
   }
   if (pathname === '/wait') {
     const all = new Promise((resolve) => waiting.push(resolve))
@@ -51,15 +54,25 @@ test('requests to a JavaScript slice share a connection, whatever they carry', a
   expect(await (await fetch(url('/sockets'))).json()).toBe(1)
 })
 
+test.each([
+  [{}, 'http://inner:8000'],
+  [{ 'X-Forwarded-Proto': 'https' }, 'https://inner:8000'],
+  [{ 'X-Forwarded-Proto': 'https', 'X-Forwarded-Host': 'shop.test' }, 'https://shop.test'],
+  [{ 'X-Forwarded-Host': 'shop.test', 'X-Forwarded-Port': '81' }, 'http://shop.test:81'],
+])('with %j the URL of a request begins with %s', async (proxy, origin) => {
+  const { body } = await ask(port, '/shop/url//a?b', { Host: 'inner:8000', ...proxy })
+  expect(body).toBe(`${origin}/url//a?b`)
+})
+
 test('an instance that stops answers what it has', async () => {
   const stopping = await Instance.start(await prepared(await moduleJar(SOURCE)))
   const router = await place.router(Number(new URL(stopping.url).port))
-  const ask = (path: string) => fetch(`http://127.0.0.1:${router.port}/shop${path}`)
-  await expect.poll(async () => (await ask('/sockets')).json()).toBe(1)
-  const slow = ask('/slow').then((answer) => answer.text())
+  const get = (path: string) => fetch(`http://127.0.0.1:${router.port}/shop${path}`)
+  await expect.poll(async () => (await get('/sockets')).json()).toBe(1)
+  const slow = get('/slow').then((answer) => answer.text())
   await expect.poll(() => stopping.output).toContain('asked')
   const stopped = stopping.stop()
   expect(await slow).toBe('ok')
   expect(await stopped).toBe(0)
-  expect((await ask('/')).status).toBe(503)
+  expect((await get('/')).status).toBe(503)
 })

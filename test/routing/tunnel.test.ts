@@ -27,6 +27,28 @@ test('a WebSocket connects the client with the program, until one of them closes
   expect(router.busy).toHaveLength(0)
 })
 
+test.each([
+  ['Java 11 to 18', asking('Content-Length: 0')],
+  ['Firefox', asking().replace('Connection: ', 'Connection: keep-alive, ')],
+  ['a client with several offers', asking().replace('Upgrade: Web', 'Upgrade: h2c, Web')],
+])('the handshake of %s opens a WebSocket, also through another node', async (_, handshake) => {
+  const program = await place.program(
+    (_, response) => response.writeHead(400).end(),
+    (socket) => {
+      socket.write('HTTP/1.1 101 \r\nUpgrade: websocket\r\nSet-Cookie: a=1; Path=/\r\n\r\n')
+      socket.pipe(socket)
+    },
+  )
+  const far = await place.router(program)
+  const targets = [{ instance: 'web.0', router: `http://127.0.0.1:${far.port}` }]
+  for (const { port } of [far, await place.limitedRouter({ targets })]) {
+    const client = place.client(port, handshake)
+    expect(await client.until('\r\n\r\n')).toMatch(/^HTTP\/1.1 101 .*a=1; Path=\/shop\r\n/s)
+    client.socket.write('ping')
+    await client.until('ping')
+  }
+})
+
 test('a client whose WebSocket is refused is told so, and can send nothing past the router', async () => {
   let seen = ''
   const program = await place.rawProgram((received, socket) => {

@@ -43,29 +43,31 @@ test('clients that leave before there are routes are not counted', async () => {
   const port = await router.listenOn(new BoundSocket({ host: '127.0.0.1', port: 0 }).fd())
   const leaving = place.client(port, 'GET /a HTTP/1.1\r\nHost: a\r\n\r\n')
   const staying = place.client(port, 'GET /b HTTP/1.1\r\nHost: a\r\n\r\n')
-  await new Promise((resolve) => setTimeout(resolve, 100))
-  leaving.socket.destroy()
-  await new Promise((resolve) => setTimeout(resolve, 100))
+  // The router closes its side when it has read the request and the end.
+  leaving.socket.end()
+  await leaving.ended()
   router.use({ version: '1', hop: '', routes: [] })
   await staying.until(' 404 ')
   staying.socket.destroy()
   await expect.poll(() => router.traffic.traffic[0]).toMatchObject({ underWay: 0 })
+  expect(router.traffic.traffic[0]?.requests[4]).toBe(1)
   await router.close()
 })
 
 test('a log that nobody takes leaves out lines', async () => {
   const writer = `
     import { AccessLog } from './src/routing/access-log.driver.ts'
+    import { mock } from 'node:test'
+    mock.timers.enable({ apis: ['setTimeout', 'Date'] })
+    performance.now = () => Date.now()
     const log = new AccessLog()
-    const end = performance.now() + 3_000
-    const writing = setInterval(() => {
+    for (let ms = 0; ms < 10_000; ms += 20) {
       for (let count = 0; count < 100; count++) log.write(() => 'x'.repeat(5_000))
-      if (performance.now() < end) return
-      clearInterval(writing)
-      process.stdout.on('drain', () => log.close())
-      process.stderr.end('written')
-    }, 20)`
-  const child = spawn(process.execPath, ['--input-type=module', '--eval', writer])
+      mock.timers.tick(20)
+    }
+    process.stdout.on('drain', () => log.close())
+    process.stderr.end('written')`
+  const child = spawn(process.execPath, ['--no-warnings', '--input-type=module', '--eval', writer])
   await once(child.stderr, 'data')
   const lines = (await text(child.stdout)).trim().split('\n')
   // Those of the first moment, and as many that wait for their turn.
