@@ -60,7 +60,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven on a cluster', () =
     return client.get(`releases/${GROUP_PATH}/${path}`)
   }
 
-  it('deploys a build of many modules through one node while another one is killed', async () => {
+  it('deploys a build of many modules through one node while another one is killed', {
+    tags: ['ci'],
+  }, async () => {
     const project = manyModules('1.0')
     const deploy = maven.mvn(project, ['deploy'])
     const isThere = async (module: string) =>
@@ -82,7 +84,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven on a cluster', () =
     }
   })
 
-  it('resolves while the node that it talks to restarts', async () => {
+  it('resolves while the node that it talks to restarts', { tags: ['ci'] }, async () => {
     for (const library of LIBRARIES) await deployLibrary(library)
     const repository = maven.localRepository()
     const fetched = () =>

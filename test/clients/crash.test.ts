@@ -15,7 +15,9 @@ const LOAD_MS_MAX = 400
 const directory = temporaryDirectory()
 
 describe('a node that is killed while many deploy to it', () => {
-  it(`has lost nothing that it acknowledged, in ${ROUNDS} rounds on one data directory`, async () => {
+  it(`has lost nothing that it acknowledged, in ${ROUNDS} rounds on one data directory`, {
+    tags: ['ci'],
+  }, async () => {
     const random = new Random(SEED)
     const options = { data: join(directory, 'data'), env: { AETHER_REQUEST_LOG: 'false' } }
     const ledger = new Ledger()

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { Authenticator } from '../../src/node/access/authenticator.ts'
 import { welcome } from '../../src/node/api/welcome.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
@@ -81,11 +81,14 @@ describe('what Gradle publishes', () => {
     )
   }
 
-  it('is taken as it comes, and all versions are listed', async () => {
+  beforeAll(async () => {
     await publish('releases', '1.9')
     await publish('releases', '1.10')
     await publish('snapshots', '2.0-SNAPSHOT', '2.0-20260101.100000-1')
     await publish('snapshots', '2.0-SNAPSHOT', '2.0-20260101.110000-2')
+  })
+
+  it('is taken as it comes, and all versions are listed', async () => {
     const { body } = await client.get(`public/${DIRECTORY}/maven-metadata.xml`)
     const versions = [...body.toString().matchAll(/<version>([^<]+)</g)].map((match) => match[1])
     expect(versions).toEqual(['1.9', '1.10', '2.0-SNAPSHOT'])
@@ -97,7 +100,7 @@ describe('what Gradle publishes', () => {
     ['1.+', 'app-1.10.jar', '1.10'],
     ['[1.0,1.10)', 'app-1.9.jar', '1.9'],
     ['2.0-SNAPSHOT', 'app-2.0-SNAPSHOT.jar', '2.0-20260101.110000-2'],
-  ])('resolves with Gradle: %s', async (version, name, fileVersion) => {
+  ])('resolves with Gradle: %s', { tags: ['ci'] }, async (version, name, fileVersion) => {
     expect(await resolved(version)).toEqual({ [name]: hex('sha256', jarOf(fileVersion)) })
   })
 

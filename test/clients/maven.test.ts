@@ -86,7 +86,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     return [...body.toString().matchAll(/<version>([^<]+)<\/version>/g)].map((one) => `${one[1]}`)
   }
 
-  it('deploys a release of several modules, which then resolve with strict checksums', async () => {
+  it('deploys a release of several modules, which then resolve with strict checksums', {
+    tags: ['ci'],
+  }, async () => {
     const project = multiModule('1.0')
     succeeded(await maven.mvn(project, ['deploy']))
     for (const artifactId of ['parent', 'library', 'app']) {
@@ -100,7 +102,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     }
   })
 
-  it('deploys a snapshot of several modules, and each resolves to its newest build', async () => {
+  it('deploys a snapshot of several modules, and each resolves to its newest build', {
+    tags: ['ci'],
+  }, async () => {
     succeeded(await maven.mvn(multiModule('2.0-SNAPSHOT'), ['deploy']))
     const newest = multiModule('2.0-SNAPSHOT')
     succeeded(await maven.mvn(newest, ['deploy']))
@@ -204,7 +208,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     expect(stored.sort()).toEqual(built.sort())
   })
 
-  it('fails a deploy whose file is changed on the way, and nobody can resolve it', async () => {
+  it('fails a deploy whose file is changed on the way, and nobody can resolve it', {
+    tags: ['ci'],
+  }, async () => {
     const { proxy, url } = await startProxy(server, ({ method, path, body }) => {
       if (method === 'PUT' && path.endsWith('.jar')) body.writeUInt8(body.readUInt8(99) ^ 1, 99)
       return undefined
@@ -293,7 +299,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     )
   })
 
-  it('deploys to a private node with the token as password, and not without', async () => {
+  it('deploys to a private node with the token as password, and not without', {
+    tags: ['ci'],
+  }, async () => {
     const shut = await startServer({ host: '0.0.0.0' })
     const settingsWith = (password: string | undefined) => {
       const settings = join(directory, `settings-${password?.length}.xml`)

@@ -1,12 +1,12 @@
 /** Several nodes as users start them: a process and a configuration file each, on loopback. */
 import { chmodSync, existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { ClusterFixture, type HttpAnswer, sendRequest } from '../fixture/cluster.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 
 const clusters: ClusterFixture[] = []
-afterAll(() => Promise.all(clusters.map((cluster) => cluster.close())))
+afterEach(() => Promise.all(clusters.splice(0).map((cluster) => cluster.close())))
 
 async function found(...founders: string[]): Promise<ClusterFixture> {
   const cluster = await ClusterFixture.found(founders, { directory: temporaryDirectory() })
@@ -58,13 +58,18 @@ async function until(isSo: () => Promise<boolean>): Promise<void> {
 describe('three nodes', () => {
   let cluster: ClusterFixture
 
-  test('form a cluster, and one of them prints the only token', async () => {
+  beforeEach(async () => {
     cluster = await found('n1', 'n2', 'n3')
     await run(cluster, 'n1', 'n2', 'n3')
     await cluster.authorize()
+    // By then each founder is bound to its disk.
+    await until(async () => (await statusOf(cluster, 'n2')).epoch === 4)
+    expect((await put(cluster, 'n1', 'first', 'kept')).status).toBe(204)
+  })
+
+  test('form a cluster, and one of them prints the only token', async () => {
     const said = ['n1', 'n2', 'n3'].map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY))
     expect(said.join('').match(/aether_[\w-]{20,}/g)).toHaveLength(1)
-    await until(async () => (await statusOf(cluster, 'n2')).epoch === 4)
     expect(await statusOf(cluster, 'n2')).toMatchObject({
       hasQuorum: true,
       members: [{ id: 'n1' }, { id: 'n2' }, { id: 'n3' }],
@@ -72,7 +77,7 @@ describe('three nodes', () => {
     })
   })
 
-  test('hold what was written to one of them, whichever is killed', async () => {
+  test('hold what was written to one of them, whichever is killed', { tags: ['ci'] }, async () => {
     for (const [i, victim] of ['n1', 'n2', 'n3'].entries()) {
       const [other, third] = ['n1', 'n2', 'n3'].filter((id) => id !== victim) as [string, string]
       expect((await put(cluster, victim, `k${i}`, 'before')).status).toBe(204)
@@ -97,7 +102,8 @@ describe('three nodes', () => {
     expect(lost.logTail(Number.POSITIVE_INFINITY)).not.toMatch(/^\s+at /m)
   })
 
-  test('take it in again when it was removed and added', async () => {
+  test('take one in again when it was removed and added', async () => {
+    await cluster.node('n3').stop()
     const removed = await ask(cluster, 'n1', '/api/v1/cluster/members/n3', { method: 'DELETE' })
     expect(removed.status).toBe(200)
     await cluster.empty('n3')
@@ -114,14 +120,14 @@ describe('three nodes', () => {
       const { members } = await statusOf(cluster, 'n3')
       return members.every(({ role, isConnected }) => role === 'voter' && isConnected)
     })
-    expect(await get(cluster, 'n3', 'k0')).toBe('after')
+    expect(await get(cluster, 'n3', 'first')).toBe('kept')
   })
 
   test('go on where they were when all were killed at once', async () => {
     await Promise.all(['n1', 'n2', 'n3'].map((id) => cluster.node(id).kill()))
     await run(cluster, 'n1', 'n2', 'n3')
-    expect(await get(cluster, 'n2', 'k2')).toBe('after')
-    expect((await put(cluster, 'n3', 'k2', 'again')).status).toBe(204)
+    expect(await get(cluster, 'n2', 'first')).toBe('kept')
+    expect((await put(cluster, 'n3', 'first', 'again')).status).toBe(204)
   })
 
   test('stop the one that is removed while it runs', async () => {
@@ -129,7 +135,7 @@ describe('three nodes', () => {
     expect(removed.status).toBe(200)
     expect(await cluster.node('n2').ends()).toEqual({ code: 1, signal: null })
     expect(cluster.node('n2').logTail()).toMatch(/aether: .*n2/)
-    expect(await get(cluster, 'n3', 'k2')).toBe('again')
+    expect(await get(cluster, 'n3', 'first')).toBe('kept')
   })
 
   test('show what the log does as metrics', async () => {

@@ -121,7 +121,9 @@ async function crashPoints(life: Life): Promise<number[]> {
 
 describe('storage through crashes', () => {
   for (const life of [firstLife, firstLifeOfLargeBlob]) {
-    test(`keeps what was acknowledged and shows nothing half (${life.name})`, async () => {
+    test(`keeps what was acknowledged and shows nothing half (${life.name})`, {
+      tags: ['ci'],
+    }, async () => {
       const points = await crashPoints(life)
       expect(points.length).toBeGreaterThan(30)
       for (const haltAfter of points) {

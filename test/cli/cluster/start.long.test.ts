@@ -14,7 +14,7 @@ import { createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
 import { freePort } from '../../fixture/port.ts'
 import { temporaryDirectory as directoryOfFile } from '../../fixture/server.ts'
@@ -22,16 +22,24 @@ import { Client } from '../../http/client.ts'
 import { aether, temporaryDirectory } from '../fixture.ts'
 
 describe('a trial of three nodes', () => {
-  const data = join(directoryOfFile(), 'trial')
+  let data: string
   let port: number
   let trial: Trial
   let token: string
 
-  beforeAll(async () => {
+  beforeEach(async () => {
+    data = join(directoryOfFile(), 'trial')
     port = await freePort(HTTP_TO_CLUSTER + 3)
     trial = await startTrial(['--nodes', '3', '--port', `${port}`, '--data', data])
     token = /\baether_[\w-]+/.exec(trial.stdout())?.[0] ?? ''
   }, START_MS)
+
+  afterEach(() => stop())
+
+  async function stop(): Promise<number | null> {
+    trial.child.kill('SIGTERM')
+    return trial.ended
+  }
 
   test('is up when all nodes are, and shows where they are and one token', () => {
     const out = trial.stdout()
@@ -56,7 +64,9 @@ describe('a trial of three nodes', () => {
     expect(statSync(data).mode & 0o777).toBe(0o711)
   })
 
-  test('is one cluster: each node knows the members, and what another was told', async () => {
+  test('is one cluster: each node knows the members, and what another was told', {
+    tags: ['ci'],
+  }, async () => {
     for (const at of [0, 1, 2]) {
       await expect
         .poll(async () => statusOf(port + at), { timeout: 10_000 })
@@ -83,8 +93,8 @@ describe('a trial of three nodes', () => {
   })
 
   test('ends with its nodes, and goes on with what they held', async () => {
-    trial.child.kill('SIGTERM')
-    expect(await trial.ended).toBe(0)
+    expect(await control('PUT', port, 'told to n1')).toBe(204)
+    expect(await stop()).toBe(0)
     for (const at of [0, 1, 2]) {
       expect(await statusOf(port + at)).toMatchObject({ error: { kind: 'no-connection' } })
     }
@@ -96,6 +106,8 @@ describe('a trial of three nodes', () => {
   })
 
   test('goes on with what it held after its directory was moved', async () => {
+    expect(await control('PUT', port, 'told to n1')).toBe(204)
+    await stop()
     const elsewhere = `${data}-moved`
     for (const [from, to] of [
       [data, elsewhere],
@@ -105,13 +117,13 @@ describe('a trial of three nodes', () => {
       trial = await startTrial(['--data', to])
       expect(trial.stdout()).not.toMatch(/aether_[\w-]{43}/)
       expect(await control('GET', port + 1)).toBe('told to n1')
-      trial.child.kill('SIGTERM')
-      expect(await trial.ended).toBe(0)
+      expect(await stop()).toBe(0)
       expect(existsSync(from)).toBe(false)
     }
   })
 
   test('goes on without a node that ends, and says how to start it again', async () => {
+    await stop()
     appendFileSync(join(data, 'n2.toml'), '\nnonsense = 1\n')
     trial = await startTrial(['--data', data, '--json'])
     expect(JSON.parse(trial.stdout())).toEqual({
@@ -131,9 +143,10 @@ describe('a trial of three nodes', () => {
       execFileSync('ps', ['-A', '-o', 'args'], { encoding: 'utf8' })
         .split('\n')
         .filter((line) => line.includes(data))
-    expect(remaining()).toHaveLength(3)
+    // The command itself, and its nodes.
+    expect(remaining()).toHaveLength(4)
     // By the path by which it was called, which may lead to a new version when a node restarts.
-    expect(remaining().filter((line) => line.includes(CALLED))).toHaveLength(3)
+    expect(remaining().filter((line) => line.includes(CALLED))).toHaveLength(4)
     trial.child.kill('SIGKILL')
     await expect.poll(remaining, { timeout: 20_000 }).toEqual([])
   })

@@ -1,36 +1,24 @@
 /** Builds on three nodes that share one repository, while one of them dies and comes back. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ClusterFixture } from '../../fixture/cluster.ts'
+import { afterAll, expect, test } from 'vitest'
 import { SEED } from '../../fixture/seed.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { NODES, sharedCluster } from '../../fixture/shared-cluster.ts'
 import { Random } from '../../sim/random.ts'
 import { hex } from '../build.ts'
 import { MavenClient, ONLY_NEW } from '../maven-client.ts'
 import { RepositoryLoad } from '../repository-load.ts'
 import { judgeRepository } from '../repository-verdict.ts'
 
-const NODES = ['n1', 'n2', 'n3']
 const DEPLOYS = 1_000
 const BUILDERS = 72
 const DOWN_MS = 3_000
 
-let cluster: ClusterFixture
-let client: MavenClient
+const cluster = await sharedCluster()
 
 const nodes = () => NODES.map((id) => cluster.node(id))
+const client = new MavenClient({ nodes, credentials: () => cluster.credentials })
 
-beforeAll(async () => {
-  cluster = await ClusterFixture.found(NODES, { directory: temporaryDirectory() })
-  client = new MavenClient({ nodes, credentials: () => cluster.credentials })
-  for (const node of nodes()) node.launch()
-  await Promise.all(nodes().map((node) => node.ready()))
-}, 60_000)
-
-afterAll(async () => {
-  client.close()
-  await cluster.close()
-})
+afterAll(() => client.close())
 
 test(`of ${DEPLOYS} deploys, during which a node is killed and started again, every node has everything`, async () => {
   const load = new RepositoryLoad({
@@ -74,7 +62,9 @@ test(`of ${DEPLOYS} deploys, during which a node is killed and started again, ev
   }
 }, 300_000)
 
-test('of concurrent deploys of one release with different bytes exactly one is taken', async () => {
+test('of concurrent deploys of one release with different bytes exactly one is taken', {
+  tags: ['ci'],
+}, async () => {
   for (let round = 0; round < 30; round++) {
     const path = `releases/org/contest/app/1.${round}/app-1.${round}.jar`
     const bodies = Array.from({ length: 6 }, (_, at) => Buffer.from(`bytes ${at} of ${round}`))
@@ -93,7 +83,9 @@ test('of concurrent deploys of one release with different bytes exactly one is t
   }
 })
 
-test('a node that was killed and is started again resolves at once, and never says that nothing is there', async () => {
+test('a node that was killed and is started again resolves at once, and never says that nothing is there', {
+  tags: ['ci'],
+}, async () => {
   const paths = Array.from(
     { length: 20 },
     (_, at) => `releases/org/back/app/1.${at}/app-1.${at}.jar`,

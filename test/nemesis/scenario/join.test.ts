@@ -28,7 +28,9 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close())
 
-test('a node with data takes in two empty ones, and its data is copied to them', async () => {
+test('a node with data takes in two empty ones, which serve its data when it is dead', {
+  tags: ['ci'],
+}, async () => {
   await cluster.node('node-1').start()
   await cluster.node('node-1').ready()
   for (const id of ['n2', 'n3']) {
@@ -48,9 +50,7 @@ test('a node with data takes in two empty ones, and its data is copied to them',
   }, 'has everything everywhere')
   expect((await run('status')).stdout).toContain('\nstrength: full, ')
   await until(async () => (await status()).partitions?.led.length === 3, 'shares the roles')
-})
 
-test('what was deployed before is served by each of the new nodes when the first one is dead', async () => {
   await cluster.node('node-1').kill()
   for (const id of ['n2', 'n3']) {
     for (const [path, digest] of deployed) expect(await digestFrom(id, path)).toBe(digest)

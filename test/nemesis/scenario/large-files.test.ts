@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { ClusterFixture, type ClusterNode, sendRequest } from '../../fixture/cluster.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
 import { Client, head, noise, Wire } from '../../http/client.ts'
@@ -22,7 +22,8 @@ const own = new Set(
 
 let cluster: ClusterFixture
 
-beforeAll(async () => {
+// Each test counts the chunks on the disks, so it has disks of its own.
+beforeEach(async () => {
   cluster = await ClusterFixture.found(NODES, {
     directory: temporaryDirectory(),
     host: '127.0.0.1',
@@ -35,7 +36,7 @@ beforeAll(async () => {
   await vi.waitFor(() => expect(haveServices()).toBe(true), { timeout: 20_000 })
 }, 60_000)
 
-afterAll(() => cluster.close())
+afterEach(() => cluster.close())
 
 const pathOf = (name: string) => `releases/org/large/${name}/1.0/${name}-1.0.zip`
 
@@ -135,6 +136,20 @@ test('40: an artifact of 500 MB whose node is killed half way is not there, and 
 
 test('all nodes give back the space of what is deleted, and of what a killed node had left on them', async () => {
   const client = clientOf(cluster.node('n2'))
+  expect((await client.put(pathOf('deleted'), noise(3 * CHUNK_BYTES, 'deleted'))).status).toBe(201)
+  const victim = cluster.node('n3')
+  const before = chunksOf(cluster.node('n1')).length
+  const wire = await Wire.connect(victim.httpPort)
+  const authorization = `Authorization: ${cluster.credentials['Authorization']}`
+  await wire.write(
+    head(`PUT /repository/${pathOf('left')}`, authorization, `Content-Length: ${100 * MiB}`),
+  )
+  for (let sent = 0; sent < 10 * CHUNK_BYTES; sent += MiB) await wire.write(noise(MiB, `${sent}`))
+  await expect.poll(() => chunksOf(cluster.node('n1')).length).toBeGreaterThan(before + 4)
+  await victim.kill()
+  wire.destroy()
+  await victim.start()
+  await victim.ready()
   expect((await client.delete('releases/org/large')).status).toBe(204)
   client.close()
   for (const id of NODES) {

@@ -1,19 +1,10 @@
 /** Artifacts that are deployed to one node are on all of them, and stay when a node dies. Small ones: their bodies are in the map. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ClusterFixture, sendRequest } from '../../fixture/cluster.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
+import { expect, test } from 'vitest'
+import { sendRequest } from '../../fixture/cluster.ts'
+import { NODES, sharedCluster } from '../../fixture/shared-cluster.ts'
 
-const NODES = ['n1', 'n2', 'n3']
-let cluster: ClusterFixture
-
-beforeAll(async () => {
-  cluster = await ClusterFixture.found(NODES, { directory: temporaryDirectory() })
-  for (const id of NODES) cluster.node(id).launch()
-  await Promise.all(NODES.map((id) => cluster.node(id).ready()))
-}, 60_000)
-
-afterAll(() => cluster.close())
+const cluster = await sharedCluster()
 
 const urlOf = (id: string, version: number) =>
   `${cluster.node(id).origin}/repository/releases/org/app/${version}/app-${version}.jar`
@@ -43,26 +34,32 @@ async function expectAll(ids: readonly string[], versions: readonly number[]): P
 
 const upTo = (end: number, from = 1) => Array.from({ length: end - from + 1 }, (_, i) => from + i)
 
-test('what is deployed to any node can be had from every node at once', async () => {
+test('what is deployed to any node can be had from every node at once', {
+  tags: ['ci'],
+}, async () => {
   for (const version of upTo(30)) {
     await deploy(NODES[version % 3] as string, version)
     await expectAll(NODES, [version])
   }
 })
 
-test('nothing is lost with a node that dies, and it catches up when it is back', async () => {
+test('nothing is lost with a node that dies, and it catches up when it is back', {
+  tags: ['ci'],
+}, async () => {
+  for (const version of upTo(40, 31)) await deploy('n1', version)
   await cluster.node('n1').kill()
-  for (const version of upTo(60, 31)) await deploy(version % 2 === 0 ? 'n2' : 'n3', version)
-  await expectAll(['n2', 'n3'], upTo(60))
+  for (const version of upTo(60, 41)) await deploy(version % 2 === 0 ? 'n2' : 'n3', version)
+  await expectAll(['n2', 'n3'], upTo(60, 31))
   await cluster.node('n1').start()
   await cluster.node('n1').ready()
-  await expectAll(['n1'], upTo(60))
+  await expectAll(['n1'], upTo(60, 31))
 })
 
-test('everything is there after all nodes were killed', async () => {
+test('everything is there after all nodes were killed', { tags: ['ci'] }, async () => {
+  for (const version of upTo(90, 61)) await deploy(NODES[version % 3] as string, version)
   for (const id of NODES) await cluster.node(id).kill()
   for (const id of NODES) cluster.node(id).launch()
   for (const id of NODES) await cluster.node(id).ready()
-  await expectAll(NODES, upTo(60))
+  await expectAll(NODES, upTo(90, 61))
   expect(NODES.flatMap((id) => cluster.node(id).crashes)).toEqual([])
 })

@@ -1,31 +1,22 @@
 /** A rolling restart of nodes in processes of their own, which stay the same processes to whoever supervises them. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
 import { aether } from '../../cli/fixture.ts'
-import { ClusterFixture, type HttpOptions, sendRequest } from '../../fixture/cluster.ts'
-import { temporaryDirectory } from '../../fixture/server.ts'
-
-const NODES = ['n1', 'n2', 'n3']
+import { type HttpOptions, sendRequest } from '../../fixture/cluster.ts'
+import { NODES, sharedCluster } from '../../fixture/shared-cluster.ts'
 
 /** A node is away for two seconds, on a busy machine for longer. */
 const ATTEMPTS_MAX = 10
 const RETRY_MS = 500
 
-let cluster: ClusterFixture
-
-beforeAll(async () => {
-  cluster = await ClusterFixture.found(NODES, { directory: temporaryDirectory() })
-  for (const id of NODES) cluster.node(id).launch()
-  await Promise.all(NODES.map((id) => cluster.node(id).ready()))
-  await cluster.authorize()
-}, 60_000)
-
-afterAll(() => cluster.close())
+const cluster = await sharedCluster()
 
 test('every node becomes a new one in the same process, and is asked while all others are well', async () => {
   const pids = NODES.map((id) => cluster.node(id).pid)
   const boots = await bootsOf('n1')
+  const logOf = (id: string) => cluster.node(id).logTail(Number.POSITIVE_INFINITY)
+  const logged = new Map(NODES.map((id) => [id, logOf(id).length]))
   const load = deployAll()
   const run = await roll('n2')
   expect(await load.end()).toEqual({ refused: [], lost: [] })
@@ -39,7 +30,7 @@ test('every node becomes a new one in the same process, and is asked while all o
   expect(NODES.filter((id) => after.get(id) === boots.get(id))).toEqual([])
   expect(NODES.flatMap((id) => cluster.node(id).crashes)).toEqual([])
   for (const id of NODES) {
-    const log = cluster.node(id).logTail(Number.POSITIVE_INFINITY)
+    const log = logOf(id).slice(logged.get(id))
     expect(log.match(/"msg":"restarting, /g)).toHaveLength(1)
     expect(log).not.toContain('failover: ')
   }
@@ -53,6 +44,7 @@ test('two at once take turns: no two nodes are away together', async () => {
 })
 
 test('a node that has restarted can be stopped, killed and started as before', async () => {
+  await restart('n1')
   await cluster.node('n1').stop()
   await cluster.node('n1').start()
   await cluster.node('n1').ready()
@@ -72,17 +64,22 @@ test('with a node down nothing is restarted', async () => {
   await cluster.node('n3').ready()
 })
 
-test('a wish is granted once, to the process that it names', async () => {
-  const boots = await bootsOf('n2')
-  const boot = boots.get('n3') as string
-  expect(await wish('n1', { node: 'n3', boot })).toBe(202)
-  await until(async () => (await bootsOf('n2')).get('n3') !== boot)
-  await cluster.node('n3').ready()
+test('a request to restart is granted once, to the process that it names', async () => {
+  const boot = await restart('n3')
   const next = (await bootsOf('n2')).get('n3')
-  expect(await wish('n1', { node: 'n3', boot })).toBe(202)
+  expect(await requestRestart('n1', { node: 'n3', boot })).toBe(202)
   await sleep(1_500)
   expect((await bootsOf('n2')).get('n3')).toBe(next)
 })
+
+/** Resolves when the node is ready again, with the boot that it had before. */
+async function restart(node: string): Promise<string> {
+  const boot = (await bootsOf('n2')).get(node) as string
+  expect(await requestRestart('n2', { node, boot })).toBe(202)
+  await until(async () => (await bootsOf('n2')).get(node) !== boot)
+  await cluster.node(node).ready()
+  return boot
+}
 
 /** Deploys to all nodes in turn, each file with the retries of a usual client, until it is told to end. */
 function deployAll() {
@@ -164,7 +161,7 @@ async function roll(at: string, ...flags: string[]) {
   return aether(['cluster', 'rolling-restart', ...flags, '--server', origin, '--token', token])
 }
 
-async function wish(at: string, body: object): Promise<number> {
+async function requestRestart(at: string, body: object): Promise<number> {
   const { status } = await sendRequest(`${cluster.node(at).origin}/api/v1/cluster/restart`, {
     method: 'POST',
     headers: cluster.credentials,

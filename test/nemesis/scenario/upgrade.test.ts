@@ -27,7 +27,9 @@ const applyBlueprint = ({ cluster }: Arena) =>
     body: 'name = "shop"',
   })
 
-test('a rolling restart into this version may stop half-way and go back, and loses nothing', async () => {
+test('a rolling restart into this version may stop half-way and go back, and loses nothing', {
+  tags: ['ci'],
+}, async () => {
   const directory = temporaryDirectory()
   const released = unpackReleasedProgram(directory)
   /** Where the version of a node is installed, as a link that leads to another one after an upgrade. */
