@@ -1,14 +1,16 @@
 import { statSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { dirname } from 'node:path'
+import { cgroupMemoryLimitBytes } from '../runner/cgroup-tree.process.ts'
 
 /**
  * The memory for all instances on this machine. The node keeps its share: its cache, its uploads and the page cache that makes it
  * fast.
  */
 export function memoryForInstances(): number {
-  const limit = process.constrainedMemory()
-  const total = limit > 0 && limit < totalmem() ? limit : totalmem()
+  // Node reads the limit of this process's own group alone, and that of a unit is one level up.
+  const limits = [totalmem(), process.constrainedMemory(), cgroupMemoryLimitBytes()]
+  const total = Math.min(...limits.filter((bytes) => bytes > 0))
   return Math.max(0, Math.floor(total - Math.max(OWN_BYTES_MIN, total * OWN_PART)))
 }
 

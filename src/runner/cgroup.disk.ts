@@ -1,47 +1,41 @@
-/**
- * Limits a program and its child processes by control groups, version 2 (the kernel's `admin-guide/cgroup-v2`). The group of an
- * instance is a sibling of the runner's, so that no other process has to move.
- */
-import { mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import type { Usage } from './supervisor.ts'
+/** Limits a program and its child processes: the kernel's `admin-guide/cgroup-v2`. */
+import { mkdirSync, readdirSync, rmdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { type CgroupTree, readControl, writeControl } from './cgroup-tree.process.ts'
 
 /** The control group of one instance. */
 export class Cgroup {
   readonly #path: string
-  /** Of one that had the group before, and could not be removed with it at once. */
-  readonly #oldKills: number
+  readonly #memoryBytes: number
+  /** Of an earlier process that had this group, if it could not be removed in between. */
+  #oldKills: number
+  #weight = USUAL_WEIGHT
+  #countsAllMemory: boolean
 
-  /** Undefined where the runner may not make one, or the kernel would not limit its memory. */
-  static make(name: string, memoryBytes: number): Cgroup | undefined {
-    const parent = findParent()
-    if (parent === undefined) return undefined
-    const group = new Cgroup(join(parent, name))
-    group.#attempt(() => mkdirSync(group.#path))
-    if (!group.#write('memory.max', memoryBytes)) {
-      group.remove()
+  /** Undefined when the runner may not create it. */
+  static make(tree: CgroupTree, name: string, memoryBytes: number): Cgroup | undefined {
+    const path = join(tree.directory, name)
+    try {
+      mkdirSync(path, { recursive: true })
+    } catch {
       return undefined
     }
-    group.#write('memory.oom.group', 1)
-    // A kernel may lack it.
-    group.#write('memory.swap.max', 0)
-    return group
+    return new Cgroup(path, memoryBytes)
   }
 
   /** Removes groups that another runner has left, and kills their processes. */
-  static removeAll(prefix: string): void {
-    const parent = findParent()
-    if (parent === undefined) return
-    for (const name of readdirSync(parent).filter((name) => name.startsWith(prefix))) {
-      const group = new Cgroup(join(parent, name))
-      group.kill()
-      group.remove()
+  static removeAll({ directory }: CgroupTree, prefix: string): void {
+    for (const name of readdirSync(directory).filter((name) => name.startsWith(prefix))) {
+      writeControl(join(directory, name), 'cgroup.kill', 1)
+      removeIfEmpty(join(directory, name))
     }
   }
 
-  private constructor(path: string) {
+  private constructor(path: string, memoryBytes: number) {
     this.#path = path
+    this.#memoryBytes = memoryBytes
     this.#oldKills = this.#kills
+    this.#countsAllMemory = this.#writeLimits()
   }
 
   /** Whether `pid`, with all that it starts from now on, is in it. */
@@ -49,28 +43,41 @@ export class Cgroup {
     return this.#write('cgroup.procs', pid)
   }
 
-  /** Gives other groups priority for processor time, or ends that. False when the kernel does not weigh this group. */
+  /** Gives other groups priority for processor time, or ends that. False without the controller. */
   yield(isYielding: boolean): boolean {
-    return this.#write('cpu.weight', isYielding ? YIELDING_WEIGHT : USUAL_WEIGHT)
+    this.#weight = isYielding ? YIELDING_WEIGHT : USUAL_WEIGHT
+    return this.#write('cpu.weight', this.#weight)
   }
 
-  /** Without the files that the kernel keeps in memory only as long as nobody needs it. */
-  get usage(): Usage {
+  /** Call it regularly: the group loses its limits whenever its tree disables the controllers. */
+  restoreLimits(): void {
+    if (/^\d/.test(this.#read('memory.max'))) return
+    this.#countsAllMemory = false
+    this.#oldKills = 0
+    this.#writeLimits()
+  }
+
+  /**
+   * Without the file cache that the kernel can drop. Undefined once the group has been without the
+   * memory controller, since the kernel does not count what was allocated before.
+   */
+  get memoryBytes(): number | undefined {
+    if (!this.#countsAllMemory) return undefined
     const cached = numberIn(this.#read('memory.stat'), 'inactive_file')
-    const memoryBytes = Math.max(Number(this.#read('memory.current')) - cached, 0)
-    return {
-      memoryBytes,
-      cpuMs: Math.round(numberIn(this.#read('cpu.stat'), 'usage_usec') / 1_000),
-    }
+    return Math.max(Number(this.#read('memory.current')) - cached, 0)
+  }
+
+  get countsAllMemory(): boolean {
+    return this.#countsAllMemory
+  }
+
+  get cpuMs(): number {
+    return Math.round(numberIn(this.#read('cpu.stat'), 'usage_usec') / 1_000)
   }
 
   /** Whether the kernel has ended a process for its memory. */
   get hasOverrun(): boolean {
     return this.#kills > this.#oldKills
-  }
-
-  get #kills(): number {
-    return numberIn(this.#read('memory.events'), 'oom_kill')
   }
 
   /** Whether a process is in it that lives. */
@@ -83,56 +90,43 @@ export class Cgroup {
     this.#write('cgroup.kill', 1)
   }
 
-  /** Does nothing while somebody is in it. */
+  /** Does nothing while a process is in it. */
   remove(): void {
-    this.#attempt(() => rmdirSync(this.#path))
+    removeIfEmpty(this.#path)
+  }
+
+  get #kills(): number {
+    return numberIn(this.#read('memory.events'), 'oom_kill')
+  }
+
+  /** Whether the kernel limits the memory. */
+  #writeLimits(): boolean {
+    this.#write('cpu.weight', this.#weight)
+    this.#write('memory.oom.group', 1)
+    this.#write('memory.swap.max', 0)
+    return this.#write('memory.max', this.#memoryBytes)
   }
 
   #read(file: string): string {
-    try {
-      return readFileSync(join(this.#path, file), 'utf8')
-    } catch {
-      return ''
-    }
+    return readControl(this.#path, file)
   }
 
   #write(file: string, value: number): boolean {
-    return this.#attempt(() => writeFileSync(join(this.#path, file), `${value}`))
+    return writeControl(this.#path, file, value)
   }
+}
 
-  #attempt(action: () => void): boolean {
-    try {
-      action()
-      return true
-    } catch {
-      return false
-    }
+function removeIfEmpty(path: string): void {
+  try {
+    rmdirSync(path)
+  } catch {
+    // The next runner tries again.
   }
 }
 
 function numberIn(text: string, name: string): number {
   return Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1] ?? 0)
 }
-
-/** The group above that of this process, if it can limit memory and processor time of the groups in it. */
-function findParent(): string | undefined {
-  if (process.platform !== 'linux') return undefined
-  try {
-    const own = /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/'
-    const parent = join(ROOT, dirname(own))
-    const control = join(parent, 'cgroup.subtree_control')
-    const enabled = readFileSync(control, 'utf8').trim().split(' ')
-    for (const name of ['memory', 'cpu']) {
-      if (!enabled.includes(name)) writeFileSync(control, `+${name}`)
-    }
-    return parent
-  } catch {
-    return undefined
-  }
-}
-
-/** Where systemd mounts it; in a container too, though mostly read-only. */
-const ROOT = '/sys/fs/cgroup'
 
 /** That of the node's group. */
 const USUAL_WEIGHT = 100

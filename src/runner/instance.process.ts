@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cgroup } from './cgroup.disk.ts'
+import type { CgroupTree } from './cgroup-tree.process.ts'
 import { familyOf, type Identity, type ProcessEntry } from './family.ts'
 import type { Listeners } from './listeners.tcp.ts'
 import type { LogWriter } from './log-writer.disk.ts'
@@ -10,6 +11,7 @@ import { putLast, weighSession } from './priority.process.ts'
 import { freePort } from './probe.tcp.ts'
 import { listProcesses, memoryOf } from './process-table.process.ts'
 import type { InstanceSpec } from './protocol.ts'
+import { setprivPrefix } from './setpriv.process.ts'
 import type { Usage } from './supervisor.ts'
 
 /** One process of an instance with its child processes, in a session of its own. */
@@ -19,6 +21,7 @@ export class InstanceProcess {
   /** Unique on this machine, whichever nodes it has. */
   readonly #name: string
   readonly #listeners: Listeners
+  readonly #cgroups: CgroupTree | undefined
   #cgroup: Cgroup | undefined
   #child: ChildProcess | undefined
   /** As it was seen last. */
@@ -27,11 +30,18 @@ export class InstanceProcess {
   #isKilled = false
   #isYielding = false
 
-  constructor(spec: InstanceSpec, log: LogWriter, name: string, listeners: Listeners) {
+  constructor(
+    spec: InstanceSpec,
+    log: LogWriter,
+    name: string,
+    listeners: Listeners,
+    cgroups: CgroupTree | undefined,
+  ) {
     this.spec = spec
     this.#log = log
     this.#name = name
     this.#listeners = listeners
+    this.#cgroups = cgroups
   }
 
   /**
@@ -87,8 +97,9 @@ export class InstanceProcess {
     void this.#signal('SIGKILL')
   }
 
-  /** Finds what belongs to it in the table of all processes. */
+  /** Finds what belongs to it in the table of all processes. Called once a second. */
   see(table: readonly ProcessEntry[]): readonly ProcessEntry[] {
+    this.#cgroup?.restoreLimits()
     const pid = this.#pid
     const first = table.filter((entry) => entry.pid === pid || entry.group === pid)
     this.#family = familyOf([...this.#family, ...first], table)
@@ -96,14 +107,16 @@ export class InstanceProcess {
   }
 
   get usage(): Usage {
-    if (this.#cgroup !== undefined) return this.#cgroup.usage
-    const cpuMs = this.#family.reduce((sum, entry) => sum + entry.cpuMs, 0)
-    return { memoryBytes: memoryOf(this.#family), cpuMs }
+    return {
+      memoryBytes: this.#cgroup?.memoryBytes ?? memoryOf(this.#family),
+      cpuMs: this.#cgroup?.cpuMs ?? this.#family.reduce((sum, entry) => sum + entry.cpuMs, 0),
+    }
   }
 
   /** Whether it has taken more memory than it may. */
   get hasOverrun(): boolean {
-    return this.#cgroup?.hasOverrun ?? memoryOf(this.#family) > this.spec.memoryBytes
+    if (this.#cgroup?.hasOverrun) return true
+    return !this.#cgroup?.countsAllMemory && memoryOf(this.#family) > this.spec.memoryBytes
   }
 
   /** Gives the node priority for processor time, or ends that. To be repeated, since the system may put a change off. */
@@ -122,7 +135,7 @@ export class InstanceProcess {
   }
 
   #enclose(pid: number): void {
-    const cgroup = Cgroup.make(this.#name, this.spec.memoryBytes)
+    const cgroup = this.#cgroups && Cgroup.make(this.#cgroups, this.#name, this.spec.memoryBytes)
     if (cgroup?.take(pid)) this.#cgroup = cgroup
     else cgroup?.remove()
     putLast(pid)
@@ -169,7 +182,8 @@ function launch(spec: InstanceSpec, port: number, sockets: readonly number[]): C
   const withPort = (text: string) => text.replaceAll('{port}', `${port}`)
   const env = Object.entries(spec.env).map(([name, value]) => [name, withPort(value)])
   if (sockets.length > 0) env.push(['LISTEN_FDS', `${sockets.length}`])
-  const [program = spec.command, ...args] = [...GUARD, spec.command, ...spec.args.map(withPort)]
+  setpriv ??= setprivPrefix()
+  const [program = spec.command, ...args] = [...setpriv, spec.command, ...spec.args.map(withPort)]
   return spawn(program, args, {
     cwd: spec.cwd,
     env: Object.fromEntries(env),
@@ -210,11 +224,7 @@ function signal(pid: number, name: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** Has the kernel kill the instance when its runner dies. Where it is missing, the next runner finds what was left. */
-const SETPRIV = ['/usr/bin/setpriv', '/bin/setpriv'].find((path) => existsSync(path))
-const GUARD =
-  process.platform === 'linux' && SETPRIV !== undefined
-    ? [SETPRIV, '--pdeathsig', 'KILL', '--no-new-privs', '--inh-caps=-all', '--']
-    : []
+/** Found when the first instance starts. */
+let setpriv: readonly string[] | undefined
 
 const REST_MS = 20

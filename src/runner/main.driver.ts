@@ -16,6 +16,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { Cgroup } from './cgroup.disk.ts'
+import { CgroupTree } from './cgroup-tree.process.ts'
 import type { ProcessEntry } from './family.ts'
 import { endFamily } from './instance.process.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
@@ -42,23 +43,26 @@ if (lock === undefined) process.exit(0)
 // Without a use for it, the lock would go with the next collection of garbage.
 process.on('exit', () => lock.close())
 const lockNumber = statSync(lockPath).ino
-Cgroup.removeAll(cgroupPrefix(data))
+const cgroups = CgroupTree.find()
+if (cgroups !== undefined) Cgroup.removeAll(cgroups, cgroupPrefix(data))
 await endFamily(readRecord(data).instances)
 const runner = (await listProcesses()).find(({ pid }) => pid === process.pid)
 writeRecord(data, { runner, instances: [] })
 
 let recorded = ''
 const nodes = new Set<Socket>()
-const host = new InstanceHost(data, {
+const host = new InstanceHost(data, cgroups, {
   found: record,
   changed: report,
   ended: () => process.exit(0),
 })
 const server = createServer((node) => {
   nodes.add(node)
+  cgroups?.enableControllers()
   host.step({ kind: 'connected', hasNode: true })
   node.on('close', () => {
     nodes.delete(node)
+    if (nodes.size === 0) cgroups?.disableControllers()
     host.step({ kind: 'connected', hasNode: nodes.size > 0 })
   })
   node.on('error', () => node.destroy())
@@ -71,6 +75,8 @@ rmSync(path, { force: true })
 server.listen(path, () => chmodSync(path, 0o600))
 setInterval(() => {
   report()
+  // Another node of the same unit may have disabled them.
+  if (nodes.size > 0) cgroups?.enableControllers()
   if (!isReachable()) host.step({ kind: 'quit' })
 }, PRESENCE_MS)
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import type { CgroupTree } from './cgroup-tree.process.ts'
 import type { ProcessEntry } from './family.ts'
 import { InstanceProcess } from './instance.process.ts'
 import { Listeners } from './listeners.tcp.ts'
@@ -14,6 +15,7 @@ import { Watch } from './watch.driver.ts'
 export class InstanceHost {
   readonly #data: string
   readonly #events: HostEvents
+  readonly #cgroups: CgroupTree | undefined
   readonly #supervisor = new Supervisor(nowMs())
   readonly #running = new Map<string, InstanceProcess>()
   readonly #logs = new Map<string, LogWriter>()
@@ -21,8 +23,9 @@ export class InstanceHost {
   readonly #watch: Watch
   #timer: NodeJS.Timeout | undefined
 
-  constructor(data: string, events: HostEvents) {
+  constructor(data: string, cgroups: CgroupTree | undefined, events: HostEvents) {
     this.#data = data
+    this.#cgroups = cgroups
     this.#events = events
     this.#watch = new Watch(this.#running, {
       found: events.found,
@@ -75,7 +78,8 @@ export class InstanceHost {
     const { id } = spec
     const log = this.#logs.get(id) ?? new LogWriter(logDirectory(this.#data, id))
     this.#logs.set(id, log)
-    const instance = new InstanceProcess(spec, log, cgroupPrefix(this.#data) + id, this.#listeners)
+    const name = cgroupPrefix(this.#data) + id
+    const instance = new InstanceProcess(spec, log, name, this.#listeners, this.#cgroups)
     this.#running.set(id, instance)
     const others = this.statuses.filter((other) => other.id !== id)
     const taken = new Set(others.map(({ port }) => port))
