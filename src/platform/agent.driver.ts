@@ -46,6 +46,7 @@ export class Agent {
   #statuses: readonly InstanceStatus[] = []
   #seen: Readonly<Record<string, number>> = {}
   #isFirst = true
+  #isClosed = false
   #timer: Timer | undefined
 
   constructor(options: AgentOptions) {
@@ -82,13 +83,16 @@ export class Agent {
 
   /** Compares the assignments with the runner's list, and sends a new one if they differ. */
   update(): void {
+    // A node that stops before it has read the records must not take them for empty.
+    if (this.#isClosed) return
     const { tasks, remnants, seen } = this.#plan()
     for (const task of tasks) this.#prepare(task)
     const launches = new Set(tasks.map(launchOf))
     for (const key of this.#launches.keys()) if (!launches.has(key)) this.#launches.delete(key)
     // Instances from before this process started stop unless they are in the first list.
     const isPreparing = [...this.#launches.values()].some(({ outcome }) => outcome === undefined)
-    if (this.#isFirst && isPreparing) return
+    const isFirst = this.#isFirst
+    if (isFirst && isPreparing) return
     this.#isFirst = false
     this.#seen = seen
     const specs = [
@@ -101,12 +105,14 @@ export class Agent {
     const isSame =
       specs.length === this.#specs.size && specs.every((spec) => this.#specs.get(spec.id) === spec)
     this.#specs = new Map(specs.map((spec) => [spec.id, spec]))
-    if (!isSame) this.#options.run(specs)
+    // An empty first list counts too: it ends what the previous process of this node has left.
+    if (isFirst || !isSame) this.#options.run(specs)
     this.#options.changed()
     if (this.#leaving.size > 0) this.#updateLater()
   }
 
   close(): void {
+    this.#isClosed = true
     this.#timer?.cancel()
   }
 

@@ -277,7 +277,8 @@ export class Platform {
   }
 
   async #run(specs: readonly InstanceSpec[]): Promise<void> {
-    if (this.#runner === undefined && specs.length === 0) return
+    const hasRunner = this.#connecting ?? existsSync(runnerDirectory(this.#options.directory))
+    if (!hasRunner && specs.length === 0) return
     try {
       const runner = await this.#connect()
       runner.run(specs)

@@ -1,3 +1,4 @@
+import type { MonotonicClock } from '../base/clock.ts'
 import type { ControlStore, Revision, Unavailable } from '../base/port.ts'
 import { ok, type Result } from '../base/result.ts'
 import type { CacheTable } from '../cache/index.ts'
@@ -51,6 +52,7 @@ const NONE: Records = {
 /** The platform's part of the control state on this node: read once, then updated by a watch. */
 export class PlatformState {
   readonly #control: ControlStore
+  readonly #clock: MonotonicClock | undefined
   #follower: ControlFollower | undefined
   readonly #listeners: (() => void)[] = []
   #records = NONE
@@ -58,7 +60,8 @@ export class PlatformState {
   /** The latest read of which the records are. */
   #latest = 0
 
-  constructor(control: ControlStore) {
+  constructor(control: ControlStore, clock?: MonotonicClock) {
+    this.#clock = clock
     this.#control = control
   }
 
@@ -73,7 +76,11 @@ export class PlatformState {
 
   /** Resolves when the records are known. */
   open(worthAsking: () => Promise<void>): Promise<void> {
-    const follower = new ControlFollower({ control: this.#control, worthAsking })
+    const follower = new ControlFollower({
+      control: this.#control,
+      worthAsking,
+      clock: this.#clock,
+    })
     this.#follower = follower
     return follower.follow(PLATFORM, async () => {
       await follower.answer(() => this.read())

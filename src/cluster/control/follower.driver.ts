@@ -1,6 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises'
+import type { MonotonicClock } from '../../base/clock.ts'
 import type { ControlConflict, ControlStore, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 
 /** Follows a part of the control state until it is closed. */
 export class ControlFollower {
@@ -23,7 +24,7 @@ export class ControlFollower {
   async answer<T>(
     ask: (control: ControlStore) => Promise<Result<T, ControlConflict | Silence>>,
   ): Promise<Result<T, ControlConflict> | undefined> {
-    const { control, worthAsking } = this.#options
+    const { control, worthAsking, clock = systemClock } = this.#options
     while (!this.#isClosed) {
       await worthAsking()
       if (this.#isClosed) break
@@ -31,7 +32,7 @@ export class ControlFollower {
       if (this.#isClosed) break
       if (answer.ok) return answer
       if (answer.error.kind === 'conflict') return err(answer.error)
-      await sleep(RETRY_MS)
+      await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve))
     }
     return undefined
   }
@@ -64,6 +65,7 @@ export type FollowerOptions = {
   readonly control: ControlStore
   /** Resolves when the control state may answer, perhaps immediately. */
   readonly worthAsking: () => Promise<void>
+  readonly clock?: MonotonicClock | undefined
 }
 
 type Silence = Unavailable | OutcomeUnknown

@@ -1,0 +1,172 @@
+/**
+ * Three nodes in virtual time, with the real consensus, failure detector, scheduler, leases and
+ * supervisor. Only the network, the disks and the processes of instances are simulated.
+ */
+import { withVersion } from '../../../src/platform/canary.ts'
+import { BLUEPRINTS, encodeRecord } from '../../../src/platform/records.ts'
+import { ProcessClock, VirtualClock } from '../../twin/clock.ts'
+import { type SliceOptions, slice } from '../world.ts'
+import { NODES, VirtualMember } from './member.ts'
+import { newRequestId, VirtualPlatform } from './platform.ts'
+import { type Run, VirtualRunner } from './runner.ts'
+
+export { NODES }
+
+/** How long a message takes; `cut` loses it without a word. */
+export type Latency = number | 'cut'
+
+type Node = { readonly member: VirtualMember; readonly platform: VirtualPlatform }
+
+export class VirtualCluster {
+  readonly clock = new VirtualClock()
+  /** Every process of an instance that there ever was, in the order of their starts. */
+  readonly runs: Run[] = []
+  /** The instances that are answering requests. */
+  readonly busy = new Set<string>()
+  readonly #nodes = new Map<string, Node>()
+  /** Of the machines that are switched on. */
+  readonly #runners = new Map<string, VirtualRunner>()
+  readonly #logs = new Map(NODES.map((id) => [id, []]))
+  readonly #links = new Map<string, { latency: Latency; lastArrivalMs: number }>()
+  #boots = 0
+
+  /** Resolves when the slices of the blueprint `shop` are healthy. */
+  static async running(...slices: SliceOptions[]): Promise<VirtualCluster> {
+    const cluster = new VirtualCluster()
+    for (const id of NODES) cluster.start(id)
+    await cluster.clock.advance(1_000)
+    cluster.apply(...slices)
+    await cluster.clock.until(() => cluster.blueprint()?.state === 'healthy')
+    return cluster
+  }
+
+  /** Applies the next version of `shop`, as time goes on. */
+  apply(...options: SliceOptions[]): void {
+    const before = this.blueprint()
+    const revision = (before?.wish.revision ?? 0) + 1
+    const slices = options.map((it) => slice({ build: it.name, ...it }))
+    const wish = { name: 'shop', requires: [], routes: [], minHealthyMs: 0, slices, revision }
+    const value = encodeRecord(withVersion(before, wish, undefined).value)
+    this.#write('n1', { kind: 'put', key: `${BLUEPRINTS}shop`, value })
+  }
+
+  delete(at: string): void {
+    this.#write(at, { kind: 'delete', key: `${BLUEPRINTS}shop` })
+  }
+
+  blueprint(at = 'n1') {
+    return this.#nodes.get(at).platform.state.records.blueprints.get('shop')?.record
+  }
+
+  /** The processes of a slice, ended ones too. */
+  runsOf(name: string): readonly Run[] {
+    return this.runs.filter(({ id }) => id.startsWith(`shop.${name}.`))
+  }
+
+  running(name: string): readonly Run[] {
+    return this.runsOf(name).filter(({ endedMs }) => endedMs === undefined)
+  }
+
+  /** Whether the failure detector of `at` has found the node down. */
+  isDown(id: string, at: string): boolean {
+    const { members } = this.#nodes.get(at).member.status()
+    return members.some((member) => member.id === id && member.state === 'down')
+  }
+
+  /** Switches the machine on and starts the node, unless they run. */
+  start(id: string): void {
+    if (this.#nodes.has(id)) return
+    const runner = this.#runners.get(id) ?? new VirtualRunner(id, this.clock, this.runs)
+    this.#runners.set(id, runner)
+    const clock = new ProcessClock(this.clock)
+    const peers = {
+      send: (to: string, arrive) => !clock.isKilled && this.#send(id, to, arrive),
+      isConnected: (to: string) => to !== id && this.#nodes.has(to),
+      isRefusing: (to: string) =>
+        !this.#nodes.has(to) && this.#runners.has(to) && this.#link(to, id).latency !== 'cut',
+    }
+    const boot = `boot ${++this.#boots}`
+    const member = new VirtualMember(id, boot, clock, peers, this.#logs.get(id))
+    this.#nodes.set(id, { member, platform: new VirtualPlatform(member, runner, this.busy) })
+    for (const other of othersThan(id)) this.#connect(id, other)
+  }
+
+  /** Kills the node's process; its runner goes on. */
+  kill(id: string): void {
+    const node = this.#nodes.get(id)
+    if (node === undefined) return
+    node.member.clock.isKilled = true
+    this.#nodes.delete(id)
+    this.#runners.get(id).step({ kind: 'connected', hasNode: false })
+    for (const to of othersThan(id)) this.#send(id, to, (peer) => peer.network.disconnected(id))
+  }
+
+  switchOff(id: string): void {
+    this.kill(id)
+    this.#runners.get(id)?.kill()
+    this.#runners.delete(id)
+  }
+
+  freeze(id: string): void {
+    this.#nodes.get(id)?.member.clock.freeze()
+  }
+
+  resume(id: string): void {
+    this.#nodes.get(id)?.member.clock.resume()
+  }
+
+  /** In one direction. */
+  setLink(from: string, to: string, latency: Latency): void {
+    const link = this.#link(from, to)
+    const wasCut = link.latency === 'cut'
+    link.latency = latency
+    if (wasCut && latency !== 'cut') this.#connect(from, to)
+  }
+
+  /** Between the node and all others, in both directions. */
+  setLinks(id: string, latency: Latency): void {
+    for (const other of othersThan(id)) {
+      this.setLink(id, other, latency)
+      this.setLink(other, id, latency)
+    }
+  }
+
+  /** All links work, and all nodes run. */
+  heal(): void {
+    for (const id of NODES) {
+      this.setLinks(id, 1)
+      this.resume(id)
+      this.start(id)
+    }
+  }
+
+  #write(at: string, operation): void {
+    void this.#nodes.get(at).member.control.write([operation], { requestId: newRequestId() })
+  }
+
+  #connect(a: string, b: string): void {
+    this.#send(a, b, (peer) => peer.connected(a))
+    this.#send(b, a, (peer) => peer.connected(b))
+  }
+
+  /** As over TCP, no message overtakes an earlier one. */
+  #send(from: string, to: string, arrive: (peer: VirtualMember) => void): boolean {
+    const peer = this.#nodes.get(to)?.member
+    const link = this.#link(from, to)
+    if (peer === undefined || link.latency === 'cut') return peer !== undefined
+    const nowMs = this.clock.nowMs()
+    link.lastArrivalMs = Math.max(link.lastArrivalMs, nowMs + link.latency)
+    peer.clock.after(link.lastArrivalMs - nowMs, () => arrive(peer))
+    return true
+  }
+
+  #link(from: string, to: string) {
+    const link = this.#links.get(`${from} ${to}`) ?? { latency: 1, lastArrivalMs: 0 }
+    this.#links.set(`${from} ${to}`, link)
+    return link
+  }
+}
+
+export function othersThan(id: string): readonly string[] {
+  return NODES.filter((other) => other !== id)
+}

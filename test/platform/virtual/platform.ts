@@ -1,0 +1,108 @@
+import { ok } from '../../../src/base/result.ts'
+import { Agent } from '../../../src/platform/agent.driver.ts'
+import { Coordinator } from '../../../src/platform/coordinator.driver.ts'
+import { Fares } from '../../../src/platform/fares.driver.ts'
+import { Mandate } from '../../../src/platform/mandate.driver.ts'
+import { PlatformPeers, type Question } from '../../../src/platform/peers.driver.ts'
+import { PlatformState } from '../../../src/platform/state.driver.ts'
+import { LEASE_MS, leaseMsOf, mayOverlap } from '../../../src/platform/tasks.ts'
+import { LeaseRenewal } from '../../../src/runner/lease-renewal.ts'
+import type { VirtualMember } from './member.ts'
+import type { VirtualRunner } from './runner.ts'
+
+const LAUNCH = { command: '/bin/true', args: [], env: {}, cwd: '/', memoryBytes: 1 }
+
+let requests = 0
+export const newRequestId = () => `virtual ${++requests}`
+
+/** The parts of `Platform` that place and run instances, wired as there, without jars and sockets. */
+export class VirtualPlatform {
+  readonly state: PlatformState
+  readonly #member: VirtualMember
+  readonly #peers: PlatformPeers
+  readonly #fares: Fares
+  readonly #agent: Agent
+  readonly #mandate: Mandate
+  readonly #coordinator: Coordinator
+  readonly #renewal: LeaseRenewal
+
+  /** `busy` has the instances that are answering requests. */
+  constructor(member: VirtualMember, runner: VirtualRunner, busy: ReadonlySet<string>) {
+    const { id: self, clock, control, network } = member
+    const state = new PlatformState(control, clock)
+    this.state = state
+    this.#member = member
+    this.#peers = new PlatformPeers(network, (from, asked) => this.#answer(from, asked), clock)
+    this.#fares = new Fares({
+      clock,
+      members: member,
+      peers: this.#peers,
+      isKnownByAll: () => true,
+      report: () => this.#report(),
+      look: async () => {},
+      changed: () => this.#coordinator.look(),
+    })
+    this.#agent = new Agent({
+      clock,
+      self,
+      state,
+      prepare: async () => ok(LAUNCH),
+      run: (specs) => this.#renewal.setInstances(specs),
+      isBusy: (id) => busy.has(id),
+      outlivesNodeMs: leaseMsOf,
+      changed: () => this.#fares.say(),
+    })
+    this.#mandate = new Mandate({
+      clock,
+      isAlone: false,
+      members: member,
+      greet: async (id, isBack) => {
+        const timeoutMs = isBack ? undefined : LEASE_MS
+        return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
+      },
+      read: async () => (await state.read()).ok,
+      renewed: () => this.#renewal.sendList(),
+    })
+    this.#coordinator = new Coordinator({
+      clock,
+      control,
+      state,
+      newRequestId,
+      members: member,
+      fares: this.#fares,
+      isActive: () => true,
+      tidy: async () => {},
+      lastLines: async () => [],
+      report: () => {},
+    })
+    const isCurrent = () => this.#mandate.holds
+    const heardAgoMs = () => this.#mandate.heardAgoMs
+    this.#renewal = new LeaseRenewal({ isCurrent, heardAgoMs, mayOverlap }, clock)
+    void this.#open(runner)
+  }
+
+  async #open(runner: VirtualRunner): Promise<void> {
+    const { clock } = this.#member
+    await this.state.open(async () => {})
+    this.#mandate.open()
+    runner.onState = (statuses) => clock.after(0, () => this.#agent.told(statuses))
+    runner.step({ kind: 'connected', hasNode: true })
+    this.#agent.told(runner.statuses)
+    this.#renewal.connected((message) => runner.step(message))
+    this.#agent.update()
+    await this.#fares.ask()
+  }
+
+  async #answer(from: string, question: Question): Promise<unknown> {
+    if (question.kind === 'tell') return this.#report()
+    if (question.kind === 'report') return this.#fares.heard(question.report)
+    this.#fares.met(from)
+    return question.isBack ? this.#coordinator.settled() : undefined
+  }
+
+  #report() {
+    const { seen } = this.#agent
+    const host = { memoryBytes: 2 ** 33, javas: [] }
+    return { node: this.#member.id, seen, instances: this.#agent.reports(), host }
+  }
+}

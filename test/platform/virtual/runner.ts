@@ -1,0 +1,98 @@
+import type { InstanceSpec, InstanceStatus } from '../../../src/runner/index.ts'
+import type { RunnerEffect, RunnerInput } from '../../../src/runner/supervisor.ts'
+import { Supervisor } from '../../../src/runner/supervisor.ts'
+import { ProcessClock, type VirtualClock } from '../../twin/clock.ts'
+
+/** One process of an instance, from its start to its end. */
+export type Run = {
+  readonly id: string
+  readonly node: string
+  readonly revision: string
+  readonly startedMs: number
+  terminatedMs?: number
+  endedMs?: number
+}
+
+/** A program answers its health check from this age on. */
+export const START_MS = 300
+
+/** From SIGKILL until a process is gone. */
+export const KILL_MS = 200
+
+/**
+ * The real supervisor, with processes that are entries of `runs`. As the worst programs do, they
+ * ignore SIGTERM.
+ */
+export class VirtualRunner {
+  /** Set by the node that is connected. */
+  onState: ((statuses: readonly InstanceStatus[]) => void) | undefined
+  readonly #node: string
+  readonly #runs: Run[]
+  readonly #clock: ProcessClock
+  readonly #running = new Map<string, Run>()
+  #supervisor: Supervisor
+  #tick: { cancel(): void } | undefined
+
+  constructor(node: string, time: VirtualClock, runs: Run[]) {
+    this.#node = node
+    this.#runs = runs
+    this.#clock = new ProcessClock(time)
+    this.#supervisor = new Supervisor(time.nowMs())
+  }
+
+  get statuses(): readonly InstanceStatus[] {
+    return this.#supervisor.statuses
+  }
+
+  step(input: RunnerInput): void {
+    const nowMs = this.#clock.nowMs()
+    const effects = this.#supervisor.step(input, nowMs)
+    for (const effect of effects) this.#perform(effect)
+    if (effects.some(({ kind }) => kind === 'report')) this.onState?.(this.statuses)
+    this.#tick?.cancel()
+    const waitMs = Math.max(1, Math.ceil(this.#supervisor.dueMs - nowMs))
+    if (Number.isFinite(waitMs)) this.#tick = this.#stepLater(waitMs, { kind: 'tick' })
+  }
+
+  /** Its instances end with it. */
+  kill(): void {
+    this.#clock.isKilled = true
+    for (const run of this.#running.values()) run.endedMs = this.#clock.nowMs()
+  }
+
+  #perform(effect: RunnerEffect): void {
+    const nowMs = this.#clock.nowMs()
+    if (effect.kind === 'start') this.#start(effect.spec)
+    else if (effect.kind === 'terminate') this.#running.get(effect.id).terminatedMs ??= nowMs
+    else if (effect.kind === 'kill') this.#kill(effect.id)
+    else if (effect.kind === 'probe') {
+      const { id } = effect.spec
+      const isHealthy = nowMs - this.#running.get(id).startedMs >= START_MS
+      const health = { isHealthy, isSilent: true, reason: 'nothing listens' }
+      this.#stepLater(1, { kind: 'probed', id, health })
+    } else if (effect.kind === 'end') {
+      // A real runner ends when it is idle, and its node starts another one for the next list.
+      this.#supervisor = new Supervisor(nowMs)
+    }
+  }
+
+  #start({ id, revision }: InstanceSpec): void {
+    const run = { id, node: this.#node, revision, startedMs: this.#clock.nowMs() }
+    this.#running.set(id, run)
+    this.#stepLater(1, { kind: 'started', id, pid: this.#runs.push(run), port: 1 })
+  }
+
+  #kill(id: string): void {
+    const run = this.#running.get(id)
+    this.#clock.after(KILL_MS, () => {
+      if (run.endedMs !== undefined) return
+      run.endedMs = this.#clock.nowMs()
+      this.#running.delete(id)
+      this.step({ kind: 'ended', id, reason: 'was killed' })
+    })
+  }
+
+  #stepLater(delayMs: number, input: RunnerInput) {
+    return this.#clock.after(delayMs, () => this.step(input))
+  }
+}
