@@ -77,21 +77,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
     const session = await openSession(program.opts<GlobalFlags>(), surroundings)
     finish(session.ok ? await work(session.value) : session)
   }
-  program
-    .command('start')
-    .description('run a node until Ctrl-C')
-    .option('--data <directory>', 'data directory')
-    .option('--host <address>', 'address to listen on')
-    .option('--port <number>', 'port to listen on', numberFlag(0, 65_535))
-    .option('--config <file>', 'settings file instead of aether.toml')
-    .option(
-      '--new-admin-token',
-      'replace the lost token of the administrator and print the new one',
-    )
-    .action(async (flags: StartFlags) => {
-      const { start } = await import('./start.ts')
-      exit(await start(flags, isJson(), surroundings))
-    })
+  defineStartAndStop(program, surroundings, { exit, finish })
   defineCluster(program, run, async (flags) => {
     const { clusterStart } = await import('./cluster/start.ts')
     const run = await clusterStart(flags, isJson(), surroundings)
@@ -116,6 +102,44 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
       finish(ok(version()))
     })
   return program
+}
+
+type Ending = {
+  readonly exit: (code: number) => void
+  readonly finish: (result: Result<Report, Failure>) => void
+}
+
+function defineStartAndStop(
+  program: Command,
+  surroundings: Surroundings,
+  { exit, finish }: Ending,
+): void {
+  program
+    .command('start')
+    .description('run a node until Ctrl-C or aether stop')
+    .option('--data <directory>', 'data directory')
+    .option('--host <address>', 'address to listen on')
+    .option('--port <number>', 'port to listen on', numberFlag(0, 65_535))
+    .option('--config <file>', 'settings file instead of aether.toml')
+    .option(
+      '--new-admin-token',
+      'replace the lost token of the administrator and print the new one',
+    )
+    .action(async (flags: StartFlags) => {
+      const { start } = await import('./start.ts')
+      exit(await start(flags, program.opts<GlobalFlags>().json === true, surroundings))
+    })
+  program
+    .command('stop')
+    .description('end a node and all that it runs')
+    .option('--data <directory>', 'data directory of a node on this machine, running or not')
+    .option('--config <file>', 'settings file with which it was started')
+    .action(async (flags: Pick<StartFlags, 'data' | 'config'>) => {
+      const { stop } = await import('./stop.ts')
+      const global = program.opts<GlobalFlags>()
+      const named = { ...flags, server: global.server, token: global.token }
+      finish(await stop(named, surroundings, () => openSession(global, surroundings)))
+    })
 }
 
 /** The commands for artifacts. */

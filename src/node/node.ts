@@ -48,6 +48,8 @@ export type NodeOptions = {
   readonly slices?: string
   /** Replace the administrator's token by a new one. */
   readonly newAdminToken?: boolean | undefined
+  /** Called when the administrator `by` asks the node to stop; closing it is up to the caller. */
+  readonly onStopRequest?: (by: string) => void
 }
 
 const STOP_DELAY =
@@ -152,6 +154,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     isReady,
     ...cluster,
     restarts: bringUp.restarts,
+    requestStop: (by: string) => options.onStopRequest?.(by),
     tokens: bringUp.tokens,
     platform,
     calls,

@@ -2,6 +2,7 @@ import { setFlagsFromString } from 'node:v8'
 import type { Logger } from 'pino'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
+import { ownIdentity, recordNode, releaseCgroup, stopRunner } from '../platform/shutdown.process.ts'
 import { welcome } from './api/welcome.ts'
 import { readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
@@ -23,6 +24,16 @@ export type StartOptions = {
   readonly keepToken?: (url: string, token: string) => void
 }
 
+/** A signal, or the name of the administrator who has asked over HTTP. */
+type StopCause = { readonly signal?: NodeJS.Signals; readonly by?: string }
+
+type Running = {
+  readonly node: AetherNode
+  readonly log: NodeLog
+  readonly data: string
+  readonly stop: Promise<StopCause>
+}
+
 /** Exit codes: the node failed, or its settings are wrong. */
 const EXIT_FAILED = 1
 const EXIT_BAD_USAGE = 2
@@ -41,8 +52,8 @@ const SAME_SIGNAL_MS = 1_000
 const FAREWELL_MS = 1_000
 
 /**
- * Runs a node in this process until SIGTERM or SIGINT, or until its disk fails or it is asked to restart. `stopped` resolves with
- * the exit code when everything is closed.
+ * Runs a node in this process until a signal, until it is asked to stop or to restart, or until its
+ * disk fails. `stopped` resolves with the exit code when everything is closed.
  */
 export async function startNode(options: StartOptions): Promise<{ stopped: Promise<number> }> {
   const config = readConfig(options.flags, options.env)
@@ -56,13 +67,18 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   const log = openLog(config.value.logLevel)
   try {
     const slices = options.env['AETHER_INFRA']
+    const request = Promise.withResolvers<StopCause>()
     const node = await openNode({
       config: config.value,
       logger: log.logger,
       newAdminToken: options.newAdminToken,
+      onStopRequest: (by) => request.resolve({ by }),
       ...(slices === undefined ? {} : { slices }),
     })
-    return { stopped: run(node, log, options).finally(() => log.close()) }
+    const stop = Promise.race([stopSignal(), request.promise])
+    const running = { node, log, stop, data: config.value.data }
+    void notePid(running)
+    return { stopped: run(running, options).finally(() => log.close()) }
   } catch (cause) {
     await log.close()
     options.stderr.write(`aether: ${explain(cause)}\n`)
@@ -102,13 +118,13 @@ function greet(
  * Resolves with the first signal to stop. The terminal, npm and the launcher may each pass on the same one; another one after
  * that ends the process at once, as the system would.
  */
-function stopSignal(): Promise<NodeJS.Signals> {
+function stopSignal(): Promise<StopCause> {
   return new Promise((resolve) => {
     let firstMs: number | undefined
     for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
       const listener = () => {
         firstMs ??= performance.now()
-        resolve(name)
+        resolve({ signal: name })
         if (performance.now() - firstMs < SAME_SIGNAL_MS) return
         process.off(name, listener)
         process.kill(process.pid, name)
@@ -118,9 +134,39 @@ function stopSignal(): Promise<NodeJS.Signals> {
   })
 }
 
-async function run(node: AetherNode, log: NodeLog, options: StartOptions): Promise<number> {
+/** For `aether stop`, which finds the node by its data directory. */
+async function notePid({ node, data, stop }: Running): Promise<void> {
+  const noted = { ...(await ownIdentity()), url: node.url }
+  recordNode(data, { ...noted, isStopping: false })
+  await stop
+  recordNode(data, { ...noted, isStopping: true })
+}
+
+/** Closes the node in order, and resolves with the exit code. */
+async function close(
+  { node, log: { logger }, data, stop }: Running,
+  cause: StopCause | 'restart',
+): Promise<number> {
+  if (cause === 'restart') {
+    logger.info('restarting, as an administrator has requested; requests in flight can finish')
+  } else logger.info(cause, 'stopping; requests in flight can finish')
+  // Ctrl-C and `aether stop` end all instances. A service that is stopped or updated leaves them to
+  // their runner, except as process 1, with which everything in its container ends.
+  const keepsInstances = (it: StopCause | 'restart') =>
+    it === 'restart' || (it.signal === 'SIGTERM' && process.pid !== 1 && !process.connected)
+  await node.close(!keepsInstances(cause))
+  // A stop that was asked for meanwhile overrides the restart.
+  const last = (await Promise.race([stop, undefined])) ?? cause
+  // A node that never had a quorum has not connected to the runner of its previous process.
+  if (keepsInstances(last)) releaseCgroup()
+  else await stopRunner(data)
+  logger.info('stopped')
+  return last === 'restart' ? EXIT_RESTART : 0
+}
+
+async function run(running: Running, options: StartOptions): Promise<number> {
+  const { node, log, stop } = running
   const { logger } = log
-  const signal = stopSignal()
   const failure = Promise.withResolvers<{ cause: unknown }>()
   node.failed.then((cause) => failure.resolve({ cause }), failure.reject)
   process.once('uncaughtException', (cause) => failure.resolve({ cause }))
@@ -135,20 +181,8 @@ async function run(node: AetherNode, log: NodeLog, options: StartOptions): Promi
     () => {},
   )
   const restart = node.restart.then(() => 'restart' as const)
-  const end = await Promise.race([signal, failure.promise, restart])
-  if (typeof end === 'string') {
-    if (end === 'restart')
-      logger.info('restarting, as an administrator has requested; requests in flight can finish')
-    else logger.info({ signal: end }, 'stopping; requests in flight can finish')
-    // Ctrl-C ends all that was started with it. A service that is stopped or updated leaves its instances to their runner, but for
-    // process 1, with which everything in its container ends.
-    const isService = end === 'SIGTERM' && process.pid !== 1 && !process.connected
-    await node.close(end !== 'restart' && !isService)
-    logger.info('stopped')
-    // A signal to stop that has come meanwhile overrides the restart.
-    const isToEnd = await Promise.race([signal, undefined])
-    return end === 'restart' && isToEnd === undefined ? EXIT_RESTART : 0
-  }
+  const end = await Promise.race([stop, failure.promise, restart])
+  if (end === 'restart' || !('cause' in end)) return close(running, end)
   // Data in memory may no longer reach the disk: nothing is closed in an orderly way, nothing more is
   // acknowledged, and everything acknowledged is synced already.
   if (!(end.cause instanceof AetherError)) logger.fatal({ err: end.cause }, 'the node has to stop')

@@ -63,17 +63,21 @@ export class Runner {
     this.#renewal.sendList()
   }
 
-  /** Ends all instances and the runner; resolves when they are gone. */
-  async quit(): Promise<void> {
+  /** Ends all instances and the runner; resolves when they are gone, with whether there was one. */
+  async quit(): Promise<boolean> {
     this.#renewal.setInstances(undefined)
     if (this.#socket === undefined) await this.#connect()
     const socket = this.#socket
     if (socket !== undefined) {
       const gone = new Promise((resolve) => socket.once('close', resolve))
       sendMessage(socket, { kind: 'quit' })
+      const kill = () => void killRunner(this.#options.directory)
+      const deadline = setTimeout(kill, QUIT_TIMEOUT_MS)
       await gone
+      clearTimeout(deadline)
     }
     this.close()
+    return socket !== undefined
   }
 
   /** Leaves the runner to the next process of this node. */
@@ -161,6 +165,9 @@ const PAUSE_MS = 1_000
 
 /** Several times what a runner lets pass between two messages; less, and a busy machine would cost all instances. */
 const SILENCE_MS = 30_000
+
+/** Instances have 10 s to end. A runner that takes much longer is frozen, and is killed. */
+const QUIT_TIMEOUT_MS = 15_000
 
 /** A node does not wait longer for a runner that is stopped. */
 const GREETING_MS = 2_000

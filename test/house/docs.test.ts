@@ -66,6 +66,12 @@ test.skipIf(spawnSync('systemd-analyze', ['--version']).status !== 0)(
   },
 )
 
+test('the unit in the manual lets instances outlive the node, and run out of memory alone', () => {
+  const [unit = ''] = blocks('ini')
+  const needed = ['KillMode=process', 'Delegate=yes', 'OOMPolicy=continue']
+  expect(unit.split('\n')).toEqual(expect.arrayContaining(needed))
+})
+
 function blocks(language: string): string[] {
   const fenced = new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'gms')
   return [...TEXT.matchAll(fenced)].map(([, text = '']) => text)

@@ -19,6 +19,7 @@ import { RepositoryApi, type RepositoryBook } from './repository-api.ts'
 import type { RestartRequests } from './restart-requests.ts'
 import { type SelfParts, serveSelf } from './self-api.ts'
 import { SliceMapApi } from './slice-map-api.ts'
+import { serveStop } from './stop-api.ts'
 import { TokenApi } from './token-api.ts'
 
 export type ApiParts = SelfParts & {
@@ -28,6 +29,8 @@ export type ApiParts = SelfParts & {
   readonly map: DistributedMap
   readonly members: ClusterAdmin
   readonly restarts: RestartRequests
+  /** Ends this node and all that it runs, on behalf of a principal. */
+  readonly requestStop: (by: string) => void
   readonly tokens: TokenBook
   readonly calls: PlatformCalls
   readonly mirror: MirrorBook
@@ -58,6 +61,7 @@ export function apiHandler(parts: ApiParts): HttpHandler {
     if (path === CLUSTER || path.startsWith(`${CLUSTER}/`)) {
       return cluster.serve(exchange, path.slice(CLUSTER.length))
     }
+    if (path === STOP) return serveStop(exchange, parts.requestStop)
     if (path === TOKENS || path.startsWith(`${TOKENS}/`)) {
       return tokens.serve(exchange, path.slice(TOKENS.length))
     }
@@ -88,6 +92,7 @@ export function apiHandler(parts: ApiParts): HttpHandler {
 const CONTROL = '/api/v1/control/'
 const MAP = '/api/v1/map/'
 const CLUSTER = '/api/v1/cluster'
+const STOP = '/api/v1/stop'
 const TOKENS = '/api/v1/tokens'
 const REPOSITORIES = '/api/v1/repositories'
 const ARTIFACTS = '/api/v1/artifacts/'
