@@ -1,7 +1,9 @@
 import * as z from 'zod'
-import { parseBytes, parseDuration } from '../base/quantity.ts'
+import { sliceNameOf } from './artifact.ts'
+import { DurationOrZero } from './quantities.ts'
 import { type Route, RouteSettings, routeOf } from './route.ts'
 import { routeKey } from './route-pattern.ts'
+import { contradictionsIn, SliceSettings, sliceOf } from './slice.ts'
 
 /** The applications that a TOML file describes. */
 export type Blueprint = {
@@ -26,9 +28,9 @@ export type Requirement = {
 }
 
 export type SliceWish = {
-  /** The artifactId, by which routes and other slices name it. */
+  /** From the artifactId; by it routes and other slices name it. */
   readonly name: string
-  /** `groupId:artifactId:version` */
+  /** Its coordinates as they were written; see `parseSliceArtifact`. */
   readonly artifact: string
   readonly instances: number
   /** The memory limit of one instance with all its child processes. */
@@ -43,6 +45,14 @@ export type SliceWish = {
   readonly args: readonly string[]
   /** The configuration that a JavaScript slice gets. */
   readonly config: Readonly<Record<string, unknown>>
+  /** By path below the working directory, the text of a file or `secret:<name>`. */
+  readonly files?: Readonly<Record<string, string>> | undefined
+  /** The names of further ports that each instance gets. */
+  readonly ports?: readonly string[] | undefined
+  /** The one of `ports` on which `health` is asked. */
+  readonly healthPort?: string | undefined
+  /** It does not listen on PORT, and is healthy while it runs. */
+  readonly isWorker?: true | undefined
   readonly isSingleton: boolean
   /** Each instance gets a directory on its node that outlives it. */
   readonly hasData: boolean
@@ -57,71 +67,8 @@ export type Fault = { readonly path: readonly string[]; readonly detail: string 
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/
 const NAME_RULE = 'lowercase letters, digits and -, at most 40, with a letter or digit at both ends'
 
-/** Far more than a machine runs, so that typing errors are refused. */
-const INSTANCES_MAX = 100
-
-const INSTANCES_RULE = `must be a whole number from 0 to ${INSTANCES_MAX}`
-
-const DEFAULT_MEMORY = '512MB'
-/** A large Spring Boot service takes half a minute on a small machine. */
-const DEFAULT_START_TIMEOUT = '2m'
-
 /** Programs that fail after opening their port mostly do so within a second or two. */
 const DEFAULT_MIN_HEALTHY_MS = 5_000
-
-const Instances = z.int(INSTANCES_RULE).min(0, INSTANCES_RULE).max(INSTANCES_MAX, INSTANCES_RULE)
-
-const Bytes = z
-  .union([z.string(), z.number()], 'must be an amount of memory such as "512MB"')
-  .transform((given, context) => {
-    const bytes = parseBytes(given)
-    if (bytes !== undefined) return bytes
-    context.addIssue('must be an amount of memory such as "512MB"')
-    return z.NEVER
-  })
-
-function duration(parse: (given: string | number) => number | undefined) {
-  const rule = 'must be a duration such as "30s"'
-  return z.union([z.string(), z.number()], rule).transform((given, context) => {
-    const ms = parse(given)
-    if (ms !== undefined) return ms
-    context.addIssue(rule)
-    return z.NEVER
-  })
-}
-
-const Duration = duration(parseDuration)
-const DurationOrZero = duration((given) =>
-  /^0\s*(m?s|m)?$/.test(String(given)) ? 0 : parseDuration(given),
-)
-
-/** Users write numbers and booleans for variables; the program gets them as text. */
-const Text = z.union([z.string(), z.number(), z.boolean()], 'must be text').transform(String)
-
-const Settings = z.strictObject({
-  instances: Instances.default(1),
-  memory: Bytes.prefault(DEFAULT_MEMORY),
-  health: z.string().startsWith('/', 'must be a path such as "/health"').optional(),
-  startTimeout: Duration.prefault(DEFAULT_START_TIMEOUT),
-  java: z.int('must be the number of a Java version, such as 21').min(8).optional(),
-  env: z
-    .record(
-      z.string().regex(/^[A-Za-z_]\w*$/, 'the name of a variable has letters, digits and _'),
-      Text,
-    )
-    .default({}),
-  args: z.array(Text).default([]),
-  config: z.record(z.string(), z.unknown()).default({}),
-  singleton: z.boolean('must be true or false').default(false),
-  data: z.boolean('must be true or false').default(false),
-  sticky: z.boolean('must be true or false').default(false),
-})
-
-/** A single number is the number of instances. */
-const Slice = z.preprocess(
-  (given) => (typeof given === 'number' ? { instances: given } : given),
-  Settings,
-)
 
 const File = z.strictObject({
   blueprint: z.strictObject({
@@ -129,34 +76,57 @@ const File = z.strictObject({
     requires: z.array(z.string()).default([]),
     minHealthyTime: DurationOrZero.optional(),
   }),
-  slices: z.record(z.string(), Slice),
+  slices: z.record(z.string(), SliceSettings),
   routing: z.record(z.string(), RouteSettings).default({}),
 })
 
 export { File as BlueprintFile }
 
-/** The blueprint in the tables of a file, or all their faults. */
-export function readBlueprint(file: z.output<typeof File>): Blueprint | readonly Fault[] {
+/** All faults in the tables of a file, and the blueprint as far as it is sound. */
+export function readBlueprint(file: z.output<typeof File>): {
+  readonly blueprint: Blueprint
+  readonly faults: readonly Fault[]
+} {
   const { name, requires, minHealthyTime } = file.blueprint
   const slices = Object.entries(file.slices).map(([key, given]) => sliceOf(key, given))
-  const names = slices.flatMap((slice) => ('name' in slice ? slice.name : []))
-  const routes = Object.entries(file.routing).map(([key, target]) => routeOf(key, target, names))
+  const sound = slices.filter(isSound)
+  const routes = Object.entries(file.routing).map(([key, target]) =>
+    routeTo(key, target, file, sound),
+  )
   const requirements = requires.map((text, at) => requirementOf(text, at))
   const faults = [
     ...slices,
+    ...sound.flatMap(contradictionsIn),
     ...routes,
     ...requirements,
     ...twice(slices),
     ...shared(file.routing, routes),
   ].filter(isFault)
-  if (faults.length > 0) return faults
-  return {
+  const blueprint = {
     name,
     requires: requirements.filter(isSound),
-    slices: slices.filter(isSound),
+    slices: sound,
     routes: routes.filter(isSound),
     minHealthyMs: minHealthyTime,
   }
+  return { blueprint, faults }
+}
+
+/** A line of `[routing]`, which may name its slice by the artifactId as it is. */
+function routeTo(
+  key: string,
+  target: z.output<typeof RouteSettings>,
+  file: z.output<typeof File>,
+  slices: readonly SliceWish[],
+): Route | Fault {
+  const artifactIds = Object.keys(file.slices).flatMap((artifact) => artifact.split(':')[1] ?? [])
+  const named = target.slice.replace(/^[^:]*/, (id) =>
+    artifactIds.includes(id) ? sliceNameOf(id) : id,
+  )
+  const route = routeOf(key, { ...target, slice: named }, artifactIds.map(sliceNameOf))
+  const isToWorker = isSound(route) && slices.some((it) => it.name === route.slice && it.isWorker)
+  if (!isToWorker) return route
+  return { path: ['routing', key], detail: `${named} has port = false, and can take no requests` }
 }
 
 function isFault(value: object): value is Fault {
@@ -165,39 +135,6 @@ function isFault(value: object): value is Fault {
 
 function isSound<T extends object>(value: T | Fault): value is T {
   return !isFault(value)
-}
-
-function sliceOf(key: string, settings: z.output<typeof Settings>): SliceWish | Fault {
-  const path = ['slices', key]
-  const [group = '', name = '', version = '', ...rest] = key.split(':')
-  if (group === '' || version === '' || rest.length > 0) {
-    return { path, detail: `"${key}" is not "groupId:artifactId:version"` }
-  }
-  if (!NAME.test(name)) {
-    return { path, detail: `the artifactId "${name}" cannot name a slice: it takes ${NAME_RULE}` }
-  }
-  const { singleton, instances, memory, startTimeout, data, ...same } = settings
-  if (singleton && instances > 1) {
-    return {
-      path: [...path, 'instances'],
-      detail: `a singleton has one instance, not ${instances}`,
-    }
-  }
-  return {
-    name,
-    artifact: key,
-    instances,
-    memoryBytes: memory,
-    startTimeoutMs: startTimeout,
-    isSingleton: singleton,
-    hasData: data,
-    isSticky: same.sticky || undefined,
-    health: same.health,
-    java: same.java,
-    env: same.env,
-    args: same.args,
-    config: same.config,
-  }
 }
 
 /** Two versions of a slice in one blueprint could not be told apart. */

@@ -1,8 +1,17 @@
+export { parseSliceArtifact, sliceNameOf } from './artifact.ts'
 export * from './blueprint.ts'
 export type * from './instance.ts'
-export { parseBlueprint, readBlueprintTable } from './parse.ts'
+export {
+  examineBlueprint,
+  type FaultAt,
+  inOrder,
+  parseBlueprint,
+  readBlueprintTable,
+  type Written,
+} from './parse.ts'
 export { type RegisteredRoute, registeredRoutes } from './registered-route.ts'
 export * from './rollout.ts'
 export * from './room.ts'
 export type { Route, RoutedCall } from './route.ts'
 export { type RoutePattern, routeKey, routeText } from './route-pattern.ts'
+export { tablesOf } from './understood.ts'

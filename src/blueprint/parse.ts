@@ -2,7 +2,8 @@ import { utf8 } from '../base/bytes.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { TomlFile, type TomlRefusal } from '../base/toml.ts'
 import { readSettings } from '../slice/index.ts'
-import { type Blueprint, BlueprintFile, readBlueprint } from './blueprint.ts'
+import { type Blueprint, BlueprintFile, type Fault, readBlueprint } from './blueprint.ts'
+import { readLeniently, withDecimalsAsText } from './file-text.ts'
 
 /** A parsed blueprint with its text, and the lines of its keys. */
 export type Written = {
@@ -15,20 +16,75 @@ export type FaultAt = { readonly line?: number | undefined; readonly detail: str
 
 /** Reads a blueprint's file, or returns all its faults, each with its line. */
 export function parseBlueprint(file: Uint8Array): Result<Written, readonly FaultAt[]> {
-  const read = readBlueprintTable(file)
-  if (!read.ok) return err([read.error])
-  const { table, text } = read.value
-  const lineOf = (path: readonly PropertyKey[]) => read.value.lineOf(path)
-  const settings = readSettings(BlueprintFile, withWholeSlices(table))
-  if (settings.issues !== undefined) {
-    const faults = settings.issues.map(({ path = [], message }) => {
-      return { line: lineOf(path as PropertyKey[]), detail: message }
-    })
-    return err(faults)
+  const { written, faults } = examineBlueprint(file)
+  return written === undefined || faults.length > 0 ? err(faults) : ok(written)
+}
+
+/** All faults of a file, and what it describes apart from them, for the checks that a node adds. */
+export function examineBlueprint(bytes: Uint8Array): {
+  readonly faults: readonly FaultAt[]
+  readonly written?: Written
+} {
+  const { errors, file } = readLeniently(bytes, readBlueprintTable)
+  if (file === undefined) return { faults: errors }
+  const lineOf = (path: readonly PropertyKey[]) => file.lineOf(path)
+  const located = ({ path, detail }: Fault) => ({ line: lineOf(path), detail })
+  const { settings, invalid } = validSettings(tableOf(file))
+  if (errors.length > 0) {
+    // What seems to be missing may be on a line that could not be read.
+    const others = invalid.filter(({ detail }) => !detail.endsWith('is missing'))
+    return { faults: inOrder([...errors, ...others.map(located)]) }
   }
-  const blueprint = readBlueprint(settings.value)
-  if ('name' in blueprint) return ok({ text, blueprint, lineOf })
-  return err(blueprint.map(({ path, detail }) => ({ line: lineOf(path), detail })))
+  if (settings === undefined) return { faults: inOrder(invalid.map(located)) }
+  const { blueprint, faults } = readBlueprint(settings)
+  // A default that stands in for an invalid value must cause no fault of its own.
+  const isInvalid = (...path: string[]) =>
+    invalid.some((fault) => path.every((part, at) => fault.path[at] === part))
+  const further = faults.filter(({ path: [, artifact = ''], detail }) => {
+    return !(detail.startsWith('there is no port') && isInvalid('slices', artifact, 'ports'))
+  })
+  const slices = blueprint.slices.map((slice) =>
+    isInvalid('slices', slice.artifact) ? { ...slice, instances: 0 } : slice,
+  )
+  const routes = blueprint.name === UNNAMED && invalid.length > 0 ? [] : blueprint.routes
+  return {
+    faults: inOrder([...invalid, ...further].map(located)),
+    written: { text: file.text, blueprint: { ...blueprint, slices, routes }, lineOf },
+  }
+}
+
+/** Sorts faults by their lines. */
+export function inOrder(faults: readonly FaultAt[]): readonly FaultAt[] {
+  return faults.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
+}
+
+/** Reads the settings without those that are invalid, which it removes from `table`. */
+function validSettings(table: Table) {
+  let read = readSettings(BlueprintFile, table)
+  const invalid = (read.issues ?? []).map(({ path = [], message }): Fault => {
+    return { path: path.map(String), detail: message }
+  })
+  for (let round = 0; read.issues !== undefined && round < ROUNDS_MAX; round++) {
+    for (const { path = [] } of read.issues) remove(table, path.map(String), round > 0)
+    table['blueprint'] = { name: UNNAMED, ...(table['blueprint'] as Table | undefined) }
+    table['slices'] ??= {}
+    read = readSettings(BlueprintFile, table)
+  }
+  return { invalid, settings: read.issues === undefined ? read.value : undefined }
+}
+
+const UNNAMED = 'the-blueprint'
+
+/** A value goes first, then the table that lacks it. */
+const ROUNDS_MAX = 3
+
+/** Removes the value at `path`, with its list. If it is missing, `orTable` removes its table. */
+function remove(table: Table, [key = '', ...rest]: readonly string[], orTable: boolean): void {
+  const inner = table[key]
+  const [next] = rest
+  if (next === undefined || !isTable(inner)) delete table[key]
+  else if (Object.hasOwn(inner, next)) remove(inner, rest, orTable)
+  else if (orTable) delete table[key]
 }
 
 /**
@@ -46,13 +102,32 @@ export function readBlueprintTable(file: Uint8Array): Result<TomlFile, TomlRefus
 const ARROW =
   /^[ \t]*"?((?:[A-Za-z]+:)?(?:[\w-]+\.|\*\.)*[\w-]*\/[^\s"]*)"?[ \t]*=>?[ \t]*"?([\w.-]+(?::[^"#\n]*?)?)"?(?=[ \t]*(?:#.*)?$)/gm
 
-/** `"g:a:v" = 3` is short for `{ instances = 3 }`. */
-function withWholeSlices(table: Readonly<Record<string, unknown>>): object {
+type Table = Record<string, unknown>
+
+function isTable(value: unknown): value is Table {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** The file's tables with each slice as a table: `"g:a:v" = 3` is short for `{ instances = 3 }`. */
+function tableOf(file: TomlFile): Table {
+  const table: Table = copyOf(file.table)
   const { slices } = table
-  if (typeof slices !== 'object' || slices === null) return table
-  const whole = Object.entries(slices).map(([name, given]) => [
-    name,
-    typeof given === 'object' ? given : { instances: given },
-  ])
-  return { ...table, slices: Object.fromEntries(whole) }
+  if (!isTable(slices)) return table
+  const asText = withDecimalsAsText(file)['slices'] as Record<string, Table>
+  for (const [artifact, given] of Object.entries(slices)) {
+    if (typeof given !== 'object') slices[artifact] = { instances: given }
+    if (!isTable(given)) continue
+    for (const key of Object.keys(given).filter((name) => /^(env|args)$/i.test(name))) {
+      given[key] = asText[artifact]?.[key] ?? given[key]
+    }
+  }
+  return table
+}
+
+/** Copies all tables, so that invalid settings can be removed. */
+function copyOf(table: Readonly<Table>): Table {
+  const entries = Object.entries(table).map(([key, value]) => {
+    return [key, isTable(value) && !(value instanceof Date) ? copyOf(value) : value]
+  })
+  return Object.fromEntries(entries)
 }

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { stringify } from 'smol-toml'
 import { err, ok } from '../base/result.ts'
 import type { BlueprintStatus, SliceChange } from '../node/index.ts'
 import { quoted } from './blueprint-wait.ts'
@@ -19,6 +20,8 @@ type Applied = {
   readonly changes?: readonly SliceChange[]
   /** An earlier node does not say it. */
   readonly superfluous?: readonly string[]
+  /** The tables of the file as they were understood. An earlier node does not say it. */
+  readonly settings?: object
   readonly slices: readonly {
     readonly name: string
     readonly artifact: string
@@ -73,7 +76,7 @@ export async function applyText(
       canary === undefined
         ? 'can be applied:'
         : `can get ${canary}% of the requests as a canary. Promoted, it changes:`
-    const lines = [`${name} ${how}`, ...changes.map(changeText)]
+    const lines = [`${name} ${how}`, ...changes.map(changeText), ...settingsText(applied.value)]
     return ok({ data: applied.value, text: [...lines, ...superfluousText(superfluous)].join('\n') })
   }
   if (!wait) {
@@ -147,6 +150,17 @@ export async function remove(name: string, withData: boolean, { server }: Sessio
   return ok({ data: removed.value, text })
 }
 
+function settingsText({ settings }: Applied): readonly string[] {
+  if (settings === undefined) return []
+  const lines = stringify(settings).trimEnd().split('\n')
+  return [
+    '',
+    'Its settings, as understood:',
+    '',
+    ...lines.map((line) => plain(`  ${line}`).trimEnd()),
+  ]
+}
+
 function changeText({ slice, kind, instances, from, to }: SliceChange): string {
   const times = `${instances} ${instances === 1 ? 'instance' : 'instances'}`
   const versions = kind === 'replaced' && from !== to ? `${from} → ${to}` : (to ?? from ?? '')
@@ -177,6 +191,10 @@ function describe(status: BlueprintStatus): string {
   const compared = canary ? ['revision', 'requests', 'failed'] : []
   const columns = ['instance', ...compared, 'node', 'state', 'restarts', 'memory', 'reason']
   if (rows.length > 0) lines.push('', plainTable(columns, rows))
+  for (const { id, ports = {} } of instances) {
+    const named = Object.entries(ports).map(([port, number]) => `${port} ${number}`)
+    if (named.length > 0) lines.push(plain(`ports of ${id}: ${named.join(', ')}`))
+  }
   for (const { id, log = [] } of instances) {
     if (log.length > 0) lines.push('', `${id}:`, ...log.map(quoted))
   }

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { numberFlag, percentage } from './number-flag.ts'
+import type { RunFlags } from './run.ts'
 import type { Outcome, Session } from './session.ts'
 
 type Run = (work: (session: Session) => Outcome) => Promise<void>
@@ -9,20 +10,7 @@ type Run = (work: (session: Session) => Outcome) => Promise<void>
  * `aether audit`.
  */
 export function definePlatform(program: Command, run: Run): void {
-  program
-    .command('run <jar>')
-    .description('store an executable jar, start it, and route requests to it')
-    .option('--name <name>', 'of the blueprint and the path (default: the name of the jar)')
-    .option('--memory <size>', 'memory limit, such as 512MB')
-    .option('--health <path>', 'path that answers with 2xx when the program is ready')
-    .option('--min-healthy-time <duration>', 'how long it has to stay healthy (default: 5s)')
-    .option(
-      '--env <name=value...>',
-      'environment variables; secret:<name> as the value is a secret',
-    )
-    .action((jar: string, flags: Record<string, never>) =>
-      run(async (session) => (await import('./run.ts')).run(jar, flags, session)),
-    )
+  defineRun(program, run)
   defineBlueprint(program, run)
   program
     .command('logs <blueprint> [slice]')
@@ -49,6 +37,37 @@ export function definePlatform(program: Command, run: Run): void {
     )
 }
 
+function defineRun(program: Command, run: Run): void {
+  program
+    .command('run <jar> [arguments...]')
+    .usage('[options] <jar | group:artifact:version> [-- arguments...]')
+    .description('start an executable jar or war, or one in a repository, and route requests to it')
+    .option('--name <name>', 'of the blueprint and the path (default: the name of the jar)')
+    .option('--memory <size>', 'memory limit, such as 512MB')
+    .option('--health <path>', 'path that answers with 2xx when the program is ready')
+    .option('--route <route>', 'such as / or shop.example/; repeatable (default: /<name>/)', append)
+    .option('--keep-prefix', 'pass on the whole path, to a program with its own context path')
+    .option('--no-port', 'for a worker that opens no port')
+    .option('--start-timeout <duration>', 'how long it may take to start (default: 2m)')
+    .option('--min-healthy-time <duration>', 'how long it has to stay healthy (default: 5s)')
+    .option(
+      '--env <name=value...>',
+      'environment variables; secret:<name> as the value is a secret',
+    )
+    .action((jar: string, args: string[], flags: RunFlags, command: Command) => {
+      // A second jar, as from target/*.jar, is no argument for the first.
+      const typed: readonly string[] = Reflect.get(program, 'rawArgs')
+      if (args.length > 0 && !typed.includes('--')) {
+        command.error(`run takes one jar; arguments for it stand after --: -- ${args.join(' ')}`)
+      }
+      return run(async (session) => (await import('./run.ts')).run(jar, args, flags, session))
+    })
+}
+
+function append(value: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, value]
+}
+
 function defineBlueprint(program: Command, run: Run): void {
   const admin = () => import('./blueprint-admin.ts')
   const blueprint = program
@@ -57,7 +76,7 @@ function defineBlueprint(program: Command, run: Run): void {
   blueprint
     .command('apply <file>')
     .description('run what the file describes; shows progress until all instances are healthy')
-    .option('--dry-run', 'only check the file and show what would change')
+    .option('--dry-run', 'only check the file, and show its settings and what would change')
     .option('--no-wait', 'return at once')
     .option('--canary <share>', 'run it beside the current version, with this share', percentage)
     .action((file: string, flags: { dryRun?: true; wait: boolean; canary?: number }) =>

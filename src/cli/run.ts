@@ -1,52 +1,80 @@
 import { basename } from 'node:path'
 import { stringify } from 'smol-toml'
-import { err } from '../base/result.ts'
+import { err, ok, type Result } from '../base/result.ts'
+import { parseBlueprint, parseSliceArtifact, sliceNameOf } from '../blueprint/index.ts'
 import { applyText } from './blueprint-admin.ts'
 import { deploy } from './deploy.ts'
-import { badUsage } from './failure.ts'
+import { badUsage, type Failure, refused } from './failure.ts'
 import type { Outcome, Session } from './session.ts'
 
 export type RunFlags = {
   readonly name?: string
   readonly memory?: string
   readonly health?: string
+  readonly route?: readonly string[]
+  readonly keepPrefix?: boolean
+  /** False with `--no-port`. */
+  readonly port?: boolean
+  readonly startTimeout?: string
   readonly minHealthyTime?: string
   readonly env?: readonly string[]
 }
 
 /**
- * `aether run shop.jar`: stores the jar as a snapshot and applies a blueprint of one slice, to which everything below `/shop/` is
- * routed. After the next build the same command replaces the running version.
+ * `aether run shop.jar`: stores the jar as a snapshot and applies a blueprint of one slice, to
+ * which everything below `/shop/` is routed. After the next build the same command replaces the
+ * running version. With coordinates it runs what a repository has already.
  */
-export async function run(jar: string, flags: RunFlags, session: Session): Outcome {
-  if (!/\.jar$/i.test(jar)) {
-    const next = 'A JavaScript module is packed into one whose manifest has Slice-Main.'
-    return err(badUsage(`${jar} is no jar`, next))
+export async function run(
+  given: string,
+  args: readonly string[],
+  flags: RunFlags,
+  session: Session,
+): Outcome {
+  const program = programOf(given, flags.name)
+  if (!program.ok) return program
+  const text = blueprintText(program.value, args, flags)
+  if (!text.ok) return text
+  // Before a large jar is uploaded.
+  const parsed = parseBlueprint(text.value)
+  if (!parsed.ok) {
+    const lines = parsed.error.map(({ detail }) => `  ${detail.replace(SETTING_PATH, optionOf)}`)
+    return err({ ...refused(`${given} cannot run with these options`), lines })
   }
-  const name = flags.name ?? nameOf(basename(jar).slice(0, -'.jar'.length))
-  if (name === '') return err(badUsage(`${jar} has no usable name`, 'Choose one with --name.'))
-  const env: Record<string, string> = {}
-  for (const setting of flags.env ?? []) {
-    const equals = setting.indexOf('=')
-    if (equals <= 0) return err(badUsage(`--env ${setting} has no name=value`))
-    env[setting.slice(0, equals)] = setting.slice(equals + 1)
+  const { name, isFile } = program.value
+  if (isFile) {
+    const coordinates = { group: GROUP, artifact: name, version: VERSION, classifier: '' }
+    const stored = await deploy(given, coordinates, { ...session, repository: 'snapshots' })
+    if (!stored.ok) return stored
   }
-  const coordinates = { group: GROUP, artifact: name, version: VERSION }
-  const quiet = { ...session, repository: 'snapshots' }
-  const stored = await deploy(jar, coordinates, quiet)
-  if (!stored.ok) return stored
-  const { memory, health } = flags
-  const settings = { instances: 1, ...(memory && { memory }), ...(health && { health }), env }
-  const text = stringify({
-    blueprint: { name, requires: ['http-routing'], min_healthy_time: flags.minHealthyTime },
-    slices: { [`${GROUP}:${name}:${VERSION}`]: settings },
-    routing: { [`/${name}/*`]: name },
-  })
-  const applied = await applyText(Buffer.from(text), { dryRun: false, wait: true }, session)
+  const applied = await applyText(text.value, { dryRun: false, wait: true }, session)
   if (applied.ok) return applied
   // Nobody has seen the file that the lines are of.
   const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
   return err({ ...applied.error, lines })
+}
+
+type Program = {
+  /** Of the blueprint. */
+  readonly name: string
+  readonly artifact: string
+  readonly slice: string
+  readonly isFile: boolean
+}
+
+function programOf(given: string, chosen: string | undefined): Result<Program, Failure> {
+  const [, stem, extension] = /^(.*)\.([jw]ar)$/is.exec(basename(given)) ?? []
+  if (stem !== undefined) {
+    const name =
+      chosen ?? sliceNameOf(stem.replace(VERSION_SUFFIX, '').replace(/[^a-z0-9]+/gi, '-'))
+    if (name === '') return err(badUsage(`${given} has no usable name`, 'Choose one with --name.'))
+    const artifact = [GROUP, name, ...(extension === 'jar' ? [] : [extension]), VERSION].join(':')
+    return ok({ name, artifact, slice: name, isFile: true })
+  }
+  const slice = sliceNameOf(parseSliceArtifact(given)?.artifactId ?? '')
+  if (slice !== '') return ok({ name: chosen ?? slice, artifact: given, slice, isFile: false })
+  const next = 'A JavaScript module is packed into a jar whose manifest has Slice-Main.'
+  return err(badUsage(`${given} is no jar, no war, and not group:artifact:version`, next))
 }
 
 /** The coordinates of jars that were started with `aether run`. */
@@ -54,12 +82,57 @@ const GROUP = 'run'
 const VERSION = '1-SNAPSHOT'
 
 /** `My_Shop-1.0.jar` is the shop `my-shop`. */
-function nameOf(text: string): string {
-  return text
-    .replace(/[-_.]?\d+(?:\.\d+)*(?:[-.]?SNAPSHOT)?$/i, '')
-    .toLowerCase()
-    .replace(/[^a-z0-9]+/g, '-')
-    .replace(/^-+/, '')
-    .slice(0, 40)
-    .replace(/-+$/, '')
+const VERSION_SUFFIX = /[-_.]?\d+(?:\.\d+)*(?:[-.]?SNAPSHOT)?$/i
+
+function blueprintText(
+  { name, artifact, slice }: Program,
+  args: readonly string[],
+  flags: RunFlags,
+): Result<Uint8Array, Failure> {
+  const env: Record<string, string> = {}
+  for (const setting of flags.env ?? []) {
+    const equals = setting.indexOf('=')
+    if (equals <= 0) return err(badUsage(`--env ${setting} has no name=value`))
+    env[setting.slice(0, equals)] = setting.slice(equals + 1)
+  }
+  const { memory, health, port = true, keepPrefix = false } = flags
+  const routes = (flags.route ?? (port ? [`/${name}/`] : [])).map(asPrefix)
+  const settings = {
+    instances: 1,
+    memory: memory || undefined,
+    health: health || undefined,
+    start_timeout: secondsIfNumber(flags.startTimeout),
+    port: port ? undefined : false,
+    args: args.length > 0 ? args : undefined,
+    env,
+  }
+  const target = keepPrefix ? { slice, keep_prefix: true } : slice
+  const text = stringify({
+    blueprint: {
+      name,
+      requires: routes.length > 0 ? ['http-routing'] : [],
+      min_healthy_time: secondsIfNumber(flags.minHealthyTime),
+    },
+    slices: { [artifact]: settings },
+    routing: Object.fromEntries(routes.map((route) => [route, target])),
+  })
+  return ok(Buffer.from(text))
+}
+
+/** A program gets all that lies below its route: `/shop` and `/shop/` are `/shop/*`. */
+function asPrefix(route: string): string {
+  if (!route.includes('/')) return route.includes('.') ? `${route}/*` : `/${route}/*`
+  return /\*$|\{/.test(route) ? route : `${route.replace(/\/$/, '')}/*`
+}
+
+/** As a number means in a blueprint. */
+function secondsIfNumber(duration: string | undefined): string | undefined {
+  return duration?.replace(/^[\d.]+$/, '$&s')
+}
+
+/** How a fault names its setting, such as `slices.run:shop:1-SNAPSHOT.memory`. */
+const SETTING_PATH = /^(?:blueprint|slices\.\S*?)\.(name|memory|health|env|\w+_time(?:out)?)\b/
+
+function optionOf(_path: string, setting: string): string {
+  return `--${setting.replaceAll('_', '-')}`
 }

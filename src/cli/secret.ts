@@ -1,6 +1,7 @@
+import { isUtf8 } from 'node:buffer'
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
-import { text } from 'node:stream/consumers'
+import { buffer, text } from 'node:stream/consumers'
 import { err, ok } from '../base/result.ts'
 import { badUsage } from './failure.ts'
 import type { Outcome, Session } from './session.ts'
@@ -12,19 +13,30 @@ const SECRETS = '/api/v1/secrets'
 
 /** `aether secret set shop-db`: asks for the value on a terminal, and reads standard input otherwise. */
 export async function setSecret(name: string, { server, surroundings }: Session): Outcome {
-  const value = await readSecret(name, surroundings)
-  if (value === '') {
+  const { stdin } = surroundings
+  const value =
+    stdin.isTTY === true
+      ? Buffer.from(await readSecret(name, surroundings))
+      : secretIn(await buffer(stdin))
+  if (value.length === 0) {
     return err(
       badUsage('there was no value', `Type it, or hand it in: aether secret set ${name} < file`),
     )
   }
   const path = `${SECRETS}/${encodeURIComponent(name)}`
-  const set = await server.askFor('PUT', path, isSecret, Buffer.from(value))
+  const set = await server.askFor('PUT', path, isSecret, value)
   if (!set.ok) return set
   return ok({
     data: set.value,
     text: `${name} is stored. Blueprints use it as env = { PASSWORD = "secret:${name}" }, and get a new value when they are applied.`,
   })
+}
+
+/** A single line loses the line break that `echo` and editors add. A file stays as it is. */
+function secretIn(input: Buffer): Buffer {
+  const isText = isUtf8(input) && !input.includes(0)
+  const line = new TextDecoder().decode(input).replace(/\r?\n$/, '')
+  return isText && !line.includes('\n') ? Buffer.from(line) : input
 }
 
 export async function listSecrets({ server }: Session): Outcome {

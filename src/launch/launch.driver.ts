@@ -1,9 +1,9 @@
-import { chmodSync, chownSync, mkdirSync } from 'node:fs'
-import { link } from 'node:fs/promises'
+import { chmod, link } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { err, ok, type Result } from '../base/result.ts'
+import { SingleFlight } from '../base/single-flight.ts'
 import { extractAll, extractNested } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
@@ -12,6 +12,11 @@ import { LISTENING } from './listening.ts'
 import type { HostedModule } from './module-host.driver.ts'
 import type { JarRefusal, Program } from './program.ts'
 import { shareClasses } from './shared-classes.process.ts'
+import {
+  type InstanceIdentity,
+  makePrivateDirectory,
+  makeWorkingDirectory,
+} from './working-directory.disk.ts'
 
 export type LaunchOptions = {
   readonly jar: string
@@ -25,6 +30,10 @@ export type LaunchOptions = {
   readonly java: number | undefined
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
+  /** The texts of the files in its working directory, where it may have options for Java. */
+  readonly files?: Readonly<Record<string, string>> | undefined
+  /** Without one, all processes of the jar share a working directory. */
+  readonly instance?: InstanceIdentity | undefined
   readonly config: Readonly<Record<string, unknown>>
   readonly platform: { readonly url: string; readonly token: string }
   /** The user that runs it; undefined for the node's own user. */
@@ -42,16 +51,14 @@ export type PreparedLaunch = {
 export async function prepareLaunch(
   options: LaunchOptions,
 ): Promise<Result<PreparedLaunch, JarRefusal>> {
-  const { jar, digest, directory, data, env, platform, user } = options
-  const program = await inspectJar(jar)
+  const { jar, digest, directory, data, env, platform, user, instance } = options
+  const program = await inspections.of(jar, () => inspectJar(jar))
   if (!program.ok) return program
   const home = join(directory, digest)
-  const work = join(home, `work-${user?.uid ?? 'node'}`)
-  mkdirSync(work, { recursive: true })
-  chmodSync(home, 0o755)
-  chmodSync(work, 0o700)
-  if (user !== undefined) chownSync(work, user.uid, user.gid)
-  const place: Place = { files: join(home, 'files'), home, work }
+  const work = await makePrivateDirectory(join(home, `work-${user?.uid ?? 'node'}`), user)
+  await chmod(home, 0o755)
+  const cwd = data ?? (instance ? await makeWorkingDirectory(home, instance, user) : work)
+  const place: Place = { files: join(home, 'files'), home, work, cwd }
   const start = await startOf(program.value, options, place)
   if (!start.ok) return start
   return ok({
@@ -60,7 +67,7 @@ export async function prepareLaunch(
     env: {
       PATH: '/usr/local/bin:/usr/bin:/bin',
       LANG: 'C.UTF-8',
-      HOME: data ?? work,
+      HOME: cwd,
       ...LISTENING,
       AETHER_URL: platform.url,
       AETHER_TOKEN: platform.token,
@@ -68,16 +75,20 @@ export async function prepareLaunch(
       ...start.value.env,
       ...env,
     },
-    cwd: data ?? work,
+    cwd,
   })
 }
+
+/** The instances of a slice are prepared at the same time. */
+const inspections = new SingleFlight<Result<Program, JarRefusal>>()
 
 type Place = {
   /** The contents of the jar. */
   readonly files: string
   readonly home: string
-  /** The program's working directory, deleted with its jar. */
+  /** For compiled code and class data, which the instances of one user share. */
   readonly work: string
+  readonly cwd: string
 }
 
 type Start = Pick<PreparedLaunch, 'command' | 'args' | 'env'>
@@ -108,7 +119,7 @@ async function startJava(
   const java = chooseJava(javas, javaLeast, options.java)
   if (java === undefined) return err({ detail: describeMissing(javas, javaLeast, options.java) })
   const jar = await jarToRun(program, options.jar, place)
-  const own = ownOptions(env, java.version)
+  const own = ownOptions(env, java.version, new Map(Object.entries(options.files ?? {})))
   const hasPidFile = usesPlay && !own.some((option) => /^-D(play\.server\.)?pidfile\./.test(option))
   const ours = [...jvmOptions(memoryBytes, java.version, own), ...(hasPidFile ? NO_PID_FILE : [])]
   const sharing = sharesClassesItself(own)
@@ -165,14 +176,14 @@ function describeMissing(
 async function startModule(
   { main, artifact }: Extract<Program, { kind: 'module' }>,
   options: LaunchOptions,
-  { files, work }: Place,
+  { files, work, cwd }: Place,
 ): Promise<Result<Start, JarRefusal>> {
-  const { jar, digest, config, data, env, args, memoryBytes } = options
+  const { jar, digest, config, env, args, memoryBytes } = options
   await extractAll(jar, files)
   const identity = { name: artifact.split(':')[1] ?? '', artifact, digest }
   const hosted: HostedModule = { main: join(files, main), identity, configuration: config }
   const own = env['NODE_OPTIONS'] ?? ''
-  const mine = [work, ...(data === undefined ? [] : [data]), tmpdir()]
+  const mine = [...new Set([work, cwd, tmpdir()])]
   const permissions = [
     ...['--permission', '--allow-net', '--allow-worker', ...WARNED_OF],
     ...[PROGRAM, files, ...mine].map((path) => `--allow-fs-read=${path}`),

@@ -11,7 +11,7 @@ import { type Plan, SERVICE_OWNER, type Task, tasksOf } from './tasks.ts'
 /** How a slice is started on this node. */
 export type Launch = Pick<
   InstanceSpec,
-  'command' | 'args' | 'env' | 'cwd' | 'user' | 'memoryBytes' | 'listen'
+  'command' | 'args' | 'env' | 'cwd' | 'user' | 'memoryBytes' | 'listen' | 'files' | 'verbatimEnv'
 >
 
 export type AgentOptions = {
@@ -145,6 +145,10 @@ export class Agent {
       id,
       revision: revisionOf(task, launch.value),
       health: slice.health,
+      ports: slice.ports,
+      healthPort: slice.healthPort,
+      isWorker: slice.isWorker,
+      mayBeWorker: slice.mayBeWorker,
       startTimeoutMs: slice.startTimeoutMs,
       graceMs: task.blueprint === SERVICE_OWNER ? DRAIN_MAX_MS + GRACE_MS : GRACE_MS,
       outlivesNodeMs,
@@ -208,9 +212,9 @@ export class Agent {
   }
 }
 
-/** Instances of one build share their preparation within a blueprint, whose token is in it, except those with a data directory. */
-function launchOf({ id, blueprint, slice: { build, hasData } }: Task): string {
-  return `${hasData ? id : blueprint} ${build}`
+/** Each instance is prepared by itself, since it has a working directory of its own. */
+function launchOf({ id, slice: { build } }: Task): string {
+  return `${id} ${build}`
 }
 
 type Preparation = {

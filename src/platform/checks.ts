@@ -6,14 +6,21 @@ import {
   Room,
   type Route,
   routeText,
+  type SliceWish,
 } from '../blueprint/index.ts'
 import { type Read, wantedOf } from './coordination.ts'
-import type { Assignment, BlueprintRecord, DeployedSlice, Deployment } from './records.ts'
+import type {
+  Assignment,
+  BlueprintRecord,
+  DeployedSlice,
+  Deployment,
+  SecretRecord,
+} from './records.ts'
 
 type Records = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
-  readonly secrets: ReadonlyMap<string, unknown>
+  readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
 }
 
 /** The author of a change. */
@@ -24,23 +31,47 @@ export type Author = {
   readonly releases?: string | undefined
 }
 
-/** The name of the secret that a value of `env` stands for. */
+/** The name of the secret that a value of `env` or `files` stands for. */
 export function secretOf(value: string): string | undefined {
   return /^secret:(.+)$/.exec(value)?.[1]
 }
 
+/** The secrets that a slice uses, each with the path of its setting. Those of `env` come first. */
+export function secretsIn({ artifact, env, files = {} }: SliceWish) {
+  return Object.entries({ env, files }).flatMap(([setting, values]) =>
+    Object.entries(values).flatMap(([key, value]) => {
+      const secret = secretOf(value)
+      return secret === undefined
+        ? []
+        : { secret, setting, path: ['slices', artifact, setting, key] }
+    }),
+  )
+}
+
+/** Secrets that do not exist, or cannot be used as the blueprint says. */
 export function unknownSecrets(
   { slices }: Pick<Blueprint, 'slices'>,
   { secrets }: Records,
 ): Fault[] {
-  return slices.flatMap(({ artifact, env }) =>
-    Object.entries(env).flatMap(([variable, value]) => {
-      const name = secretOf(value)
-      if (name === undefined || secrets.has(name)) return []
-      const detail = `there is no secret "${name}"; make it with: aether secret set ${name}`
-      return [{ path: ['slices', artifact, 'env', variable], detail }]
-    }),
-  )
+  return slices.flatMap(secretsIn).flatMap(({ secret, setting, path }) => {
+    const found = secrets.get(secret)
+    if (found === undefined) {
+      const detail = `there is no secret "${secret}"; make it with: aether secret set ${secret}`
+      return [{ path, detail }]
+    }
+    const isBinary = found.record.base64 !== undefined
+    return isBinary && setting === 'env' ? [{ path, detail: notText(secret) }] : []
+  })
+}
+
+/** Why a binary secret cannot be a variable. */
+export function notText(secret: string): string {
+  return `the secret "${secret}" is not UTF-8 text, which a variable has to be: use it in files`
+}
+
+/** Whether nodes and runners of an older release would start the slice wrongly. */
+export function usesProgramSettings({ files, ports, isWorker }: SliceWish): boolean {
+  return files !== undefined || ports !== undefined || isWorker === true
 }
 
 /** Why a `release` token may not make this change; undefined when it may. */
@@ -64,12 +95,20 @@ export function overreachOf(
   const places = new Set(current.routes.map(placeOf))
   const place = routes.map(placeOf).find((it) => !places.has(it))
   const added = secret ?? stranger?.artifact ?? service?.service ?? place
-  if (added === undefined) return undefined
-  return `${name} has not used ${added} so far: an administrator has to apply that`
+  if (added !== undefined) {
+    return `${name} has not used ${added} so far: an administrator has to apply that`
+  }
+  const accessOf = (slice: SliceWish | undefined) => JSON.stringify([slice?.files, slice?.ports])
+  const changed = slices.find((slice) => {
+    return accessOf(slice) !== accessOf(current.slices.find((old) => old.name === slice.name))
+  })
+  return (
+    changed && `the files or ports of ${changed.name} differ: an administrator has to apply that`
+  )
 }
 
 function withoutVersion(artifact: string): string {
-  return artifact.slice(0, artifact.lastIndexOf(':'))
+  return artifact.split(':', 2).join(':')
 }
 
 /**

@@ -1,20 +1,23 @@
-import { createHash } from 'node:crypto'
-import type { Digest, RequestId } from '../base/ids.ts'
+import type { RequestId } from '../base/ids.ts'
 import type { BlobStore, ControlStore } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { type Fault, parseBlueprint, type SliceWish } from '../blueprint/index.ts'
+import {
+  type Blueprint,
+  examineBlueprint,
+  type FaultAt,
+  inOrder,
+  type Written,
+} from '../blueprint/index.ts'
 import type { Report } from '../cluster/index.ts'
-import { inspectJar } from '../launch/jar.disk.ts'
 import { BlueprintBook, unavailable } from './blueprint-book.driver.ts'
-import { CACHING, usesCaches } from './caching.ts'
 import { canarySlices, isSame, withoutCanary, withVersion } from './canary.ts'
 import {
   type Author,
   misfits,
   overreachOf,
   oversizeOf,
-  secretOf,
   unknownSecrets,
+  usesProgramSettings,
 } from './checks.ts'
 import type { Fares } from './fares.driver.ts'
 import type { Past, PlatformHistory } from './history.driver.ts'
@@ -25,6 +28,7 @@ import { routeFeaturesOf, takenRoutes } from './owned-routes.ts'
 import { type BlueprintRecord, type DeployedSlice, type Deployment, versionsIn } from './records.ts'
 import type { PlatformRefusal } from './refusal.ts'
 import type { Artifacts, Services } from './services.driver.ts'
+import { resolveSlice } from './slice-resolver.driver.ts'
 import { isSoon } from './soon.driver.ts'
 import type { PlatformState, Records } from './state.driver.ts'
 
@@ -38,7 +42,7 @@ export type DeploymentsOptions = {
   readonly services: Services
   readonly artifacts: Artifacts
   readonly newRequestId: () => RequestId
-  readonly isKnownByAll: (feature: 'instances' | 'canaries' | 'routes' | 'route-options') => boolean
+  readonly isKnownByAll: (feature: keyof typeof MIXED_CLUSTER) => boolean
   /** Deletes the data directories of a blueprint's instances on all nodes, once these have ended. */
   readonly deleteData: (blueprint: string) => void
   readonly report: Report
@@ -73,55 +77,21 @@ export class Deployments {
       percent,
     }: { readonly isDryRun?: boolean; readonly percent?: number | undefined } = {},
   ): Promise<Result<Applied, PlatformRefusal>> {
-    const { services, fares, state, isKnownByAll } = this.#options
+    const { isKnownByAll } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
     if (!(await isSoon(() => isKnownByAll(feature)))) return err(MIXED_CLUSTER[feature])
-    const parsed = parseBlueprint(file)
-    if (!parsed.ok) return err({ kind: 'invalid', detail: NOT_UNDERSTOOD, faults: parsed.error })
-    const { text, blueprint, lineOf } = parsed.value
-    const lacking = routeFeaturesOf(blueprint).find((needed) => !isKnownByAll(needed))
-    if (lacking !== undefined) return err(MIXED_CLUSTER[lacking])
-    const before = await state.read()
-    if (!before.ok) return err(unavailable(before.error.reason))
-    const current = before.value.blueprints.get(blueprint.name)?.record.wish
-    const overreach = overreachOf(blueprint, author, current)
-    if (overreach !== undefined) return err({ kind: 'forbidden', detail: overreach })
-    const missing = await services.ensure(blueprint.requires, isDryRun)
-    if (!missing.ok) return missing
-    await fares.ask()
-    const read = await state.read()
-    if (!read.ok) return err(unavailable(read.error.reason))
-    const resolved = await Promise.all(
-      blueprint.slices.map((slice) =>
-        this.#resolve(slice, read.value.secrets, usesCaches(blueprint)),
-      ),
-    )
-    const slices = resolved.flatMap((slice) => (slice.ok ? slice.value : []))
-    const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by: author.by }
-    const faults = [
-      ...resolved.flatMap((slice) => (slice.ok ? [] : slice.error)),
-      ...unknownSecrets(blueprint, read.value),
-      ...takenRoutes(deployment, read.value),
-    ]
+    const { written: parsed, faults } = examineBlueprint(file)
+    const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: NOT_UNDERSTOOD, faults })
+    if (parsed === undefined) return invalid
+    const { text, blueprint } = parsed
+    const admitted = await this.#admit(blueprint, author)
+    if (!admitted.ok) return faults.length > 0 ? invalid : admitted
+    const checked = await this.#check(parsed, faults, author, { isDryRun, percent })
+    if (!checked.ok) return checked
+    const { deployment, records } = checked.value
+    const { slices } = deployment
     const release = () => this.#kept.release(slices.map(({ jar }) => jar))
-    if (faults.length === 0) {
-      const record = read.value.blueprints.get(blueprint.name)?.record
-      const planned = withVersion(record, deployment, percent)
-      if (!planned.ok) {
-        await release()
-        return planned
-      }
-      const running = [...planned.value.wish.slices, ...canarySlices(planned.value)]
-      const tooLarge = oversizeOf(deployment, running)
-      if (tooLarge !== undefined) faults.push({ path: ['slices'], detail: tooLarge })
-      faults.push(...misfits(blueprint.name, running, read.value, fares.hosts()))
-    }
-    if (faults.length > 0) {
-      await release()
-      const told = faults.map(({ path, detail }) => ({ line: lineOf(path), detail }))
-      return err({ kind: 'invalid', detail: `${blueprint.name} cannot run as it is`, faults: told })
-    }
-    const told = await outlookOf(current, deployment, read.value, this.#options.jars)
+    const told = await outlookOf(admitted.value, deployment, records, this.#options.jars)
     if (isDryRun) {
       await release()
       return ok({ ...deployment, ...told })
@@ -137,6 +107,62 @@ export class Deployments {
       : written.error.kind === 'outcome-unknown'
     if (!isKept) await release()
     return written.ok ? ok({ ...written.value, ...told }) : written
+  }
+
+  /** Refuses what the author or an older node may not get. Returns the current version. */
+  async #admit(
+    blueprint: Blueprint,
+    author: Author,
+  ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
+    const { state, isKnownByAll } = this.#options
+    const features: (keyof typeof MIXED_CLUSTER)[] = [...routeFeaturesOf(blueprint)]
+    if (blueprint.slices.some(usesProgramSettings)) features.push('route-options')
+    const lacking = features.find((needed) => !isKnownByAll(needed))
+    if (lacking !== undefined) return err(MIXED_CLUSTER[lacking])
+    const read = await state.read()
+    if (!read.ok) return err(unavailable(read.error.reason))
+    const current = read.value.blueprints.get(blueprint.name)?.record.wish
+    const overreach = overreachOf(blueprint, author, current)
+    return overreach === undefined ? ok(current) : err({ kind: 'forbidden', detail: overreach })
+  }
+
+  /** Keeps the jars of a blueprint that can run. Else returns all faults, with those of its file. */
+  async #check(
+    { blueprint, lineOf }: Written,
+    fileFaults: readonly FaultAt[],
+    { by }: Author,
+    { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
+  ): Promise<Result<{ deployment: Deployment; records: Records }, PlatformRefusal>> {
+    const { services, fares, state, jars } = this.#options
+    const required = await services.ensure(blueprint.requires, isDryRun || fileFaults.length > 0)
+    if (!required.ok && !['invalid', 'not-found'].includes(required.error.kind)) return required
+    await fares.ask()
+    const read = await state.read()
+    if (!read.ok) return err(unavailable(read.error.reason))
+    const records = read.value
+    const { secrets } = records
+    const resolution = { blueprint, kept: this.#kept, jars, secrets, running: fares.instances() }
+    const resolved = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
+    const slices = resolved.flatMap((slice) => (slice.ok ? slice.value : []))
+    const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
+    const planned = withVersion(records.blueprints.get(blueprint.name)?.record, deployment, percent)
+    const running = planned.ok ? [...planned.value.wish.slices, ...canarySlices(planned.value)] : []
+    const tooLarge = oversizeOf(deployment, running)
+    const found = [
+      ...resolved.flatMap((slice) => (slice.ok ? [] : slice.error)),
+      ...unknownSecrets(blueprint, records),
+      ...takenRoutes(deployment, records),
+      ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
+      ...misfits(blueprint.name, running, records, fares.hosts()),
+    ]
+    const located = found.map(({ path, detail }) => ({ line: lineOf(path), detail }))
+    const faults = inOrder([...fileFaults, ...located])
+    if (faults.length === 0 && required.ok && planned.ok) return ok({ deployment, records })
+    await this.#kept.release(slices.map(({ jar }) => jar))
+    if (!required.ok) return err({ ...required.error, ...(faults.length > 0 && { faults }) })
+    if (!planned.ok && faults.length === 0) return planned
+    const detail = fileFaults.length > 0 ? NOT_UNDERSTOOD : `${blueprint.name} cannot run as it is`
+    return err({ kind: 'invalid', detail, faults })
   }
 
   /** Has the canary replace the version beside it. */
@@ -262,27 +288,6 @@ export class Deployments {
     return ok(wish)
   }
 
-  /** Resolves the slice's jar and keeps it from now on, or returns why it cannot run. */
-  async #resolve(
-    slice: SliceWish,
-    secrets: Records['secrets'],
-    hasCaches: boolean,
-  ): Promise<Result<DeployedSlice, readonly Fault[]>> {
-    const path = ['slices', slice.artifact]
-    const jar = await this.#kept.keep(slice.artifact)
-    if (!jar.ok) return err([{ path, detail: jar.error }])
-    const { digest } = jar.value
-    const file = await this.#options.jars.path(digest)
-    const program = file.ok ? await inspectJar(file.value) : file
-    if (!program.ok) {
-      await this.#kept.release([jar.value])
-      return err([{ path, detail: program.error.detail }])
-    }
-    const javaLeast = program.value.kind === 'java' ? program.value.javaLeast : undefined
-    const build = buildOf(slice, digest, secrets, hasCaches)
-    return ok({ ...slice, jar: jar.value, javaLeast, build })
-  }
-
   /** Writes the wish or the canary as the next revision, with its text into the history. */
   async #wish(
     deployment: Omit<Deployment, 'revision'>,
@@ -362,17 +367,3 @@ const NOT_UNDERSTOOD = 'this blueprint cannot be applied'
 
 /** Each keeps its jars. */
 const VERSIONS_KEPT = 10
-
-/** A digest of everything that an instance can notice, including changed secrets, but not the number of instances. */
-function buildOf(
-  { instances, isSingleton, isSticky, ...slice }: SliceWish,
-  digest: Digest,
-  secrets: Records['secrets'],
-  hasCaches: boolean,
-): string {
-  const changes = Object.values(slice.env).map(
-    (value) => secrets.get(secretOf(value) ?? '')?.revision,
-  )
-  const text = JSON.stringify([digest, slice, changes, ...(hasCaches ? [CACHING] : [])])
-  return createHash('sha256').update(text).digest('hex').slice(0, 16)
-}

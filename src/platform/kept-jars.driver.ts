@@ -1,5 +1,6 @@
 import type { BlobStore } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { parseSliceArtifact } from '../blueprint/index.ts'
 import type { Jar } from './records.ts'
 import type { Artifacts } from './services.driver.ts'
 
@@ -18,12 +19,23 @@ export class KeptJars {
 
   /** Keeps the jar that the repository has for `artifact` now; refused with what speaks against it. */
   async keep(artifact: string): Promise<Result<Jar, string>> {
-    const found = await this.#artifacts.open(artifact)
+    const found = await this.#open(artifact)
     if (!found.ok) return err(found.error.detail)
     const stored = await this.#blobs.put(found.value.bytes, { digest: found.value.sha256 })
     if (!stored.ok) return err(`its jar cannot be kept: ${stored.error.kind}`)
     const { digest, sizeBytes, reference } = stored.value
     return ok({ artifact, digest, reference, sizeBytes })
+  }
+
+  /** The first file that exists of those that `artifact` may mean, or why the first does not. */
+  async #open(artifact: string): ReturnType<Artifacts['open']> {
+    const [first = artifact, ...others] = parseSliceArtifact(artifact)?.candidates ?? []
+    const found = await this.#artifacts.open(first)
+    for (const other of found.ok ? [] : others) {
+      const opened = await this.#artifacts.open(other)
+      if (opened.ok) return opened
+    }
+    return found
   }
 
   /** The same jar under a further reference. */

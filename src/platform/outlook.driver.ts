@@ -1,3 +1,4 @@
+import { tablesOf } from '../blueprint/index.ts'
 import { lackedMethods } from '../launch/module-methods.disk.ts'
 import { changesOf, type SliceChange } from './changes.ts'
 import type { JarFiles } from './jars.disk.ts'
@@ -9,6 +10,8 @@ export type Outlook = {
   readonly changes: readonly SliceChange[]
   /** As in `BlueprintStatus`, as far as slices have registered their routes already. */
   readonly superfluous: readonly string[]
+  /** The blueprint as it was understood: the tables of its file, with all defaults. */
+  readonly settings: object
   /** Warnings. */
   readonly notes: readonly string[]
 }
@@ -22,6 +25,7 @@ export async function outlookOf(
   return {
     changes: changesOf(current, next),
     superfluous: superfluousRoutes(next, ownedRoutes(records)),
+    settings: tablesOf(next),
     notes: await missingMethods(next, jars),
   }
 }

@@ -16,7 +16,7 @@ import { Agent } from './agent.driver.ts'
 import { AnsweredRequests } from './answered-requests.ts'
 import { CacheKeeper } from './cache-keeper.driver.ts'
 import { Coordinator } from './coordinator.driver.ts'
-import { Deployments } from './deployments.driver.ts'
+import { Deployments, type DeploymentsOptions } from './deployments.driver.ts'
 import { Fares } from './fares.driver.ts'
 import { PlatformHistory } from './history.driver.ts'
 import { memoryForInstances, userObstacle } from './host.process.ts'
@@ -58,7 +58,7 @@ export type PlatformOptions = {
   readonly blobs: BlobStore
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly network: PeerNetwork
-  readonly isKnownByAll: (feature: 'instances' | 'canaries' | 'routes' | 'route-options') => boolean
+  readonly isKnownByAll: DeploymentsOptions['isKnownByAll']
   readonly artifacts: Artifacts
   readonly remotes: () => Promise<unknown>
   readonly bundled: () => Promise<readonly Bundled[]>
@@ -137,7 +137,7 @@ export class Platform {
     this.#agent = new Agent({
       self: options.self,
       state: this.state,
-      prepare: (task) => preparation.prepare(task),
+      prepare: (task) => preparation.prepare(task, this.#runner?.isOutdated ?? false),
       run: (specs) => void this.#run(specs),
       isBusy: (id) => this.#isBusy(id),
       // On a single node nobody takes over, so instances keep running until it is back.

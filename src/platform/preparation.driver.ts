@@ -7,7 +7,8 @@ import { prepareLaunch } from '../launch/launch.driver.ts'
 import type { InstanceSpec } from '../runner/index.ts'
 import type { Launch } from './agent.driver.ts'
 import { CACHING, redisVariables, usesCaches } from './caching.ts'
-import { secretOf } from './checks.ts'
+import { usesProgramSettings } from './checks.ts'
+import { settingsOf } from './instance-settings.ts'
 import { makeInstanceToken, serviceOwner } from './instance-token.ts'
 import type { JarFiles } from './jars.disk.ts'
 import type { PlatformState } from './state.driver.ts'
@@ -58,10 +59,14 @@ export class Preparation {
   }
 
   /** Resolves when the task can be started, or with the reason why not. */
-  async prepare(task: Task): Promise<Result<Launch, { readonly detail: string }>> {
+  async prepare(
+    task: Task,
+    isRunnerOutdated: boolean,
+  ): Promise<Result<Launch, { readonly detail: string }>> {
     const { directory, url } = this.#options
     const { slice, blueprint, id } = task
     const { secrets, blueprints, key = '' } = this.#options.state.records
+    if (usesProgramSettings(slice) && isRunnerOutdated) return err(OUTDATED_RUNNER)
     this.#openDirectories()
     const jar = await this.#options.jars.path(slice.jar.digest)
     if (!jar.ok) return jar
@@ -70,14 +75,10 @@ export class Preparation {
     const token = makeInstanceToken(Buffer.from(key, 'hex'), owner)
     const wish = blueprints.get(blueprint)?.record.wish
     const redis = `redis://default:${token}@127.0.0.1:${this.#options.cachingPort()}`
-    const env: Record<string, string> =
-      wish !== undefined && usesCaches(wish) ? { ...redisVariables(redis) } : {}
-    for (const [name, value] of Object.entries(slice.env)) {
-      const secret = secretOf(value)
-      const found = secret === undefined ? value : secrets.get(secret)?.record.value
-      if (found === undefined) return err({ detail: `there is no secret "${secret}"` })
-      env[name] = found
-    }
+    const given = settingsOf(slice, secrets)
+    if (!given.ok) return given
+    const { files, verbatimEnv } = given.value
+    const caches = wish !== undefined && usesCaches(wish) ? redisVariables(redis) : {}
     const user = this.#options.hasUsers ? this.#users.of(`${owner}.${slice.name}`) : undefined
     const data = slice.hasData ? join(directory, 'instances', id, 'data') : undefined
     if (data !== undefined) makeDataDirectory(data, user)
@@ -91,14 +92,36 @@ export class Preparation {
       memoryBytes: slice.memoryBytes,
       java: slice.java,
       args: slice.args,
-      env,
+      env: { ...caches, ...given.value.env },
+      files: slice.files,
+      instance: isService ? undefined : { id, isAssigned: (other) => this.#isAssigned(other) },
       config: settings ?? slice.config,
       platform: { url: url(), token },
     })
     if (!launch.ok) return launch
     const memoryBytes = slice.memoryBytes + (settings?.memoryBytes ?? 0)
-    return ok({ ...launch.value, user, memoryBytes, listen: settings?.listen })
+    return ok({
+      ...launch.value,
+      user,
+      memoryBytes,
+      listen: settings?.listen,
+      files,
+      // A module's `config` has no placeholders.
+      verbatimEnv: [...verbatimEnv, 'AETHER_SLICE'],
+    })
   }
+
+  #isAssigned(id: string): boolean {
+    const { assignments } = this.#options.state.records
+    return [...assignments.values()].some(({ record }) =>
+      record.instances.some((it) => it.id === id),
+    )
+  }
+}
+
+const OUTDATED_RUNNER = {
+  detail:
+    'its node still runs instances with the runner of an older Aether, which knows neither files nor ports nor port = false: run aether stop there, and start it again',
 }
 
 /** For its user alone. */

@@ -5,7 +5,7 @@
  *     platform/blueprint/<name>     the applied blueprint, with resolved artifacts
  *     platform/assignment/<name>    its instances and their nodes
  *     platform/service/<name>       an infrastructure service: which version runs, and which is to run
- *     platform/secret/<name>        a value for the environment of instances
+ *     platform/secret/<name>        a value for the variables or files of instances
  *     platform/caches               which processes hold which caches
  *     platform/route/<blueprint>/<slice>/<build>   the routes that its instances have registered
  *     platform/routes               written with every change of who has which route, so that two at a time are noticed
@@ -29,6 +29,8 @@ export type DeployedSlice = SliceWish & {
   readonly build: string
   /** The least version of Java for its classes; undefined when it needs none. */
   readonly javaLeast?: number | undefined
+  /** Nothing is known to need its port, so it counts as a worker if it opens none. */
+  readonly mayBeWorker?: true | undefined
 }
 
 /** One version of a blueprint that was applied. */
@@ -127,7 +129,12 @@ export type ServiceFailure = {
 /** The routes of the instances of one build. */
 export type RoutesRecord = { readonly routes: readonly RegisteredRoute[] }
 
-export type SecretRecord = { readonly value: string; readonly changedMs: number }
+export type SecretRecord = {
+  readonly value: string
+  /** The exact bytes, if they are no text that a variable can hold; then it can only be a file. */
+  readonly base64?: string | undefined
+  readonly changedMs: number
+}
 
 /** What all keys of the platform begin with. */
 export const PLATFORM = 'platform/'

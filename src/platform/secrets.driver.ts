@@ -1,7 +1,8 @@
+import { isUtf8 } from 'node:buffer'
 import type { RequestId } from '../base/ids.ts'
 import type { ControlStore } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { secretOf } from './checks.ts'
+import { secretsIn } from './checks.ts'
 import { encodeRecord, SECRETS, versionsIn } from './records.ts'
 import type { PlatformRefusal } from './refusal.ts'
 import type { PlatformState } from './state.driver.ts'
@@ -15,7 +16,7 @@ export type SecretsOptions = {
   readonly newRequestId: () => RequestId
 }
 
-/** Values for the environment of instances, named by blueprints as `secret:<name>`. */
+/** Values for the variables and files of instances, named by blueprints as `secret:<name>`. */
 export class Secrets {
   readonly #options: SecretsOptions
 
@@ -30,13 +31,17 @@ export class Secrets {
   }
 
   /** Instances get the new value when they start the next time. */
-  async set(name: string, value: string): Promise<Result<Secret, PlatformRefusal>> {
+  async set(name: string, bytes: Buffer): Promise<Result<Secret, PlatformRefusal>> {
     if (!NAME.test(name)) {
       const detail = `"${name}" is not a valid name for a secret: use letters, digits, ., _ and -, at most 63`
       return err({ kind: 'invalid', detail })
     }
     const changedMs = Date.now()
-    const record = encodeRecord({ value, changedMs })
+    const isText = isUtf8(bytes) && !bytes.includes(0)
+    const content = isText
+      ? { value: bytes.toString() }
+      : { value: '', base64: bytes.toString('base64') }
+    const record = encodeRecord({ ...content, changedMs })
     const written = await this.#write({ kind: 'put', key: SECRETS + name, value: record })
     return written.ok ? ok({ name, changedMs }) : written
   }
@@ -52,7 +57,8 @@ export class Secrets {
     const user = [...blueprints.values()].find(({ record }) =>
       versionsIn(record)
         .flatMap(({ slices }) => slices)
-        .some(({ env }) => Object.values(env).some((it) => secretOf(it) === name)),
+        .flatMap(secretsIn)
+        .some(({ secret }) => secret === name),
     )
     if (user !== undefined) {
       const detail = `${user.record.wish.name} uses the secret "${name}", and could not start without it`

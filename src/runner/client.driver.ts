@@ -52,6 +52,11 @@ export class Runner {
     this.#watchdog = setInterval(() => this.#replaceIfSilent(), ALIVE_MS)
   }
 
+  /** Whether it is of an older release, and would ignore the newer fields of a spec. */
+  get isOutdated(): boolean {
+    return this.#socket !== undefined && this.#healthyTimes.isRunnerOutdated
+  }
+
   /** Sets the complete list of instances; sent while it is valid. */
   run(instances: readonly InstanceSpec[]): void {
     this.#renewal.setInstances(instances)

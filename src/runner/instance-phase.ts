@@ -1,3 +1,5 @@
+import type { Unhealthy } from './supervisor.ts'
+
 /** The states of an `Instance`, each with its deadlines. */
 export type Phase =
   /** From the wish for a process until it is healthy. `complaint`: what the last probe found. */
@@ -5,7 +7,7 @@ export type Phase =
       readonly kind: 'starting'
       readonly untilMs: number
       readonly probeMs: number
-      readonly complaint: string | undefined
+      readonly complaint: Unhealthy | undefined
     }
   /** `misses`: probes in a row that found it unwell. */
   | {

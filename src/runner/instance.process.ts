@@ -4,15 +4,18 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cgroup } from './cgroup.disk.ts'
 import type { CgroupTree } from './cgroup-tree.process.ts'
 import { familyOf, type Identity, type ProcessEntry } from './family.ts'
+import { HealthCheck } from './health-check.driver.ts'
+import { removeFiles, writeFiles } from './instance-files.process.ts'
 import type { Listeners } from './listeners.tcp.ts'
 import type { LogWriter } from './log-writer.disk.ts'
+import { environmentOf, type Ports, withPorts } from './placeholders.ts'
 import { portsFor } from './port-choice.ts'
 import { putLast, weighSession } from './priority.process.ts'
 import { freePort } from './probe.tcp.ts'
 import { listProcesses, memoryOf } from './process-table.process.ts'
 import type { InstanceSpec } from './protocol.ts'
 import { setprivPrefix } from './setpriv.process.ts'
-import type { Usage } from './supervisor.ts'
+import type { Health, Usage } from './supervisor.ts'
 
 /** One process of an instance with its child processes, in a session of its own. */
 export class InstanceProcess {
@@ -24,6 +27,7 @@ export class InstanceProcess {
   readonly #cgroups: CgroupTree | undefined
   #cgroup: Cgroup | undefined
   #child: ChildProcess | undefined
+  #healthCheck: HealthCheck | undefined
   /** As it was seen last. */
   #family: readonly ProcessEntry[] = []
   #isUnwanted = false
@@ -51,7 +55,7 @@ export class InstanceProcess {
   async run(
     before: number,
     taken: ReadonlySet<number>,
-    started: (pid: number, port: number) => void,
+    started: (pid: number, ports: Ports) => void,
   ): Promise<string> {
     const { listen } = this.spec
     if (listen === undefined) return this.#run(before, taken, started)
@@ -62,27 +66,61 @@ export class InstanceProcess {
   async #run(
     before: number,
     taken: ReadonlySet<number>,
-    started: (pid: number, port: number) => void,
+    started: (pid: number, ports: Ports) => void,
     sockets: readonly number[] = [],
   ): Promise<string> {
     const { spec } = this
-    const port = await freePort(portsFor(this.#name, before, taken))
-    if (port === undefined) return 'cannot start: all ports are in use'
-    if (this.#isUnwanted) return 'was ended before it started'
+    const ports = await this.#choosePorts(before, taken)
+    if (ports === undefined) return 'cannot start: all ports are in use'
     const obstacle = obstacleTo(spec)
     if (obstacle !== undefined) return obstacle
-    const child = launch(spec, port, sockets)
+    try {
+      await writeFiles(spec, ports)
+      if (this.#isUnwanted) return 'was ended before it started'
+      return await this.#supervise(launch(spec, ports, sockets), ports, started)
+    } finally {
+      // What is left goes with the working directory.
+      await removeFiles(spec).catch(() => undefined)
+    }
+  }
+
+  async #choosePorts(before: number, taken: ReadonlySet<number>): Promise<Ports | undefined> {
+    const port = await freePort(portsFor(this.#name, before, taken))
+    if (port === undefined) return undefined
+    const named: Record<string, number> = {}
+    for (const name of this.spec.ports ?? []) {
+      const used = new Set([...taken, port, ...Object.values(named)])
+      const further = await freePort(portsFor(`${name}:${this.#name}`, 0, used))
+      if (further === undefined) return undefined
+      named[name] = further
+    }
+    return { port, named }
+  }
+
+  async #supervise(
+    child: ChildProcess,
+    ports: Ports,
+    started: (pid: number, ports: Ports) => void,
+  ): Promise<string> {
+    this.#healthCheck = new HealthCheck(this.spec, ports)
     this.#child = child
     const ended = endOf(child)
     if (child.pid !== undefined) {
       this.#enclose(child.pid)
-      started(child.pid, port)
+      started(child.pid, ports)
       child.stdout?.on('data', (chunk: Buffer) => this.#log.write('stdout', chunk))
       child.stderr?.on('data', (chunk: Buffer) => this.#log.write('stderr', chunk))
     }
     const reason = await ended
     await this.#endRest()
     return reason
+  }
+
+  /** Undefined before its process has started. */
+  async checkHealth(): Promise<Health | undefined> {
+    return this.#healthCheck?.run(() => {
+      return { pids: this.#family.map(({ pid }) => pid), cpuMs: this.usage.cpuMs }
+    })
   }
 
   terminate(): void {
@@ -178,9 +216,9 @@ export async function endFamily(known: readonly Identity[]): Promise<void> {
   }
 }
 
-function launch(spec: InstanceSpec, port: number, sockets: readonly number[]): ChildProcess {
-  const withPort = (text: string) => text.replaceAll('{port}', `${port}`)
-  const env = Object.entries(spec.env).map(([name, value]) => [name, withPort(value)])
+function launch(spec: InstanceSpec, ports: Ports, sockets: readonly number[]): ChildProcess {
+  const withPort = (text: string) => withPorts(text, ports)
+  const env = Object.entries(environmentOf(spec, ports))
   if (sockets.length > 0) env.push(['LISTEN_FDS', `${sockets.length}`])
   setpriv ??= setprivPrefix()
   const [program = spec.command, ...args] = [...setpriv, spec.command, ...spec.args.map(withPort)]

@@ -16,6 +16,8 @@ export class Instance {
   /** The spec to start once the current process has ended. */
   #next: InstanceSpec | undefined
   #port = 0
+  #ports: InstanceStatus['ports']
+  #isWorker: boolean | undefined
   #pid: number | undefined
   #startedMs = 0
   #restarts = 0
@@ -46,6 +48,8 @@ export class Instance {
       revision: this.#spec.revision,
       state: this.#state,
       port: this.#port,
+      ports: this.#ports,
+      isWorker: this.#isWorker,
       pid: this.#pid,
       startedMs: Math.round(this.#startedMs),
       restarts: this.#restarts,
@@ -60,6 +64,7 @@ export class Instance {
     if (phase.kind === 'up') return phase.misses < MISSES_MAX ? 'healthy' : 'unhealthy'
     if (phase.kind === 'stopping' || phase.kind === 'gone') return 'stopping'
     if (this.#crashes >= CRASHES_MAX) return 'failed'
+    if (phase.kind === 'starting' && phase.complaint?.isHopeless) return 'failed'
     return phase.kind === 'starting' ? 'starting' : 'waiting'
   }
 
@@ -105,11 +110,11 @@ export class Instance {
       this.#restarts++
       this.#start(turn)
     } else if (phase.kind === 'starting' && turn.nowMs >= phase.untilMs) {
-      const complaint = phase.complaint ?? 'it has not answered'
-      this.#fail(`${complaint} after ${seconds(this.#spec.startTimeoutMs)}`, turn)
+      const { reason = 'it has not answered', advice } = phase.complaint ?? {}
+      this.#fail(withAdvice(`${reason} after ${seconds(this.#spec.startTimeoutMs)}`, advice), turn)
     } else if ((phase.kind === 'starting' || phase.kind === 'up') && turn.nowMs >= phase.probeMs) {
       this.#phase = { ...phase, probeMs: NEVER }
-      turn.effects.push({ kind: 'probe', spec: this.#spec, port: this.#port })
+      turn.effects.push({ kind: 'probe', spec: this.#spec })
     }
   }
 
@@ -118,6 +123,7 @@ export class Instance {
       case 'started':
         this.#pid = input.pid
         this.#port = input.port
+        this.#ports = input.ports
         if (this.#phase.kind === 'starting') this.#phase = { ...this.#phase, probeMs: turn.nowMs }
         break
       case 'ended':
@@ -289,6 +295,7 @@ export class Instance {
   /** Handles a probe; returns whether the status has changed. */
   #probed(health: Health, turn: Turn): boolean {
     const phase = this.#phase
+    if (health.isHealthy) this.#isWorker = health.isWorker
     if (phase.kind === 'starting') {
       if (health.isHealthy) {
         this.#reason = undefined
@@ -306,8 +313,10 @@ export class Instance {
         Math.max((turn.nowMs - this.#startedMs) / 10, PROBE_FIRST_MS),
         PROBE_AGAIN_MS,
       )
-      this.#phase = { ...phase, complaint: health.reason, probeMs: turn.nowMs + pauseMs }
-      return false
+      this.#phase = { ...phase, complaint: health, probeMs: turn.nowMs + pauseMs }
+      if (health.advice === undefined) return false
+      this.#reason = withAdvice(health.reason, health.advice)
+      return true
     }
     if (phase.kind !== 'up') return false
     const before = this.#state
@@ -360,6 +369,10 @@ const SILENCE_MS = 30_000
 const AWAY_GRACE_MS = 1_500
 
 const KILL_AGAIN_MS = 1_000
+
+function withAdvice(reason: string, advice: string | undefined): string {
+  return advice === undefined ? reason : `${reason}; ${advice}`
+}
 
 function seconds(ms: number): string {
   return `${Math.round(ms / 1_000)} s`

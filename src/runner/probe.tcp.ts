@@ -18,7 +18,7 @@ export function probe(port: number, path: string | undefined): Promise<Health> {
       const reason = isConnected
         ? `GET ${path} was not answered`
         : `nothing listens on its port ${port}`
-      finish({ isHealthy: false, isSilent: true, reason })
+      finish({ isHealthy: false, isSilent: true, isClosed: !isConnected, reason })
     }
     socket.setTimeout(ANSWER_MS, fail)
     socket.on('error', fail)

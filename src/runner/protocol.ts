@@ -12,11 +12,21 @@ export type InstanceSpec = {
   readonly revision: string
   /** An absolute path. */
   readonly command: string
-  /** `{port}` becomes the number of its port, here and in `env`. */
+  /** `{port}` becomes the number of its port, here and in `env`; `{port:admin}` one of `ports`. */
   readonly args: readonly string[]
   /** The complete environment: nothing is inherited. */
   readonly env: Readonly<Record<string, string>>
+  /** The variables in which nothing is replaced. */
+  readonly verbatimEnv?: readonly string[] | undefined
   readonly cwd: string
+  /** They exist while its process runs. Older runners ignore these, `ports` and `isWorker`. */
+  readonly files?: readonly InstanceFile[] | undefined
+  /** The names of further ports. */
+  readonly ports?: readonly string[] | undefined
+  /** It does not listen on its port, and is healthy while it runs. */
+  readonly isWorker?: boolean | undefined
+  /** The same, if it has opened no port after half of `startTimeoutMs`. */
+  readonly mayBeWorker?: boolean | undefined
   /** The user to run as, only for a runner that is root; the runner's own user if absent. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined
   /** Where it takes connections from outside, if it does: on sockets that it finds as its files from 3 on; `LISTEN_FDS` is their number. */
@@ -25,6 +35,8 @@ export type InstanceSpec = {
   readonly memoryBytes: number
   /** A path for which it answers GET with 2xx or 3xx while it is well. Without one it is enough that its port accepts connections. */
   readonly health?: string | undefined
+  /** The one of `ports` on which `health` is asked. */
+  readonly healthPort?: string | undefined
   /** An instance that is not healthy by then is killed, which counts as a crash. */
   readonly startTimeoutMs: number
   /** From SIGTERM to SIGKILL. */
@@ -35,6 +47,11 @@ export type InstanceSpec = {
    */
   readonly outlivesNodeMs?: number | undefined
 }
+
+/** A file below `cwd`. Unless its text is verbatim, it has the placeholders of `args`. */
+type InstanceFile =
+  | { readonly path: string; readonly text: string; readonly isVerbatim: boolean }
+  | { readonly path: string; readonly base64: string }
 
 /** The first free one of these ports. */
 export type ListenWish = {
@@ -51,7 +68,10 @@ export type InstanceState =
   | 'stopping'
   /** Not running: it has crashed and starts again after a pause, or its node is away. */
   | 'waiting'
-  /** Crashes again and again. It is still tried every minute, and stays `failed` until it is healthy. */
+  /**
+   * Crashes again and again. It is still tried every minute, and stays `failed` until it is healthy.
+   * Also one that has settled on another port than its own.
+   */
   | 'failed'
 
 export type InstanceStatus = {
@@ -60,6 +80,10 @@ export type InstanceStatus = {
   readonly state: InstanceState
   /** 0 before it has one. It keeps it over restarts while nobody else has taken it. */
   readonly port: number
+  /** Its further ports, by their names. */
+  readonly ports?: Readonly<Record<string, number>> | undefined
+  /** It is healthy without listening on its port. */
+  readonly isWorker?: boolean | undefined
   readonly pid?: number | undefined
   /** When its process was started last, in milliseconds since 1970. */
   readonly startedMs: number

@@ -6,7 +6,7 @@ import { Listeners } from './listeners.tcp.ts'
 import { removeOldLogs } from './log-retention.disk.ts'
 import { LogWriter } from './log-writer.disk.ts'
 import { logDirectory } from './place.disk.ts'
-import { probe } from './probe.tcp.ts'
+import type { Ports } from './placeholders.ts'
 import type { InstanceSpec, InstanceStatus } from './protocol.ts'
 import { type RunnerEffect, type RunnerInput, Supervisor } from './supervisor.ts'
 import { Watch } from './watch.driver.ts'
@@ -65,7 +65,7 @@ export class InstanceHost {
         this.#running.get(effect.id)?.kill()
         break
       case 'probe':
-        void this.#probe(effect.spec, effect.port)
+        void this.#probe(effect.spec.id)
         break
       case 'report':
         break
@@ -82,10 +82,10 @@ export class InstanceHost {
     const instance = new InstanceProcess(spec, log, name, this.#listeners, this.#cgroups)
     this.#running.set(id, instance)
     const others = this.statuses.filter((other) => other.id !== id)
-    const taken = new Set(others.map(({ port }) => port))
-    const started = (pid: number, port: number) => {
+    const taken = new Set(others.flatMap(({ port, ports = {} }) => [port, ...Object.values(ports)]))
+    const started = (pid: number, { port, named }: Ports) => {
       log.note(`started as process ${pid} on port ${port}`)
-      this.step({ kind: 'started', id, pid, port })
+      this.step({ kind: 'started', id, pid, port, ports: spec.ports && named })
       this.#watch.changed()
     }
     // Whatever is wrong with one instance may not end the others.
@@ -106,10 +106,10 @@ export class InstanceHost {
     await removeOldLogs(this.#data, (id) => this.#logs.has(id))
   }
 
-  async #probe({ id, health: path }: InstanceSpec, port: number): Promise<void> {
+  async #probe(id: string): Promise<void> {
     const asked = this.#running.get(id)
-    const health = await probe(port, path)
-    if (asked === this.#running.get(id)) this.step({ kind: 'probed', id, health })
+    const health = await asked?.checkHealth()
+    if (health && asked === this.#running.get(id)) this.step({ kind: 'probed', id, health })
   }
 
   async #end(): Promise<void> {

@@ -74,6 +74,27 @@ test('run takes jars', async () => {
   expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('hello.mjs is no jar')])
 })
 
+test('run takes one jar, and names wrong options before it stores anything', async () => {
+  const cwd = temporaryDirectory()
+  const two = await aether(['run', 'a.jar', 'a-sources.jar'], { cwd })
+  expect([two.exitCode, two.stderr]).toEqual([2, expect.stringContaining('stand after --')])
+  const ran = await aether(['run', 'a.jar', '--start-timeout', 'soon', '--memory', 'x'], { cwd })
+  expect(ran.stderr).toMatch(/--memory: must be.*\n.*--start-timeout: must be/)
+})
+
+test.each([
+  ['one line\r\n', 'one line'],
+  ['-----BEGIN\nkey\n', '-----BEGIN\nkey\n'],
+  [Buffer.from([255, 0, 10]), Buffer.from([255, 0, 10])],
+])('the secret %j is stored as %j', async (stdin, stored) => {
+  const { url, requests } = await startServer((_, response) => {
+    response.end('{"name":"db","changedMs":1}')
+    return true
+  })
+  await aether(['secret', 'set', 'db'], { env: { AETHER_SERVER: url }, stdin })
+  await expect.poll(() => requests.at(-1).body).toEqual(Buffer.from(stored))
+})
+
 test('a secret without a value is refused', async () => {
   const ran = await aether(['secret', 'set', 'db'], { stdin: '\n' })
   expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('there was no value')])

@@ -13,7 +13,10 @@ const record = { ...world.blueprint!.record, wish: { ...current, routes } }
 const records = {
   blueprints: new Map([['shop', { record, revision: 1 }]]),
   assignments: new Map(),
-  secrets: new Map([['db', {}]]),
+  secrets: new Map([
+    ['db', { record: { value: 'x' } }],
+    ['keystore', { record: { base64: '/w==' } }],
+  ]),
 }
 
 function blueprint(change: Partial<Blueprint> = {}): Blueprint {
@@ -43,6 +46,25 @@ test('a token that releases a blueprint changes versions, and nothing else', () 
   expect(overreachOf(blueprint(), ci, record.wish)).toMatch(/may release shop, not other/)
   expect(overreachOf(shop(), ci, undefined)).toMatch(/administrator has to apply/)
   expect(overreachOf(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
+})
+
+test('files may be secrets, and only they may be binary ones', () => {
+  const files = { 'a.p12': 'secret:keystore', 'b.pem': 'secret:key' }
+  const slices = [slice({ env: { STORE: 'secret:keystore' }, files })]
+  expect(unknownSecrets(blueprint({ slices }), records).map(({ detail }) => detail)).toEqual([
+    expect.stringContaining('use it in files'),
+    expect.stringContaining('aether secret set key'),
+  ])
+})
+
+test('a token that releases a blueprint changes neither files nor ports', () => {
+  const ci = { by: 'ci', from: '', releases: 'shop' }
+  const files = { 'a.yml': 'a: 1' }
+  const shop = (change) => blueprint({ name: 'shop', slices: [slice({ files, ...change })] })
+  const refusalOf = (change) => overreachOf(shop(change), ci, shop({}))
+  expect(refusalOf({ artifact: 'com.acme:web:2.0:all' })).toBeUndefined()
+  expect(refusalOf({ files: { ...files, key: 'secret:root' } })).toMatch(/files or ports of web/)
+  expect(refusalOf({ ports: ['admin'] })).toMatch(/files or ports of web/)
 })
 
 test('what would change is told slice by slice', () => {

@@ -134,7 +134,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
     const { exchange, name, platform } = call
     const value = await readBytes(exchange, SECRET_BYTES_MAX)
     if (!(value instanceof Uint8Array)) return value
-    const set = await platform.secrets.set(name, value.toString())
+    const set = await platform.secrets.set(name, value)
     if (!set.ok) return refusalOf(set.error)
     await noted(call, 'set', `secret ${name}`)
     return answer(exchange, set.value)
@@ -183,8 +183,8 @@ async function apply({ exchange, search, platform }: Call): Promise<ApiRefusal |
   }
   const applied = await platform.deployments.apply(bytes, authorOf(exchange), { isDryRun, percent })
   if (!applied.ok) return refusalOf(applied.error)
-  const { changes, superfluous, notes } = applied.value
-  const told = { changes, superfluous, notes: [...notes, ...platform.fares.notes()] }
+  const { changes, superfluous, notes, settings } = applied.value
+  const told = { changes, superfluous, settings, notes: [...notes, ...platform.fares.notes()] }
   const summary = { ...summaryOf(applied.value), ...told }
   return answer(exchange, summary, isDryRun ? 200 : 202)
 }

@@ -71,6 +71,19 @@ test('what is applied again right after it was deleted has its jars and its hist
   expect([202, 404]).toContain(back.status)
 })
 
+test('what is not understood and what is not there are named together', async () => {
+  const slices = '"g:web:1" = { memmory = 1, env = { A = "secret:none" } }\n"g:gone:1" = 0'
+  const { status, body } = await apply('faulty', slices, '[routing]\n"/a" = "wep"')
+  expect([status, ...body.faults.map(({ line, detail }) => `${line} ${detail}`)]).toEqual([
+    422,
+    expect.stringMatching(/^4 unknown key memmory/),
+    expect.stringMatching(/^4 there is no secret/),
+    expect.stringMatching(/^5 no repository has g:gone:1/),
+    expect.stringMatching(/^7 there is no slice "wep"/),
+  ])
+  expect(await revisionsOf('faulty')).toEqual([])
+})
+
 test('one that is too large for its record is refused with what to do', async () => {
   const health = `/${'x'.repeat(100)}`
   const settings = `{ instances = 0, health = "${health}" }`

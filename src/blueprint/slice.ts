@@ -1,0 +1,132 @@
+import * as z from 'zod'
+import { parseSliceArtifact, sliceNameOf } from './artifact.ts'
+import type { Fault, SliceWish } from './blueprint.ts'
+import { Bytes, Duration } from './quantities.ts'
+
+/** Far more than a machine runs, so that typing errors are refused. */
+const INSTANCES_MAX = 100
+/** More than any program opens; each is a port of the machine for every instance. */
+const PORTS_MAX = 8
+
+const DEFAULT_MEMORY = '512MB'
+/** A large Spring Boot service takes half a minute on a small machine. */
+const DEFAULT_START_TIMEOUT = '2m'
+
+const INSTANCES_RULE = `must be a whole number from 0 to ${INSTANCES_MAX}`
+const Instances = z.int(INSTANCES_RULE).min(0, INSTANCES_RULE).max(INSTANCES_MAX, INSTANCES_RULE)
+
+/** Users write numbers and booleans for variables; the program gets them as text. */
+const Text = z
+  .union([z.string(), z.number(), z.boolean()], 'must be text')
+  .transform(String)
+  .refine((text) => !text.includes('\0'), 'must have no NUL character')
+
+const VariableName = z
+  .string()
+  .regex(/^[A-Za-z_]\w*$/, 'the name of a variable has letters, digits and _')
+
+const PORT_NAME_RULE = 'must be a name of lowercase letters and digits, such as "admin"'
+const PortName = z.string(PORT_NAME_RULE).regex(/^[a-z][a-z0-9]{0,19}$/, PORT_NAME_RULE)
+
+const FilePath = z
+  .string()
+  .refine(
+    (path) => path.split('/').every((part) => /^(?!\.\.?$)[^\\\p{Cc}]{1,200}$/u.test(part)),
+    'a file lies below the working directory, such as "config/application.yml"',
+  )
+
+const HEALTH = /^(?:([a-z][a-z0-9]*):)?(\/.*)$/s
+const HEALTH_RULE = 'must be a path such as "/health", or "admin:/health" on one of its ports'
+const Flag = z.boolean('must be true or false')
+
+const Settings = z.strictObject({
+  instances: Instances.default(1),
+  memory: Bytes.prefault(DEFAULT_MEMORY),
+  health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
+  startTimeout: Duration.prefault(DEFAULT_START_TIMEOUT),
+  java: z.int('must be the number of a Java version, such as 21').min(8).optional(),
+  env: z.record(VariableName, Text).default({}),
+  args: z.array(Text).default([]),
+  files: z
+    .record(FilePath, z.string('must be text, and a name with a dot stands in quotes'))
+    .default({}),
+  port: z
+    .boolean('must be false for a program that opens no port; Aether chooses the number')
+    .default(true),
+  ports: z.array(PortName).max(PORTS_MAX, `must be at most ${PORTS_MAX} names`).default([]),
+  config: z.record(z.string(), z.unknown()).default({}),
+  singleton: Flag.default(false),
+  data: Flag.default(false),
+  sticky: Flag.default(false),
+})
+
+/** The value of a key of `[slices]`. A single number is the number of instances. */
+export const SliceSettings = z.preprocess(
+  (given) => (typeof given === 'number' ? { instances: given } : given),
+  Settings,
+)
+
+/** The slice under `key` of `[slices]`. */
+export function sliceOf(key: string, settings: z.output<typeof Settings>): SliceWish | Fault {
+  const name = sliceNameOf(parseSliceArtifact(key)?.artifactId ?? '')
+  if (name === '') {
+    const detail = `"${key}" is not "groupId:artifactId:version", or that with ":classifier"`
+    return { path: ['slices', key], detail }
+  }
+  const [, healthPort, health] = HEALTH.exec(settings.health ?? '') ?? []
+  // The build is a digest of this as JSON: keys keep their order, and new ones are absent if unused.
+  return {
+    name,
+    artifact: key,
+    instances: settings.instances,
+    memoryBytes: settings.memory,
+    startTimeoutMs: settings.startTimeout,
+    isSingleton: settings.singleton,
+    hasData: settings.data,
+    isSticky: settings.sticky || undefined,
+    health,
+    java: settings.java,
+    env: settings.env,
+    args: settings.args,
+    config: settings.config,
+    files: Object.keys(settings.files).length > 0 ? settings.files : undefined,
+    ports: settings.ports.length > 0 ? [...new Set(settings.ports)] : undefined,
+    healthPort,
+    isWorker: !settings.port || undefined,
+  }
+}
+
+/** Settings of the slice that contradict each other. */
+export function contradictionsIn(slice: SliceWish): readonly Fault[] {
+  const { artifact, instances, health, healthPort, ports = [], files = {} } = slice
+  const faults: Fault[] = []
+  const refuse = (detail: string, ...path: string[]) => {
+    faults.push({ path: ['slices', artifact, ...path], detail })
+  }
+  const checkPort = (name: string, ...path: string[]) => {
+    if (ports.includes(name)) return
+    const list = JSON.stringify([...ports, name]).replaceAll(',', ', ')
+    refuse(`there is no port "${name}": add it with ports = ${list}`, ...path)
+  }
+  if (slice.isSingleton && instances > 1) {
+    refuse(`a singleton has one instance, not ${instances}`, 'instances')
+  }
+  if (healthPort !== undefined) checkPort(healthPort, 'health')
+  else if (slice.isWorker && health !== undefined) {
+    refuse(`with port = false there is no port on which to ask for ${health}`, 'health')
+  }
+  for (const [key, texts] of Object.entries({ env: slice.env, args: slice.args, files })) {
+    for (const [at, text] of Object.entries(texts)) {
+      for (const [, name = ''] of text.matchAll(NAMED_PORT)) checkPort(name, key, at)
+    }
+  }
+  for (const path of Object.keys(files)) {
+    const inside = Object.keys(files).find((other) => other.startsWith(`${path}/`))
+    if (inside !== undefined)
+      refuse(`${path} is a file, and the folder of ${inside}`, 'files', path)
+  }
+  return faults
+}
+
+/** `{port:admin}`, as the runner replaces it; `${port:8080}` is the program's own. */
+const NAMED_PORT = /(?<![${])\{port:([a-z][a-z0-9]*)\}/g

@@ -1,0 +1,52 @@
+import { type Blueprint, minHealthyMsOf, type SliceWish } from './blueprint.ts'
+import type { Route } from './route.ts'
+import { routeText } from './route-pattern.ts'
+
+/** The tables of a file that means the same as the blueprint, with all defaults written out. */
+export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>> {
+  const { name, requires, slices, routes } = blueprint
+  return {
+    blueprint: {
+      name,
+      requires: requires.map(({ service, range }) => (range ? `${service}@${range}` : service)),
+      min_healthy_time: durationText(minHealthyMsOf(blueprint)),
+    },
+    slices: Object.fromEntries(slices.map((slice) => [slice.artifact, settingsOf(slice)])),
+    routing: Object.fromEntries(routes.map((route) => [routeText(route), targetOf(route)])),
+  }
+}
+
+function settingsOf(slice: SliceWish): object {
+  const { memoryBytes, health, healthPort, env, args, config } = slice
+  return {
+    instances: slice.instances,
+    memory: memoryBytes % MEGABYTE === 0 ? `${memoryBytes / MEGABYTE}MB` : memoryBytes,
+    health: healthPort === undefined ? health : `${healthPort}:${health}`,
+    start_timeout: durationText(slice.startTimeoutMs),
+    java: slice.java,
+    port: !slice.isWorker,
+    ports: slice.ports,
+    singleton: slice.isSingleton,
+    data: slice.hasData,
+    sticky: slice.isSticky === true,
+    args: unlessEmpty(args),
+    env: unlessEmpty(env),
+    files: slice.files,
+    config: unlessEmpty(config),
+  }
+}
+
+function targetOf({ slice, call, keepsPrefix }: Route): string | object {
+  if (call !== undefined) return `${slice}:${call.method}(${call.parameters.join(', ')})`
+  return keepsPrefix ? { slice, keep_prefix: true } : slice
+}
+
+function durationText(ms: number): string {
+  return ms % 1_000 === 0 ? `${ms / 1_000}s` : `${ms}ms`
+}
+
+function unlessEmpty(value: object): object | undefined {
+  return Object.keys(value).length > 0 ? value : undefined
+}
+
+const MEGABYTE = 1_024 * 1_024

@@ -1,0 +1,53 @@
+import { execFile } from 'node:child_process'
+import { type Ports, withPorts } from './placeholders.ts'
+import type { InstanceSpec } from './protocol.ts'
+
+/** Writes the instance's files into its working directory, readable for its user alone. */
+export function writeFiles(spec: InstanceSpec, ports: Ports): Promise<void> {
+  const files = (spec.files ?? []).map((file) => {
+    if ('base64' in file) return file
+    const text = file.isVerbatim ? file.text : withPorts(file.text, ports)
+    return { path: file.path, base64: Buffer.from(text).toString('base64') }
+  })
+  return replaceFiles(spec, files)
+}
+
+/** Removes them, so that no secret outlives its process. */
+export function removeFiles(spec: InstanceSpec): Promise<void> {
+  const files = (spec.files ?? []).map(({ path }) => ({ path }))
+  return replaceFiles(spec, files)
+}
+
+/**
+ * Done by a process of the instance's user. The directory is the program's, which could leave a
+ * link there to a file that only the runner may write.
+ */
+function replaceFiles({ cwd, user }: InstanceSpec, files: readonly object[]): Promise<void> {
+  if (files.length === 0) return Promise.resolve()
+  return new Promise((resolve, reject) => {
+    const options = { cwd, env: {}, timeout: TIMEOUT_MS, killSignal: 'SIGKILL', ...user } as const
+    const args = ['--input-type=commonjs', '--eval', SCRIPT]
+    const child = execFile(process.execPath, args, options, (error, _, reason) => {
+      if (error === null) resolve()
+      else reject(new Error(`its files cannot be written: ${reason || error.signal || error.code}`))
+    })
+    child.stdin?.on('error', () => {}).end(JSON.stringify(files))
+  })
+}
+
+const SCRIPT = `
+const fs = require('node:fs')
+try {
+  for (const { path, base64 } of JSON.parse(fs.readFileSync(0, 'utf8'))) {
+    fs.rmSync(path, { force: true })
+    if (base64 === undefined) continue
+    fs.mkdirSync(require('node:path').dirname(path), { recursive: true, mode: 0o700 })
+    fs.writeFileSync(path, Buffer.from(base64, 'base64'), { flag: 'wx', mode: 0o600 })
+  }
+} catch (error) {
+  process.stderr.write(error.message)
+  process.exitCode = 1
+}`
+
+/** It takes some 50 ms; this is for a disk that hangs. */
+const TIMEOUT_MS = 30_000
