@@ -1,8 +1,8 @@
-import type { Engine } from './engine.ts'
-import { Memory, MemoryCache, type MemoryOptions } from './memory/index.ts'
-import { type Departures, NamedCache } from './named-cache.ts'
-import { type Journal, PersistentCache } from './persistent/index.ts'
-import { type CacheSettings, PLAIN } from './settings.ts'
+import { Memory, type MemoryOptions } from './memory/index.ts'
+import { type KeyEvents, NamedCache } from './named-cache.ts'
+import { type Journal, JournaledCache } from './persistent/index.ts'
+import { areSameSettings, type CacheSettings, isDatabase, PLAIN } from './settings.ts'
+import { UndoLog } from './undo-log.ts'
 
 /** Where persistent caches write their changes. */
 export type Journals = {
@@ -22,8 +22,8 @@ export class Caches {
   readonly bytesMax: number
   readonly #memory: Memory
   readonly #journals: Journals | undefined
-  /** Where entries go that were evicted or have expired. */
-  departures: Departures = { isHeard: () => false, tell: () => {} }
+  events: KeyEvents = { isHeard: () => false, publish: () => {} }
+  readonly undo = new UndoLog()
   readonly #all = new Map<string, NamedCache>()
 
   constructor(options: CachesOptions) {
@@ -35,6 +35,11 @@ export class Caches {
   /** What they all take of it. */
   get sizeBytes(): number {
     return [...this.#all.values()].reduce((sum, { engine }) => sum + engine.sizeBytes, 0)
+  }
+
+  /** The most that they have taken. */
+  get peakBytes(): number {
+    return this.#memory.peakBytes
   }
 
   get nowMs(): number {
@@ -55,29 +60,31 @@ export class Caches {
     return this.#all.get(name)
   }
 
-  /** Gives a cache other settings. It loses its entries. */
+  /** Gives a cache other settings. It keeps its entries, as far as they fit. */
   configure(cache: NamedCache, settings: CacheSettings): void {
-    cache.configure(settings, this.#engineFor(cache.name, settings))
+    if (areSameSettings(cache.settings, settings)) return
+    cache.settings = settings
+    cache.engine.configure(settings)
+    this.#connectJournal(cache)
+    cache.engine.journal?.rewrite()
+    cache.changes?.configured()
   }
 
   /** The cache of that name, which is made with these settings if there is none. */
   open(name: string, settings: CacheSettings = PLAIN): NamedCache {
     const known = this.#all.get(name)
     if (known !== undefined) return known
-    const cache = new NamedCache(name, settings, this.#engineFor(name, settings), {
-      isHeard: () => this.departures.isHeard(),
-      tell: (...departure) => this.departures.tell(...departure),
-    })
+    const engine = new JournaledCache(this.#memory, settings, isDatabase(name))
+    const cache = new NamedCache(name, settings, engine, this)
     this.#all.set(name, cache)
+    this.#connectJournal(cache)
     return cache
   }
 
-  #engineFor(name: string, settings: CacheSettings): Engine {
-    if (settings.engine === 'persistent' && this.#journals !== undefined) {
-      const journal = this.#journals.open(name, () => this.#all.get(name))
-      return new PersistentCache(this.#memory, settings, journal)
-    }
-    this.#journals?.delete(name)
-    return new MemoryCache(this.#memory, settings)
+  #connectJournal(cache: NamedCache): void {
+    const { name, settings, engine } = cache
+    const isPersistent = settings.engine === 'persistent'
+    engine.journal = isPersistent ? this.#journals?.open(name, () => cache) : undefined
+    if (!isPersistent) this.#journals?.delete(name)
   }
 }

@@ -11,6 +11,7 @@ import { copyCommands } from './cluster/index.ts'
 import { CacheFiles } from './persistent/cache-files.disk.ts'
 import { Service } from './redis/index.ts'
 import { RedisServer } from './redis/server.tcp.ts'
+import { scriptGuards } from './script-guard.driver.ts'
 import { Users } from './users.ts'
 
 /** The context from the module host. */
@@ -74,6 +75,7 @@ export const slice = {
       valueBytesMax: VALUE_BYTES_MAX,
       userOf: (name, token) => users.find(name, token),
       random: () => randomInt(2 ** 32),
+      scriptGuard: scriptGuards(),
     })
     server = new RedisServer({
       service,

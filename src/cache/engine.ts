@@ -20,6 +20,12 @@ export type Bounds = {
 
 export type Removal = 'evicted' | 'expired'
 
+/** Whether items fit. `likely`: there is enough memory, but it may lie in gaps too small to use. */
+export type Room = 'certain' | 'likely' | 'none'
+
+/** The entries that expire: how many, and when on average. */
+export type Expiries = { readonly count: number; readonly averageMs: number }
+
 export type Counts = {
   readonly hits: number
   readonly misses: number
@@ -36,12 +42,15 @@ export interface Engine {
   /** The memory for all entries, with everything kept about them. */
   readonly sizeBytes: number
   readonly counts: Counts
+  readonly expiries: Expiries
   /** It gives no entries up, and should get no more. What is under way may still be finished: `put` goes on to work. */
   readonly isFull: boolean
   /** Changes when entries have come or gone, in this or other caches. */
   readonly generation: number
   /** Called with an entry that was evicted or has expired, just before it is gone. */
   removed: ((why: Removal, entry: Entry) => void) | undefined
+  /** Takes other bounds. The entries stay, as far as they fit. */
+  configure(bounds: Bounds): void
   /** The entry under `key`, which counts as used; 0 without one. */
   find(key: Span): Entry
   /** The same, and nobody notices. */
@@ -56,6 +65,8 @@ export interface Engine {
   keyOf(entry: Entry): Uint8Array
   /** Copies the value to `target` from `at` on. */
   copyValue(entry: Entry, target: Uint8Array, at: number): void
+  /** Whether a key and a value of these sizes are within the limits. */
+  canHold(keySize: number, valueSize: number): boolean
   /**
    * Stores the value in place of any other, and evicts others when there is no room. False when the cache cannot hold an entry of this
    * size: then nothing has changed.
@@ -76,6 +87,8 @@ export interface Engine {
   /** Copies the value. */
   itemValueOf(item: Item): Uint8Array
   /** Whether the entry under this key, or a new one, may have `count` items more with so many bytes of keys and values in all. */
+  roomFor(key: Span, count: number, sizeBytes: number): Room
+  /** Whether that is not `none`. */
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean
   /** Stores the item in place of any other, and evicts other entries when there is no room. False when that does not help: then nothing has changed. */
   putItem(entry: Entry, key: Span, value: Span): boolean

@@ -1,7 +1,9 @@
 import { bytesOfText, textOfBytes } from './byte-text.ts'
 import { type Claim, Claims } from './claims.ts'
-import { type Engine, type Entry, type Kind, NEVER, type Removal, type Span } from './engine.ts'
+import { type Entry, type Kind, NEVER, type Removal, type Span } from './engine.ts'
+import type { JournaledCache } from './persistent/index.ts'
 import type { CacheSettings, CacheUse } from './settings.ts'
+import { LimitError, type UndoLog } from './undo-log.ts'
 
 /** Hears when a key that it watches is written or deleted, or cleared away with all others, not when it expires or is evicted. */
 export type Watcher = { touched(): void }
@@ -16,21 +18,36 @@ export type Changes = {
   deleteItem(key: Span, item: Span): void
   clear(): void
   claim(claim: Claim): void
-  /** It has other settings, and no entries. */
+  /** It has other settings. */
   configured(): void
 }
 
-/** Hears of entries that were deleted or evicted or have expired, if anybody wants to know. */
-export type Departures = {
-  isHeard(): boolean
-  tell(cache: string, why: Removal | 'del', key: Uint8Array): void
+/** What has happened to a key, as the keyspace notifications of Redis call it. */
+export type KeyEvent =
+  | Removal
+  | 'del'
+  | 'expire'
+  | 'persist'
+  | 'rename_from'
+  | 'rename_to'
+  | 'move_from'
+  | 'move_to'
+  | 'copy_to'
+
+/** Publishes events of keys, if anybody has subscribed to them. */
+export type KeyEvents = {
+  isHeard(cache: string, event: KeyEvent): boolean
+  publish(cache: string, event: KeyEvent, key: Span): void
 }
+
+/** What all caches of a process have in common. */
+export type Shared = { readonly events: KeyEvents; readonly undo: UndoLog }
 
 /** A cache with its name. Every change goes through here, reads go to its engine. */
 export class NamedCache {
   readonly name: string
   settings: CacheSettings
-  engine: Engine
+  readonly engine: JournaledCache
   /** The versions of slices that have opened it. */
   uses: readonly CacheUse[] = []
   readonly claims = new Claims()
@@ -47,30 +64,27 @@ export class NamedCache {
   copiedCount = 0
   /** As a copy it takes changes from this connection alone: the one that has begun last. */
   leader: object | undefined
-  readonly #gone: Departures
+  readonly #shared: Shared
+  readonly #undo: UndoLog
   readonly #watchers = new Map<string, Set<Watcher>>()
 
-  constructor(name: string, settings: CacheSettings, engine: Engine, gone: Departures) {
+  constructor(name: string, settings: CacheSettings, engine: JournaledCache, shared: Shared) {
     this.name = name
     this.settings = settings
     this.engine = engine
-    this.#gone = gone
+    this.#shared = shared
+    this.#undo = shared.undo
     engine.removed = this.#removed
-  }
-
-  /** Begins anew, without entries. */
-  configure(settings: CacheSettings, engine: Engine): void {
-    this.clear()
-    this.engine.removed = undefined
-    engine.removed = this.#removed
-    this.engine = engine
-    this.settings = settings
-    this.changes?.configured()
   }
 
   /** False when the entry is too large for this cache. */
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean {
+    const undo = this.#undo
+    if (undo.isRecording) undo.saveEntry(this, key)
+    const { evictionCount } = undo
     if (!this.engine.put(key, value, kind, expiryMs)) return false
+    // Undoing has to make room before it brings back what was evicted.
+    if (undo.evictionCount !== evictionCount) undo.saveAbsence(this, key)
     // In a small cache it may have been evicted already, which was told.
     if (this.changes !== undefined && this.engine.peek(key) !== 0) {
       this.changes.put(key, value, kind, expiryMs)
@@ -80,53 +94,86 @@ export class NamedCache {
   }
 
   expire(key: Span, entry: Entry, expiryMs: number): void {
+    if (this.#undo.isRecording) this.#undo.saveExpiry(this, key, entry)
     this.engine.expire(entry, expiryMs)
     this.changes?.expire(key, expiryMs)
+    this.notify(expiryMs === NEVER ? 'persist' : 'expire', key)
     this.touch(key)
   }
 
   delete(key: Span, entry: Entry): void {
+    this.remove(key, entry)
+    this.notify('del', key)
+  }
+
+  /** Deletes without the event `del`, for an entry that is moved or replaced. */
+  remove(key: Span, entry: Entry): void {
+    if (this.#undo.isRecording) this.#undo.saveEntry(this, key)
     this.engine.delete(entry)
     this.changes?.delete(key)
-    if (this.#gone.isHeard()) this.#gone.tell(this.name, 'del', bytesOf(key))
     this.touch(key)
   }
 
   /** False when the key is too long. */
   rename(key: Span, entry: Entry, next: Span): boolean {
+    if (this.engine.peek(next) === entry) return true
+    const undo = this.#undo
+    if (undo.isRecording) undo.saveEntry(this, next)
     if (!this.engine.rename(entry, next)) return false
+    if (undo.isRecording) undo.saveRename(this, key, next)
     this.changes?.rename(key, next)
-    if (this.#gone.isHeard()) this.#gone.tell(this.name, 'del', bytesOf(key))
+    this.notify('rename_from', key)
+    this.notify('rename_to', next)
     this.touch(key)
     this.touch(next)
     return true
   }
 
   /**
-   * Ask the engine before whether there is room. False when it has found none: then the whole entry is gone, as if evicted. Who changes items
-   * calls `touch` once.
+   * Ask the engine before whether there is room, and record for undoing unless that is certain:
+   * without room it throws a `LimitError` then. Otherwise the whole entry is gone, and it is false.
+   * Who changes items calls `touch` once.
    */
   putItem(key: Span, entry: Entry, item: Span, value: Span): boolean {
+    const undo = this.#undo
+    if (undo.isRecording) undo.saveItem(this, key, entry, item)
+    const { evictionCount } = undo
     if (!this.engine.putItem(entry, item, value)) {
+      this.failForMemory()
       this.delete(key, entry)
       return false
     }
+    if (undo.evictionCount !== evictionCount) undo.saveAbsence(this, key, item)
     this.changes?.putItem(key, item, value)
     return true
   }
 
+  /** Throws a `LimitError` if the request that has found no room can be undone. */
+  failForMemory(): void {
+    if (!this.#undo.isRecording) return
+    throw new LimitError(`OOM the memory of the cache '${this.name}' is full`)
+  }
+
   deleteItem(key: Span, entry: Entry, item: Span): boolean {
+    if (this.#undo.isRecording) this.#undo.saveItem(this, key, entry, item)
     if (!this.engine.deleteItem(entry, item)) return false
     this.changes?.deleteItem(key, item)
     return true
   }
 
   clear(): void {
+    if (this.#undo.isRecording) this.#undo.saveAll(this)
     const watched = [...this.#watchers.keys()].map(keyNamed)
     const gone = watched.filter((key) => this.engine.peek(key) !== 0)
     this.engine.clear()
     this.changes?.clear()
     for (const key of gone) this.touch(key)
+  }
+
+  /** Publishes an event of a key to its subscribers. */
+  notify(event: KeyEvent, key: Span): void {
+    const { events } = this.#shared
+    if (events.isHeard(this.name, event)) events.publish(this.name, event, key)
   }
 
   /** No node forgets it, whichever dies next. */
@@ -160,15 +207,15 @@ export class NamedCache {
   }
 
   readonly #removed = (why: Removal, entry: Entry): void => {
-    if (this.changes === undefined && !this.#gone.isHeard()) return
+    const isUndoable = this.#undo.isRecording && why === 'evicted'
+    const isWanted = isUndoable || this.#shared.events.isHeard(this.name, why)
+    if (this.changes === undefined && !isWanted) return
     const bytes = this.engine.keyOf(entry)
-    this.changes?.delete({ bytes, start: 0, end: bytes.length })
-    this.#gone.tell(this.name, why, bytes)
+    const key = { bytes, start: 0, end: bytes.length }
+    if (isUndoable) this.#undo.saveEvicted(this, key, entry)
+    this.changes?.delete(key)
+    this.notify(why, key)
   }
-}
-
-function bytesOf({ bytes, start, end }: Span): Uint8Array {
-  return bytes.subarray(start, end)
 }
 
 /** A letter for each byte. */

@@ -74,3 +74,16 @@ export function areSameSettings(a: CacheSettings, b: CacheSettings): boolean {
 
 /** A word, or the number of a database for clients that know nothing else. */
 export const CACHE_NAME = /^(?:[a-z][a-z0-9_-]{0,62}|\d|1[0-5])$/
+
+/** The numbers of a blueprint's databases, as many as in Redis. */
+export const DATABASES = Array.from({ length: 16 }, (_, at) => `${at}`)
+
+/** Whether a cache such as `shop/3` is one of them. */
+export function isDatabase(cache: string): boolean {
+  return /\/\d+$/.test(cache)
+}
+
+/** The blueprint of a cache such as `shop/prices`. */
+export function spaceOf(cache: string): string {
+  return cache.slice(0, cache.indexOf('/'))
+}

@@ -246,6 +246,43 @@ export function cacheEngineConformance(
     expect(engine.putItem(entry, span('new'), span('1'))).toBe(true)
   })
 
+  test.each(['lru', 'lfu'] as const)('%s evicts others for the oldest entry too', (eviction) => {
+    const { engine } = open({ eviction }, 1_024 ** 2)
+    const entry = collectionIn(engine, 'oldest')
+    for (let at = 0; at < 800; at++) engine.put(span(`${at}`), span('x'.repeat(1_000)), 0, 0)
+    for (let at = 0; at < 400; at++) {
+      expect(engine.hasRoomFor(span('oldest'), 1, 1_010)).toBe(true)
+      expect(engine.putItem(entry, span(`${at}`), span('x'.repeat(1_000)))).toBe(true)
+    }
+    expect(engine.rename(entry, span('k'.repeat(30_000)))).toBe(true)
+    expect(engine.counts.evictions).toBeGreaterThan(200)
+  })
+
+  test('keeps its entries under other bounds, as far as they fit', () => {
+    const { engine } = open({ eviction: 'lru' })
+    for (let at = 0; at < 100; at++) engine.put(span(`${at}`), span('1'), 0, 0)
+    for (const eviction of ['none', 'lfu', 'lru'] as const) {
+      engine.configure({ eviction })
+      expect(keysOf(engine)).toHaveLength(100)
+    }
+    valueIn(engine, '7')
+    engine.configure({ eviction: 'lru', entriesMax: 1 })
+    expect(keysOf(engine)).toEqual(['7'])
+  })
+
+  test('knows how many entries expire, and when on average', () => {
+    const { engine, advance } = open({ eviction: 'lru' })
+    for (const [key, expiryMs] of Object.entries({ a: 2_000, b: 9_000, c: 0, d: 5_000 })) {
+      engine.put(span(key), span('1'), 0, expiryMs)
+    }
+    engine.put(span('b'), span('x'.repeat(500)), 0, 8_000)
+    engine.rename(engine.peek(span('d')), span('e'))
+    expect(engine.expiries).toEqual({ count: 3, averageMs: 5_000 })
+    advance(2_000)
+    engine.expire(engine.peek(span('e')), 0)
+    expect(engine.expiries).toEqual({ count: 1, averageMs: 8_000 })
+  })
+
   test('items are those that were put last', () => {
     const seed = SEED
     const random = seededRandom(seed)

@@ -70,7 +70,12 @@ export class Copies implements Changes {
     const has = (copy: Copy) =>
       copy.isComplete && !copy.hasFailed && copy.answered >= (sent.get(copy) ?? 0)
     const isDone = () => [...this.#copies.values()].filter(has).length >= count
-    return this.#wait(isDone).then((isConfirmed) => {
+    // The changes of a long script may take longer than those of others.
+    const backlog = () => {
+      const left = [...sent].map(([copy, wanted]) => Math.max(0, wanted - copy.answered))
+      return left.sort((a, b) => a - b)[count - 1] ?? 0
+    }
+    return this.#wait(isDone, backlog).then((isConfirmed) => {
       this.#decided = Math.max(this.#decided, made)
       return isConfirmed
     })
@@ -95,9 +100,10 @@ export class Copies implements Changes {
     return new Map([...this.#copies.values()].map((copy) => [copy, copy.sent]))
   }
 
-  /** False when it takes too long. */
-  #wait(isDone: () => boolean): Promise<boolean> {
+  /** False when it takes too long, and `backlog` has not shrunk meanwhile. */
+  #wait(isDone: () => boolean, backlog = () => 0): Promise<boolean> {
     return new Promise((resolve) => {
+      let before = backlog()
       const finish = (hasEnded: boolean) => {
         clearTimeout(timer)
         this.#progress.delete(look)
@@ -106,7 +112,12 @@ export class Copies implements Changes {
       const look = () => {
         if (isDone()) finish(true)
       }
-      const timer = setTimeout(() => finish(false), CONFIRM_MS)
+      const timer = setTimeout(() => {
+        const left = backlog()
+        if (left === 0 || left >= before) return finish(false)
+        before = left
+        timer.refresh()
+      }, CONFIRM_MS)
       this.#progress.add(look)
       look()
     })
@@ -146,10 +157,11 @@ export class Copies implements Changes {
     this.#send('hold', key, owner, leftOf(endMs, this.#clock))
   }
 
-  /** The replicas begin anew as well. */
+  /** There may be other replicas now. */
   configured(): void {
-    this.#leave()
     this.#isUsed = false
+    this.#count()
+    for (const copy of this.#copies.values()) copy.configure()
   }
 
   /** A copy that is still being filled would go on with what is over. */
@@ -158,11 +170,17 @@ export class Copies implements Changes {
     this.#copies.clear()
   }
 
-  #send(change: string, ...args: readonly Argument[]): void {
+  /** Gives the next change its epoch and number. */
+  #count(): void {
     const cache = this.#cache
     this.#made++
     cache.number = cache.epoch === this.#epoch ? cache.number + 1 : 1
     cache.epoch = this.#epoch
+  }
+
+  #send(change: string, ...args: readonly Argument[]): void {
+    const cache = this.#cache
+    this.#count()
     for (const copy of this.#copies.values()) {
       copy.send(`aether.${change}`, cache.name, cache.epoch, cache.number, ...args)
     }
@@ -197,9 +215,8 @@ export class Copy {
     this.#clock = clock
     this.#progress = progress
     this.tour = new Tour(cache.engine)
-    const { name, settings, uses, epoch: changed, number } = cache
-    const about = JSON.stringify({ settings, uses } satisfies CacheDescription)
-    link?.request(['aether.begin', name, epoch, changed, number, about], (reply) => {
+    const { name, epoch: changed, number } = cache
+    link?.request(['aether.begin', name, epoch, changed, number, aboutOf(cache)], (reply) => {
       if (reply instanceof ReplyError) this.hasFailed = true
       // It has the same already, from before the roles have changed.
       else if (reply === 1) this.#complete()
@@ -222,6 +239,19 @@ export class Copy {
   /** Sends all entries once. */
   static send(cache: NamedCache, clock: Clock, epoch: number, link: RedisConnection): void {
     new Copy(cache, clock, epoch, link, () => {})
+  }
+
+  /** Sends the settings, as the last change. */
+  configure(): void {
+    const cache = this.#cache
+    const { name, epoch, number } = cache
+    this.link?.request(['aether.configure', name, epoch, number, aboutOf(cache)], (reply) => {
+      if (!(reply instanceof ReplyError)) return
+      // An older version does not know the request. It drops its entries when it is told other
+      // settings at the next beginning, and must not take itself for up to date then.
+      this.hasFailed = true
+      cache.number++
+    })
   }
 
   send(...args: readonly Argument[]): void {
@@ -272,6 +302,10 @@ export class Copy {
     this.isComplete = true
     this.#progress()
   }
+}
+
+function aboutOf({ settings, uses }: NamedCache): string {
+  return JSON.stringify({ settings, uses } satisfies CacheDescription)
 }
 
 /** Milliseconds until it expires; 0 for never. Clocks of other machines differ. */

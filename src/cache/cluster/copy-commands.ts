@@ -4,7 +4,7 @@ import type { Caches } from '../caches.ts'
 import { copyInto, copyItemInto, deleteFrom, deleteItemFrom, renameIn } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { type Client, type Command, type Commands, numberAt, OK, textIn } from '../redis/index.ts'
-import { areSameSettings, type CacheDescription, PLAIN } from '../settings.ts'
+import { type CacheDescription, PLAIN } from '../settings.ts'
 import type { History } from './history.ts'
 
 export type CopyParts = {
@@ -33,6 +33,10 @@ export function copyCommands(parts: CopyParts): Commands {
       change((_, cache) => {
         cache.isPartial = false
       }),
+    ),
+    'aether.configure': peerOnly(
+      5,
+      change((client, cache) => describe(parts.caches, cache, JSON.parse(textIn(client.arg(4))))),
     ),
     'aether.put': peerOnly(
       8,
@@ -95,13 +99,17 @@ function changeOf(caches: Caches, apply: Change) {
   }
 }
 
+function describe(caches: Caches, cache: NamedCache, { settings, uses }: CacheDescription): void {
+  cache.uses = uses
+  caches.configure(cache, settings)
+}
+
 function begin(client: Client, { caches, table }: CopyParts): undefined {
   const name = textIn(client.arg(1))
   if (numberAt(client, 2) < (table()?.epoch ?? 0)) return client.reply.error(OUTDATED)
-  const { settings, uses }: CacheDescription = JSON.parse(textIn(client.arg(5)))
-  const cache = caches.open(name, settings)
-  if (!areSameSettings(cache.settings, settings)) caches.configure(cache, settings)
-  cache.uses = uses
+  const description: CacheDescription = JSON.parse(textIn(client.arg(5)))
+  const cache = caches.open(name, description.settings)
+  describe(caches, cache, description)
   const [epoch, number] = [numberAt(client, 3), numberAt(client, 4)]
   const isSame = cache.epoch === epoch && cache.number === number && !cache.isPartial
   cache.leader = client
@@ -135,6 +143,7 @@ function memberCommands({ caches, table, led, heardFrom, copyTo }: CopyParts): C
       if (numberAt(client, 2) !== table()?.epoch) return client.reply.error(OUTDATED)
       if (cache !== undefined) {
         cache.leader = undefined
+        cache.engine.clear()
         // Its file goes too.
         caches.configure(cache, PLAIN)
         Object.assign(cache, { epoch: 0, number: 0, isPartial: false } satisfies History)

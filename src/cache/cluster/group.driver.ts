@@ -3,7 +3,7 @@ import { type CachesReport, type CacheTable, holdersOf } from '../cache-table.ts
 import type { Caches } from '../caches.ts'
 import type { ClusterView } from '../caching-table.ts'
 import type { NamedCache } from '../named-cache.ts'
-import { type Place, type Places, ReplyError } from '../redis/index.ts'
+import { type Argument, type Place, type Places, ReplyError } from '../redis/index.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
 import { Peer } from './peer.driver.ts'
@@ -98,8 +98,8 @@ export class Group implements Places {
     link?.request(['aether.publish', space, command, channel, message], () => {})
   }
 
-  share(script: Uint8Array): void {
-    for (const { link } of this.#peers.values()) link?.request(['aether.script', script], () => {})
+  broadcast(...request: readonly Argument[]): void {
+    for (const { link } of this.#peers.values()) link?.request(request, () => {})
   }
 
   confirm(cache: NamedCache): Promise<boolean> | undefined {

@@ -16,7 +16,7 @@ export const EXPIRY = 8
 /** The length of the key in the lower 16 bits. */
 export const KEY = 9
 export const VALUE_SIZE = 10
-/** The number of its cache in the lower 16 bits, then its kind, then its region in the order of use. */
+/** From the lowest bit: its cache (16 bits), kind (8), priority (6) and region of LFU (2). */
 export const OWNER = 11
 export const HEAD_WORDS = 12
 

@@ -7,8 +7,8 @@ export interface Eviction {
   /** `entry` has taken the place of `before`, which counts as a use. */
   replaced(before: number, entry: number): void
   removed(entry: number): void
-  /** The entry to evict next; 0 when there is none. */
-  choose(): number
+  /** The entry to evict next, never `kept`; 0 when there is no other. */
+  choose(kept: number): number
   /** Frees what it has in the arena besides the entries. */
   release(): void
 }
@@ -38,8 +38,8 @@ export class LeastRecentlyUsed implements Eviction {
     this.#order.remove(entry)
   }
 
-  choose(): number {
-    return this.#order.oldest
+  choose(kept: number): number {
+    return this.#order.oldestExcept(kept)
   }
 
   release(): void {}

@@ -1,21 +1,36 @@
-import type { Bounds, Counts, Engine, Entry, Item, Kind, Removal, Span } from '../engine.ts'
+import type {
+  Bounds,
+  Counts,
+  Engine,
+  Entry,
+  Expiries,
+  Item,
+  Kind,
+  Removal,
+  Room,
+  Span,
+} from '../engine.ts'
 import { compareKey, isFitting, readFrom, wordsOf, writeInto } from './blocks.ts'
 import { Content } from './content.ts'
 import { CHAIN, EXPIRY, HASH, HEAD_WORDS, KEY, KEY_BYTES_MAX, OWNER, VALUE_SIZE } from './entry.ts'
 import { ITEM_HEAD_WORDS } from './item-tree.ts'
 import { hashOf } from './key-hash.ts'
 import type { Memory } from './memory.ts'
+import { NORMAL, priorityOf } from './priority.ts'
 
 /** A cache in memory that V8 does not know. */
 export class MemoryCache implements Engine {
   readonly #memory: Memory
   readonly #words: Int32Array
-  readonly #bounds: Bounds
+  readonly #hasPriorities: boolean
+  #bounds: Bounds
   removed: Engine['removed']
   readonly #counts = { hits: 0, misses: 0, evictions: 0, expirations: 0 }
   #content: Content
 
-  constructor(memory: Memory, bounds: Bounds) {
+  /** With `hasPriorities` sessions and locks are evicted after cached values. */
+  constructor(memory: Memory, bounds: Bounds, hasPriorities = false) {
+    this.#hasPriorities = hasPriorities
     this.#memory = memory
     this.#words = memory.arena.words
     this.#bounds = bounds
@@ -45,13 +60,23 @@ export class MemoryCache implements Engine {
     return this.#counts
   }
 
+  get expiries(): Expiries {
+    return { count: this.#content.expiringCount, averageMs: this.#content.averageExpiryMs }
+  }
+
+  configure(bounds: Bounds): void {
+    this.#bounds = bounds
+    this.#content.configure(bounds)
+    this.#content.keepBounds(0)
+  }
+
   find(key: Span): Entry {
     const entry = this.peek(key)
     if (entry === 0) {
       this.#counts.misses++
     } else {
       this.#counts.hits++
-      this.#content.eviction.used(entry)
+      this.#content.used(entry)
     }
     return entry
   }
@@ -88,25 +113,35 @@ export class MemoryCache implements Engine {
     readFrom(this.#memory.arena, entry, HEAD_WORDS, this.#keySizeOf(entry), size, target, at)
   }
 
+  canHold(keySize: number, valueSize: number): boolean {
+    const { bytesMax = Number.POSITIVE_INFINITY } = this.#bounds
+    const sizeBytes = keySize + valueSize
+    const isSmall = sizeBytes <= this.#memory.entryBytesMax && sizeBytes * 2 <= bytesMax
+    return keySize <= KEY_BYTES_MAX && isSmall
+  }
+
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean {
     const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
-    if (!this.#isPossible(keySize, valueSize)) return false
+    if (!this.canHold(keySize, valueSize)) return false
     if (this.#store(key, value, kind, expiryMs) === 0) return false
-    this.#keepBounds()
+    this.#content.keepBounds(0)
     return true
   }
 
   rename(entry: Entry, key: Span): boolean {
     if (this.peek(key) === entry) return true
     const bytes = new Uint8Array(this.valueSizeOf(entry))
-    if (!this.#isPossible(key.end - key.start, bytes.length)) return false
+    if (!this.canHold(key.end - key.start, bytes.length)) return false
     this.copyValue(entry, bytes, 0)
     const value = { bytes, start: 0, end: bytes.length }
     const renamed = this.#store(key, value, this.kindOf(entry), this.expiryOf(entry), entry)
     if (renamed === 0) return false
+    const itemWords = this.#memory.items.wordsOf(entry)
     this.#memory.items.move(entry, renamed)
+    this.#content.grow(entry, -itemWords)
+    this.#content.grow(renamed, itemWords)
     this.#content.remove(entry)
-    this.#keepBounds(renamed)
+    this.#content.keepBounds(renamed)
     return true
   }
 
@@ -134,35 +169,40 @@ export class MemoryCache implements Engine {
     return this.#memory.items.valueOf(item)
   }
 
-  hasRoomFor(key: Span, count: number, sizeBytes: number): boolean {
-    if (!this.#isPossible(key.end - key.start, 0)) return false
-    const entry = this.peek(key)
-    const { items, itemsBytesMax } = this.#memory
+  roomFor(key: Span, count: number, sizeBytes: number): Room {
+    if (!this.canHold(key.end - key.start, 0)) return 'none'
+    const memory = this.#memory
     const { bytesMax = Number.POSITIVE_INFINITY } = this.#bounds
-    const now = entry === 0 ? 0 : items.wordsOf(entry) * 4
+    const now = memory.items.wordsOf(this.peek(key)) * 4
     const more = count * (ITEM_HEAD_WORDS + SPARE_WORDS) * 4 + sizeBytes
-    return now + more <= Math.min(itemsBytesMax, bytesMax / 2)
+    if (now + more > Math.min(memory.itemsBytesMax, bytesMax / 2)) return 'none'
+    const unevictable = memory.keptBytes + (this.#content.isKept ? 0 : now) + more
+    if (unevictable > memory.bytesMax * UNEVICTABLE_SHARE_MAX) return 'none'
+    return unevictable > memory.bytesMax * UNFRAGMENTED_SHARE_MAX ? 'likely' : 'certain'
+  }
+
+  hasRoomFor(key: Span, count: number, sizeBytes: number): boolean {
+    return this.roomFor(key, count, sizeBytes) !== 'none'
   }
 
   putItem(entry: Entry, key: Span, value: Span): boolean {
-    const content = this.#content
     const allocate = (headWords: number, sizeBytes: number) =>
-      this.#memory.allocate(content, headWords, sizeBytes, entry)
+      this.#memory.allocate(headWords, sizeBytes, entry)
     const words = this.#memory.items.put(entry, key, value, allocate)
     if (words === undefined) return false
-    content.words += words
-    this.#keepBounds(entry)
+    this.#content.grow(entry, words)
+    this.#content.keepBounds(entry)
     return true
   }
 
   deleteItem(entry: Entry, key: Span): boolean {
     const words = this.#memory.items.delete(entry, key)
-    this.#content.words -= words
+    this.#content.grow(entry, -words)
     return words > 0
   }
 
   expire(entry: Entry, expiryMs: number): void {
-    this.#setExpiry(entry, expiryMs)
+    this.#content.setExpiry(entry, expiryMs)
   }
 
   delete(entry: Entry): void {
@@ -198,13 +238,6 @@ export class MemoryCache implements Engine {
     this.leave(why, entry)
   }
 
-  #isPossible(keySize: number, valueSize: number): boolean {
-    const { bytesMax = Number.POSITIVE_INFINITY } = this.#bounds
-    const sizeBytes = keySize + valueSize
-    const isSmall = sizeBytes <= this.#memory.entryBytesMax && sizeBytes * 2 <= bytesMax
-    return keySize <= KEY_BYTES_MAX && isSmall
-  }
-
   /** Evicts others for it if need be, but not `kept`. 0 when that does not help. */
   #store(key: Span, value: Span, kind: Kind, expiryMs: number, kept = 0): Entry {
     const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
@@ -212,13 +245,16 @@ export class MemoryCache implements Engine {
     const hash = this.#hashOf(key)
     const before = this.#look(key, hash)
     const { arena, items, keys } = this.#memory
-    if (before !== 0 && isFitting(arena, before, HEAD_WORDS, size)) {
-      this.#content.words -= items.drop(before)
+    const content = this.#content
+    const priority = this.#hasPriorities ? priorityOf(key, valueSize, expiryMs) : NORMAL
+    const isAlike = before !== 0 && content.priorityOf(before) === priority
+    if (isAlike && isFitting(arena, before, HEAD_WORDS, size)) {
+      content.grow(before, -items.drop(before))
       this.#fill(before, keySize, value, kind, expiryMs)
-      this.#content.eviction.used(before)
+      content.used(before)
       return before
     }
-    const entry = this.#memory.allocate(this.#content, HEAD_WORDS, size, kept)
+    const entry = this.#memory.allocate(HEAD_WORDS, size, kept)
     if (entry === 0) return 0
     this.#words[entry + HASH] = hash
     this.#words[entry + KEY] = keySize
@@ -228,17 +264,9 @@ export class MemoryCache implements Engine {
     // To make room for itself it may have been evicted.
     const old = before === 0 ? 0 : this.#look(key, hash)
     this.#fill(entry, keySize, value, kind, expiryMs)
-    if (old === 0) {
-      this.#content.eviction.added(entry)
-    } else {
-      this.#content.eviction.replaced(old, entry)
-      this.#content.words -= this.#memory.free(old)
-      this.#content.count--
-    }
+    content.add(entry, priority, wordsOf(arena, entry), old)
     keys.add(entry)
     this.#memory.generation++
-    this.#content.count++
-    this.#content.words += wordsOf(arena, entry)
     return entry
   }
 
@@ -284,24 +312,14 @@ export class MemoryCache implements Engine {
     this.#words[entry + OWNER] = owner | (kind << 16)
     this.#words[entry + VALUE_SIZE] = value.end - value.start
     writeInto(this.#memory.arena, entry, HEAD_WORDS, keySize, value)
-    this.#setExpiry(entry, expiryMs)
-  }
-
-  #setExpiry(entry: Entry, expiryMs: number): void {
-    const { expiries } = this.#memory
-    expiries.remove(entry)
-    expiries.add(entry, expiryMs)
-  }
-
-  #keepBounds(kept = 0): void {
-    const { entriesMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
-      this.#bounds
-    while (this.count > entriesMax || this.sizeBytes > bytesMax) {
-      if (!this.#content.evict(kept)) return
-    }
+    this.#content.setExpiry(entry, expiryMs)
   }
 }
 
 const KIND_MAX = 0xff
 /** How much larger than its bytes a block may be. */
 const SPARE_WORDS = 8
+/** The rest of the memory is for the table of keys, and for gaps between blocks. */
+const UNEVICTABLE_SHARE_MAX = 7 / 8
+/** Gaps too small to use take at most twice as much as the blocks between them. */
+const UNFRAGMENTED_SHARE_MAX = 1 / 4

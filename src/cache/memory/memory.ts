@@ -5,6 +5,7 @@ import { OWNER } from './entry.ts'
 import { ExpiryQueue } from './expiry-queue.ts'
 import { Items } from './items.ts'
 import { KeyTable } from './key-table.ts'
+import { HIGH_SHARE_MAX } from './priority.ts'
 
 export type MemoryOptions = {
   /** For everything that all caches need together. */
@@ -25,6 +26,10 @@ export class Memory {
   readonly entryBytesMax: number
   /** What the items of an entry can take. */
   readonly itemsBytesMax: number
+  readonly bytesMax: number
+  /** The most that entries have taken at one time. */
+  peakBytes = 0
+  #usedBytes = 0
   nowMs: number
   /** Changes when the name of an entry may not hold any more. */
   generation = 0
@@ -40,16 +45,28 @@ export class Memory {
     this.expiries = new ExpiryQueue(this.arena.words, nowMs)
     this.items = new Items(this.arena)
     this.seed = seed
+    this.bytesMax = bytesMax
     this.entryBytesMax = bytesMax / ENTRY_PART
     this.itemsBytesMax = bytesMax / ITEMS_PART
     this.nowMs = nowMs
   }
 
-  /** Whether the caches that give nothing up have their share. */
-  get isFull(): boolean {
+  /** What the caches take that evict nothing. */
+  get keptBytes(): number {
     let words = 0
     for (const content of this.#contents) if (content?.isKept) words += content.words
-    return words * 4 >= this.itemsBytesMax
+    return words * 4
+  }
+
+  /** Whether the caches that give nothing up have their share. */
+  get isFull(): boolean {
+    return this.keptBytes >= this.itemsBytesMax
+  }
+
+  /** Entries take so many words more, or fewer. */
+  countWords(words: number): void {
+    this.#usedBytes += words * 4
+    if (this.#usedBytes > this.peakBytes) this.peakBytes = this.#usedBytes
   }
 
   /** Gives the content a number of its own. */
@@ -75,15 +92,13 @@ export class Memory {
     return (this.#freeCleared(STEP_ENTRIES) && this.#cleared.length > 0) || isExpiring || isFreeing
   }
 
-  /** Blocks for something of `content`, for which entries are evicted if need be, but not `kept`. 0 when there are no others. */
-  allocate(content: Content, headWords: number, sizeBytes: number, kept = 0): number {
+  /** Blocks, for which entries other than `kept` are evicted if need be. 0 when none is left. */
+  allocate(headWords: number, sizeBytes: number, kept = 0): number {
     for (;;) {
       const blocks = allocateBlocks(this.arena, headWords, sizeBytes)
       if (blocks !== 0) return blocks
       if (this.items.free(STEP_ITEMS) || this.#freeCleared(1)) continue
-      if (this.#largest(content).evict(kept)) continue
-      if (this.#contents.some((it) => it?.evict(kept))) continue
-      return 0
+      if (!this.#evict(kept)) return 0
     }
   }
 
@@ -102,12 +117,25 @@ export class Memory {
     this.#contents[number]?.expire(entry)
   }
 
-  #largest(first: Content): Content {
-    let largest = first
+  /** Evicts from the cache that has most to give. False when there is nothing but `kept`. */
+  #evict(kept: number): boolean {
+    let [keptWords, highWords] = [0, 0]
     for (const content of this.#contents) {
-      if (content !== undefined && content.words > largest.words) largest = content
+      if (content?.isKept) keptWords += content.words
+      else highWords += content?.highWords ?? 0
     }
-    return largest
+    const sparesHigh = highWords <= (this.arena.words.length - keptWords) * HIGH_SHARE_MAX
+    let largest: Content | undefined
+    let most = 0
+    for (const content of this.#contents) {
+      if (content === undefined || content.isKept) continue
+      const words = sparesHigh ? content.words - content.highWords : content.words
+      if (words <= most) continue
+      largest = content
+      most = words
+    }
+    if (largest?.evict(kept, sparesHigh)) return true
+    return this.#contents.some((content) => content?.evict(kept, sparesHigh))
   }
 
   /** False when there was nothing. */

@@ -69,11 +69,13 @@ export class WindowTinyLfu implements Eviction {
     if (entry === this.#candidate) this.#candidate = 0
   }
 
-  choose(): number {
-    const candidate = this.#candidate
+  choose(kept: number): number {
+    const candidate = this.#candidate === kept ? 0 : this.#candidate
     this.#candidate = 0
-    const victim = this.#probation.oldest || this.#protected.oldest
-    if (victim === 0 || candidate === 0) return victim || candidate || this.#window.oldest
+    const victim = this.#probation.oldestExcept(kept) || this.#protected.oldestExcept(kept)
+    if (victim === 0 || candidate === 0) {
+      return victim || candidate || this.#window.oldestExcept(kept)
+    }
     return this.#isBetter(candidate, victim) ? victim : candidate
   }
 

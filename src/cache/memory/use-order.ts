@@ -32,6 +32,11 @@ export class UseOrder {
     this.count--
   }
 
+  /** The least recently used entry other than `kept`; 0 without one. */
+  oldestExcept(kept: number): number {
+    return kept !== 0 && this.oldest === kept ? (this.#words[kept + NEWER] as number) : this.oldest
+  }
+
   use(entry: number): void {
     if (entry === this.newest) return
     this.remove(entry)

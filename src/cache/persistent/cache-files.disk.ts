@@ -5,7 +5,7 @@ import type { NamedCache } from '../named-cache.ts'
 import { FILES, fileOf } from './file-name.ts'
 import { FrameFile } from './frame-file.disk.ts'
 import { CacheJournal, NEXT } from './journal.disk.ts'
-import type { Journal } from './persistent-cache.ts'
+import type { Journal } from './journaled-cache.ts'
 import { savedIn } from './saved-cache.ts'
 
 /** The files of persistent caches, in a directory of the service. */

@@ -1,2 +1,2 @@
 export { folderOf } from './file-name.ts'
-export { type Journal, PersistentCache } from './persistent-cache.ts'
+export { type Journal, JournaledCache } from './journaled-cache.ts'

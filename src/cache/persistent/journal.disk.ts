@@ -3,7 +3,7 @@ import type { NamedCache } from '../named-cache.ts'
 import { Tour } from '../tour.ts'
 import { FRAME_BYTES, Frame } from './frame.ts'
 import { FrameFile } from './frame-file.disk.ts'
-import type { Journal } from './persistent-cache.ts'
+import type { Journal } from './journaled-cache.ts'
 import { aboutOf, replay } from './saved-cache.ts'
 
 export type JournalOptions = {
@@ -82,6 +82,17 @@ export class CacheJournal implements Journal {
     this.#attempt(() => this.#deleteFiles())
     // The next file says at least which change was the last.
     this.#writeSoon()
+  }
+
+  rewrite(): void {
+    const cache = this.#options.cache()
+    if (cache === undefined || (this.#file === undefined && cache.engine.count === 0)) return
+    // A file that began now would lack the entries from before.
+    if (this.#file === undefined) this.#hasFailed = true
+    const outdated = this.#next
+    this.#next = undefined
+    this.#attempt(() => outdated?.delete())
+    this.#renew(cache)
   }
 
   /** Call it every second. */

@@ -26,7 +26,7 @@ function publish(client: Client, command: 'publish' | 'spublish'): undefined {
     places.publish(home, command, channel, copyOf(client.arg(2)))
     return reply.integer(0)
   }
-  reply.integer(channels.publish(space, channel, client.arg(2), command === 'spublish'))
+  reply.integer(channels.send(space, channel, client.arg(2), command === 'spublish'))
 }
 
 /** What a command adds to, or takes from. */
@@ -39,7 +39,7 @@ function subscribe(client: Client, command: string): undefined {
   const own = chosenBy(client, command)
   for (let at = 1; at < client.count; at++) {
     own.add(textIn(client.arg(at)))
-    client.service.channels.add(client)
+    client.service.channels.update(client)
     confirm(client, command, textIn(client.arg(at)))
   }
 }
@@ -54,7 +54,7 @@ function unsubscribe(client: Client, command: string): undefined {
     own.delete(name)
     confirm(client, command, name)
   }
-  if (!client.isSubscribed) client.service.channels.delete(client)
+  client.service.channels.update(client)
 }
 
 function confirm(client: Client, command: string, name: string | undefined): undefined {

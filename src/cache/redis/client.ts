@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts'
 import type { Entry, Span } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
-import { CACHE_NAME } from '../settings.ts'
+import { CACHE_NAME, DATABASES } from '../settings.ts'
 import { Collection } from './collection.ts'
 import { STRING, WRONG_TYPE } from './command.ts'
 import { QUEUED, type Reply } from './reply.ts'
@@ -194,7 +194,9 @@ export class Client {
 
   /** Whether a key may have so many items more. False, and answered, when there is no room for them. */
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean {
-    if (this.cache.engine.hasRoomFor(key, count, sizeBytes)) return true
+    const room = this.cache.engine.roomFor(key, count, sizeBytes)
+    if (room === 'likely') this.service.beginUndoable()
+    if (room !== 'none') return true
     this.reply.error(
       `OOM this would take more of the memory than the cache '${this.cache.name}' gives to one key`,
     )
@@ -273,9 +275,12 @@ export class Client {
     this.reply = reply
     const mayWait = this.mayWait
     this.mayWait = false
-    this.service.serveInScript(this)
-    this.mayWait = mayWait
-    this.reply = own
+    try {
+      this.service.serveInScript(this)
+    } finally {
+      this.mayWait = mayWait
+      this.reply = own
+    }
   }
 
   leaveTransaction(): void {
@@ -335,6 +340,3 @@ const QUEUED_BYTES_MAX = 128 * 1_024 ** 2
 /** What V8 takes to keep a request, and for each of its arguments. */
 const REQUEST_OVERHEAD_BYTES = 256
 const ARGUMENT_OVERHEAD_BYTES = 56
-
-/** As many as in Redis. */
-const DATABASES = Array.from({ length: 16 }, (_, at) => `${at}`)

@@ -61,7 +61,7 @@ export class Collection {
     if (this.#isLost) return
     if (this.#look() === 0) {
       const expiryMs = this.#cache.expiryFrom(this.#nowMs)
-      this.#cache.put(this.#key, EMPTY, this.#kind, expiryMs)
+      if (!this.#cache.put(this.#key, EMPTY, this.#kind, expiryMs)) this.#cache.failForMemory()
     }
     const entry = this.#look()
     this.#touch()

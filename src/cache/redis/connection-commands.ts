@@ -46,6 +46,7 @@ export const CONNECTION_COMMANDS: Commands = {
   },
   select: {
     arity: 2,
+    isForScripts: true,
     isLocal: true,
     run: (client) => {
       const database = textIn(client.arg(1))
@@ -55,6 +56,9 @@ export const CONNECTION_COMMANDS: Commands = {
           ? 'ERR DB index is out of range'
           : 'ERR invalid DB index: there is no cache of that name'
         return client.reply.error(fault)
+      }
+      if (!client.mayWait && client.cacheOf(database) === undefined) {
+        return client.reply.error(`ERR another node leads the cache '${database}'`)
       }
       client.select(database)
       client.reply.ready(OK)

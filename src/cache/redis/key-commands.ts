@@ -184,7 +184,10 @@ function rename(client: Client): boolean {
 
 /** False, and answered, when there is no room for the copy. */
 function copy(client: Client, key: Span, target: NamedCache, next: Span): boolean {
+  // The copy may find no room after it has replaced an entry.
+  if (target.engine.peek(next) !== 0) client.service.beginUndoable()
   if (copyEntry(client.cache, key, target, next)) return true
+  target.failForMemory()
   client.reply.error(`OOM there is no room for a copy in the cache '${target.name}'`)
   return false
 }
@@ -207,7 +210,9 @@ function copyTo(client: Client): undefined {
   const isPossible = client.cache.engine.peek(from) !== 0
   const isFree = isReplacing || target.engine.peek(to) === 0
   if (!isPossible || !isFree) return client.reply.isTrue(false)
-  if (copy(client, from, target, to)) client.reply.isTrue(true)
+  if (!copy(client, from, target, to)) return
+  target.notify('copy_to', to)
+  client.reply.isTrue(true)
 }
 
 function move(client: Client): undefined {
@@ -221,7 +226,9 @@ function move(client: Client): undefined {
   if (!copy(client, key, target, key)) return
   // Making room for it may have moved or evicted the old one.
   const old = cache.engine.peek(key)
-  if (old !== 0) cache.delete(key, old)
+  if (old !== 0) cache.remove(key, old)
+  cache.notify('move_from', key)
+  target.notify('move_to', key)
   client.reply.isTrue(true)
 }
 

@@ -53,7 +53,7 @@ export const PEER_COMMANDS: Commands = {
       const [space, command, channel] = [1, 2, 3].map((at) => textIn(client.arg(at)))
       const { channels } = client.service
       const isSharded = command === 'spublish'
-      client.reply.integer(channels.publish(`${space}`, `${channel}`, client.arg(4), isSharded))
+      client.reply.integer(channels.send(`${space}`, `${channel}`, client.arg(4), isSharded))
     },
   },
 }

@@ -42,7 +42,7 @@ export class ReplyCounter {
   #take(line: string): number {
     const count = Number.parseInt(line.slice(1), 10)
     const letter = line[0] ?? ''
-    if (letter === '$' && count >= 0) {
+    if ((letter === '$' || letter === '=') && count >= 0) {
       this.#skipped = count + 2
       return 0
     }

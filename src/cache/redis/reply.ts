@@ -1,3 +1,4 @@
+import { bytesOfText } from '../byte-text.ts'
 import type { Engine, Entry, Span } from '../engine.ts'
 import { doubleText } from './number.ts'
 
@@ -53,6 +54,29 @@ export class Reply {
   doubleOrNull(value: number | undefined): undefined {
     if (value === undefined) this.null()
     else this.double(value)
+  }
+
+  /** A number in RESP2. */
+  boolean(value: boolean): undefined {
+    if (this.version === 3) this.#line(HASH_SIGN, value ? 't' : 'f')
+    else this.isTrue(value)
+  }
+
+  /** A text in RESP2. */
+  bigNumber(digits: string): undefined {
+    if (this.version === 3) this.#line(PARENTHESIS, digits)
+    else this.text(digits)
+  }
+
+  /** A text with three letters for its format, such as `txt`, which RESP2 leaves out. */
+  verbatim(format: string, text: Uint8Array): undefined {
+    if (this.version !== 3) return this.bulk(text)
+    const bytes = new Uint8Array(4 + text.length)
+    bytes.set(bytesOfText(`${format.slice(0, 3).padEnd(3)}:`))
+    bytes.set(text, 4)
+    const start = this.size
+    this.bulk(bytes)
+    if (this.size > start) this.bytes[start] = EQUALS
   }
 
   isTrue(value: boolean): undefined {
@@ -212,6 +236,9 @@ const DOLLAR = 0x24
 const STAR = 0x2a
 const PERCENT = 0x25
 const GREATER = 0x3e
+const HASH_SIGN = 0x23
+const PARENTHESIS = 0x28
+const EQUALS = 0x3d
 const TILDE = 0x7e
 
 export const OK = encoder.encode('+OK\r\n')

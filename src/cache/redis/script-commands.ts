@@ -3,6 +3,7 @@ import { bytesOfText } from '../byte-text.ts'
 import type { Span } from '../engine.ts'
 import {
   compileScript,
+  LimitFault,
   newRun,
   ReplyReader,
   type Run,
@@ -13,10 +14,13 @@ import {
   Table,
   type Value,
 } from '../script/index.ts'
+import { LimitError } from '../undo-log.ts'
 import type { Client } from './client.ts'
 import { type Commands, copyOf, NO_INTEGER, spanOf } from './command.ts'
 import { integerIn, textOf } from './number.ts'
+import { answerPart, type Parts } from './parts.ts'
 import { OK, Reply } from './reply.ts'
+import { replyWith } from './script-reply.ts'
 import type { Service } from './service.ts'
 
 /** Scripts in Lua 5.1, whose commands nothing comes between. */
@@ -25,7 +29,7 @@ export const SCRIPT_COMMANDS: Commands = {
   evalsha: { arity: -3, run: evaluateKnown },
   eval_ro: { arity: -3, run: (client) => reading(client, evaluateText) },
   evalsha_ro: { arity: -3, run: (client) => reading(client, evaluateKnown) },
-  script: { arity: -2, run: script },
+  script: { arity: -2, run: (client) => answerPart(client, 'script', PARTS) },
   /** Another process has it from a client. */
   'aether.script': {
     arity: 2,
@@ -33,6 +37,16 @@ export const SCRIPT_COMMANDS: Commands = {
     isPeerOnly: true,
     run: (client) => {
       load(client, client.arg(1))
+    },
+  },
+  /** A client of another process has sent SCRIPT FLUSH. */
+  'aether.flush-scripts': {
+    arity: 1,
+    isLocal: true,
+    isPeerOnly: true,
+    run: ({ service, reply }) => {
+      forget(service)
+      reply.ready(OK)
     },
   },
 }
@@ -57,24 +71,43 @@ function reading(client: Client, run: (client: Client) => undefined): undefined 
   client.mayOnlyRead = false
 }
 
-function script(client: Client): undefined {
-  const { reply, service } = client
-  const part = textOf(client.arg(1)).toLowerCase()
-  if (part === 'load' && client.count === 3) {
-    const loaded = load(client, client.arg(2))
-    if (loaded !== undefined) service.places?.share(loaded)
-    return
-  }
-  if (part === 'exists') {
-    reply.array(client.count - 2)
-    for (let at = 2; at < client.count; at++) {
-      reply.isTrue(service.scripts.has(textOf(client.arg(at)).toLowerCase()))
-    }
-    return undefined
-  }
-  if (part !== 'flush') return reply.error(`ERR unknown subcommand '${part}'. Try SCRIPT HELP.`)
-  forget(service)
-  return reply.ready(OK)
+const PARTS: Parts = {
+  load: {
+    arity: 3,
+    usage: 'LOAD <script>',
+    run: (client) => {
+      const loaded = load(client, client.arg(2))
+      if (loaded !== undefined) client.service.places?.broadcast('aether.script', loaded)
+    },
+  },
+  exists: {
+    arity: -3,
+    usage: 'EXISTS <sha1> [<sha1> ...]',
+    run: (client) => {
+      client.reply.array(client.count - 2)
+      for (let at = 2; at < client.count; at++) {
+        client.reply.isTrue(client.service.scripts.has(textOf(client.arg(at)).toLowerCase()))
+      }
+    },
+  },
+  flush: {
+    arity: -2,
+    usage: 'FLUSH [ASYNC|SYNC]',
+    run: (client) => {
+      const mode = client.count === 2 ? 'sync' : textOf(client.arg(2))
+      if (client.count > 3 || !/^a?sync$/i.test(mode)) {
+        return client.reply.error('ERR SCRIPT FLUSH only support SYNC|ASYNC option')
+      }
+      forget(client.service)
+      client.service.places?.broadcast('aether.flush-scripts')
+      client.reply.ready(OK)
+    },
+  },
+  kill: {
+    arity: 2,
+    usage: 'KILL (never needed: a script that takes too long is stopped and undone)',
+    run: ({ reply }) => reply.error('NOTBUSY No scripts in execution right now.'),
+  },
 }
 
 /** Answers with the digest. Returns the text if it was not loaded before. */
@@ -138,14 +171,21 @@ function evaluate(client: Client, script: Script, digest: string): undefined {
   globals.set('KEYS', new Table(given.slice(0, Number(keyCount))))
   globals.set('ARGV', new Table(given.slice(Number(keyCount))))
   globals.set('redis', libraryOf(client))
-  const run = newRun(globals)
-  const start = client.reply.size
+  const { service, reply, database } = client
+  const run = newRun(globals, service.scriptGuard?.())
+  const start = reply.size
+  service.beginUndoable()
   try {
-    tell(run, client.reply, runScript(script, run))
+    replyWith(run, reply, runScript(script, run))
   } catch (cause) {
-    client.reply.remove(start, client.reply.size)
-    client.reply.error(describe(faultIn(cause), digest))
+    const fault = faultIn(cause)
+    const isUndone = isAtLimit(fault)
+    reply.remove(start, reply.size)
+    reply.error(describe(fault, digest, isUndone && client.hasWritten))
+    // As in Redis, the writes before any other error stay.
+    if (isUndone) service.undo()
   }
+  if (client.database !== database) client.select(database)
   client.args = args
   client.count = count
   return undefined
@@ -172,64 +212,43 @@ function request(client: Client, reply: Reply, run: Run, args: readonly string[]
   for (const arg of args) run.size(arg.length)
   if (reply.size > KEPT_REPLY_BYTES) reply.renew()
   reply.size = 0
+  reply.version = run.protocol
   client.serveInScript(
     args.map((arg) => spanOf(bytesOfText(arg))),
     reply,
   )
+  run.checkTime()
   return new ReplyReader(run, reply.bytes).value()
 }
 
-/** Less than what a command takes, so that scripts with thousands of them come to their end. */
+/** For the texts and lists that a command leaves to the collector. */
 const COMMAND_STEPS = 20
 /** Each client that runs scripts may hold on to so much. */
 const KEPT_REPLY_BYTES = 64 * 1_024
 
-/** Answers with what a script has returned. */
-function tell(run: Run, reply: Reply, value: Value): undefined {
-  run.spend(ITEM_STEPS)
-  if (typeof value === 'number') return reply.integer(wholeOf(value))
-  if (typeof value === 'string') {
-    run.size(value.length)
-    return reply.bulk(bytesOfText(value))
-  }
-  if (value === true) return reply.integer(1)
-  if (!(value instanceof Table)) return reply.null()
-  const [error, status] = [value.get('err'), value.get('ok')]
-  if (typeof error === 'string') return reply.error(error)
-  if (typeof status === 'string') return reply.status(status.replace(/[\r\n]/g, ' '))
-  let count = 0
-  while (value.get(count + 1) !== undefined) count++
-  run.spend(count)
-  run.enter(REPLY_LEVELS)
-  reply.array(count)
-  for (let place = 1; place <= count; place++) tell(run, reply, value.get(place))
-  run.leave(REPLY_LEVELS)
-  return undefined
+/** Whether the script has ended at a limit of ours, its own or that of a command. */
+function isAtLimit(fault: ScriptFault): boolean {
+  const error = fault.value instanceof Table ? fault.value.get('err') : undefined
+  return fault instanceof LimitFault || (typeof error === 'string' && LIMIT_ERROR.test(error))
 }
 
-/** A table may have itself as an item, twice. */
-const ITEM_STEPS = 4
-/** What a table in another takes of the stack. */
-const REPLY_LEVELS = 3
-
-/** In 64 bits, as C cuts it. */
-function wholeOf(number: number): number | bigint {
-  if (Number.isSafeInteger(number)) return number
-  return Math.abs(number) < 2 ** 63 ? BigInt(Math.trunc(number)) : -(2n ** 63n)
-}
+const LIMIT_ERROR =
+  /^OOM |larger than the cache|has no room for|its reply has more than|exceeds maximum allowed/
 
 /** As Redis words it. */
-function describe({ value, line }: ScriptFault, digest: string): string {
+function describe({ value, line }: ScriptFault, digest: string, isUndone: boolean): string {
   const given = value instanceof Table ? value.get('err') : value
   const message =
     typeof given === 'string' || typeof given === 'number' ? `${given}` : 'unknown error'
-  const text = value instanceof Table && message === given ? message : `ERR ${message}`
+  const error = value instanceof Table && message === given ? message : `ERR ${message}`
+  const text = isUndone ? `${error}; its writes were undone` : error
   return line === 0 ? text : `${text} script: ${digest}, on @user_script:${line}.`
 }
 
 /** Other errors are ours, but for a script or result so deep that no room is left for calls. */
 function faultIn(cause: unknown): ScriptFault {
   if (cause instanceof ScriptFault) return cause
-  if (cause instanceof RangeError) return new ScriptFault('stack overflow')
+  if (cause instanceof LimitError) return new LimitFault(Table.of({ err: cause.message }))
+  if (cause instanceof RangeError) return new LimitFault('stack overflow')
   throw cause
 }

@@ -1,12 +1,13 @@
 import { ownValue } from '../../base/own-value.ts'
 import type { Caches } from '../caches.ts'
-import type { Script } from '../script/index.ts'
+import type { Guard, Script } from '../script/index.ts'
+import { LimitError } from '../undo-log.ts'
 import { BIT_COMMANDS } from './bit-commands.ts'
 import { BITFIELD_COMMANDS } from './bitfield-commands.ts'
 import { CHANNEL_COMMANDS } from './channel-commands.ts'
 import { Channels, databaseOf } from './channels.ts'
 import { Client, type ClientOptions, type User } from './client.ts'
-import { type Command, type Commands, spanOf, textIn } from './command.ts'
+import { type Command, type Commands, textIn } from './command.ts'
 import { CONNECTION_COMMANDS } from './connection-commands.ts'
 import { Cursors } from './cursors.ts'
 import { refusalWhileFull } from './full-cache.ts'
@@ -37,6 +38,8 @@ export type ServiceOptions = {
   readonly userOf: (name: string, token: string) => User | undefined
   /** Up to 2^32. */
   readonly random: () => number
+  /** Makes what stops one script; without it a script has a fixed number of steps. */
+  readonly scriptGuard?: (() => Guard) | undefined
 }
 
 /** Answers the requests of Redis clients from the caches of this process. */
@@ -45,6 +48,7 @@ export class Service {
   readonly valueBytesMax: number
   readonly userOf: ServiceOptions['userOf']
   readonly random: () => number
+  readonly scriptGuard: ServiceOptions['scriptGuard']
   readonly channels = new Channels()
   readonly waiters = new Waiters()
   readonly cursors = new Cursors()
@@ -62,18 +66,13 @@ export class Service {
   readonly #clients = new Set<Client>()
   #ids = 0
 
-  constructor({ caches, valueBytesMax, userOf, random }: ServiceOptions) {
+  constructor({ caches, valueBytesMax, userOf, random, scriptGuard }: ServiceOptions) {
     this.caches = caches
     this.valueBytesMax = valueBytesMax
     this.userOf = userOf
     this.random = random
-    caches.departures = {
-      isHeard: () => this.channels.areUsed,
-      tell: (cache, why, key) => {
-        const [space = '', database = ''] = cache.split('/')
-        this.channels.publish(space, `__keyevent@${database}__:${why}`, spanOf(key))
-      },
-    }
+    this.scriptGuard = scriptGuard
+    caches.events = this.channels
   }
 
   get clientCount(): number {
@@ -131,7 +130,7 @@ export class Service {
           refusalInTransaction(client, command))
     if (fault !== undefined) client.refuse(fault)
     else if (client.queue !== undefined && command?.isImmediate !== true) client.enqueue()
-    else answer(client, command)
+    else this.#answer(client, command)
     this.waiters.serve()
   }
 
@@ -144,13 +143,49 @@ export class Service {
     if (command !== undefined && !client.hasWritten) fault ??= refusalWhileFull(client, command)
     if (fault === undefined && command?.isWrite) client.hasWritten = true
     if (fault !== undefined) client.reply.error(fault)
-    else if (isPossible) answer(client, command)
+    else if (isPossible) runInScript(client, command)
     else client.reply.error('ERR This Redis command is not allowed from script')
   }
 
   /** Answers a request that was checked when it was queued. */
   run(client: Client): void {
-    commandOf(client)?.run(client)
+    this.#run(client, commandOf(client))
+  }
+
+  /** From here on the current command can be undone, with the messages that it causes. */
+  beginUndoable(): void {
+    if (this.caches.undo.isRecording) return
+    this.caches.undo.begin()
+    this.channels.hold()
+  }
+
+  /** Undoes all that the current command has done since `beginUndoable`. */
+  undo(): void {
+    this.caches.undo.rollBack()
+    this.channels.release(true)
+  }
+
+  #answer(client: Client, command: Command | undefined): void {
+    client.reply.begin()
+    this.#run(client, command)
+    client.reply.finish()
+  }
+
+  /** A command that runs into a limit changes nothing, and is answered with an error. */
+  #run(client: Client, command: Command | undefined): void {
+    const { reply } = client
+    const start = reply.size
+    try {
+      command?.run(client)
+    } catch (cause) {
+      if (!(cause instanceof LimitError)) throw cause
+      reply.size = start
+      reply.error(cause.message)
+      this.undo()
+    }
+    if (!this.caches.undo.isRecording) return
+    this.caches.undo.commit()
+    this.channels.release(false)
   }
 }
 
@@ -186,7 +221,7 @@ const BY_CODE = new Map(
 )
 const BY_NAME = new Map(Object.entries(COMMANDS))
 
-function answer(client: Client, command: Command | undefined): void {
+function runInScript(client: Client, command: Command | undefined): void {
   const { reply } = client
   reply.begin()
   command?.run(client)

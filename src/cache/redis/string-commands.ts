@@ -144,6 +144,7 @@ function set(client: Client): undefined {
       client.reply.remove(start, told)
       return
     }
+    if (options.expiryMs !== undefined) client.cache.notify('expire', key)
   }
   if (options.isTelling) return
   if (isWanted) client.reply.ready(OK)
@@ -189,7 +190,9 @@ function setFor(client: Client, unit: 'ex' | 'px'): undefined {
   const name = unit === 'ex' ? 'setex' : 'psetex'
   const expiry = expiryIn(unit, client.arg(2), client.nowMs, name)
   if (typeof expiry === 'string') return client.reply.error(expiry)
-  if (client.put(client.arg(1), client.arg(3), STRING, expiry)) client.reply.ready(OK)
+  if (!client.put(client.arg(1), client.arg(3), STRING, expiry)) return
+  client.cache.notify('expire', client.arg(1))
+  client.reply.ready(OK)
 }
 
 function getex(client: Client): undefined {
@@ -210,7 +213,13 @@ function mset(client: Client): undefined {
   if (storeAll(client)) client.reply.ready(OK)
 }
 
+/** False, and answered, when one of the values is too large. None is stored then. */
 function storeAll(client: Client): boolean {
+  for (let at = 1; at < client.count; at += 2) {
+    const [key, value] = [client.arg(at), client.arg(at + 1)]
+    const isPossible = client.cache.engine.canHold(key.end - key.start, value.end - value.start)
+    if (!isPossible) return store(client, key, value)
+  }
   for (let at = 1; at < client.count; at += 2) {
     if (!store(client, client.arg(at), client.arg(at + 1))) return false
   }

@@ -15,5 +15,8 @@ export class ScriptFault extends Error {
   }
 }
 
+/** A script has run into a limit that Redis does not have. Unless it catches that, it is undone. */
+export class LimitFault extends ScriptFault {}
+
 /** A script has used up what it may, and does not go on, whatever it catches. */
-export class ExhaustionFault extends ScriptFault {}
+export class ExhaustionFault extends LimitFault {}

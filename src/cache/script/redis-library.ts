@@ -51,8 +51,11 @@ export function redisLibrary(host: Host): Table {
       return NOTHING
     },
     setresp: (run, args) => {
-      if (integerArg(run, args, 0) === 2) return NOTHING
-      throw errorFault(run, 'RESP version must be 2.')
+      if (args.length !== 1) throw errorFault(run, 'redis.setresp() requires one argument.')
+      const version = integerArg(run, args, 0)
+      if (version !== 2 && version !== 3) throw errorFault(run, 'RESP version must be 2 or 3.')
+      run.protocol = version
+      return NOTHING
     },
     ...{ replicate_commands: () => true, acl_check_cmd: () => true },
     ...{ set_repl: () => NOTHING, breakpoint: () => false, debug: () => NOTHING },

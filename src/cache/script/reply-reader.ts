@@ -1,10 +1,13 @@
 import { textOfBytes } from '../byte-text.ts'
 import { errorTable } from './redis-library.ts'
-import { type Run, TABLE_STEPS } from './run.ts'
+import { ENTRY_STEPS, type Run, TABLE_STEPS } from './run.ts'
 import { Table } from './table.ts'
 import type { Value } from './values.ts'
 
-/** Makes of a reply in RESP2 what a script gets: null is false, and words and errors are tables. */
+/**
+ * Makes of a reply what a script gets. Null is false in RESP2 and nil in RESP3; words, errors, maps,
+ * sets and doubles are tables that name their kind.
+ */
 export class ReplyReader {
   readonly #run: Run
   readonly #bytes: Uint8Array
@@ -24,9 +27,13 @@ export class ReplyReader {
     this.#at += 2
     if (kind === PLUS) return Table.of({ ok: line })
     if (kind === MINUS) return errorTable(line)
+    if (kind === UNDERSCORE) return undefined
+    if (kind === COMMA) return Table.of({ double: Number(line.replace('inf', 'Infinity')) })
     const number = Number(line)
     if (kind === COLON) return number
     if (number < 0) return false
+    if (kind === PERCENT) return Table.of({ map: this.#pairs(number, () => this.value()) })
+    if (kind === TILDE) return Table.of({ set: this.#pairs(number, () => true) })
     return kind === DOLLAR ? this.#text(number) : this.#list(number)
   }
 
@@ -35,6 +42,13 @@ export class ReplyReader {
     const start = this.#at
     this.#at += size + 2
     return textOfBytes(this.#bytes, start, start + size)
+  }
+
+  #pairs(count: number, value: () => Value): Table {
+    this.#run.spend(TABLE_STEPS + count * ENTRY_STEPS)
+    const table = new Table()
+    for (let left = count; left > 0; left--) table.set(this.value(), value())
+    return table
   }
 
   #list(count: number): Table {
@@ -53,3 +67,7 @@ const PLUS = 0x2b
 const MINUS = 0x2d
 const COLON = 0x3a
 const DOLLAR = 0x24
+const UNDERSCORE = 0x5f
+const COMMA = 0x2c
+const PERCENT = 0x25
+const TILDE = 0x7e

@@ -1,4 +1,4 @@
-import { ExhaustionFault, ScriptFault } from './fault.ts'
+import { ExhaustionFault, LimitFault, ScriptFault } from './fault.ts'
 import type { JsonSettings } from './json-writer.ts'
 import type { Part } from './pattern.ts'
 import type { Table } from './table.ts'
@@ -13,6 +13,14 @@ export type Site = {
 
 /** For functions that the library calls. */
 export const NOWHERE: Site = { line: 0, name: '?', isMethod: false }
+
+/** Stops a script that takes too much. Each method returns why it has to end, if it has to. */
+export type Guard = {
+  /** Asked after each command, so it has to be quick. */
+  checkTime(): string | undefined
+  /** Asked every few milliseconds. */
+  checkAll(): string | undefined
+}
 
 /** One execution of a script: where it is, and what it may still do. */
 export class Run {
@@ -30,11 +38,17 @@ export class Run {
     ...{ encodeDepth: 1_000, decodeDepth: 1_000, digits: 14 },
     ...{ sparseRatio: 2, sparseSafe: 10, convertsSparse: false },
   }
-  #steps = STEPS_MAX
+  /** The version of the protocol in which commands answer the script. */
+  protocol: 2 | 3 = 2
+  readonly #guard: Guard | undefined
+  /** Until the guard is asked. */
+  #steps: number
   #depth = 0
   readonly #addresses = new Map<object, number>()
 
-  constructor(globals: Table, texts: Table) {
+  constructor(globals: Table, texts: Table, guard: Guard | undefined) {
+    this.#guard = guard
+    this.#steps = guard === undefined ? UNGUARDED_STEPS_MAX : CHECK_STEPS
     this.globals = globals
     this.texts = texts
   }
@@ -42,7 +56,25 @@ export class Run {
   /** Pays for work. */
   spend(steps: number): void {
     this.#steps -= steps
-    if (this.#steps < 0) throw new ExhaustionFault('the script takes too long', this.site.line)
+    if (this.#steps < 0) this.#check(steps)
+  }
+
+  /** Call it after work whose cost is not known. */
+  checkTime(): void {
+    this.#stopFor(this.#guard?.checkTime())
+  }
+
+  #check(steps: number): void {
+    // What is paid for at once may be allocated at once, before the guard could see it.
+    if (this.#guard === undefined || steps > UNGUARDED_STEPS_MAX) {
+      this.#stopFor('the script takes too long')
+    }
+    this.#stopFor(this.#guard?.checkAll())
+    this.#steps = CHECK_STEPS
+  }
+
+  #stopFor(reason: string | undefined): void {
+    if (reason !== undefined) throw new ExhaustionFault(reason, this.site.line)
   }
 
   /** Pays for reading a text as a whole, if it is long. */
@@ -52,13 +84,13 @@ export class Run {
 
   /** Refuses a text of this length before it is made, or pays for it. */
   size(length: number, line?: number): void {
-    if (length > TEXT_MAX) throw this.fault('a text is too long', line)
+    if (length > TEXT_MAX) throw this.limit('a text is too long', line)
     this.spend(length / TEXT_PER_STEP)
   }
 
   /** A text with something at its end; pays for that only. */
   append(text: string, end: string): string {
-    if (text.length + end.length > TEXT_MAX) throw this.fault('a text is too long')
+    if (text.length + end.length > TEXT_MAX) throw this.limit('a text is too long')
     this.spend(1 + end.length / TEXT_PER_STEP)
     return text + end
   }
@@ -68,7 +100,7 @@ export class Run {
     this.#depth += levels
     if (this.#depth > DEPTH_MAX) {
       this.#depth -= levels
-      throw this.fault('stack overflow')
+      throw this.limit('stack overflow')
     }
   }
 
@@ -97,6 +129,11 @@ export class Run {
   fault(message: string, line = this.site.line): ScriptFault {
     return new ScriptFault(placed(message, line), line || this.site.line)
   }
+
+  /** The same for a limit of ours. */
+  limit(message: string, line = this.site.line): ScriptFault {
+    return new LimitFault(placed(message, line), line || this.site.line)
+  }
 }
 
 /** A message as Lua has it, with the line if that is known. */
@@ -104,11 +141,10 @@ export function placed(message: string, line: number): string {
   return line === 0 ? message : `user_script:${line}: ${message}`
 }
 
-/**
- * Some 100 ms, in which nothing else is answered, and at most 200 MB, since a step is also what is paid for so much memory. What queues do
- * takes a thousandth of it.
- */
-const STEPS_MAX = 16_000_000
+/** Some 100 ms, and at most 200 MB, since a step is also what is paid for 12 bytes of memory. */
+const UNGUARDED_STEPS_MAX = 16_000_000
+/** Some milliseconds, and 6 MB at most. What queues usually do takes a tenth of it. */
+const CHECK_STEPS = 500_000
 const TEXT_PER_STEP = 12
 /** Reading them costs less than counting it. */
 const SHORT = 256

@@ -2,7 +2,7 @@ import { Closure, type Code } from './closure.ts'
 import { compile } from './compiler.ts'
 import { LIBRARY, TEXT_METATABLE } from './library.ts'
 import { parse } from './parser.ts'
-import { Run } from './run.ts'
+import { type Guard, Run } from './run.ts'
 import type { Table } from './table.ts'
 import { firstOf, type Value } from './values.ts'
 
@@ -19,8 +19,8 @@ export function compileScript(source: string): Script {
 const ENGINE = /^#!lua[^\n]*/
 
 /** With these global variables besides those of the library. */
-export function newRun(globals: Table): Run {
-  return new Run(globals, TEXT_METATABLE)
+export function newRun(globals: Table, guard?: Guard): Run {
+  return new Run(globals, TEXT_METATABLE, guard)
 }
 
 /** Runs a script, and returns its first value. Throws a `ScriptFault`. */

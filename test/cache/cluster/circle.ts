@@ -12,11 +12,16 @@ import { copyCommands } from '../../../src/cache/cluster/index.ts'
 import { CacheFiles } from '../../../src/cache/persistent/cache-files.disk.ts'
 import { Service } from '../../../src/cache/redis/index.ts'
 import { RedisServer } from '../../../src/cache/redis/server.tcp.ts'
+import { scriptGuards } from '../../../src/cache/script-guard.driver.ts'
 import { isReturning, nextCacheTable } from '../../../src/platform/cache-placement.ts'
-import { RawClient } from '../redis/place.ts'
+import { SEED } from '../../fixture/seed.ts'
+import { seededRandom } from '../../twin/random.ts'
+import { QUICK_LIMITS, RawClient } from '../redis/place.ts'
 
 /** Known to all members. */
 export const SECRET = 'mellon'
+
+const random = seededRandom(SEED)
 
 const LIMIT = 16 * 1_024 ** 2
 
@@ -160,7 +165,8 @@ class Member {
       caches: this.caches,
       valueBytesMax: LIMIT,
       userOf: () => undefined,
-      random: () => Math.floor(Math.random() * 2 ** 32),
+      random: () => Math.floor(random() * 2 ** 32),
+      scriptGuard: scriptGuards(QUICK_LIMITS),
     })
     this.group = new Group(view(), {
       ...{ caches: this.caches, changed: () => {} },

@@ -3,12 +3,16 @@ import { Caches } from '../../../src/cache/caches.ts'
 import type { User } from '../../../src/cache/redis/client.ts'
 import { RedisServer } from '../../../src/cache/redis/server.tcp.ts'
 import { Service } from '../../../src/cache/redis/service.ts'
+import { type ScriptLimits, scriptGuards } from '../../../src/cache/script-guard.driver.ts'
+import { SEED } from '../../fixture/seed.ts'
+import { seededRandom } from '../../twin/random.ts'
 
 export type PlaceOptions = {
   readonly isOpen?: boolean
   readonly bytesMax?: number
   /** The clock goes by itself. */
   readonly isTimeReal?: boolean
+  readonly scriptLimits?: ScriptLimits
 }
 
 /** A server for Redis clients, whose clock stands until it is moved. */
@@ -21,6 +25,8 @@ export class Place {
 
   constructor(options: PlaceOptions = {}) {
     const { isOpen = true, bytesMax = 64 * 1_024 ** 2, isTimeReal = false } = options
+    const { scriptLimits = QUICK_LIMITS } = options
+    const random = seededRandom(SEED)
     const nowMs = () => (isTimeReal ? Date.now() : this.nowMs)
     if (isTimeReal) this.#timer = setInterval(() => caches.advance(nowMs()), 10)
     const caches = new Caches({ bytesMax, nowMs: nowMs(), seed: [1, 2] })
@@ -34,7 +40,8 @@ export class Place {
         caches,
         valueBytesMax: LIMIT,
         userOf: (name, token) => users[`${name} ${token}`],
-        random: () => Math.floor(Math.random() * 2 ** 32),
+        random: () => Math.floor(random() * 2 ** 32),
+        scriptGuard: scriptGuards(scriptLimits),
       }),
       limits: { argumentBytesMax: LIMIT, requestBytesMax: 2 * LIMIT },
       anonymous: () => (isOpen ? { name: 'anonymous', space: 'default' } : undefined),
@@ -61,6 +68,8 @@ export class Place {
 }
 
 const LIMIT = 1_024 ** 2
+/** Tests of endless scripts wait for it. */
+export const QUICK_LIMITS = { cpuMs: 500, memoryBytes: Number.POSITIVE_INFINITY }
 
 /** Sends requests and shows the bytes that come back. */
 export class RawClient {
@@ -117,7 +126,7 @@ function endOfReply(text: string, start: number): number | undefined {
   if (line < 0) return undefined
   const count = Number(text.slice(start + 1, line))
   let end: number | undefined = line + 2
-  if (text[start] === '$' && count >= 0) end += count + 2
+  if ('$='.includes(text[start] ?? '') && count >= 0) end += count + 2
   const items = text[start] === '%' ? 2 * count : '*>~'.includes(text[start] ?? '') ? count : 0
   for (let item = 0; item < items && end !== undefined; item++) end = endOfReply(text, end)
   return end !== undefined && end <= text.length ? end : undefined

@@ -85,7 +85,7 @@ test.each([
   ['return redis.status_reply("FINE")', '+FINE'],
   ['return cjson.decode(ARGV[1] or "[1,null]")', '*2 :1 $-1'],
   ['local a = {} a[1] = a return {1, a}', '-ERR stack overflow'],
-  ['while true do end', '-ERR the script takes too long'],
+  ['while true do end', '-ERR the script takes too long: it may compute for 0.5 s'],
   [
     'return "a',
     "-ERR Error compiling script (new function): user_script:1: unfinished string near '<eof>'",
@@ -174,4 +174,30 @@ test('a script that has promised to read only writes nothing', async () => {
     expect(await client.ask('evalsha_ro', digest, '0')).toBe(refusal)
     expect(await client.ask('evalsha', digest, '0')).toMatch(/^:/)
   }
+})
+
+/** A script, and what Redis 7 answers in RESP2 and in RESP3. */
+test.each([
+  ["return { map = { a = 'b' } }", '*2 $1 a $1 b', '%1 $1 a $1 b'],
+  ['return { set = { a = true } }', '*1 $1 a', '~1 $1 a'],
+  ['return { double = 1.5 }', '$3 1.5', ',1.5'],
+  ["return { big_number = '123' }", '$3 123', '(123'],
+  ["return { verbatim_string = { format = 'txt', string = 'hi' } }", '$2 hi', '=6 txt:hi'],
+  ['return { map = 1, 2 }', '*1 :2', '*1 :2'],
+  ['redis.setresp(3) return { true, false }', '*2 :1 :0', '*2 #t #f'],
+  ["redis.setresp(3) return type(redis.call('get', 'none'))", '$3 nil', '$3 nil'],
+  ["redis.setresp(3) return redis.call('hgetall', 'h').map.a", '$1 1', '$1 1'],
+  ["redis.setresp(3) return redis.call('smembers', 's')", '*1 $1 a', '~1 $1 a'],
+  ["redis.setresp(3) return redis.call('zscore', 'z', 'a')", '$4 -inf', ',-inf'],
+  ["redis.call('select', 1) return redis.call('exists', 'h')", ':0', ':0'],
+])('%s', async (source, ...replies) => {
+  const own = place.client()
+  await own.ask('hset', 'h', 'a', '1')
+  await own.ask('sadd', 's', 'a')
+  await own.ask('zadd', 'z', '-inf', 'a')
+  for (const [at, reply] of replies.entries()) {
+    await own.ask('hello', `${2 + at}`)
+    expect(await own.ask('eval', source, '0')).toBe(reply)
+  }
+  expect(await own.ask('del', 'h', 's', 'z')).toBe(':3')
 })

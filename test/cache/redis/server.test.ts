@@ -181,6 +181,38 @@ test('deletions are told to those who listen for them', async () => {
   expect(await listener.reply()).toContain('$18 __keyevent@0__:del $1 a')
 })
 
+/** Requests after `set a 1` and `zadd z 1 m`, and the events of Redis with `gxeE` for them. */
+test.each([
+  ['rename a b', '0:rename_from a, 0:rename_to b'],
+  ['renamenx a b', '0:rename_from a, 0:rename_to b'],
+  ['rename a z', '0:rename_from a, 0:rename_to z'],
+  ['rename a a', ''],
+  ['move a 1', '0:move_from a, 1:move_to a'],
+  ['copy a z replace', '0:copy_to z'],
+  ['zunionstore a 1 z', ''],
+  ['zrangestore a z 0 -1', ''],
+  ['zunionstore a 1 none', '0:del a'],
+  ['zrem z m', '0:del z'],
+  ['expire a 10, persist a', '0:expire a, 0:persist a'],
+  ['set a 2 ex 10, setex b 10 1', '0:expire a, 0:expire b'],
+  ['expire a -1', '0:del a'],
+])('the events of %s', async (requests, expected) => {
+  await client.ask('set', 'a', '1')
+  await client.ask('zadd', 'z', '1', 'm')
+  const listener = place.client()
+  await listener.ask('psubscribe', '*')
+  for (const request of requests.split(', ')) await client.ask(...request.split(' '))
+  await client.ask('publish', 'end', '')
+  const events: string[] = []
+  for (;;) {
+    const [, database, event, key] = /@(\d)__:(\w+) \S+ (\w)/.exec(await listener.reply()) ?? []
+    if (event === undefined) break
+    events.push(`${database}:${event} ${key}`)
+  }
+  await listener.ask('punsubscribe')
+  expect(events.join(', ')).toBe(expected)
+})
+
 test('messages reach those who listen', async () => {
   const listener = place.client()
   expect(await listener.ask('subscribe', 'news')).toBe('*3 $9 subscribe $4 news :1')

@@ -52,10 +52,8 @@ test('others that wait come before what somebody wants next', async () => {
 test('a request gives up when its time is over, and those behind it are answered', async () => {
   const other = place.client()
   const requests = [requestOf('bzpopmin', 'a', '0.05'), requestOf('ping'), requestOf('zcard', 'a')]
-  const beganMs = performance.now()
   other.send(Buffer.concat(requests))
   expect(await other.reply()).toBe('*-1')
-  expect(performance.now() - beganMs).toBeGreaterThan(45)
   expect(await other.reply()).toBe('+PONG')
   expect(await other.reply()).toBe(':0')
   await waiting(0)

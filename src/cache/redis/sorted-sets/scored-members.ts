@@ -84,7 +84,8 @@ export function storeMembers(client: Client, key: Span, members: readonly Scored
   // What is there makes room.
   const more = sizeBytes - (before === 0 ? 0 : engine.sizeOf(before))
   if (members.length > 0 && !client.hasRoomFor(key, 2 * members.length, more)) return
-  if (before !== 0) cache.delete(key, before)
+  if (before !== 0 && members.length === 0) cache.delete(key, before)
+  else if (before !== 0) cache.remove(key, before)
   const set = new SortedSet(new Collection(cache, key, SORTED_SET, client.nowMs))
   for (const { member, score } of members) set.set(member, score)
   reply.integer(members.length)

@@ -1,11 +1,11 @@
 import type { Client } from '../client.ts'
 import { type Commands, copyOf, NO_INTEGER, STREAM, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../number.ts'
+import { answerPart, type Parts } from '../parts.ts'
 import { OK } from '../reply.ts'
 import { Group, READ_UNKNOWN } from './group.ts'
 import { edgeIn, INVALID_ID, idIn, type StreamId } from './id.ts'
 import { noGroupIn } from './lookup.ts'
-import { answerPart, type Parts } from './parts.ts'
 import { Stream } from './stream.ts'
 
 /** Groups of consumers, and who is in them. */

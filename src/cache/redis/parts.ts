@@ -1,6 +1,6 @@
-import { ownValue } from '../../../base/own-value.ts'
-import type { Client } from '../client.ts'
-import { textIn } from '../command.ts'
+import { ownValue } from '../../base/own-value.ts'
+import type { Client } from './client.ts'
+import { textIn } from './command.ts'
 
 /** What a command does after its second word. */
 export type Part = {
