@@ -33,7 +33,9 @@ export async function findCentral(
     .map((address) => ({ ...address, url: interpolate(address.url, properties) }))
     .find(({ url }) => !isSameServer(url, server))
   if (found === undefined) {
-    const url = maven && (await superPomUrl(join(maven, 'lib')))
+    // Companies replace the settings of an installation, and Maven 4's entry with them.
+    const ofMaven4 = interpolate(properties.get('maven.repo.central')?.trim() ?? '', properties)
+    const url = ofMaven4 || (maven && (await superPomUrl(join(maven, 'lib'))))
     return url ? ok(url) : err(await withoutMaven(env))
   }
   const { url, file, serverId } = found

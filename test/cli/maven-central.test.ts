@@ -110,6 +110,8 @@ test.each(['maven.properties', 'maven-system.properties'])(
     write('.m2/settings.xml', `<settings>${publishing}</settings>`)
     expect(await found()).toBe(USUAL)
     expect(await found({ MAVEN_REPO_CENTRAL: OWN })).toBe(OWN)
+    write('maven/conf/settings.xml', '<settings/>')
+    expect(await found()).toBe(USUAL)
     write('.m2/maven-user.properties', `maven.repo.central=${OWN.replace(':', '\\:')}`)
     expect(await found()).toBe(OWN)
   },

@@ -1,6 +1,7 @@
 /** A remote repository in a cluster: one command for all nodes, one request for all clients. */
 import { setTimeout } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { gzipSync } from 'node:zlib'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { ClusterFixture, sendRequest } from '../fixture/cluster.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
@@ -82,6 +83,37 @@ test('what one node is told holds for all', async () => {
     10_000,
   )
   expect((await ask('n1', own.replace('libs', 'public'))).status).toBe(200)
+})
+
+test('all nodes tell a missing file of a bucket from a ban', { tags: ['ci'] }, async () => {
+  const bucket = await Upstream.start()
+  onTestFinished(() => bucket.close())
+  const at = (id: string, path: string) => ask(id, `/repository/bucket/${path}`)
+  const send = (method: string, path: string, settings: object) =>
+    ask('n1', `/api/v1/repositories${path}`, { method, body: JSON.stringify(settings) })
+  expect((await send('POST', '', { name: 'bucket', url: bucket.url })).status).toBe(201)
+  onTestFinished(async () => void (await send('DELETE', '/bucket', {})))
+  const archive = gzipSync(Buffer.alloc(1_024))
+  bucket.answer('tool.tar.gz', { body: archive, headers: { 'Content-Encoding': 'gzip' } })
+  for (const path of ['tool.tar.gz.sha1', 'tool.tar.gz.sha256', 'missing.zip', 'banned.zip']) {
+    bucket.answer(path, { status: 403 })
+  }
+  expect((await at('n1', 'tool.tar.gz.sha1')).body).toBe(hex('sha1', archive))
+  for (const id of NODES) {
+    await expect.poll(async () => (await at(id, 'tool.tar.gz')).status).toBe(200)
+    expect((await at(id, 'missing.zip')).status).toBe(404)
+  }
+
+  // With a token 403 is a refusal, which the setting does not change while it is for all files.
+  bucket.answer('tool.tar.gz', { status: 403 })
+  const settings = { header: 'Private-Token', password: 'expired', notFoundStatuses: [403] }
+  expect((await send('PATCH', '/bucket', settings)).status).toBe(200)
+  for (const id of NODES) {
+    const listed = async () => (await ask(id, '/api/v1/repositories')).body
+    await expect.poll(listed).toContain('Private-Token')
+    expect((await at(id, 'banned.zip')).status).toBe(403)
+    expect(bucket.requests.at(-1)?.headers['private-token']).toBe('expired')
+  }
 })
 
 test('another node goes on when the one that fetches a file is killed', async () => {
