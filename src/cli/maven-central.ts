@@ -113,7 +113,7 @@ function centralIn(parent: XmlElement): readonly XmlElement[] {
   return repositories.filter((repository) => textOf(repository, 'id') === CENTRAL)
 }
 
-/** The flags of `repo add` that correspond to a `<server>`; undefined when it has no credentials. */
+/** The flags of `repo add` that correspond to the credentials of a `<server>`, if it has any. */
 function loginFlagsFor(id: string, settings: readonly Settings[]): string | undefined {
   const servers = settings.flatMap(({ root }) => itemsOf(root, 'servers', 'server'))
   const server = servers.find((each) => textOf(each, 'id') === id)

@@ -67,7 +67,7 @@ export async function repoRemove(name: string, session: Session): Outcome {
   return ok({ data: removed.value, text: `Removed ${name}. ${kept}` })
 }
 
-/** A checksum override is added to those of other files, so that the command in an error is safe. */
+/** Adds a checksum override to those of other files: the command in an error removes none. */
 async function withEarlierOverrides(
   name: string,
   { checksumOverrides: added }: RepoFlags,

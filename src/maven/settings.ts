@@ -263,10 +263,9 @@ function refuseCredentials(
   const ways = [username, bearer || undefined, header].filter((each) => each !== undefined)
   if (ways.length > 1) return `the repository ${name} takes only one of username, bearer and header`
   if (passwords.length === ways.length) return undefined
-  if (ways.length === 1 && username === undefined) {
-    return `the repository ${name} needs its token in either password_file or password_variable`
-  }
-  return `the repository ${name} needs a username (or bearer, or header) together with either password_file or password_variable`
+  const needed =
+    ways.length === 1 && username === undefined ? 'its token in' : 'a username together with'
+  return `the repository ${name} needs ${needed} either password_file or password_variable`
 }
 
 function splitList(text: string): string[] {

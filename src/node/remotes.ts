@@ -126,7 +126,7 @@ function connectionsTo(
   })
 }
 
-/** `proxyEnv` is for Node's agents, which read `NO_PROXY` unlike other programs and do not get it. */
+/** `proxyEnv` is for Node's agents, without `NO_PROXY`, which they read unlike curl. */
 type HttpProxies = { readonly proxyEnv: Readonly<Record<string, string>>; readonly noProxy: string }
 
 /** The HTTP proxy of the setting, or else those of the usual variables. */

@@ -139,18 +139,19 @@ describe('a remote repository', () => {
   })
 
   test('is asked with a token in the way that was named last', async () => {
-    const sent = async (version: number) => {
-      await client.get(`gitlab/org/token/lib/${version}/lib-${version}.pom`)
+    // What was missing for one login is requested again for the next.
+    const sent = async () => {
+      await client.get('gitlab/org/token/lib/1/lib-1.pom')
       const { authorization, 'private-token': token } = upstream.requests.at(-1)?.headers ?? {}
       return [authorization, token]
     }
     await repoWith('one\n', 'add', 'gitlab', '--url', upstream.url, '--header', 'Private-Token')
-    expect(await sent(1)).toEqual([undefined, 'one'])
+    expect(await sent()).toEqual([undefined, 'one'])
     const changed = await repoWith('s3cret\r\n', 'set', 'gitlab', '--bearer', '--json')
     expect(JSON.parse(changed.stdout)).toMatchObject({ bearer: true, password: 'stored' })
-    expect(await sent(2)).toEqual(['Bearer s3cret', undefined])
+    expect(await sent()).toEqual(['Bearer s3cret', undefined])
     await repo('set', 'gitlab', '--no-bearer')
-    expect(await sent(3)).toEqual([undefined, undefined])
+    expect(await sent()).toEqual([undefined, undefined])
     await repo('remove', 'gitlab')
   })
 

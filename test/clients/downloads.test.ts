@@ -45,10 +45,14 @@ describe.skipIf(missing !== undefined && !isRequired)('Downloads through a proxy
         'gradle-8.5/lib/README': '',
         'gradle-8.5/bin/gradle': '',
       })
-      const cwd = { cwd: distribution }
-      execFileSync('javac', ['-d', '.', 'GradleMain.java'], cwd)
-      execFileSync('jar', ['cf', 'gradle-8.5/lib/gradle-launcher-8.5.jar', 'org'], cwd)
-      execFileSync('jar', ['cfM', 'bin.zip', 'gradle-8.5'], cwd)
+      for (const line of [
+        'javac -d . GradleMain.java',
+        'jar cf gradle-8.5/lib/gradle-launcher-8.5.jar org',
+        'jar cfM bin.zip gradle-8.5',
+      ]) {
+        const [program = '', ...args] = line.split(' ')
+        expect(await run(program, args, { cwd: distribution })).toMatchObject({ code: 0 })
+      }
       const zip = readFileSync(join(distribution, 'bin.zip'))
       // As at Gradle's server: a redirect, and a SHA-256 only.
       const headers = { Location: `${upstream.url}/asset` }

@@ -13,7 +13,7 @@ if (missing !== undefined) console.log(`skipped: ${missing}, so no build goes th
 /** One for each way in which a node refuses: 503, 403, and a download without its end. */
 const FAULTS = [
   { name: 'failing', does: 'fails', reply: { status: 500 } },
-  { name: 'refusing', does: 'wants a password', reply: { status: 401 } },
+  { name: 'refusing', does: 'may not serve the file', reply: { status: 451 } },
   {
     name: 'damaged',
     does: 'sends other bytes',

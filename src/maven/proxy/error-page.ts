@@ -67,8 +67,11 @@ const HTML_ERROR_TITLE = new RegExp(
 
 /** The keys of errors of Artifactory, GitLab, GitHub, Spring, OAuth and RFC 9457. */
 const ERROR_KEY = /^(?:errors?|message|detail)$/i
-const KEY_BESIDE_ERROR =
-  /^(?:status(?:_?code)?|code|type|title|instance|path|timestamp|success|request_?id|error_\w+|documentation_url)$/i
+const KEY_BESIDE_ERROR = new RegExp(
+  '^(?:status|status_?code|code|type|title|instance|path|timestamp|success|request_?id|' +
+    'error_[a-z]+|documentation_url)$',
+  'i',
+)
 
 function isJsonError(text: string): boolean {
   if (!text.startsWith('{')) return false

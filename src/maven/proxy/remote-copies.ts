@@ -247,9 +247,12 @@ export function placeOf({ name }: ProxyRepository, { home, path }: RemotePath): 
   return { partitionKey: `${name}/${home}`, path }
 }
 
-/** Includes the URL, since another server may get the same name later. */
-function serverOf({ name, url }: ProxyRepository): string {
-  return `${name} ${url}`
+/**
+ * Includes the URL, since another server may get the same name later, and how it is logged in to:
+ * GitLab answers 404 until it gets a token.
+ */
+function serverOf({ name, url, username, header, bearer }: ProxyRepository): string {
+  return `${name} ${username ?? header ?? bearer} ${url}`
 }
 
 function keyOf(proxy: ProxyRepository, { path }: RemotePath): string {

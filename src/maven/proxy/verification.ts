@@ -97,7 +97,8 @@ export async function verify(
   if (flaw.value === undefined) return ok(undefined)
   if (layout.kind === 'metadata') return err({ by: 'file', reason: flaw.value })
   const override = shellWord(`${layout.path}=${received.content.sums.sha256}`)
-  const remedy = `If you have checked that the file is right: aether repo set ${proxy.name} --checksum-overrides ${override}`
+  const command = `aether repo set ${proxy.name} --checksum-overrides ${override}`
+  const remedy = `If you have checked that the file is right: ${command}`
   return err({ by: 'file', reason: flaw.value, remedy })
 }
 
