@@ -61,7 +61,8 @@ export function advanced(
   { members, isRequired, fareOf }: Surroundings,
 ): ServiceRecord | undefined {
   const { next, failure, isInside } = record
-  if (next === undefined || members.length === 0) return undefined
+  // With no node up, none would be waited for, and a version that never ran would become current.
+  if (next === undefined || !members.some(({ isUp }) => isUp)) return undefined
   const others = members.filter(({ id }) => !next.nodes.includes(id))
   // A node that is down takes the current version when it is back. What runs inside is taken by restarts, and never without all nodes.
   const waiting = isInside ? others : others.filter(({ isUp }) => isUp && isRequired)
