@@ -1,5 +1,5 @@
 import { readdirSync, statSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { type Server, startServer } from '../fixture/server.ts'
 import { Client, detailOf, head, hex, metadataNaming, noise, Wire } from './client.ts'
 
@@ -30,6 +30,10 @@ afterAll(async () => {
 })
 
 it('a large file that is deleted gives back its space', async () => {
+  // A node of its own, whose disk has nothing of other tests.
+  const server = await startServer()
+  const client = new Client(server)
+  onTestFinished(() => client.close())
   const usedBytes = () =>
     readdirSync(`${server.data}/chunks`, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())

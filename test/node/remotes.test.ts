@@ -89,6 +89,7 @@ describe('over HTTPS', () => {
   })
 
   test('goes through the HTTP proxy that is named for it', async () => {
+    first.answer('a', {})
     const httpProxy = await startHttpProxy()
     const withUser = httpProxy.url.replace('//', '//me:secret@')
     const more = { certificateAuthority: certificate, httpProxy: withUser }

@@ -19,6 +19,7 @@ import {
   n4,
   n5,
   onSeeds,
+  SEEDS,
 } from './fixture.ts'
 import { logOf } from './machine.ts'
 import type { Stage } from './stage.ts'
@@ -274,7 +275,7 @@ test('48: a disk whose syncs lie is found out after the next power loss', () => 
     }
     found += play.checker.refusals
   })
-  expect(found).toBe(2)
+  expect(found).toBe(SEEDS.length)
 })
 
 function sameBallot(a: Ballot | undefined, b: Ballot | undefined): boolean {

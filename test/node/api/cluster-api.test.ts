@@ -2,21 +2,25 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { freePort } from '../../fixture/port.ts'
 import { type Answer, Client, head, Wire } from '../../http/client.ts'
 
-/** A node that ran alone becomes a cluster and takes in others; the tests go on from each other. */
-const directory = mkdtempSync(join(tmpdir(), 'aether-cluster-api-'))
+let directory: string
 const nodes = new Map<string, AetherNode>()
 let addresses: Record<string, string>
 let credentials: string
 let client: Client
 
-beforeAll(async () => {
+beforeAll(found)
+afterAll(closeAll)
+
+/** A node that ran alone becomes a cluster of one. */
+async function found(): Promise<void> {
+  directory = mkdtempSync(join(tmpdir(), 'aether-cluster-api-'))
   writeFileSync(join(directory, 'cluster.secret'), 'x'.repeat(64))
   const first = await freePort(3)
   const ids = ['node-1', 'n2', 'n3']
@@ -28,13 +32,14 @@ beforeAll(async () => {
   const founder = await start('node-1')
   await founder.ready
   client = new Client({ port: portOf(founder) }, { Authorization: credentials })
-})
+}
 
-afterAll(async () => {
+async function closeAll(): Promise<void> {
   client.close()
   for (const node of nodes.values()) await node.close()
+  nodes.clear()
   rmSync(directory, { recursive: true, force: true })
-})
+}
 
 test('every reader sees the members, and only administrators change them', async () => {
   const anonymous = new Client({ port: client.port })
@@ -127,6 +132,7 @@ test('a restart names a member, and is for administrators', async () => {
 })
 
 test('the metrics tell how the copies fare', async () => {
+  await expect.poll(async () => (await status()).members[0]?.vitals?.hasAllChunks).toBe(true)
   const metrics = (await client.send('GET', '/metrics')).body.toString()
   for (const name of [
     'aether_partitions_taking_over 0',
@@ -141,7 +147,12 @@ test('the metrics tell how the copies fare', async () => {
   expect(metrics).toContain('# TYPE aether_replicas_lagging gauge')
 })
 
-test('a node that waits is added, and votes once it has caught up', async () => {
+test('nodes that wait are added and vote; a voter is removed only when enough are left to reach', async () => {
+  // The other tests need a node that is alone.
+  onTestFinished(async () => {
+    await closeAll()
+    await found()
+  })
   for (const id of ['n2', 'n3']) {
     await start(id, 'join = true')
     await expect
@@ -158,9 +169,7 @@ test('a node that waits is added, and votes once it has caught up', async () => 
       })
       .toMatchObject({ role: 'voter', isConnected: true })
   }
-})
 
-test('a voter is not removed when too few would be left to reach', async () => {
   await nodes.get('n3')?.close()
   nodes.delete('n3')
   await expect
@@ -173,9 +182,7 @@ test('a voter is not removed when too few would be left to reach', async () => {
     kind: 'would-lose-quorum',
     next: expect.stringContaining('Start the voters'),
   })
-})
 
-test('a member that is removed is in the status no more', async () => {
   const before = await status()
   const removed = await remove('n3')
   expect(removed.status).toBe(200)
