@@ -8,9 +8,14 @@ import { plainTable } from './table.ts'
 
 const ROUTES = '/api/v1/routes'
 
+/** The routes of all blueprints. */
+export function listRoutes({ server }: Session) {
+  return server.askFor('GET', ROUTES, isList)
+}
+
 /** `aether route list shop` */
-export async function list(blueprint: string | undefined, { server }: Session): Outcome {
-  const listed = await server.askFor('GET', ROUTES, isList)
+export async function list(blueprint: string | undefined, session: Session): Outcome {
+  const listed = await listRoutes(session)
   if (!listed.ok) return listed
   const all = listed.value.routes
   const routes = all.filter((route) => blueprint === undefined || route.blueprint === blueprint)
@@ -88,9 +93,13 @@ function calleeOf({ blueprint, slice, call }: ListedRoute): string {
   return `${blueprint}/${slice}${method}`
 }
 
-function originOf({ source, isSuperseded }: ListedRoute): string {
-  const origin = source === 'registered' ? 'registered' : '[routing]'
-  return isSuperseded ? `${origin}, superseded` : origin
+function originOf(route: ListedRoute): string {
+  const parts = [route.source === 'registered' ? 'registered' : '[routing]']
+  if (route.keepsPrefix) parts.push('keeps its prefix')
+  if (route.skipsRewrite) parts.push('no rewriting')
+  if (route.isSticky) parts.push('sticky')
+  if (route.isSuperseded) parts.push('superseded')
+  return parts.join(', ')
 }
 
 function isList(value: unknown): value is { readonly routes: readonly ListedRoute[] } {

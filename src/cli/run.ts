@@ -5,6 +5,7 @@ import { parseBlueprint, parseSliceArtifact, sliceNameOf } from '../blueprint/in
 import { applyText } from './blueprint-admin.ts'
 import { deploy } from './deploy.ts'
 import { badUsage, type Failure, refused } from './failure.ts'
+import { applyWithWorkingRoute } from './run-route.ts'
 import type { Outcome, Session } from './session.ts'
 
 export type RunFlags = {
@@ -47,7 +48,16 @@ export async function run(
     const stored = await deploy(given, coordinates, { ...session, repository: 'snapshots' })
     if (!stored.ok) return stored
   }
-  const applied = await applyText(text.value, { dryRun: false, wait: true }, session)
+  const apply = async (contextPath?: string) => {
+    const routed = contextPath ? { ...flags, route: [contextPath], keepPrefix: true } : flags
+    const file = blueprintText(program.value, args, routed)
+    return file.ok ? applyText(file.value, { dryRun: false, wait: true }, session) : file
+  }
+  const isChosen = flags.route !== undefined || flags.keepPrefix || flags.port === false
+  const settings = [...(flags.env ?? []), ...args]
+  const applied = await (isChosen
+    ? apply()
+    : applyWithWorkingRoute({ name, settings, apply }, session))
   if (applied.ok) return applied
   // Nobody has seen the file that the lines are of.
   const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
