@@ -136,7 +136,7 @@ export const slice = defineSlice({
     const carried = { repositories, reader, deployer, adoption, store, tree }
     const http = new MavenHttp({ serverId, served, ...carried })
     mirror = new Mirror({ ...context, ...carried })
-    context.http.mount('/repository/', recorded(http.handle, mirror.sites))
+    context.http.mount('/repository/', recorded(http.handle, mirror))
     context.http.mount(
       '/service/',
       new ComponentHttp({ repositories, reader, deployer, store }).handle,

@@ -62,6 +62,8 @@ export type Place = { readonly partitionKey: string; readonly path: string }
 export class ArtifactStore {
   readonly artifacts: MapSpace
   readonly tree: MapSpace
+  /** What is known of closed sites, and what bundles have said besides their files. */
+  readonly mirror: MapSpace
   readonly blobs: BlobStore
   readonly #parts: StoreParts
   /** Called after every successful write to the artifacts; concurrent writes in any order. */
@@ -74,6 +76,7 @@ export class ArtifactStore {
     this.#parts = parts
     this.artifacts = parts.map.space('artifacts')
     this.tree = parts.map.space('tree')
+    this.mirror = parts.map.space('mirror')
     this.blobs = parts.blobs
   }
 

@@ -1,6 +1,7 @@
 /** The format in which files travel into closed networks: pure, and the same for the server and the command line. */
 export { Frame, frameHead, inBlocks } from './frame.ts'
 export {
+  ANSWERS_BYTES_MAX,
   type Listed,
   MANIFEST,
   MANIFEST_BYTES_MAX,
@@ -16,6 +17,7 @@ export {
   SET,
   SIGNATURE,
   SITE_NAME,
+  type VersionList,
   type Withdrawn,
 } from './manifest.ts'
 export { type About, type Component, type Licence, renderSbom } from './sbom.ts'

@@ -15,6 +15,9 @@ export const PART_FILES_MAX = 10_000
 /** Some 400 bytes a file, with room for long paths. */
 export const MANIFEST_BYTES_MAX = 16 * 1_024 * 1_024
 
+/** For the paths that a manifest declares absent: some 40,000, in a quarter of its size. */
+export const ANSWERS_BYTES_MAX = MANIFEST_BYTES_MAX / 4
+
 /** Some 150 bytes for each of the files of a site; ten times what large builds need. */
 export const SET_BYTES_MAX = 128 * 1_024 * 1_024
 
@@ -77,6 +80,12 @@ const Manifest = z.object({
       }),
     ),
   ),
+  /** Files for which recorded builds got 404. Older parts lack this and the next. */
+  absent: z.optional(z.readonly(z.array(Path))),
+  /** By the directories of artifacts, those of their versions that recorded builds were shown. */
+  versions: z.optional(
+    z.readonly(z.array(z.object({ ...Place, versions: z.readonly(z.array(z.string())) }))),
+  ),
   sbom: z.object({ sha256: Sha256 }),
   /** Everything that the site should have: this part, all others, and what it was sent before. */
   set: z.object({ sha256: Sha256, sizeBytes: Size, files: Size }),
@@ -87,6 +96,7 @@ export type Manifest = z.output<typeof Manifest>
 export type PartFile = Manifest['files'][number]
 export type Withdrawn = Manifest['withdrawn'][number]
 export type PluginName = Manifest['plugins'][number]
+export type VersionList = NonNullable<Manifest['versions']>[number]
 
 /** `detail` is a clause. */
 export type PartRefusal = { readonly kind: 'malformed'; readonly detail: string }

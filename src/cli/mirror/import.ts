@@ -15,6 +15,10 @@ type Examined = {
   readonly refused: readonly { readonly name: string; readonly why: string }[]
   readonly withdrawn: readonly string[]
   readonly repositories: readonly { readonly name: string; readonly url: string }[]
+  /** Older servers name none of the following. */
+  readonly hosted?: readonly string[]
+  readonly forSnapshots?: readonly string[]
+  readonly online?: readonly string[]
 }
 
 type Imported = {
@@ -25,6 +29,8 @@ type Imported = {
   readonly taken: number
   readonly refused: Examined['refused']
   readonly withdrawn: readonly string[]
+  /** `proxy` repositories of its files that still ask their upstreams. */
+  readonly online: readonly string[]
 }
 
 type Flags = { readonly allowUntrusted?: boolean }
@@ -61,6 +67,10 @@ export async function importParts(
   if (withdrawn.length > 0)
     lines.push(`${withdrawn.length} files were withdrawn since and left out.`)
   if (lacking !== undefined) lines.push(lacking)
+  for (const name of new Set(parts.flatMap((part) => part.online))) {
+    const remedy = `aether repo set ${name} --offline`
+    lines.push(`${name} still asks its upstream. If that cannot be reached from here: ${remedy}`)
+  }
   lines.push(`Builds resolve through ${session.server.url}/repository/public`)
   return ok({ data: { parts }, text: lines.join('\n') })
 }
@@ -88,13 +98,9 @@ async function importPart(
   const examine = () => server.askFor('POST', `${MIRROR}/parts`, isExamined, frameHead(head))
   const before = await examine()
   if (!before.ok) return err({ ...before.error, message: `${path}: ${before.error.message}` })
-  const { lacking, wantsSet, repositories } = before.value
-  for (const { name, url } of repositories) {
-    // Nobody outside can be asked here.
-    const settings = { name, url, offline: true }
-    const added = await server.ask('POST', '/api/v1/repositories', settings)
-    if (!added.ok) return added
-  }
+  const { lacking, wantsSet, online = [] } = before.value
+  const prepared = await prepareRepositories(before.value, session)
+  if (!prepared.ok) return prepared
   const sent = await send(part, { ...head, files: lacking, hasSet: wantsSet }, session)
   if (!sent.ok) return sent
   const after = await examine()
@@ -106,8 +112,31 @@ async function importPart(
   }
   const { withdrawn, refused: refusedFiles } = after.value
   const counts = { files: manifest.files.length, taken: lacking.length }
-  return ok({ path, site: manifest.site, ...counts, withdrawn, refused: refusedFiles })
+  return ok({ path, site: manifest.site, ...counts, withdrawn, refused: refusedFiles, online })
 }
+
+/** Adds the repositories that the files of a part belong to. */
+async function prepareRepositories(
+  { repositories, hosted = [], forSnapshots = [] }: Examined,
+  { server }: Session,
+): Promise<Result<void, Failure>> {
+  const additions = [
+    // Who may deploy to it outside is not known here.
+    ...hosted.map((name) => ({ name, type: 'hosted', adminOnly: true })),
+    ...repositories.map(({ name, url }) => ({ name, url, offline: true })),
+  ]
+  for (const settings of additions) {
+    const added = await server.ask('POST', REPOSITORIES, settings)
+    if (!added.ok) return added
+  }
+  for (const name of forSnapshots) {
+    const changed = await server.ask('PATCH', `${REPOSITORIES}/${name}`, { versions: 'any' })
+    if (!changed.ok) return changed
+  }
+  return ok(undefined)
+}
+
+const REPOSITORIES = '/api/v1/repositories'
 
 type Sending = { readonly files: readonly number[]; readonly hasSet: boolean }
 

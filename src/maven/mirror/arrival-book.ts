@@ -39,10 +39,10 @@ export class ArrivalBook {
     this.#space = parts.map.space('mirror')
   }
 
-  /** Whether the list that comes with this part is newer than the known one. */
-  async isNews({ site, createdMs }: Manifest): Promise<Result<boolean, Refusal>> {
+  /** When the newest part for the site that has arrived was made; undefined without one. */
+  async newestMs(site: string): Promise<Result<number | undefined, Refusal>> {
     const known = await this.#arrivalOf(site)
-    return known.ok ? ok(known.value === undefined || known.value.createdMs < createdMs) : known
+    return known.ok ? ok(known.value?.createdMs) : known
   }
 
   /** Keeps the list of the newest part. */

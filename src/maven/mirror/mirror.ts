@@ -3,17 +3,18 @@ import { ok, type Result } from '../../base/result.ts'
 import { type Frame, type Listed, type Manifest, nameOf } from '../../mirror/index.ts'
 import { defineMethod, type Slice, type SliceContext } from '../../slice/index.ts'
 import type { Deployer } from '../deployer.ts'
-import { parseLayout } from '../layout.ts'
+import { type MetadataPath, parseLayout } from '../layout.ts'
+import { parseMetadataHint } from '../metadata-hint.ts'
 import type { Adoption } from '../proxy/index.ts'
 import type { Reader } from '../reader.ts'
 import type { Refusal } from '../refusal.ts'
 import type { Repositories } from '../repository.ts'
 import type { ArtifactStore } from '../store.ts'
-import type { Tree } from '../tree.ts'
 import { ArrivalBook } from './arrival-book.ts'
+import { MetadataImport } from './metadata-import.ts'
 import { PartExport } from './part-export.ts'
 import { PartImport } from './part-import.ts'
-import { PluginNames } from './plugin-names.ts'
+import { SiteAnswers } from './site-answers.ts'
 import { SiteBook } from './site-book.ts'
 
 type MirrorParts = Pick<SliceContext, 'map' | 'blobs' | 'newRequestId'> & {
@@ -22,7 +23,6 @@ type MirrorParts = Pick<SliceContext, 'map' | 'blobs' | 'newRequestId'> & {
   readonly deployer: Deployer
   readonly adoption: Adoption
   readonly store: ArtifactStore
-  readonly tree: Tree
 }
 
 /** A closed site as whoever fills bundles for it sees it. */
@@ -44,21 +44,36 @@ export type Missing = {
 /** Carries files into closed networks. One side notes what sites need and fills parts, the other takes parts in. */
 export class Mirror {
   readonly sites: SiteBook
+  readonly answers: SiteAnswers
   readonly export: PartExport
   readonly import: PartImport
   readonly #arrivals: ArrivalBook
-  readonly #store: ArtifactStore
+  readonly #parts: MirrorParts
 
   constructor(parts: MirrorParts) {
-    this.#store = parts.store
+    this.#parts = parts
     this.#arrivals = new ArrivalBook(parts)
     this.sites = new SiteBook(parts)
-    this.export = new PartExport({ ...parts, sites: this.sites })
+    this.answers = new SiteAnswers(parts.store)
+    this.export = new PartExport({ ...parts, sites: this.sites, answers: this.answers })
     this.import = new PartImport({
       ...parts,
       arrivals: this.#arrivals,
-      plugins: new PluginNames(parts),
+      metadata: new MetadataImport(parts),
     })
+  }
+
+  /** Notes the versions that a recorded build is about to be shown, if there are any. */
+  async noteVersions(
+    site: string,
+    repository: string,
+    layout: MetadataPath,
+  ): Promise<Result<void, Refusal>> {
+    const found = this.#parts.repositories.find(repository)
+    const made = found.ok ? await this.#parts.reader.metadata(found.value, layout) : found
+    const listed = made.ok ? parseMetadataHint(made.value.bytes) : undefined
+    if (!listed?.ok || listed.value.versions.length === 0) return ok(undefined)
+    return this.answers.noteListed(site, layout.directory, listed.value.versions)
   }
 
   async list(): Promise<Result<readonly SiteSummary[], Refusal>> {
@@ -80,13 +95,14 @@ export class Mirror {
     const withdrawals = await this.#arrivals.withdrawals()
     if (!sets.ok) return sets
     if (!withdrawals.ok) return withdrawals
+    const { store } = this.#parts
     const found: Missing[] = []
     for (const [site, files] of sets.value) {
       const missing: Listed[] = []
       for (const file of files) {
         const { repository, path, sha256 } = file
         const place = { partitionKey: `${repository}/${parseLayout(path).home}`, path }
-        const stored = this.#store.known(place) ?? (await this.#store.file(place))
+        const stored = store.known(place) ?? (await store.file(place))
         if ('ok' in stored && !stored.ok) return stored
         const known = 'ok' in stored ? stored.value : stored
         if (known?.record.sums.sha256 === sha256) continue

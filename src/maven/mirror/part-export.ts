@@ -23,10 +23,12 @@ import type { Refusal } from '../refusal.ts'
 import type { Repositories, Repository } from '../repository.ts'
 import type { ArtifactStore } from '../store.ts'
 import { PomAbout } from './pom-about.ts'
+import type { Answers, SiteAnswers } from './site-answers.ts'
 import type { Sent, Site, SiteBook } from './site-book.ts'
 
 type PartExportParts = {
   readonly sites: SiteBook
+  readonly answers: SiteAnswers
   readonly repositories: Repositories
   readonly reader: Reader
   readonly store: ArtifactStore
@@ -88,11 +90,15 @@ export class PartExport {
     const site = read.value
     const taken = await this.#stockOf(siteName, site)
     if (!taken.ok) return taken
-    const { present, plugins, gone } = taken.value
+    const { present, gone } = taken.value
+    const answers = await this.#answersOf(siteName, taken.value)
+    if (!answers.ok) return answers
+    const hasAnswers = await this.#parts.answers.areSent(siteName, site.round, answers.value)
+    if (!hasAnswers.ok) return hasAnswers
     const withdrawn = await this.#withdrawn(site, new Set(present.map(({ file }) => nameOf(file))))
     if (!withdrawn.ok) return withdrawn
     const lacking = present.filter(({ file }) => !has(site, nameOf(file), file.sha256))
-    if (lacking.length === 0 && withdrawn.value.length === 0) {
+    if (lacking.length === 0 && withdrawn.value.length === 0 && hasAnswers.value) {
       this.#looked = undefined
       return ok(undefined)
     }
@@ -104,7 +110,11 @@ export class PartExport {
       createdMs,
     })
     const manifest: Manifest = {
-      ...{ format: 1, site: siteName, createdMs, withdrawn: withdrawn.value, plugins },
+      format: 1,
+      site: siteName,
+      createdMs,
+      withdrawn: withdrawn.value,
+      ...answers.value,
       files: chosen.map(({ file }) => file),
       sbom: { sha256: sha256Hex(sbom) as Digest },
       set: {
@@ -126,7 +136,8 @@ export class PartExport {
   }
 
   /** Notes that a part is on its way to its site. */
-  async confirm({ site, files, withdrawn }: Manifest): Promise<Result<void, Refusal>> {
+  async confirm(manifest: Manifest): Promise<Result<void, Refusal>> {
+    const { site, files, withdrawn } = manifest
     const read = await this.#parts.sites.read(site)
     if (!read.ok) return read
     const { round } = read.value
@@ -135,7 +146,21 @@ export class PartExport {
     for (const file of withdrawn) {
       sent.set(nameOf(file), { sha256: file.sha256, round, isWithdrawn: true })
     }
-    return this.#parts.sites.send(site, sent)
+    const noted = await this.#parts.sites.send(site, sent)
+    if (!noted.ok) return noted
+    if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
+    // An older node that hosts this service drops the fields that it does not know.
+    const stock = await this.#stockOf(site, read.value)
+    const answers = stock.ok ? await this.#answersOf(site, stock.value) : stock
+    return answers.ok ? this.#parts.answers.noteSent(site, round, answers.value) : answers
+  }
+
+  async #answersOf(site: string, { present, plugins }: Stock): Promise<Result<Answers, Refusal>> {
+    const files = present.map(({ file: { repository, path }, found }) => {
+      return { repository, path, record: found.stored.record }
+    })
+    const read = await this.#parts.answers.read(site, files)
+    return read.ok ? ok({ ...read.value, plugins }) : read
   }
 
   /** Looks everything up that the site wants. What is gone from a remote repository's copies is fetched again. */
@@ -177,7 +202,10 @@ export class PartExport {
     if (layout.kind === 'metadata') return this.#prefixesIn(repository.value, layout)
     const found = await this.#parts.reader.file(repository.value, layout)
     if (!found.ok) return found
-    return ok({ kind: 'file', file: partFileOf(found.value), found: found.value })
+    // A build of a SNAPSHOT may inherit the file from an earlier one, which the site does not know.
+    const isOfBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'timestamped'
+    const file = { ...partFileOf(found.value), ...(isOfBuild && { path: layout.path }) }
+    return ok({ kind: 'file', file, found: found.value })
   }
 
   async #prefixesIn(

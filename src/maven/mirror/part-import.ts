@@ -9,26 +9,28 @@ import {
 import type { Deployer } from '../deployer.ts'
 import { interrupted } from '../intake.ts'
 import { parseLayout } from '../layout.ts'
+import { isImmutable } from '../media-type.ts'
 import { checkPath } from '../path.ts'
-import type { Adoption } from '../proxy/index.ts'
+import { type Adoption, declareAbsent } from '../proxy/index.ts'
 import { INLINE_BODY_BYTES_MAX } from '../record.ts'
 import { type Refusal, refusal, storeRefusal } from '../refusal.ts'
-import type { Repositories } from '../repository.ts'
+import { checkVersionPolicy, type Repositories } from '../repository.ts'
 import type { ArtifactStore, Place, StoredFile } from '../store.ts'
 import type { ArrivalBook } from './arrival-book.ts'
-import type { PluginNames } from './plugin-names.ts'
+import type { MetadataImport } from './metadata-import.ts'
+import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
 
 type PartImportParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
-  readonly plugins: PluginNames
+  readonly metadata: MetadataImport
   readonly deployer: Deployer
   readonly adoption: Adoption
   readonly arrivals: ArrivalBook
 }
 
 /** What a part would change here. Files are named by their place in its manifest. */
-export type Examined = {
+export type Examined = NeededRepositories & {
   /** Files to send. */
   readonly lacking: readonly number[]
   /** The list of the set is wanted too. */
@@ -37,8 +39,6 @@ export type Examined = {
   readonly refused: readonly { readonly name: string; readonly why: string }[]
   /** Files that a later part has withdrawn. */
   readonly withdrawn: readonly string[]
-  /** Remote repositories to which files belong and that do not exist here. */
-  readonly repositories: readonly { readonly name: string; readonly url: string }[]
 }
 
 /** What a frame has: the list of the set perhaps, then these files of the manifest. */
@@ -46,6 +46,9 @@ export type Sending = { readonly files: readonly number[]; readonly hasSet: bool
 
 /** Writes of small files under way at the same time: they are synced together. */
 const WRITES_MAX = 64
+
+/** No token has such a name, so nobody can replace an imported file while its version is new. */
+const BUNDLE_PUBLISHER = 'bundle for '
 
 /** Files looked up at the same time. */
 const LOOKS_MAX = 64
@@ -60,8 +63,16 @@ export class PartImport {
 
   async examine(manifest: Manifest): Promise<Result<Examined, Refusal>> {
     const { arrivals } = this.#parts
-    const [news, withdrawals] = [await arrivals.isNews(manifest), await arrivals.withdrawals()]
-    if (!news.ok) return news
+    const newestMs = await arrivals.newestMs(manifest.site)
+    if (!newestMs.ok) return newestMs
+    const wantsSet = newestMs.value === undefined || newestMs.value < manifest.createdMs
+    const isOld = (newestMs.value ?? 0) > manifest.createdMs
+    const sets = isOld ? await arrivals.sets() : undefined
+    if (sets?.ok === false) return sets
+    const newest = new Map(sets?.value.get(manifest.site)?.map((each) => [nameOf(each), each]))
+    const isOutdated = (file: PartFile) =>
+      (newest.get(nameOf(file))?.sha256 ?? file.sha256) !== file.sha256
+    const withdrawals = await arrivals.withdrawals()
     if (!withdrawals.ok) return withdrawals
     const lacking: number[] = []
     const refused: { name: string; why: string }[] = []
@@ -69,7 +80,7 @@ export class PartImport {
     const { files, createdMs } = manifest
     for (let at = 0; at < files.length; at += LOOKS_MAX) {
       const some = files.slice(at, at + LOOKS_MAX)
-      const looks = await Promise.all(some.map((file) => this.#look(file)))
+      const looks = await Promise.all(some.map((file) => this.#look(file, isOutdated(file))))
       for (const [index, looked] of looks.entries()) {
         const file = some[index] as PartFile
         const name = nameOf(file)
@@ -80,8 +91,8 @@ export class PartImport {
         else if (looked.value === undefined) lacking.push(at + index)
       }
     }
-    const repositories = this.#unknownRemotes(manifest)
-    return ok({ lacking, refused, withdrawn, repositories, wantsSet: news.value })
+    const needed = neededRepositories(files, this.#parts.repositories)
+    return ok({ lacking, refused, withdrawn, wantsSet, ...needed })
   }
 
   /**
@@ -131,8 +142,10 @@ export class PartImport {
 
   /** What the manifest says besides its files. */
   async #finish(manifest: Manifest): Promise<Result<void, Refusal>> {
-    const named = await this.#parts.plugins.name(manifest.plugins, manifest.createdMs)
-    if (!named.ok) return named
+    const listed = await this.#parts.metadata.take(manifest)
+    if (!listed.ok) return listed
+    const declared = await declareAbsent(this.#parts.store, manifest.absent ?? [])
+    if (!declared.ok) return declared
     if (manifest.withdrawn.length === 0) return ok(undefined)
     const sets = await this.#parts.arrivals.sets()
     if (!sets.ok) return sets
@@ -146,26 +159,41 @@ export class PartImport {
     return ok(undefined)
   }
 
-  /** Undefined when the file is lacking; refuses when it cannot be taken in. */
-  async #look(file: PartFile): Promise<Result<StoredFile | undefined, Refusal>> {
+  /**
+   * Undefined when the file is lacking; refuses when it cannot be taken in. `isOutdated`: a later
+   * part has announced other bytes for it.
+   */
+  async #look(
+    file: PartFile,
+    isOutdated: boolean,
+  ): Promise<Result<StoredFile | undefined, Refusal>> {
     const { repositories, store } = this.#parts
     const checked = checkPath(file.path)
     if (!checked.ok) return refuse('invalid', checked.error.detail)
     const found = repositories.find(file.repository)
-    if (!found.ok) return file.origin === undefined ? found : ok(undefined)
+    if (!found.ok) return ok(undefined)
     const wanted = file.origin === undefined ? 'hosted' : 'proxy'
     if (found.value.type !== wanted) {
       const is = `'${file.repository}' is a ${found.value.type} repository here`
       return refuse('policy', `${is}, and the file is from a ${wanted} one.`)
     }
+    const layout = parseLayout(file.path)
+    const allowed = found.value.type === 'hosted' && checkVersionPolicy(found.value, layout)
+    if (allowed && !allowed.ok) return allowed
     const place = placeOf(file)
     // Most files of a part that is taken in again are known here.
     const known = store.known(place)
     if (known?.record.sums.sha256 === file.sha256) return ok(known)
     const existing = await store.file(place)
     if (!existing.ok || existing.value === undefined) return existing
-    if (existing.value.record.sums.sha256 === file.sha256) return existing
-    return refuse('exists', 'It exists here with other bytes.')
+    const { sums, origin, publisher } = existing.value.record
+    if (sums.sha256 === file.sha256) return existing
+    const isDeployedHere = origin === undefined && !publisher.startsWith(BUNDLE_PUBLISHER)
+    if (isImmutable(layout) || isDeployedHere) {
+      return refuse('exists', 'It exists here with other bytes.')
+    }
+    const isOlder = origin !== undefined && (file.origin?.checkedMs ?? 0) <= origin.checkedMs
+    return isOutdated || isOlder ? existing : ok(undefined)
   }
 
   async #store(
@@ -183,8 +211,7 @@ export class PartImport {
     const content = await deployer.takeIn(body)
     if (!content.ok) return content
     const isIntact = content.value.sums.sha256 === sha256
-    // No token has such a name, so nobody can replace the file while its version is new.
-    const publisher = `bundle for ${site}`
+    const publisher = BUNDLE_PUBLISHER + site
     const request = { repository: hosted.value, path, publisher }
     const commit = isIntact ? await deployer.beginTaken(request, content.value) : undefined
     if (commit?.ok) return commit.value()
@@ -205,15 +232,6 @@ export class PartImport {
     if (!removed.ok) return err(storeRefusal(removed.error))
     await store.release(found.value.record)
     return ok(undefined)
-  }
-
-  #unknownRemotes({ files }: Manifest): Examined['repositories'] {
-    const urls = new Map<string, string>()
-    for (const { repository, origin } of files) {
-      if (origin === undefined || this.#parts.repositories.find(repository).ok) continue
-      urls.set(repository, origin.url)
-    }
-    return [...urls].map(([name, url]) => ({ name, url }))
   }
 }
 

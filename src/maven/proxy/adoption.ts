@@ -98,8 +98,7 @@ export class Adoption {
       return err(refusal('policy', `'${repository}' has no files of another server.`))
     }
     const layout = parseLayout(path)
-    const isLiteral = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
-    if (layout.kind === 'checksum' || isLiteral) {
+    if (layout.kind === 'checksum') {
       return err(refusal('invalid', `${path} is made by the server itself.`))
     }
     const place = { partitionKey: `${repository}/${layout.home}`, path }

@@ -2,6 +2,7 @@
 export { Adoption } from './adoption.ts'
 export type { ArrivingFile } from './arriving-file.ts'
 export { ArtifactSources } from './artifact-sources.ts'
+export { declareAbsent } from './offline-answers.ts'
 export { Ownership } from './ownership.ts'
 export { ProxyCache } from './proxy-cache.ts'
 export { RemoteStorage } from './remote-storage.ts'

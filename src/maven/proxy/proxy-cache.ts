@@ -20,8 +20,9 @@ import {
 import type { SnapshotDirectory } from '../snapshot.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import { collectMetadata } from './metadata-sources.ts'
+import { OfflineAnswers } from './offline-answers.ts'
 import { Ownership, type Spared } from './ownership.ts'
-import { buildsIn, metadataHere } from './remote-builds.ts'
+import { buildsIn } from './remote-builds.ts'
 import { placeOf, REFRESH_MS_MAX, RemoteCopies, type RemoteCopiesParts } from './remote-copies.ts'
 import { RemoteReport, type RemoteStatus } from './remote-report.ts'
 
@@ -45,6 +46,7 @@ export class ProxyCache {
   readonly #ownership: Ownership
   readonly #copies: RemoteCopies
   readonly #report: RemoteReport
+  readonly #offline: OfflineAnswers
   readonly #parsed = new Map<string, Parsed>()
   readonly #builds = new WeakMap<Metadata, ArtifactFacts>()
 
@@ -52,6 +54,7 @@ export class ProxyCache {
     this.#parts = parts
     this.#ownership = new Ownership(parts)
     this.#copies = new RemoteCopies(parts)
+    this.#offline = new OfflineAnswers(parts)
     this.#report = new RemoteReport(this.#copies, parts.storage)
   }
 
@@ -179,9 +182,9 @@ export class ProxyCache {
     let lacking: Refusal | undefined
     for (const proxy of asked) {
       if (proxy.offline) {
-        const lacks = await this.#lacks(proxy, layout)
-        if (!lacks.ok) return lacks
-        lacking ??= lacks.value
+        const has = await this.#offline.has(proxy, layout)
+        if (has.ok ? has.value : has.error.kind !== 'withheld') return has
+        if (!has.ok) lacking ??= has.error
         continue
       }
       const found = await look(proxy)
@@ -224,9 +227,7 @@ export class ProxyCache {
     layout: MetadataPath,
   ): Promise<Result<Metadata | undefined, Refusal>> {
     const copy = await this.#read(proxy, layout)
-    if (!copy.ok) return copy
-    const facts = await this.#parts.facts.of(proxy.name, layout.home)
-    return facts.ok ? ok(metadataHere(copy.value, layout, facts.value)) : facts
+    return copy.ok ? this.#offline.metadata(proxy, layout, copy.value) : copy
   }
 
   async #read(
@@ -255,24 +256,6 @@ export class ProxyCache {
     const [oldest] = this.#parsed.keys()
     if (this.#parsed.size > PARSED_MAX && oldest !== undefined) this.#parsed.delete(oldest)
     return parsed
-  }
-
-  /**
-   * Why an offline repository does not have the file. Undefined when it has other files of that version: then this one does not
-   * exist.
-   */
-  async #lacks(
-    { name }: ProxyRepository,
-    layout: ArtifactPath | OtherPath,
-  ): Promise<Result<Refusal | undefined, Refusal>> {
-    if (layout.kind === 'other') return ok(undefined)
-    const known = await this.#parts.facts.of(name, layout.home)
-    if (!known.ok) return known
-    const isThere = known.value.files.some(({ baseVersion }) => baseVersion === layout.baseVersion)
-    if (isThere) return ok(undefined)
-    const { groupId, artifactId, version } = layout.coordinates
-    const detail = `'${name}' is offline and has no files of ${groupId}:${artifactId}:${version}.`
-    return ok(refusal('withheld', detail))
   }
 }
 

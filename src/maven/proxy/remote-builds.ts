@@ -1,10 +1,9 @@
 /** What remote repositories list, in the terms of our own records, so that both can be joined. */
 import { artifactPath, type FileKind } from '../coordinates.ts'
 import type { ArtifactFacts } from '../facts.ts'
-import { type MetadataPath, parseLayout } from '../layout.ts'
-import { type FileFact, type Metadata, mergeMetadata, parseTime } from '../metadata.ts'
-import { SnapshotBuilds, type SnapshotDirectory, timestampedVersion } from '../snapshot.ts'
-import { sortVersions } from '../version.ts'
+import { parseLayout } from '../layout.ts'
+import { type FileFact, type Metadata, parseTime } from '../metadata.ts'
+import { type SnapshotDirectory, timestampedVersion } from '../snapshot.ts'
 
 /** The files of a `-SNAPSHOT` version that a remote's metadata name. All its builds count as complete. */
 export function buildsIn(metadata: Metadata, version: SnapshotDirectory): ArtifactFacts {
@@ -13,22 +12,6 @@ export function buildsIn(metadata: Metadata, version: SnapshotDirectory): Artifa
     files,
     marks: files.map(({ fileVersion, timeMs }) => ({ version: fileVersion, timeMs })),
   }
-}
-
-/** The metadata of an offline repository: of an artifact and a `-SNAPSHOT` version, they list what is here. */
-export function metadataHere(
-  copy: Metadata | undefined,
-  { level }: MetadataPath,
-  { files }: ArtifactFacts,
-): Metadata | undefined {
-  if (level.kind === 'version') {
-    return new SnapshotBuilds({ files, marks: [] }, level).metadata ?? copy
-  }
-  const poms = files.filter(({ extension, classifier }) => extension === 'pom' && !classifier)
-  const versions = sortVersions([...new Set(poms.map(({ baseVersion }) => baseVersion))])
-  if (level.artifact === undefined || versions.length === 0) return copy && { ...copy, versions }
-  const plugins = copy?.plugins ?? []
-  return mergeMetadata([{ ...level.artifact, versions, snapshotVersions: [], plugins }])
 }
 
 type ListedFile = FileKind & { readonly value: string; readonly updated: string }

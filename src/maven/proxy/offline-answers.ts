@@ -1,0 +1,117 @@
+import { OPERATIONS_MAX } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { bytesOf } from '../content.ts'
+import type { ArtifactFacts, FactSource } from '../facts.ts'
+import type { ArtifactPath, MetadataPath, OtherPath } from '../layout.ts'
+import { type FileFact, isMainFile, type Metadata, mergeMetadata } from '../metadata.ts'
+import { POM_BYTES_MAX, parsePom } from '../pom.ts'
+import { type Refusal, refusal, storeRefusal } from '../refusal.ts'
+import type { ProxyRepository } from '../repository.ts'
+import { isPom, resolvableVersions } from '../resolvable-versions.ts'
+import { SnapshotBuilds } from '../snapshot.ts'
+import type { ArtifactStore, Place } from '../store.ts'
+
+type OfflineParts = { readonly store: ArtifactStore; readonly facts: FactSource }
+
+/** The partition key of the paths that bundles have declared not to exist. */
+const ABSENT = 'absent'
+
+/** What an offline `proxy` repository answers in place of its upstream. */
+export class OfflineAnswers {
+  readonly #parts: OfflineParts
+  /** The files of an artifact with the packagings of their POMs, while no file changes. */
+  readonly #packaged = new WeakMap<ArtifactFacts, readonly FileFact[]>()
+
+  constructor(parts: OfflineParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * True when the file is here, false when it does not exist, and `withheld` when it may exist
+   * upstream: clients remember a 404 for a day, and would miss the file after the next import.
+   */
+  async has(
+    { name }: ProxyRepository,
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Result<boolean, Refusal>> {
+    if (layout.kind === 'other') return ok(false)
+    const known = await this.#parts.facts.of(name, layout.home)
+    if (!known.ok) return known
+    const files = known.value.files.filter(({ baseVersion }) => baseVersion === layout.baseVersion)
+    if (files.length > 0) return ok(files.some(({ path }) => path === layout.path))
+    const absent = await this.#parts.store.mirror.get(ABSENT, layout.path)
+    if (!absent.ok) return err(storeRefusal(absent.error))
+    if (absent.value !== undefined) return ok(false)
+    const { groupId, artifactId, version } = layout.coordinates
+    const detail = `'${name}' is offline and has no files of ${groupId}:${artifactId}:${version}.`
+    return err(refusal('withheld', detail))
+  }
+
+  /** Lists what is here, so that builds resolve ranges to versions that they can get. */
+  async metadata(
+    { name }: ProxyRepository,
+    { level, home }: MetadataPath,
+    copy: Metadata | undefined,
+  ): Promise<Result<Metadata | undefined, Refusal>> {
+    const facts = await this.#parts.facts.of(name, home)
+    if (!facts.ok) return facts
+    if (level.kind === 'version') {
+      return ok(new SnapshotBuilds({ files: facts.value.files, marks: [] }, level).metadata ?? copy)
+    }
+    const files = await this.#withPackagings(`${name}/${home}`, facts.value)
+    if (!files.ok) return files
+    const versions = resolvableVersions(files.value, copy?.versions ?? [])
+    const listed = { versions, snapshotVersions: [], plugins: copy?.plugins ?? [] }
+    if (level.artifact === undefined || versions.length === 0) return ok(copy && listed)
+    return ok(mergeMetadata([{ ...level.artifact, ...listed }]))
+  }
+
+  /** Records of fetched POMs have no packaging, so those without a main file are read. */
+  async #withPackagings(
+    partitionKey: string,
+    facts: ArtifactFacts,
+  ): Promise<Result<readonly FileFact[], Refusal>> {
+    const known = this.#packaged.get(facts)
+    if (known !== undefined) return ok(known)
+    const hasMain = new Set(facts.files.filter(isMainFile).map(({ baseVersion }) => baseVersion))
+    const files: FileFact[] = []
+    for (const file of facts.files) {
+      const isAlone = isPom(file) && !hasMain.has(file.baseVersion)
+      const place = { partitionKey, path: file.path }
+      const packaging = isAlone ? await this.#packagingOf(place) : ok(file.packaging)
+      if (!packaging.ok) return packaging
+      files.push({ ...file, packaging: packaging.value })
+    }
+    this.#packaged.set(facts, files)
+    return ok(files)
+  }
+
+  /** A relocation counts as `pom`: it has no main file either. */
+  async #packagingOf(place: Place): Promise<Result<string | undefined, Refusal>> {
+    const { store } = this.#parts
+    const found = await store.file(place)
+    if (!found.ok) return found
+    if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
+    const source = await store.sourceOf(place, found.value)
+    const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+    if (!bytes.ok) return bytes
+    const pom = parsePom(bytes.value)
+    if (!pom.ok) return ok(undefined)
+    return ok(pom.value.relocation === undefined ? pom.value.packaging : 'pom')
+  }
+}
+
+/** From now on offline repositories answer 404 for these paths, unless they have the file. */
+export async function declareAbsent(
+  store: ArtifactStore,
+  paths: readonly string[],
+): Promise<Result<void, Refusal>> {
+  for (let at = 0; at < paths.length; at += OPERATIONS_MAX) {
+    const operations = paths
+      .slice(at, at + OPERATIONS_MAX)
+      .map((sortKey) => ({ kind: 'put', sortKey, value: new Uint8Array() }) as const)
+    const written = await store.write(store.mirror, ABSENT, operations)
+    if (!written.ok) return err(storeRefusal(written.error))
+  }
+  return ok(undefined)
+}
