@@ -18,6 +18,10 @@ export const FEATURES = {
   routes: 4,
   /** Tokens whose requests are noted for a closed site. */
   mirrors: 2,
+  /** The cluster's signing key and the keys that it trusts: control keys below `mirror/`. */
+  'mirror-keys': 5,
+  /** The 404s and version lists of recorded builds, under keys that older nodes never read. */
+  'mirror-answers': 5,
   /** Two versions of an application side by side. */
   canaries: 4,
   /** Routes that keep their prefix, and slices with sticky sessions. */

@@ -135,7 +135,7 @@ export const slice = defineSlice({
     const served = (found: FoundFile) => proxies?.served(found)
     const carried = { repositories, reader, deployer, adoption, store, tree }
     const http = new MavenHttp({ serverId, served, ...carried })
-    mirror = new Mirror({ ...context, ...carried })
+    mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
     context.http.mount('/repository/', recorded(http.handle, mirror))
     context.http.mount(
       '/service/',

@@ -10,7 +10,8 @@ import { isSoon } from '../platform/soon.driver.ts'
 import { isSameName } from '../slice/index.ts'
 import { readSliceJar } from '../slice/jar.disk.ts'
 import type { SourceBook } from './api/artifact-api.ts'
-import type { MirrorBook, MirrorKeys } from './api/mirror-api.ts'
+import type { MirrorBook } from './api/mirror-api.ts'
+import type { KeySettings } from './api/mirror-keys.ts'
 import type { SearchBook } from './api/page.ts'
 import type { RepositoryBook, RepositoryRefusal } from './api/repository-api.ts'
 
@@ -20,14 +21,14 @@ type Refused = RepositoryRefusal
 export function booksOf(
   repository: HostedSlice,
   isKnownByAll: Cluster['isKnownByAll'],
-  keys: MirrorKeys,
+  keys: Omit<KeySettings, 'isKnownByAll'>,
 ): {
   readonly repositories: RepositoryBook & SourceBook & SearchBook
   readonly mirror: MirrorBook
-  readonly keys: MirrorKeys
+  readonly keys: KeySettings
 } {
   return {
-    keys,
+    keys: { ...keys, isKnownByAll: () => isSoon(() => isKnownByAll('mirror-keys')) },
     repositories: repositoriesOf(repository, isKnownByAll),
     mirror: mirrorOf(repository, () => isKnownByAll('mirrors')),
   }
@@ -46,6 +47,7 @@ function mirrorOf(repository: HostedSlice, isKnownByAll: () => boolean): MirrorB
     examine: (manifest) => call('mirrorExamine', { manifest }),
     take: (manifest, sent, frame) => call('mirrorTake', { manifest, ...sent, frame }),
     missing: () => call('mirrorMissing'),
+    checksum: (from, path) => call('mirrorChecksum', { repository: from, path }),
   }
 }
 

@@ -5,6 +5,7 @@ import {
   parseXml,
   textOf,
 } from '../../maven/index.ts'
+import { decodeUserText } from '../user-text.ts'
 import type { KnownSum } from './source.ts'
 import type { Child, FileTree, Listed } from './tree.ts'
 
@@ -23,18 +24,11 @@ export async function sumBeside<At>(
   for (const algorithm of CHECKSUM_ALGORITHMS) {
     const file = files.find((each) => each.name === `${name}.${algorithm}`)
     const bytes = file && (await tree.read(file, BYTES_MAX))
-    const sum = bytes && parseChecksumFile(textIn(bytes), algorithm)
+    const sum = bytes && parseChecksumFile(decodeUserText(bytes), algorithm)
     if (sum?.ok) return { algorithm, value: sum.value }
   }
   const described = directories.find((each) => each.name === `${name}.artifactory-metadata`)
   return described && sumDescribed(tree, described)
-}
-
-/** PowerShell writes UTF-16, and other programs a byte order mark. */
-function textIn(bytes: Uint8Array): string {
-  const isWide = bytes[0] === 0xff && bytes[1] === 0xfe
-  const text = Buffer.from(bytes).toString(isWide ? 'utf16le' : 'utf8')
-  return text.replace(/^\uFEFF/, '')
 }
 
 async function sumDescribed<At>(

@@ -10,10 +10,11 @@ export function defineMirror(
     .command('mirror')
     .description('carry what builds need into closed networks')
   defineFilling(mirror, run)
+  defineKeys(mirror, run)
   mirror
     .command('verify <part...>')
     .description('check parts without a server: that they are whole, and who signed them')
-    .option('--trusted <key>', 'the public key that must have signed them')
+    .option('--trusted <key>', 'the public key that must have signed them, or its file')
     .action((parts: string[], { trusted }: { trusted?: string }) =>
       run(async (session) => (await import('./verify.ts')).verify(parts, trusted, session)),
     )
@@ -23,12 +24,6 @@ export function defineMirror(
     .requiredOption('--key <file>', 'the private key to sign with')
     .action((parts: string[], { key }: { key: string }) =>
       run(async (session) => (await import('./verify.ts')).approve(parts, key, session)),
-    )
-  mirror
-    .command('key <file>')
-    .description('print the public part of a signing key, and make the key if there is none')
-    .action((file: string) =>
-      run(async (session) => (await import('./verify.ts')).key(file, session)),
     )
   mirror
     .command('import <part...>')
@@ -45,6 +40,30 @@ export function defineMirror(
     .command('status')
     .description('show how the servers of other repositories answer, and how much of them is here')
     .action(() => run(async (session) => (await import('./status.ts')).status(session)))
+}
+
+/** The commands that say who signs, and whose parts are taken in. */
+function defineKeys(
+  mirror: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  mirror
+    .command('key [file]')
+    .description("print the server's public key, or that of a key file, which is made if missing")
+    .action((file: string | undefined) =>
+      run(async (session) =>
+        file === undefined
+          ? (await import('./trust.ts')).serverKey(session)
+          : (await import('./verify.ts')).key(file, session),
+      ),
+    )
+  mirror
+    .command('trust [key]')
+    .description('take in parts signed by this public key, or the one in this file; or list them')
+    .option('--remove', 'no longer trust it')
+    .action((key: string | undefined, flags: { remove?: boolean }) =>
+      run(async (session) => (await import('./trust.ts')).trust(key, flags, session)),
+    )
 }
 
 /** The commands for the open side. */

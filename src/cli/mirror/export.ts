@@ -69,6 +69,8 @@ type Written = {
   readonly withdrawn: number
   readonly sizeBytes: number
   readonly isSigned: boolean
+  /** The public key; older servers do not name it. */
+  readonly signer: string | undefined
   readonly gone: readonly string[]
 }
 
@@ -76,6 +78,7 @@ type Written = {
 type Head = {
   readonly manifest: string
   readonly signature?: string
+  readonly signer?: string
   readonly sbom: string
   readonly set: string
   readonly sizeBytes: number
@@ -112,9 +115,9 @@ async function writeNext(
     const body = frameHead({ manifest: head.manifest })
     const noted = await server.ask('PUT', `${MIRROR}/sent`, body)
     if (!noted.ok) return noted
-    const { sizeBytes, gone, signature } = head
+    const { sizeBytes, gone, signature, signer } = head
     const counts = { files: files.length, withdrawn: withdrawn.length, sizeBytes }
-    return ok({ path, ...counts, isSigned: signature !== undefined, gone })
+    return ok({ path, ...counts, isSigned: signature !== undefined, signer, gone })
   } catch (cause) {
     await writer?.discard()
     return err(mediumFailure(path, cause))
@@ -175,17 +178,22 @@ function reportOf(
     const withdrawn = part.withdrawn === 0 ? '' : `, ${part.withdrawn} withdrawn`
     return `${path}  ${part.files} files, ${(sizeBytes / 1e6).toFixed(1)} MB${withdrawn}`
   })
+  const signer = parts.at(-1)?.signer
+  const trust =
+    signer === undefined ? [] : [`Before the first import: aether mirror trust ${signer}`]
+  const zips = join(output, '*.zip')
+  const unsigned = [
+    'The parts are not signed, since the server has no key yet. Sign them with one of your own:',
+    `  aether mirror key mirror.key && aether mirror approve ${zips} --key mirror.key`,
+  ]
   const missing = [...gone].map((name) => `  ${name}`)
   return [
     ...lines,
-    `${files} files for ${site}. There: aether mirror import ${join(output, '*.zip')}`,
-    ...(parts.every(({ isSigned }) => isSigned) ? [] : [UNSIGNED]),
+    `${files} files for ${site}. There: aether mirror import ${zips}`,
+    ...(parts.every(({ isSigned }) => isSigned) ? trust : unsigned),
     ...(missing.length === 0 ? [] : ['Nobody has these any more:', ...missing]),
   ].join('\n')
 }
-
-const UNSIGNED =
-  'The parts are not signed. Make a key (aether mirror key mirror.key), name it in aether.toml ([mirror] signing_key = "mirror.key"), and restart.'
 
 function withParts(failure: Failure, parts: readonly Written[]): Failure {
   if (parts.length === 0) return failure

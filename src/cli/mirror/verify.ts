@@ -7,17 +7,17 @@ import {
   centralDirectory,
   countersign,
   localHeader,
-  readPublicKey,
   readSigningKey,
   SIGNATURE,
   type SigningKey,
   signManifest,
 } from '../../mirror/index.ts'
-import { badUsage, type Failure, fileFailure, refused } from '../failure.ts'
+import { type Failure, fileFailure, refused } from '../failure.ts'
 import { Progress } from '../progress.ts'
 import type { Outcome, Session } from '../session.ts'
 import { flawOf, type Part, withPart } from './part.ts'
 import { writeAt } from './part-writer.ts'
+import { publicKeyIn } from './trust.ts'
 import { damaged } from './zip.ts'
 
 /** `aether mirror verify part.zip --trusted <key>` */
@@ -26,10 +26,9 @@ export async function verify(
   trusted: string | undefined,
   session: Session,
 ): Outcome {
-  const key = trusted === undefined ? undefined : readPublicKey(trusted)
-  if (trusted !== undefined && key === undefined) {
-    return err(badUsage('--trusted takes a public key, as aether mirror key <file> prints it'))
-  }
+  const given = trusted === undefined ? undefined : await publicKeyIn(trusted, session)
+  if (given?.ok === false) return given
+  const key = given?.value
   const verified = await each(paths, async (part) => {
     const checked = await check(part, session)
     if (!checked.ok || key === undefined || part.signers.includes(key)) return checked
@@ -63,7 +62,7 @@ export async function approve(
   return ok({ data: { parts: approved.value }, text: lines.join('\n') })
 }
 
-/** `aether mirror key mirror.key`: prints the public part, which other servers name in `trusted_keys`. */
+/** `aether mirror key mirror.key`: prints the public part, for other servers to trust. */
 export async function key(path: string, session: Session): Outcome {
   const pair = generateKeyPairSync('ed25519')
   const pem = pair.privateKey.export({ type: 'pkcs8', format: 'pem' })
@@ -79,7 +78,7 @@ export async function key(path: string, session: Session): Outcome {
   const { json, surroundings } = session
   if (!json) {
     const what = made ? `Made ${path}; keep it secret. Its public key` : `The public key of ${path}`
-    surroundings.stderr.write(`${what}, for trusted_keys in [mirror] of aether.toml:\n`)
+    surroundings.stderr.write(`${what}, for aether mirror trust:\n`)
   }
   return ok({ data: { path, publicKey, isNew: made }, text: publicKey })
 }

@@ -8,7 +8,6 @@ import { parseMetadataHint } from '../metadata-hint.ts'
 import type { Adoption } from '../proxy/index.ts'
 import type { Reader } from '../reader.ts'
 import type { Refusal } from '../refusal.ts'
-import type { Repositories } from '../repository.ts'
 import type { ArtifactStore } from '../store.ts'
 import { ArrivalBook } from './arrival-book.ts'
 import { MetadataImport } from './metadata-import.ts'
@@ -16,14 +15,15 @@ import { PartExport } from './part-export.ts'
 import { PartImport } from './part-import.ts'
 import { SiteAnswers } from './site-answers.ts'
 import { SiteBook } from './site-book.ts'
+import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksum.ts'
 
-type MirrorParts = Pick<SliceContext, 'map' | 'blobs' | 'newRequestId'> & {
-  readonly repositories: Repositories
-  readonly reader: Reader
-  readonly deployer: Deployer
-  readonly adoption: Adoption
-  readonly store: ArtifactStore
-}
+type MirrorParts = Pick<SliceContext, 'map' | 'blobs' | 'newRequestId'> &
+  UpstreamChecksumParts & {
+    readonly reader: Reader
+    readonly deployer: Deployer
+    readonly adoption: Adoption
+    readonly store: ArtifactStore
+  }
 
 /** A closed site as whoever fills bundles for it sees it. */
 export type SiteSummary = {
@@ -76,6 +76,11 @@ export class Mirror {
     return this.answers.noteListed(site, layout.directory, listed.value.versions)
   }
 
+  /** As `upstreamChecksum`. */
+  checksum(repository: string, path: string): Promise<Result<string | undefined, Refusal>> {
+    return upstreamChecksum(this.#parts, repository, path)
+  }
+
   async list(): Promise<Result<readonly SiteSummary[], Refusal>> {
     const names = await this.sites.names()
     if (!names.ok) return names
@@ -115,6 +120,7 @@ export class Mirror {
 }
 
 const Site = z.object({ site: z.string() })
+const File = z.object({ repository: z.string(), path: z.string() })
 /** Checked by whoever has checked its signature. */
 const Checked = z.object({ manifest: z.custom<Manifest>((value) => typeof value === 'object') })
 const Arriving = z.extend(Checked, {
@@ -134,6 +140,9 @@ export function mirrorMethods(mirror: () => Mirror): Slice['methods'] {
     mirrorExamine: defineMethod(Checked, ({ manifest }) => mirror().import.examine(manifest)),
     mirrorTake: defineMethod(Arriving, ({ manifest, frame, ...sent }) =>
       mirror().import.take(manifest, sent, frame),
+    ),
+    mirrorChecksum: defineMethod(File, ({ repository, path }) =>
+      mirror().checksum(repository, path),
     ),
     mirrorMissing: defineMethod(z.object({}), () => mirror().missing()),
   }

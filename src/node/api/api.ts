@@ -13,7 +13,8 @@ import { serveCall } from './call-api.ts'
 import { ClusterApi } from './cluster-api.ts'
 import { controlApi } from './control-api.ts'
 import { mapApi } from './map-api.ts'
-import { MirrorApi, type MirrorBook, type MirrorKeys } from './mirror-api.ts'
+import { MirrorApi, type MirrorBook } from './mirror-api.ts'
+import type { KeySettings } from './mirror-keys.ts'
 import { noted, PlatformApi } from './platform-api.ts'
 import { RepositoryApi, type RepositoryBook } from './repository-api.ts'
 import type { RestartRequests } from './restart-requests.ts'
@@ -34,7 +35,7 @@ export type ApiParts = SelfParts & {
   readonly tokens: TokenBook
   readonly calls: PlatformCalls
   readonly mirror: MirrorBook
-  readonly keys: MirrorKeys
+  readonly keys: KeySettings
   readonly repositories: RepositoryBook & SourceBook
   readonly newRequestId: () => RequestId
 }
@@ -50,10 +51,10 @@ export function apiHandler(parts: ApiParts): HttpHandler {
   const tokens = new TokenApi(parts.tokens)
   const platform = new PlatformApi(parts.platform)
   const sliceMaps = new SliceMapApi(parts.platform.maps, parts.newRequestId)
-  const mirror = new MirrorApi(parts)
-  const repositories = new RepositoryApi(parts.repositories, (exchange, action, subject) =>
-    noted({ exchange, platform: parts.platform }, action, subject),
-  )
+  const audit = (exchange: Exchange, action: string, subject: string) =>
+    noted({ exchange, platform: parts.platform }, action, subject)
+  const mirror = new MirrorApi(parts, audit)
+  const repositories = new RepositoryApi(parts.repositories, audit)
   const serve = (exchange: Exchange): Answered => {
     const path = pathOf(exchange.request.url ?? '')
     if (path.startsWith(CONTROL)) return control.serve(exchange, path.slice(CONTROL.length))

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises'
 import type { ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -12,7 +11,7 @@ import {
   inBlocks,
   type Manifest,
   parseManifest,
-  readSigningKey,
+  readPublicKey,
   SITE_NAME,
   signersOf,
   signManifest,
@@ -30,6 +29,7 @@ import {
   notFound,
   unanswered,
 } from './api-refusal.ts'
+import { MIXED_CLUSTER, MirrorKeys, type MirrorKeysParts } from './mirror-keys.ts'
 import { summarise } from './remote-summary.ts'
 import { type RepositoryRefusal, refusalOf } from './repository-api.ts'
 
@@ -56,21 +56,17 @@ export type MirrorBook = {
   readonly examine: (manifest: Manifest) => Answer<object>
   readonly take: (manifest: Manifest, sent: Sending, frame: Frame) => Answer<void>
   readonly missing: () => Answer<readonly object[]>
+  /** The SHA-1 that the upstream of a `proxy` repository has for a file. */
+  readonly checksum: (repository: string, path: string) => Answer<string | undefined>
 }
 
-export type MirrorKeys = {
-  /** The file of the key that signs parts. */
-  readonly signingKey?: string | undefined
-  /** Public keys; a part needs the signature of one of them. */
-  readonly trustedKeys: readonly string[]
-}
-
-type MirrorParts = {
+type MirrorParts = MirrorKeysParts & {
   readonly mirror: MirrorBook
   readonly tokens: TokenBook
-  readonly keys: MirrorKeys
   readonly platform: Pick<Platform, 'remotes'>
 }
+
+type Audit = (exchange: Exchange, action: string, subject: string) => Promise<void>
 
 type Sending = { readonly files: readonly number[]; readonly hasSet: boolean }
 
@@ -90,9 +86,14 @@ const BLOCK_BYTES = 256 * 1_024
 /** Recordings, the parts for closed sites, and parts that arrive there. */
 export class MirrorApi {
   readonly #parts: MirrorParts
+  readonly #keys: MirrorKeys
+  readonly #audit: Audit
 
-  constructor(parts: MirrorParts) {
+  /** `audit` records who has changed what. */
+  constructor(parts: MirrorParts, audit: Audit) {
     this.#parts = parts
+    this.#keys = new MirrorKeys(parts)
+    this.#audit = audit
   }
 
   /** Answers a request for what is at `rest` below `/api/v1/mirror`, or gives the reason not to. */
@@ -114,6 +115,14 @@ export class MirrorApi {
         return list(exchange, 'sites', await mirror.missing())
       case 'GET remotes':
         return this.#remotes(exchange)
+      case 'GET key':
+        return this.#publicKey(exchange)
+      case 'GET trusted':
+        return this.#listTrusted(exchange)
+      case 'PATCH trusted':
+        return this.#changeTrusted(exchange)
+      case 'POST checksums':
+        return this.#checksum(exchange)
       case 'POST recordings':
         return this.#record(exchange)
       case 'DELETE recordings':
@@ -130,6 +139,42 @@ export class MirrorApi {
   async #remotes({ request, response }: Exchange): Promise<undefined> {
     const reports = await this.#parts.platform.remotes()
     sendJson(response, 200, summarise(reports, Date.now()), request.method)
+  }
+
+  async #publicKey({ request, response }: Exchange): Promise<ApiRefusal | undefined> {
+    const key = await this.#keys.signingKey()
+    if (!key.ok) return key.error
+    if (key.value === undefined) return MIXED_CLUSTER
+    sendJson(response, 200, { publicKey: key.value.publicKey }, request.method)
+    return undefined
+  }
+
+  async #listTrusted({ request, response }: Exchange): Promise<ApiRefusal | undefined> {
+    const keys = await this.#keys.trusted()
+    if (!keys.ok) return keys.error
+    sendJson(response, 200, { keys: keys.value }, request.method)
+    return undefined
+  }
+
+  async #changeTrusted(exchange: Exchange): Promise<ApiRefusal | undefined> {
+    const body = await readJson(exchange, Trust)
+    if (body === 'cut') return undefined
+    const key = body && readPublicKey(body.key)
+    if (body === undefined || key === undefined) return NOT_A_KEY
+    const changed = await (body.isTrusted ? this.#keys.trust(key) : this.#keys.distrust(key))
+    if (!changed.ok) return changed.error
+    await this.#audit(exchange, body.isTrusted ? 'trust' : 'distrust', `mirror key ${key}`)
+    return this.#listTrusted(exchange)
+  }
+
+  async #checksum(exchange: Exchange): Promise<ApiRefusal | undefined> {
+    const body = await readJson(exchange, UpstreamFile, UPSTREAM_FILE_BYTES_MAX)
+    if (body === 'cut') return undefined
+    if (body === undefined) return badRequest('The body names a repository and a path.')
+    const found = await this.#parts.mirror.checksum(body.repository, body.path)
+    if (!found.ok) return refusalOf(found.error)
+    sendJson(exchange.response, 200, { sha1: found.value ?? null })
+    return undefined
   }
 
   /** Makes a token whose requests are noted for the site. */
@@ -171,6 +216,8 @@ export class MirrorApi {
 
   /** Sends the next part: a line with its documents, then the bytes of its files. */
   async #next({ response }: Exchange, site: string): Promise<ApiRefusal | undefined> {
+    const key = await this.#keys.signingKey()
+    if (!key.ok) return key.error
     const next = await this.#parts.mirror.next(site)
     if (!next.ok) return refusalOf(next.error)
     if (next.value === undefined) {
@@ -178,9 +225,8 @@ export class MirrorApi {
       return undefined
     }
     const { bytes, sizeBytes, ...documents } = next.value
-    const signature = await this.#sign(documents.manifest)
-    if (!signature.ok) return signature.error
-    const head = frameHead({ ...documents, sizeBytes, signature: signature.value })
+    const signature = key.value && signManifest(utf8(documents.manifest), key.value)
+    const head = frameHead({ ...documents, sizeBytes, signature, signer: key.value?.publicKey })
     response.writeHead(200, {
       'Content-Type': 'application/octet-stream',
       'Content-Length': head.length + sizeBytes,
@@ -188,21 +234,6 @@ export class MirrorApi {
     response.write(head)
     await send(response, bytes)
     return undefined
-  }
-
-  async #sign(manifest: string): Promise<Result<string | undefined, ApiRefusal>> {
-    const { signingKey } = this.#parts.keys
-    if (signingKey === undefined) return ok(undefined)
-    const pem = await readFile(signingKey, 'utf8').catch((cause: Error) => cause)
-    const key = typeof pem === 'string' ? readSigningKey(pem) : undefined
-    if (key?.ok) return ok(signManifest(utf8(manifest), key.value))
-    const why = key?.error.detail ?? (pem as Error).message
-    const problem = {
-      ...{ status: 500, title: 'Signing key unusable' },
-      detail: `The node cannot sign with ${signingKey}: ${why}.`,
-      next: `Make a key there: aether mirror key ${signingKey}`,
-    }
-    return err({ problem })
   }
 
   /** Requests that bring a manifest. */
@@ -217,7 +248,7 @@ export class MirrorApi {
     const head = read.ok ? Head.safeParse(read.value).data : undefined
     if (head === undefined) return NOT_A_PART
     const isArriving = what !== 'PUT sent'
-    const admitted = isArriving ? this.#admit(head) : ok([])
+    const admitted = isArriving ? await this.#admit(head) : ok([])
     if (!admitted.ok) return admitted.error
     const manifest = parseManifest(utf8(head.manifest))
     if (!manifest.ok) return badRequest(`This is no part: ${manifest.error.detail}.`)
@@ -235,22 +266,30 @@ export class MirrorApi {
   }
 
   /** The keys that have signed the part, if one of them is trusted. */
-  #admit({ manifest, signature, allowUntrusted }: Head): Result<readonly string[], ApiRefusal> {
+  async #admit(head: Head): Promise<Result<readonly string[], ApiRefusal>> {
+    const { manifest, signature, allowUntrusted } = head
     const signed = signature === undefined ? ok([]) : signersOf(utf8(signature), utf8(manifest))
     if (!signed.ok) return err(badRequest(`This part cannot be trusted: ${signed.error.detail}.`))
     const signers: readonly string[] = signed.value
-    const { trustedKeys } = this.#parts.keys
-    if (allowUntrusted || signers.some((key) => trustedKeys.includes(key))) return ok(signers)
-    const by = signers.length === 0 ? 'not signed' : `signed by ${signers.join(' and ')}`
-    const problem = {
-      ...{ status: 403, title: 'Not signed by a trusted key', kind: 'untrusted' },
-      detail: `The part is ${by}; this server trusts ${trustedKeys.join(', ') || 'no key yet'}.`,
-      next:
-        'Add the public key of whoever makes the parts to trusted_keys in [mirror] of aether.toml, ' +
-        'or take this part in as it is with --allow-untrusted.',
-    }
-    return err({ problem })
+    if (allowUntrusted) return ok(signers)
+    const trusted = await this.#keys.trusted()
+    if (!trusted.ok) return trusted
+    const isTrusted = signers.some((key) => trusted.value.includes(key))
+    return isTrusted ? ok(signers) : err(untrusted(signers, trusted.value))
   }
+}
+
+function untrusted(signers: readonly string[], trusted: readonly string[]): ApiRefusal {
+  const [signer] = signers
+  const by = signer === undefined ? 'not signed' : `signed by ${signers.join(' and ')}`
+  const detail = `The part is ${by}; this server trusts ${trusted.join(', ') || 'no key yet'}.`
+  const remedy =
+    signer === undefined
+      ? 'Write it anew outside: aether mirror export --for <site> --again -o <directory>'
+      : `If aether mirror key prints this key outside: aether mirror trust ${signer}`
+  const next = `${remedy} (or take this part in as it is, with --allow-untrusted)`
+  const title = 'Not signed by a trusted key'
+  return { problem: { status: 403, title, kind: 'untrusted', detail, next } }
 }
 
 /** What each route takes, and the right that it needs. Builds record; the other tasks are an administrator's. */
@@ -258,6 +297,9 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Action>>>> = {
   sites: { GET: 'deploy' },
   missing: { GET: 'read' },
   remotes: { GET: 'read' },
+  checksums: { POST: 'deploy' },
+  key: { GET: 'administer' },
+  trusted: { GET: 'administer', PATCH: 'administer' },
   recordings: { POST: 'deploy', DELETE: 'deploy' },
   'sites/next': { GET: 'administer' },
   'sites/again': { POST: 'administer' },
@@ -265,8 +307,15 @@ const ROUTES: Readonly<Record<string, Readonly<Record<string, Action>>>> = {
   parts: { POST: 'administer', PUT: 'administer' },
 }
 
-const KNOWN =
-  'sites, sites/<site>/next, sites/<site>/again, recordings, sent, parts, missing and remotes'
+const KNOWN = Object.keys(ROUTES).join(', ').replaceAll('/', '/<site>/')
+
+const Trust = z.strictObject({ key: z.string(), isTrusted: z.boolean() })
+const NOT_A_KEY = badRequest('The body has a public Ed25519 key: {"key":"MCow…","isTrusted":true}.')
+
+const UpstreamFile = z.strictObject({ repository: z.string(), path: z.string() })
+
+/** Room for the longest path. */
+const UPSTREAM_FILE_BYTES_MAX = 4_096
 
 const Recording = z.strictObject({ site: z.string().regex(SITE_NAME) })
 
