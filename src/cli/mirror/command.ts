@@ -79,7 +79,7 @@ function defineFilling(
     )
   mirror
     .command('fetch <site> <file>')
-    .description('note what an SBOM, a gradle.lockfile or a list of coordinates names')
+    .description('note what an SBOM, a gradle.lockfile or a list of dependencies names')
     .action((site: string, file: string) =>
       run(async (session) => (await import('./fetch.ts')).fetchList(site, file, session)),
     )

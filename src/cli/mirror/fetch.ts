@@ -1,15 +1,18 @@
 import { readFile } from 'node:fs/promises'
-import { resolve } from 'node:path'
-import { ownValue } from '../../base/own-value.ts'
+import { dirname, resolve } from 'node:path'
 import { err, ok, type Result } from '../../base/result.ts'
 import { artifactPath, formatCoordinates } from '../../maven/index.ts'
 import { type Failure, fileFailure, refused } from '../failure.ts'
+import { plain } from '../plain.ts'
 import { Progress } from '../progress.ts'
 import { Server } from '../server.ts'
 import type { Outcome, Session } from '../session.ts'
-import { parseArtifactList, type Wanted } from './list.ts'
+import { decodeUserText } from '../user-text.ts'
+import { parseArtifactList } from './list.ts'
+import { localProjects } from './local-projects.ts'
 import { type Gav, Poms } from './poms.ts'
-import { recording } from './record.ts'
+import { nextOf, recording } from './record.ts'
+import { ofType, type Wanted } from './wanted.ts'
 
 /** Enough to hide the delay of a remote server; more would look like an attack to it. */
 const FETCHES_MAX = 8
@@ -20,35 +23,47 @@ const FETCHES_MAX = 8
  */
 export async function fetchList(site: string, path: string, session: Session): Outcome {
   const { surroundings } = session
-  const text = await readFile(resolve(surroundings.cwd, path), 'utf8').catch(
-    (cause: Error) => cause,
-  )
-  if (text instanceof Error) return err(fileFailure(path, text))
-  const wanted = parseArtifactList(text)
-  if (!wanted.ok) return err(refused(`${path}, ${wanted.error.detail}`))
+  const file = resolve(surroundings.cwd, path)
+  const bytes = await readFile(file).catch((cause: Error) => cause)
+  if (bytes instanceof Error) return err(fileFailure(path, bytes))
+  const notice = (line: string) => void surroundings.stderr.write(`aether: ${plain(line)}\n`)
+  // Maven writes its list beside the POM, or into `target`.
+  const projects = await localProjects([surroundings.cwd, dirname(file), dirname(dirname(file))])
+  const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice })
+  if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, KINDS))
   if (wanted.value.length === 0) return err(refused(`${path} names no artifacts`, KINDS))
   return recording(site, session, async (token) => {
-    const notice = (line: string) => void surroundings.stderr.write(`aether: ${line}\n`)
     const server = new Server(session.server.url, token, notice)
     const closure = new Closure(server, session)
     const fetched = await closure.fetch(wanted.value)
     if (!fetched.ok) return fetched
-    const { files, missing } = fetched.value
+    const { files, missing, leftOut } = fetched.value
     if (missing.length > 0) {
       const message = `${missing.length} of ${wanted.value.length} artifacts do not exist in any repository of ${server.url}`
-      const lines = missing.map((name) => `  ${name}`)
+      const lines = missing.map((name) => `  ${plain(name)}`)
       return err({ ...refused(message, `The other ${files} files are noted for ${site}.`), lines })
     }
-    const counted = `${wanted.value.length} artifacts, ${files} files with all that belongs to them`
-    const data = { site, artifacts: wanted.value.length, files }
-    return ok({ data, text: `${counted}. Next: aether mirror export --for ${site} -o <directory>` })
+    const artifacts = wanted.value.length - leftOut.length
+    const lines = [
+      ...(leftOut.length === 0 ? [] : [`Left out, as part of the project: ${leftOut.join(', ')}`]),
+      `${artifacts} artifacts, ${files} files with all that belongs to them. ${nextOf(site)}`,
+    ]
+    return ok({ data: { site, artifacts, files, leftOut }, text: lines.map(plain).join('\n') })
   })
 }
 
 const KINDS =
-  'Give it an SBOM (CycloneDX or SPDX), a gradle.lockfile, the output of mvn dependency:list, or lines like org.acme:lib:1.0.'
+  'Give it an SBOM (CycloneDX or SPDX), a gradle.lockfile, the output of mvn dependency:list or gradle dependencies, or lines like org.acme:lib:1.0.'
 
-type Fetched = { readonly files: number; readonly missing: readonly string[] }
+type Fetched = {
+  readonly files: number
+  readonly missing: readonly string[]
+  /** Optional artifacts that no repository has. */
+  readonly leftOut: readonly string[]
+}
+
+/** An artifact moves once or twice; relocations that lead back end here. */
+const RELOCATIONS_MAX = 10
 
 /** The listed artifacts and what their POMs need. */
 class Closure {
@@ -57,6 +72,7 @@ class Closure {
   readonly #progress: Progress
   readonly #poms: Poms
   readonly #missing: string[] = []
+  readonly #leftOut: string[] = []
   #files = 0
   #sizeBytes = 0
   #failure: Failure | undefined
@@ -81,7 +97,7 @@ class Closure {
     }
     this.#progress.end()
     if (this.#failure !== undefined) return err(this.#failure)
-    return ok({ files: this.#files, missing: this.#missing })
+    return ok({ files: this.#files, missing: this.#missing.sort(), leftOut: this.#leftOut.sort() })
   }
 
   /** Several at a time; gives all their results, and stops after a failure. */
@@ -98,15 +114,29 @@ class Closure {
     return found
   }
 
-  /** The file itself; gives its POM to be looked at. */
-  async #artifact(wanted: Wanted): Promise<readonly Gav[]> {
+  /** The file itself, or the one to which it has moved; gives the POMs to be looked at. */
+  async #artifact(wanted: Wanted, moves = 0): Promise<readonly Gav[]> {
     const pom = await this.#poms.of(wanted)
-    const extension = wanted.extension ?? ownValue(EXTENSIONS, pom?.packaging ?? 'jar') ?? 'jar'
-    const file = { ...wanted, extension }
-    const isThere = extension === 'pom' ? pom !== undefined : await this.#has(artifactPath(file))
-    if (!isThere && this.#failure === undefined) this.#missing.push(formatCoordinates(file))
-    if (isThere && extension !== 'pom') await this.#has(`${artifactPath(file)}.asc`)
-    return pom === undefined ? [] : [wanted]
+    const own = pom === undefined ? [] : [wanted]
+    const moved = pom?.relocation && { ...wanted, ...pom.relocation }
+    if (moved !== undefined && !isSameGav(moved, wanted) && moves < RELOCATIONS_MAX) {
+      return [...own, ...(await this.#artifact(moved, moves + 1))]
+    }
+    const extensions = extensionsOf(wanted, pom?.packaging ?? 'jar')
+    for (const extension of extensions) {
+      if (extension === 'pom' && wanted.classifier === undefined) {
+        if (pom !== undefined) return own
+        continue
+      }
+      const path = artifactPath({ ...wanted, extension })
+      if (!(await this.#has(path))) continue
+      await this.#has(`${path}.asc`)
+      return own
+    }
+    const name = formatCoordinates({ ...wanted, extension: extensions[0] ?? 'jar' })
+    const list = wanted.isOptional ? this.#leftOut : this.#missing
+    list.push(name)
+    return own
   }
 
   /** What accompanies a POM; gives its parent and the POMs that it imports. */
@@ -144,7 +174,16 @@ class Closure {
   }
 }
 
-/** The main file of each packaging that is not a jar. */
-const EXTENSIONS: Readonly<Record<string, string>> = {
-  ...{ pom: 'pom', war: 'war', ear: 'ear', rar: 'rar', aar: 'aar', zip: 'zip', hpi: 'hpi' },
+/** The extensions that the file may have. A plugin's own packaging is one, or stands for a jar. */
+function extensionsOf(wanted: Wanted, packaging: string): readonly string[] {
+  if (wanted.extension === undefined && wanted.classifier !== undefined) return ['jar']
+  const { extension = 'jar' } = ofType(wanted, wanted.extension ?? packaging)
+  if (!/^[\w.-]+$/.test(extension)) return ['jar']
+  const mayBeJar = extension === packaging && !/^(?:jar|pom)$/.test(extension)
+  return mayBeJar ? [extension, 'jar'] : [extension]
+}
+
+function isSameGav(one: Gav, other: Gav): boolean {
+  const { groupId, artifactId, version } = other
+  return one.groupId === groupId && one.artifactId === artifactId && one.version === version
 }

@@ -12,6 +12,8 @@ export type Pom = {
   readonly parent: Gav | undefined
   /** The POMs whose managed versions it imports. */
   readonly imports: readonly Gav[]
+  /** The artifact that builds take instead. */
+  readonly relocation: Gav | undefined
   /** Gradle finds more about it in a `.module` file. */
   readonly hasModule: boolean
 }
@@ -43,7 +45,14 @@ export class Poms {
       const found = await this.#filledIn(gavIn(dependency), gav)
       if (found !== undefined) imports.push(found)
     }
+    const [moved] = childrenOf(childrenOf(project, 'distributionManagement')[0], 'relocation')
+    const relocation = moved && {
+      groupId: textOf(moved, 'groupId') ?? gav.groupId,
+      artifactId: textOf(moved, 'artifactId') ?? gav.artifactId,
+      version: textOf(moved, 'version') ?? gav.version,
+    }
     return {
+      relocation: await this.#filledIn(relocation, gav),
       packaging: textOf(project, 'packaging') ?? 'jar',
       parent: gavIn(childrenOf(project, 'parent')[0]),
       imports,
@@ -100,7 +109,13 @@ export class Poms {
 type Document = { readonly project: XmlElement; readonly text: string }
 
 function documentIn(bytes: Uint8Array): Document | undefined {
-  const children = ['parent', 'packaging', 'properties', 'dependencyManagement']
+  const children = [
+    'parent',
+    'packaging',
+    'properties',
+    'dependencyManagement',
+    'distributionManagement',
+  ]
   const pom = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
   return pom.ok ? { project: pom.value, text: Buffer.from(bytes).toString('latin1') } : undefined
 }

@@ -21,12 +21,17 @@ export async function record(site: string, command: readonly string[], session: 
       const sites = await sitesOf(session)
       const files = sites.ok ? sites.value.find(({ name }) => name === site)?.files : undefined
       const ended = exitCode === 0 ? '' : `The build failed (${exitCode}). `
-      const text = `${ended}${site} needs ${files ?? 'some'} files so far. Next: aether mirror export --for ${site} -o <directory>`
+      const text = `${ended}${site} needs ${files ?? 'some'} files so far. ${nextOf(site)}`
       return ok({ data: { site, files, exitCode }, text, exitCode })
     } finally {
       await rm(directory, { recursive: true, force: true })
     }
   })
+}
+
+/** What to do when files were noted for the site. */
+export function nextOf(site: string): string {
+  return `Next: aether mirror export --for ${site} -o <directory>`
 }
 
 /** Does `work` with a token whose requests are noted for the site. The token is revoked at the end. */
