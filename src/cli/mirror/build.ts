@@ -1,34 +1,52 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { decodeXml, escapeXml } from '../../maven/index.ts'
 import { mavenHome } from '../maven-central.ts'
+import { gradleScript } from './gradle-script.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>
 
 /** Through which repository a build resolves while it is recorded. */
 export type Recorded = { readonly url: string; readonly token: string }
 
-export type Command = { readonly words: readonly string[]; readonly env: Variables }
+export type Command = {
+  readonly words: readonly string[]
+  readonly env: Variables
+  /** If the command is Maven: the same for the same project, without goals. */
+  readonly maven: readonly string[] | undefined
+  /** Where Maven keeps what it has resolved. */
+  readonly localRepository: string
+}
+
+/** The id of our mirror in Maven's settings. */
+export const MIRROR_ID = 'aether-record'
 
 /**
- * Lets the command's build resolve everything through one repository, with local ones that are empty, so that it has to ask for all that
- * it uses. The user's other settings hold. `directory` is for its files, which contain the token.
+ * Lets the command's build resolve through one repository, with local ones that are empty, so that
+ * it has to ask for all that it uses. Repositories in directories and the user's other settings
+ * hold. `directory` is for its files, which contain the token; `cwd` is where the command runs.
  */
 export async function redirected(
   words: readonly string[],
   env: Variables,
   recorded: Recorded,
   directory: string,
+  cwd = '.',
 ): Promise<Command> {
   const [program = '', ...args] = words
   const isMaven = /^mvnw?d?(?:\.cmd)?$/.test(basename(program))
   const usual = env['MAVEN_ARGS']?.match(/\S+/g) ?? []
-  const maven = await mavenFlags([...(isMaven ? args : []), ...usual], env, recorded, directory)
+  const given = [...(isMaven ? args : []), ...usual, ...(await projectFlags(cwd))]
+  const localRepository = join(directory, 'repository')
+  const settings = await settingsFlags(settingsFiles(given, env, cwd), recorded, directory)
+  const maven = [...settings, `-Dmaven.repo.local=${localRepository}`]
   const gradleHome = await gradleHomeIn(directory, env, recorded)
   return {
     words: isMaven ? [program, ...maven, ...withoutReplaced(args)] : words,
+    maven: isMaven ? [program, ...maven, ...choosingProject(withoutReplaced(args))] : undefined,
+    localRepository,
     // Maven 3.9 and later read it when a script starts them.
     env: {
       ...env,
@@ -38,34 +56,53 @@ export async function redirected(
   }
 }
 
-/** The flags with which Maven uses copies of the user's settings that have our mirror instead of others. */
-async function mavenFlags(
-  args: readonly string[],
-  env: Variables,
-  recorded: Recorded,
-  directory: string,
-): Promise<readonly string[]> {
-  const home = mavenHome(env)
+/** The flags that Maven takes from the project. Those on the command line replace them. */
+async function projectFlags(cwd: string): Promise<readonly string[]> {
+  const text = await readFile(join(cwd, '.mvn', 'maven.config'), 'utf8').catch(() => '')
+  return text.replace(/^\s*#.*/gm, '').match(/\S+/g) ?? []
+}
+
+type SettingsFiles = { readonly user: string; readonly global: string }
+
+function settingsFiles(args: readonly string[], env: Variables, cwd: string): SettingsFiles {
   const user = optionIn(args, '-s', '--settings') ?? join(homeOf(env), '.m2', 'settings.xml')
   const global =
-    optionIn(args, '-gs', '--global-settings') ?? join(home ?? '', 'conf', 'settings.xml')
-  const [userCopy, globalCopy] = [join(directory, 'settings.xml'), join(directory, 'global.xml')]
-  const local = join(directory, 'repository')
-  const ours = `<mirrors><mirror><id>${MIRROR_ID}</id><mirrorOf>*</mirrorOf><url>${escapeXml(recorded.url)}</url></mirror></mirrors>`
-  await writeSecret(userCopy, withServer(withMirrors(await settingsIn(user), ours), recorded.token))
-  await writeSecret(globalCopy, withMirrors(await settingsIn(global), ''))
-  return ['-s', userCopy, '-gs', globalCopy, `-Dmaven.repo.local=${local}`]
+    optionIn(args, '-gs', '--global-settings') ?? join(mavenHome(env) ?? '', 'conf', 'settings.xml')
+  return { user: resolve(cwd, user), global: resolve(cwd, global) }
 }
 
-/** Without the user's own settings and local repository. Build servers name a filled one, with which nothing would be recorded. */
+/** The flags with which Maven uses copies of these settings with our mirror instead of others. */
+async function settingsFlags(
+  { user, global }: SettingsFiles,
+  { url, token }: Recorded,
+  directory: string,
+): Promise<readonly string[]> {
+  const [userCopy, globalCopy] = [join(directory, 'settings.xml'), join(directory, 'global.xml')]
+  // `*` would replace `file:` repositories too.
+  const mirror = `<id>${MIRROR_ID}</id><mirrorOf>external:*</mirrorOf>`
+  const ours = `<mirrors><mirror>${mirror}<url>${escapeXml(url)}</url></mirror></mirrors>`
+  await writeSecret(userCopy, withServer(withMirrors(await settingsIn(user), ours), token))
+  await writeSecret(globalCopy, withMirrors(await settingsIn(global), ''))
+  return ['-s', userCopy, '-gs', globalCopy]
+}
+
+/**
+ * Without the user's own settings, local repository and offline mode. Build servers name a filled
+ * repository, with which nothing would be recorded.
+ */
 function withoutReplaced(args: readonly string[]): readonly string[] {
   const isOption = (arg = '') => /^(?:-g?s|--(?:global-)?settings)$/.test(arg)
-  const isAssignment = (arg: string) =>
-    /^(?:--(?:global-)?settings|-Dmaven\.repo\.local)=/.test(arg)
-  return args.filter((arg, at) => !isOption(arg) && !isOption(args[at - 1]) && !isAssignment(arg))
+  const isReplaced = (arg: string) =>
+    /^(?:(?:--(?:global-)?settings|-Dmaven\.repo\.local)=|-o$|--offline$)/.test(arg)
+  return args.filter((arg, at) => !isOption(arg) && !isOption(args[at - 1]) && !isReplaced(arg))
 }
 
-const MIRROR_ID = 'aether-record'
+/** The flags that name the POM, its profiles and its properties. */
+function choosingProject(args: readonly string[]): readonly string[] {
+  const takesValue = (arg = '') => /^(?:-[fPD]|--(?:file|activate-profiles|define))$/.test(arg)
+  const hasValue = (arg: string) => /^(?:-[PD]|--(?:file|activate-profiles|define)=)/.test(arg)
+  return args.filter((arg, at) => takesValue(arg) || takesValue(args[at - 1]) || hasValue(arg))
+}
 
 const EMPTY_SETTINGS = '<settings></settings>'
 
@@ -108,44 +145,18 @@ async function gradleHomeIn(
     'wrapper',
     'gradle.properties',
     'jdks',
+    'init.gradle',
+    'init.gradle.kts',
     ...scripts.map((name) => join('init.d', name)),
   ]
   for (const name of kept.filter((each) => existsSync(join(own, each)))) {
     await symlink(join(own, name), join(home, name))
   }
-  await writeSecret(join(home, 'init.d', 'zz-aether-record.gradle'), gradleScript(recorded))
+  await writeSecret(
+    join(home, 'init.d', 'zz-aether-record.gradle'),
+    gradleScript(recorded.url, recorded.token),
+  )
   return home
-}
-
-/** Replaces all repositories of a build, wherever it declares them. */
-function gradleScript({ url, token }: Recorded): string {
-  return `def recorded = { repositories ->
-  if (repositories.findByName('aetherRecord')) return
-  repositories.all { each -> if (each.name != 'aetherRecord') repositories.remove(each) }
-  repositories.maven { each ->
-    each.name = 'aetherRecord'
-    each.url = '${url.replaceAll("'", '%27')}'
-    if (each.hasProperty('allowInsecureProtocol')) each.allowInsecureProtocol = true
-    each.credentials { username = 'record'; password = '${token}' }
-    each.authentication { basic(BasicAuthentication) }
-  }
-}
-// From Gradle 6 on, the settings may have plugins of their own.
-if (gradle.respondsTo('beforeSettings')) gradle.beforeSettings { settings ->
-  recorded(settings.pluginManagement.repositories)
-  recorded(settings.buildscript.repositories)
-}
-settingsEvaluated { settings ->
-  ['pluginManagement', 'dependencyResolutionManagement'].each { name ->
-    if (settings.hasProperty(name)) recorded(settings[name].repositories)
-  }
-}
-allprojects { project ->
-  recorded(project.buildscript.repositories)
-  // A build may forbid its projects to have any.
-  project.afterEvaluate { if (!project.repositories.isEmpty()) recorded(project.repositories) }
-}
-`
 }
 
 function optionIn(args: readonly string[], short: string, long: string): string | undefined {

@@ -1,32 +1,94 @@
-import { spawn } from 'node:child_process'
+import { type StdioOptions, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { err, ok, type Result } from '../../base/result.ts'
 import { badUsage, type Failure, refused } from '../failure.ts'
+import { plain } from '../plain.ts'
+import { Server } from '../server.ts'
 import type { Outcome, Session } from '../session.ts'
-import { redirected } from './build.ts'
+import { type Command, redirected } from './build.ts'
+import { recordBypassed } from './bypassed.ts'
 import { MIRROR, sitesOf } from './export.ts'
+import { recordWrappers } from './wrappers.ts'
 
 /** `aether mirror record site-a -- mvn verify`: exits like the build. */
 export async function record(site: string, command: readonly string[], session: Session): Outcome {
   return recording(site, session, async (token) => {
     const directory = await mkdtemp(join(tmpdir(), 'aether-record-'))
     try {
-      const url = `${session.server.url}/repository/${session.repository ?? 'public'}`
-      const { env } = session.surroundings
-      const build = await redirected(command, env, { url, token }, directory)
-      const exitCode = await run(build.words, build.env, session)
-      if (typeof exitCode !== 'number') return err(exitCode)
-      const sites = await sitesOf(session)
-      const files = sites.ok ? sites.value.find(({ name }) => name === site)?.files : undefined
-      const ended = exitCode === 0 ? '' : `The build failed (${exitCode}). `
-      const text = `${ended}${site} needs ${files ?? 'some'} files so far. ${nextOf(site)}`
-      return ok({ data: { site, files, exitCode }, text, exitCode })
+      return await recordIn(directory, { site, command, token }, session)
     } finally {
       await rm(directory, { recursive: true, force: true })
     }
   })
+}
+
+type Recording = {
+  readonly site: string
+  readonly command: readonly string[]
+  readonly token: string
+}
+
+/** Runs the build, and notes beside it what the same project needs inside. */
+async function recordIn(
+  directory: string,
+  { site, command, token }: Recording,
+  session: Session,
+): Outcome {
+  const { env, cwd, stderr } = session.surroundings
+  const repository = session.repository ?? 'public'
+  const url = `${session.server.url}/repository/${repository}`
+  const notice = (line: string) => void stderr.write(`aether: ${line}\n`)
+  const recorder = { server: new Server(session.server.url, token, notice), repository }
+  const wrappers = await recordWrappers(command[0] ?? '', cwd, recorder)
+  const forWrapper = { MVNW_REPOURL: url, MVNW_USERNAME: 'record', MVNW_PASSWORD: token }
+  const variables = { ...env, ...(wrappers.hasMaven && forWrapper) }
+  const build = await redirected(command, variables, { url, token }, directory, cwd)
+  // With `--json` stdout is for the document.
+  const stdio: StdioOptions = ['inherit', session.json ? 2 : 'inherit', 'inherit']
+  const exitCode = await run(build.words, { env: build.env, cwd, stdio })
+  if (typeof exitCode !== 'number') return err(exitCode)
+  const notes = [...wrappers.notes]
+  if (exitCode === 0) notes.push(...(await recordPlugins(build, cwd, notice)))
+  notes.push(...(await recordBypassed(build.localRepository, recorder)))
+  const sites = await sitesOf(session)
+  const files = sites.ok ? sites.value.find(({ name }) => name === site)?.files : undefined
+  if (files === 0) notes.push(NOTHING_ASKED)
+  const ended = exitCode === 0 ? '' : `The build failed (${exitCode}). `
+  const summary = `${ended}${site} needs ${files ?? 'some'} files so far. ${nextOf(site)}`
+  const text = [...notes.map(plain), summary].join('\n')
+  return ok({ data: { site, files, exitCode, notes }, text, exitCode })
+}
+
+const NOTHING_ASKED =
+  'The build has asked this server for nothing. Maven before 3.9 is recorded only if it is the command itself.'
+
+/** Plugins that nearly every project runs some time, and that `mvn verify` does not. */
+const USUAL_PLUGINS = ['clean', 'install', 'deploy']
+
+/**
+ * Lets Maven resolve these plugins in the project's versions. Their goal `help` needs the same
+ * files as their other goals, and changes nothing. Returns a line for each that failed.
+ */
+async function recordPlugins(
+  { maven, env }: Command,
+  cwd: string,
+  notice: (line: string) => void,
+): Promise<readonly string[]> {
+  if (maven === undefined) return []
+  const resolves = async (names: readonly string[]) => {
+    const goals = names.map((name) => `org.apache.maven.plugins:maven-${name}-plugin:help`)
+    return (await run([...maven, '-B', '-N', ...goals], { env, cwd, stdio: 'ignore' })) === 0
+  }
+  notice(`recording the plugins for ${USUAL_PLUGINS.join(', ')} too`)
+  if (await resolves(USUAL_PLUGINS)) return []
+  const notes: string[] = []
+  for (const name of USUAL_PLUGINS) {
+    if (await resolves([name])) continue
+    notes.push(`The plugin for mvn ${name} is not recorded: Maven could not resolve it.`)
+  }
+  return notes
 }
 
 /** What to do when files were noted for the site. */
@@ -55,18 +117,12 @@ export async function recording<T>(
   }
 }
 
-/** The exit code of the build, whose output is passed on; with `--json` to stderr. */
+/** The exit code of the program. */
 async function run(
   [program = '', ...args]: readonly string[],
-  env: Session['surroundings']['env'],
-  { json, surroundings }: Session,
+  options: Pick<Command, 'env'> & { readonly cwd: string; readonly stdio: StdioOptions },
 ): Promise<number | Failure> {
-  const output = json ? 2 : 'inherit'
-  const build = spawn(program, args, {
-    cwd: surroundings.cwd,
-    env,
-    stdio: ['inherit', output, 'inherit'],
-  })
+  const build = spawn(program, args, options)
   // Ctrl-C reaches the build too, which ends first.
   const wait = () => {}
   process.on('SIGINT', wait)

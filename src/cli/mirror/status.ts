@@ -1,7 +1,9 @@
 import { showBytes } from '../../base/quantity.ts'
-import { ok } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { RemoteSummaries, RemoteSummary } from '../../node/index.ts'
+import type { Failure } from '../failure.ts'
 import { plain } from '../plain.ts'
+import type { Server } from '../server.ts'
 import type { Outcome, Session } from '../session.ts'
 import { plainTable } from '../table.ts'
 import { MIRROR } from './export.ts'
@@ -20,6 +22,14 @@ export async function status({ server }: Session): Outcome {
     lines.push('', `Without the figures of ${names}, which did not answer: aether cluster status`)
   }
   return ok({ data: read.value, text: lines.join('\n') })
+}
+
+/** The `proxy` repositories, which anyone who may read is told. */
+export async function upstreamsOf(
+  server: Server,
+): Promise<Result<readonly RemoteSummary[], Failure>> {
+  const read = await server.askFor('GET', `${MIRROR}/remotes`, isSummaries)
+  return read.ok ? ok(read.value.remotes) : read
 }
 
 const HEADINGS = ['repository', 'state', 'hit ratio', 'files', 'size', 'requests', 'url']

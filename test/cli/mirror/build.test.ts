@@ -23,7 +23,7 @@ test('Maven keeps the settings of the user, except for mirrors and proxies', asy
   ])
   const settings = readFileSync(join(directory, 'settings.xml'), 'utf8')
   expect(settings).not.toMatch(/old|offline|proxies|<!--/)
-  expect(settings).toMatch(/<id>mine<.*<id>p<.*<mirrorOf>\*<.*public/s)
+  expect(settings).toMatch(/<id>mine<.*<id>p<.*<mirrorOf>external:\*<.*public/s)
   expect(settings).toContain('Bearer aether_secret')
 })
 
@@ -49,6 +49,18 @@ test.each([
   const settings = readFileSync(join(directory, 'settings.xml'), 'utf8')
   expect(settings).toMatch(/^\s*<settings>.*Müller/)
   expect(settings.match(/<servers/g)).toHaveLength(1)
+})
+
+test('settings that the project names hold, and further goals get only its flags', async () => {
+  const [project, directory] = [temporaryDirectory(), temporaryDirectory()]
+  mkdirSync(join(project, '.mvn'))
+  writeFileSync(join(project, '.mvn', 'maven.config'), '# ours\r\n--settings\r\nci.xml\r\n')
+  writeFileSync(join(project, 'ci.xml'), '<settings><pluginGroups/></settings>')
+  const words = 'mvn -o -f a/pom.xml -pl web -fae -Pci -D x=1 deploy'.split(' ')
+  const build = await redirected(words, { HOME: directory }, RECORDED, directory, project)
+  expect(readFileSync(join(directory, 'settings.xml'), 'utf8')).toContain('pluginGroups')
+  expect(build.words).not.toContain('-o')
+  expect(build.maven?.slice(6)).toEqual(['-f', 'a/pom.xml', '-Pci', '-D', 'x=1'])
 })
 
 test("the build's own flags hold, except for its settings and its local repository", async () => {

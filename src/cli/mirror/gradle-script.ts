@@ -1,0 +1,58 @@
+/**
+ * An init script that points all remote Maven repositories of a build at `url`, wherever they are
+ * declared. They keep their order and their filters, and those in directories stay as they are.
+ */
+export function gradleScript(url: string, token: string): string {
+  return `def address = '${url.replaceAll("'", '%27')}'
+def redirect = { repository ->
+  repository.url = address
+  if (repository.hasProperty('allowInsecureProtocol')) repository.allowInsecureProtocol = true
+  // Credentials of another kind, such as a header, could not be replaced.
+  repository.configuredCredentials = null
+  repository.credentials { username = 'record'; password = '${token}' }
+  repository.authentication.clear()
+  repository.authentication { basic(BasicAuthentication) }
+}
+def addOurs = { repositories, name -> repositories.maven { it.name = name; redirect(it) } }
+def warned = [] as Set
+def visit = { repositories, repository ->
+  def url = repository.hasProperty('url') ? repository.url : null
+  if (repository.getClass().name.contains('MavenLocal')) {
+    // The build would find files there without asking for them.
+    repositories.remove(repository)
+    addOurs(repositories, 'aetherRecord')
+  } else if (url == null || url.scheme == 'file') {
+    return
+  } else if (repository instanceof MavenArtifactRepository) {
+    redirect(repository)
+  } else if (warned.add(url)) {
+    logger.error("aether: what comes from the Ivy repository '\${repository.name}' is not recorded")
+  }
+}
+def record = { repositories -> repositories.all { visit(repositories, it) } }
+// A build that names no repository for plugins gets them from Gradle's portal.
+def recordPlugins = { repositories ->
+  def standIn = repositories.isEmpty() ? addOurs(repositories, 'aetherPlugins') : null
+  repositories.all { if (standIn != null && !it.is(standIn)) repositories.remove(standIn) }
+  record(repositories)
+}
+// From Gradle 6 on, the settings may have plugins of their own.
+def isEarly = gradle.respondsTo('beforeSettings')
+if (isEarly) gradle.beforeSettings { settings ->
+  recordPlugins(settings.pluginManagement.repositories)
+  record(settings.buildscript.repositories)
+}
+settingsEvaluated { settings ->
+  if (!isEarly) recordPlugins(settings.pluginManagement.repositories)
+  if (settings.hasProperty('dependencyResolutionManagement')) {
+    record(settings.dependencyResolutionManagement.repositories)
+  }
+}
+allprojects { project ->
+  record(project.buildscript.repositories)
+  record(project.repositories)
+  // A repository may get its address after it was added.
+  project.afterEvaluate { project.repositories.toList().each { visit(project.repositories, it) } }
+}
+`
+}
