@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { Client, detailOf, hex, noise } from './client.ts'
@@ -12,7 +12,8 @@ let upstream: Upstream
 let server: Server
 let client: Client
 
-beforeAll(async () => {
+// A node remembers how its upstream has answered, so each test has its own.
+beforeEach(async () => {
   upstream = await Upstream.start()
   const cwd = temporaryDirectory()
   const settings = `
@@ -27,7 +28,7 @@ beforeAll(async () => {
   client = new Client(server)
 })
 
-afterAll(async () => {
+afterEach(async () => {
   client.close()
   await server.stop()
   await upstream.close()
@@ -58,9 +59,12 @@ test('fetches a jar once for 64 clients, and serves it when the remote is gone',
 })
 
 test('lists what is here without asking', async () => {
+  upstream.answer(JAR, { body: jar, headers: { 'X-Checksum-SHA1': hex('sha1', jar) } })
+  await client.get(`public/${JAR}`)
   const before = upstream.requests.length
-  const listing = await client.get('central/org/lib/lib/1.0/')
-  expect(listing.body.toString()).toContain('lib-1.0.jar')
+  // The client has the file a moment before it is recorded.
+  const listing = async () => (await client.get('central/org/lib/lib/1.0/')).body.toString()
+  await expect.poll(listing).toContain('lib-1.0.jar')
   expect((await client.get('public/org/lib/lib/')).status).toBe(200)
   expect(upstream.requests.length).toBe(before)
 })

@@ -61,9 +61,13 @@ export default {
 describe('the host of a JavaScript slice', () => {
   let instance: Instance
 
-  beforeAll(async () => {
+  async function start(): Promise<Instance> {
     const jar = await moduleJar(SOURCE, [['parts/greeting.mjs', `export const greeting = 'hello'`]])
-    instance = await Instance.start(await prepared(jar, { config: { colour: 'blue' } }))
+    return Instance.start(await prepared(jar, { config: { colour: 'blue' } }))
+  }
+
+  beforeAll(async () => {
+    instance = await start()
   })
   afterAll(() => instance.stop())
 
@@ -124,8 +128,8 @@ describe('the host of a JavaScript slice', () => {
       expect(answer.status).toBe(500)
       expect(await answer.text()).toBe('Internal Server Error\n')
     }
-    expect(instance.output).toContain('the database is away')
-    expect(instance.output).toContain('gave nothing, not a Response')
+    await expect.poll(() => instance.output).toContain('the database is away')
+    await expect.poll(() => instance.output).toContain('gave nothing, not a Response')
   })
 
   it('breaks an answer off when its body fails, and tells the client nothing of it', async () => {
@@ -156,11 +160,12 @@ describe('the host of a JavaScript slice', () => {
       export default () => { writeFileSync('/etc/aether-test', 'x'); return new Response('written') }`
     const other = await Instance.start(await prepared(await moduleJar(source)))
     expect((await fetch(other.url)).status).toBe(500)
-    expect(other.output).toContain('Use --allow-fs-write')
+    await expect.poll(() => other.output).toContain('Use --allow-fs-write')
     expect(await other.stop()).toBe(0)
   })
 
   it('answers what is under way when it is to end, then stops the slice', async () => {
+    const instance = await start()
     const slow = fetch(`${instance.url}/slow`)
     await fetch(instance.url)
     const ended = instance.stop()

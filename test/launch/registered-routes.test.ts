@@ -66,13 +66,21 @@ describe('routes of an instance', () => {
     socket.write(`${head}Content-Length: 9\r\n\r\n"half`)
     await sleep(200)
     socket.destroy()
+    const logged = instance.output.length
     await fetch(`${instance.url}/broken`)
-    await expect.poll(() => instance.output).toMatch(/GET \/broken.*GET \/broken/s)
+    await expect.poll(() => instance.output.slice(logged)).toContain('GET /broken')
     expect(instance.output).not.toContain('PUT /limited')
   })
 
   it('are told to the node as one list, and again with each change and after a restart', async () => {
-    const [first = [], ...changes] = desk.lists
+    const [first = []] = desk.lists
+    await expect.poll(() => desk.lists.at(-1)).toEqual(first)
+    const before = desk.lists.length
+    await fetch(`${instance.url}/late-route`, { method: 'PUT' })
+    await expect.poll(() => desk.lists.length).toBe(before + 1)
+    await fetch(`${instance.url}/late-route`, { method: 'DELETE' })
+    await expect.poll(() => desk.lists.length).toBe(before + 2)
+    const changes = desk.lists.slice(before)
     expect(first).toContainEqual({ method: 'PUT', path: '/limited', bodyBytesMax: 1_024 })
     expect(first).toContainEqual({ method: 'GET', path: '/slow', timeoutMs: 100 })
     expect(first).toContainEqual({ method: 'GET', path: '/items/new', host: 'shop.example' })
@@ -80,7 +88,7 @@ describe('routes of an instance', () => {
     const { port } = desk
     await desk.close()
     await desk.open(port)
-    await expect.poll(() => desk.lists.slice(3)).toEqual([first])
+    await expect.poll(() => desk.lists.slice(before + 2)).toEqual([first])
   })
 })
 

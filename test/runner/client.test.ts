@@ -179,9 +179,11 @@ test('kills what takes more memory than it may, with its children, and says so',
 
 test('holds up no program that floods its log, and takes no memory for it', async () => {
   const { runner, until, directory } = await connectNode()
-  const flood = 'yes 0123456789012345678901234567890123456789 | head -c 100000000; echo; echo end'
-  runner.run([script('a.b.1', '', { command: '/bin/sh', args: ['-c', `${flood}; exec sleep 9`] })])
-  const last = async () => (await readLog(logDirectory(directory, 'a.b.1'), 3)).map(said)
+  const flood = 'yes 0123456789012345678901234567890123456789 | head -c 100000000; echo'
+  // Lines right after the flood may be dropped with it.
+  const end = 'for i in $(seq 20); do echo end; sleep 0.2; done; exec sleep 99'
+  runner.run([script('a.b.1', '', { command: '/bin/sh', args: ['-c', `${flood}; ${end}`] })])
+  const last = async () => (await readLog(logDirectory(directory, 'a.b.1'), 30)).map(said)
   await expect.poll(last).toContainEqual(expect.stringMatching(/^\d+ KB of output were dropped/))
   await expect.poll(last).toContain('end')
   await until('a.b.1', { state: 'starting' })

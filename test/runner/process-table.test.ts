@@ -14,10 +14,10 @@ test('lists the same with and without /proc', async () => {
   const [here] = (await listProcesses()).filter(isIt)
   expect(here).toMatchObject({ parent: process.pid })
 
-  vi.resetModules()
   vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin')
   onTestFinished(() => void vi.restoreAllMocks())
-  const elsewhere = await import('../../src/runner/process-table.process.ts')
+  // The query makes Node load the module again.
+  const elsewhere = await import(`../../src/runner/process-table.process.ts?${process.platform}`)
   const [there] = (await elsewhere.listProcesses()).filter(isIt)
   expect(there).toMatchObject({ parent: process.pid, group: here?.group })
   expect(there?.start).toMatch(/^\w{3} \w{3} \d+ \d\d:\d\d:\d\d \d{4}$/)

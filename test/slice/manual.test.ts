@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -7,7 +7,8 @@ const ROOT = join(import.meta.dirname, '../..')
 
 test('the examples in the manual work as they stand there', async () => {
   // Inside the checkout, where `aether/slice` is found as in a project that depends on it.
-  const directory = mkdtempSync(join(ROOT, 'node_modules/.manual-'))
+  mkdirSync(join(ROOT, '.aether'), { recursive: true })
+  const directory = mkdtempSync(join(ROOT, '.aether/manual-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const page = readFileSync(join(ROOT, 'docs/slices.md'), 'utf8')
   const files = [...page.matchAll(/^```ts\n\/\/ (\S+)\n([\s\S]*?)^```/gm)]

@@ -223,9 +223,11 @@ test('a write that only the last replica has outlives the primary', async () => 
 })
 
 test('a copy takes nothing more from its leader once the next one has asked for its history', async () => {
-  circle = await new Circle().start('a')
+  circle = await new Circle().start('a', 'b')
   await circle.settled()
-  const leaders = [circle.client('a'), circle.client('a')] as const
+  // The real leader would take the cache over as soon as it has a copy.
+  const [, copy = ''] = circle.holdersOf('shop/0', 2)
+  const leaders = [circle.client(copy), circle.client(copy)] as const
   for (const leader of leaders) {
     const question = (await leader.ask('aether.peer')).split(' ')[1] ?? ''
     await leader.ask('aether.peer', proofOf(SECRET, question))

@@ -71,6 +71,11 @@ test('a rate limiter counts within its window', async () => {
   expect(await client.ask('eval', LIMIT, '1', 'f', '1', '5')).toBe('*2 :1 :5000')
 })
 
+test('a script reads the time of the caches', async () => {
+  place.nowMs = 2_005_000
+  expect(await client.ask('eval', "return redis.call('TIME')", '0')).toBe('*2 $4 2005 $1 0')
+})
+
 test.each([
   ['local t = {} for i = 3, 1, -1 do table.insert(t, i) end return t', '*3 :3 :2 :1'],
   ['local n = 0 while n < 5 do n = n + 1 if n == 3 then break end end return n', ':3'],
@@ -81,7 +86,6 @@ test.each([
   ["return ('a'..1 ..'b'):upper() .. #'xyz' .. tostring(2^3 % 5)", '$5 A1B33'],
   ["return {1, 'x', true, false, nil, 3}", '*4 :1 $1 x :1 $-1'],
   ['return redis.pcall("nix").err', "$53 ERR unknown command 'nix', with args beginning with:"],
-  ["return redis.call('TIME')", '*2 $4 1005 $1 0'],
   ['return redis.status_reply("FINE")', '+FINE'],
   ['return cjson.decode(ARGV[1] or "[1,null]")', '*2 :1 $-1'],
   ['local a = {} a[1] = a return {1, a}', '-ERR stack overflow'],

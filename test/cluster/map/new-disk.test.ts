@@ -65,6 +65,7 @@ test('a disk that a partition grows to bears witness, though it hears of that la
 })
 
 test('a new disk that is asked before it knows the table fetches as soon as it does', () => {
+  setUp('strong')
   elect(a, 2)
   settle()
   write(a, 'w', put('x'))
