@@ -162,7 +162,8 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
       'bring all artifacts of another server, or of Maven on this machine, over: from its files or its URL',
     )
     .option('--dry-run', 'only say which files would go to which repository')
-    .action((from: string, flags: { dryRun?: boolean }) =>
+    .option('--as-cached', 'take files that an upstream has too as cached, not as deployed')
+    .action((from: string, flags: { dryRun?: boolean; asCached?: boolean }) =>
       run(async (session) =>
         (await import('./import/command.ts')).importFrom(from, flags, session),
       ),

@@ -1,14 +1,18 @@
 import { stat } from 'node:fs/promises'
-import { basename, resolve } from 'node:path'
+import { basename, resolve, sep } from 'node:path'
 import { err, ok, type Result } from '../../base/result.ts'
 import { METADATA_FILE } from '../../maven/index.ts'
 import { type Failure, fileFailure, refused } from '../failure.ts'
+import { upstreamsOf } from '../mirror/status.ts'
 import type { Outcome, Session } from '../session.ts'
 import { findBeginnings } from './beginning.ts'
+import { Copies } from './copies.ts'
 import { DirectoryTree } from './directory.ts'
+import { filesOfCache, gradleCacheIn } from './gradle-cache.ts'
+import { isIvyCache } from './ivy-cache.ts'
 import { ListingTree } from './listing.ts'
 import { blobStoresIn, blobsIn } from './nexus.ts'
-import { ImportReport } from './report.ts'
+import { type ImportFlags, ImportReport } from './report.ts'
 import type { Finding, Source, SourceFile } from './source.ts'
 import { type Known, Targets, USUAL } from './target.ts'
 import { type FileTree, filesBelow, type Position } from './tree.ts'
@@ -18,30 +22,51 @@ import { ImportUpload, type Taken } from './upload.ts'
 const UPLOADS_MAX = 64
 
 /** `aether import <directory or URL>`: brings the repositories of another server, or of Maven on this machine, to this one. */
-export async function importFrom(
-  from: string,
-  { dryRun: isTrial = false }: { readonly dryRun?: boolean },
-  session: Session,
-): Outcome {
+export async function importFrom(from: string, flags: ImportFlags, session: Session): Outcome {
+  const { server, repository } = session
   const source = await sourceAt(from, session)
   if (!source.ok) return source
   const known = await repositoriesOf(session)
   if (!known.ok) return known
-  const targets = new Targets(known.value, session.repository, source.value.isSingle)
-  const report = new ImportReport(from, source.value, session)
-  if (isTrial) {
-    const plan = async (file: SourceFile) => ok(planOf(file, targets))
-    return report.end(await takeAll(source.value.findings, plan, report), 'are to come')
+  const proxies = await proxiesOf(known.value, session)
+  const asCached = flags.asCached === true
+  const isOfCopies = asCached || (source.value.kind === GRADLE && repository === undefined)
+  if (isOfCopies && known.value === USUAL && proxies.length > 0) {
+    return err(
+      refused('only an administrator may import cached files', 'Name a token with --token.'),
+    )
   }
-  const small = session.server.smallUploads(UPLOADS_MAX)
-  const upload = new ImportUpload(session.server, small, targets)
+  if (asCached && proxies.length === 0) {
+    return err(refused('the server has no repository for cached files', 'aether repo add central'))
+  }
+  const targets = new Targets(known.value, repository, source.value.isSingle)
+  const copies = new Copies({
+    server,
+    targets,
+    proxies,
+    asCached,
+    isNamed: repository !== undefined,
+  })
+  const report = new ImportReport(from, source.value, session)
+  const small = server.smallUploads(UPLOADS_MAX)
+  const upload = new ImportUpload(server, small, targets)
+  const take = async (found: SourceFile): Promise<Result<Taken, Failure>> => {
+    const sorted = await copies.sort(found)
+    if (flags.dryRun) return ok(planOf(sorted.file, targets))
+    const taken = await upload.take(sorted.file)
+    if (!taken.ok || 'missing' in taken.value) return taken
+    const removed = await copies.removeEarlier(sorted)
+    return removed.ok ? taken : removed
+  }
   try {
-    const take = (file: SourceFile) => upload.take(file)
-    return report.end(await takeAll(source.value.findings, take, report), 'are new')
+    const failure = await takeAll(source.value.findings, take, report)
+    return report.end(failure, copies.hidden(), flags)
   } finally {
     small.close()
   }
 }
+
+const GRADLE = "Gradle's cache"
 
 /** Recognises what is there. */
 async function sourceAt(from: string, { surroundings }: Session): Promise<Result<Source, Failure>> {
@@ -65,6 +90,12 @@ async function sourceAt(from: string, { surroundings }: Session): Promise<Result
   const stores = await blobStoresIn(tree)
   if (stores.length > 0)
     return ok({ kind: 'blobs of Nexus', isSingle: false, findings: blobsIn(tree, stores) })
+  const cache = await gradleCacheIn(tree, directory.split(sep))
+  if (cache) return ok({ kind: GRADLE, isSingle: true, findings: filesOfCache(tree, cache) })
+  if (await isIvyCache(tree)) {
+    const next = 'Run the build through the server instead: it keeps what it fetches.'
+    return err(refused(`${from} is Ivy's cache, which does not have Maven's layout`, next))
+  }
   return ok(await repositoriesIn(tree, directory))
 }
 
@@ -96,6 +127,13 @@ async function repositoriesOf({ server }: Session): Promise<Result<readonly Know
   return statusCode === 401 || statusCode === 403 ? ok(USUAL) : listed
 }
 
+/** The names of the `proxy` repositories, `central` first: it has most of what others have. */
+async function proxiesOf(known: readonly Known[], { server }: Session): Promise<readonly string[]> {
+  const listed = known === USUAL ? await upstreamsOf(server) : ok(known)
+  const names = (listed.ok ? listed.value : []).filter(({ url }) => url).map(({ name }) => name)
+  return names.toSorted((a, b) => Number(b === 'central') - Number(a === 'central'))
+}
+
 function isRepositoryList(value: unknown): value is { readonly repositories: readonly Known[] } {
   return typeof value === 'object' && value !== null && 'repositories' in value
 }
@@ -123,7 +161,8 @@ async function takeAll(
   for await (const finding of findings) {
     if (failure !== undefined) break
     if (!('path' in finding)) {
-      report.add(finding, { missing: finding.why })
+      if ('skipped' in finding) report.skip(finding)
+      else report.add(finding, { missing: finding.why })
       continue
     }
     const isMetadata = finding.path.endsWith(METADATA_FILE)

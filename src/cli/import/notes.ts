@@ -17,7 +17,9 @@ const NOTES: ReadonlySet<string> = new Set([
   ...['.DS_Store', 'Thumbs.db', 'desktop.ini'],
 ])
 
-const NOTE = /\.(?:lastUpdated|artifactory-metadata|part|part\.lock|tmp)$/
+/** Coursier's are hidden files such as `.lib-1.0.jar__sha1` and `.lib-1.0.pom.checked`. */
+const NOTE =
+  /\.(?:lastUpdated|artifactory-metadata|part|part\.lock|tmp)$|^\..+(?:__\w+|\.(?:checked|computed|error))$/
 
 /** The lines for a directory's files are short; the largest directories have some thousand. */
 const TRACKER_BYTES_MAX = 4 * 1_024 * 1_024

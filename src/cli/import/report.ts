@@ -4,11 +4,14 @@ import { plain } from '../plain.ts'
 import { megabytes, Progress } from '../progress.ts'
 import type { Report, Session } from '../session.ts'
 import { table } from '../table.ts'
-import type { Source } from './source.ts'
+import type { Hidden } from './copies.ts'
+import type { Skipped, Source } from './source.ts'
 import type { Taken } from './upload.ts'
 
 /** The JSON document lists no more; all are on stderr. */
 const LISTED_MAX = 10_000
+
+export type ImportFlags = { readonly dryRun?: boolean; readonly asCached?: boolean }
 
 type Count = { files: number; newFiles: number; bytes: number }
 
@@ -24,6 +27,7 @@ export class ImportReport {
   readonly #counts = new Map<string, Count>()
   readonly #groups = new Map<string, Group>()
   readonly #missing: { readonly file: string; readonly why: string }[] = []
+  readonly #skipped = new Map<string, number>()
   #files = 0
   #missingFiles = 0
   #bytes = 0
@@ -50,8 +54,12 @@ export class ImportReport {
     this.#progress.show(this.#bytes, `${this.#files} files`)
   }
 
-  /** `failure` is what ended it early; `newText` says of files what is special about the new ones. */
-  end(failure: Failure | undefined, newText: string): Result<Report, Failure> {
+  skip({ skipped: why }: Skipped): void {
+    this.#skipped.set(why, (this.#skipped.get(why) ?? 0) + 1)
+  }
+
+  /** `failure` is what ended it early. */
+  end(failure: Failure | undefined, hidden: Hidden, flags: ImportFlags): Result<Report, Failure> {
     this.#progress.end()
     const data = {
       from: this.#from,
@@ -61,8 +69,12 @@ export class ImportReport {
       missing: this.#missing,
       leftOut: [...this.#groups].map(([why, { files, next }]) => ({ why, files, next })),
       others: this.#source.others ?? [],
+      skipped: [...this.#skipped].map(([why, files]) => ({ why, files })),
+      hidden: hidden.artifacts,
+      unchecked: hidden.unchecked,
     }
-    const lines = this.#lines(newText)
+    const counts = this.#lines(flags.dryRun ? 'are to come' : 'are new')
+    const lines = [...counts, ...warningsOf(hidden, this.#command(), flags).map(plain)]
     if (failure !== undefined) {
       const message = `the import ended early: ${failure.message}`
       return err({ ...failure, message, lines, next: failure.next ?? REPEAT, data })
@@ -70,6 +82,14 @@ export class ImportReport {
     if (this.#missingFiles === 0) return ok({ data, text: lines.join('\n') })
     const message = `${this.#missingFiles} of ${this.#files} files are missing on the server`
     return err({ kind: 'refused', message, lines, next: REPEAT, data })
+  }
+
+  /** This import as it is typed. */
+  #command(): string {
+    const from = this.#from
+    const quoted = /^[\w./:-]+$/.test(from) ? from : `'${from.replaceAll("'", "'\\''")}'`
+    const { repository } = this.#session
+    return `aether import ${quoted}${repository === undefined ? '' : ` --repository ${repository}`}`
   }
 
   #miss(place: string, { missing: why, next }: Extract<Taken, { missing: string }>): void {
@@ -101,9 +121,34 @@ export class ImportReport {
       `${this.#from} has ${kind}.`,
       ...table(rows.toSorted()).map((row) => `  ${row}`),
       ...(others.length === 0 ? [] : [`Left alone, since no repository: ${others.join(', ')}`]),
+      ...[...this.#skipped].map(([why, files]) => `${files} files are skipped: ${why}`),
       ...groups,
     ].map(plain)
   }
+}
+
+/** As many names as one reads; the JSON document has all. */
+const NAMES_MAX = 10
+
+function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
+  const some = (names: readonly string[]) => [
+    ...names.slice(0, NAMES_MAX).map((name) => `  ${name}`),
+    ...(names.length > NAMES_MAX ? [`  and ${names.length - NAMES_MAX} more`] : []),
+  ]
+  const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
+  const lines = [...byUpstream].flatMap(([name, artifacts]) => [
+    `Warning: ${name} has these artifacts too. Deployed here, they hide its other versions of them:`,
+    ...some(artifacts.map(({ artifact }) => artifact)),
+  ])
+  if (asCached && lines.length > 0) lines.push('They have files that are no copies.')
+  const { repositories, groups } = hidden.unchecked
+  if (groups.length > 0) {
+    const names = repositories.join(' and ')
+    const risk = 'Copies in these groups would hide its other versions:'
+    lines.push(`Warning: ${names} could not be asked what it has. ${risk}`, ...some(groups))
+  }
+  if (lines.length === 0 || (asCached && groups.length === 0)) return lines
+  return [...lines, `To take copies as cached files instead: ${command} --as-cached`]
 }
 
 const REPEAT = 'Repeat the command when the causes are mended: it goes on where it ended.'

@@ -11,7 +11,7 @@ export type Source = {
   readonly others?: readonly string[]
 }
 
-export type Finding = SourceFile | LeftOut
+export type Finding = SourceFile | LeftOut | Skipped
 
 /** A file of a repository elsewhere. */
 export type SourceFile = {
@@ -25,8 +25,11 @@ export type SourceFile = {
   open(): Promise<Opened>
 }
 
-/** How a file came to where it is: deployed or installed there, fetched from the remote repository of that name, or not known. */
-export type Origin = 'deployed' | Remote | undefined
+/**
+ * How a file came to where it is: deployed or installed there, fetched from the remote repository
+ * of that name or from one that is not named, or not known.
+ */
+export type Origin = 'deployed' | Remote | 'fetched' | undefined
 
 export type Remote = { readonly remote: string; readonly url?: string }
 
@@ -39,6 +42,9 @@ export type Opened = {
 }
 
 export type KnownSum = { readonly algorithm: ChecksumAlgorithm; readonly value: string }
+
+/** A file that is of no use in a repository. `skipped` is a clause about all of its kind. */
+export type Skipped = { readonly place: string; readonly skipped: string }
 
 /** A file or directory that cannot be imported. */
 export type LeftOut = { readonly place: string; readonly why: string }

@@ -41,6 +41,11 @@ export class Targets {
     this.#isSingle = isSingle
   }
 
+  /** The names of the hosted repositories. */
+  hosted(): readonly string[] {
+    return this.#known.filter(({ type }) => type === 'hosted').map(({ name }) => name)
+  }
+
   /** `versions` are those that a metadata file names. */
   of({ path, repository, origin }: SourceFile, versions: readonly string[] = []): Target {
     if (typeof origin === 'object') return this.#copyOf(origin)
@@ -76,6 +81,7 @@ export class Targets {
     const proxies = this.#known.filter(({ type }) => type === 'proxy')
     const found =
       proxies.find((each) => url !== undefined && isSameAddress(each.url, url)) ??
+      proxies.find(({ name }) => name === remote) ??
       proxies.find(({ name }) => plainName(name) === plain)
     if (found !== undefined) return copyIn(found)
     if (this.#named?.type === 'proxy') return copyIn(this.#named)

@@ -6,22 +6,25 @@ import type { AddressInfo } from 'node:net'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type Server, startServer } from '../../fixture/server.ts'
+import { Upstream } from '../../fixture/upstream.ts'
 import { Client } from '../../http/client.ts'
 import { aether, temporaryDirectory } from '../fixture.ts'
 
 let server: Server
 let client: Client
+let central: Upstream
 
 beforeAll(async () => {
   server = await startServer()
   client = new Client(server)
-  // A port on which nobody answers: nothing may be fetched.
-  await run('repo', 'add', 'central', '--url', 'http://127.0.0.1:9/maven2')
+  // It has nothing: what builds get was imported.
+  central = await Upstream.start()
+  await run('repo', 'add', 'central', '--url', central.url)
 })
 
 afterAll(async () => {
   client.close()
-  await server.stop()
+  await Promise.all([server.stop(), central.close()])
 })
 
 function run(...args: readonly string[]) {
