@@ -119,8 +119,12 @@ export const SERVICE_OWNER = '(platform)'
 const SERVICE_BYTES = 512 * 1_024 * 1_024
 const SERVICE_START_MS = 30_000
 
-/** How long an instance outlives its node, which falls silent when another one may take over. */
-export function leaseMsOf({ slice }: Task): number {
+/**
+ * How long an instance outlives its node, which falls silent when another one may take over.
+ * Undefined for the caches: they stop answering by themselves, and may hold the last copy.
+ */
+export function leaseMsOf({ blueprint, slice }: Task): number | undefined {
+  if (blueprint === SERVICE_OWNER && slice.name === CACHING) return undefined
   return slice.isSingleton ? SINGLETON_LEASE_MS : LEASE_MS
 }
 
