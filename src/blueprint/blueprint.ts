@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import { sliceNameOf } from './artifact.ts'
+import { type CacheConfigs, readCaches } from './caches.ts'
 import { DurationOrZero } from './quantities.ts'
 import { type Route, RouteSettings, routeOf } from './route.ts'
 import { routeKey } from './route-pattern.ts'
@@ -14,6 +15,8 @@ export type Blueprint = {
   readonly routes: readonly Route[]
   /** How long instances stay healthy before this version is good; see `minHealthyMsOf`. */
   readonly minHealthyMs?: number | undefined
+  /** What `[caches]` sets. */
+  readonly caches?: CacheConfigs | undefined
 }
 
 /** The blueprint's `min_healthy_time`, or the default. */
@@ -78,6 +81,7 @@ const File = z.strictObject({
   }),
   slices: z.record(z.string(), SliceSettings),
   routing: z.record(z.string(), RouteSettings).default({}),
+  caches: z.record(z.string(), z.unknown()).default({}),
 })
 
 export { File as BlueprintFile }
@@ -94,7 +98,10 @@ export function readBlueprint(file: z.output<typeof File>): {
     routeTo(key, target, file, sound),
   )
   const requirements = requires.map((text, at) => requirementOf(text, at))
+  const hasCaching = requirements.some((it) => isSound(it) && it.service === 'caching')
+  const { caches, faults: cacheFaults } = readCaches(file.caches, hasCaching)
   const faults = [
+    ...cacheFaults,
     ...slices,
     ...sound.flatMap(contradictionsIn),
     ...routes,
@@ -108,6 +115,7 @@ export function readBlueprint(file: z.output<typeof File>): {
     slices: sound,
     routes: routes.filter(isSound),
     minHealthyMs: minHealthyTime,
+    caches,
   }
   return { blueprint, faults }
 }

@@ -1,10 +1,11 @@
 import { type Blueprint, minHealthyMsOf, type SliceWish } from './blueprint.ts'
+import type { CacheConfig, CacheConfigs } from './caches.ts'
 import type { Route } from './route.ts'
 import { routeText } from './route-pattern.ts'
 
 /** The tables of a file that means the same as the blueprint, with all defaults written out. */
 export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>> {
-  const { name, requires, slices, routes } = blueprint
+  const { name, requires, slices, routes, caches } = blueprint
   return {
     blueprint: {
       name,
@@ -13,6 +14,7 @@ export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>>
     },
     slices: Object.fromEntries(slices.map((slice) => [slice.artifact, settingsOf(slice)])),
     routing: Object.fromEntries(routes.map((route) => [routeText(route), targetOf(route)])),
+    ...(caches && { caches: cacheTablesOf(caches) }),
   }
 }
 
@@ -20,7 +22,7 @@ function settingsOf(slice: SliceWish): object {
   const { memoryBytes, health, healthPort, env, args, config } = slice
   return {
     instances: slice.instances,
-    memory: memoryBytes % MEGABYTE === 0 ? `${memoryBytes / MEGABYTE}MB` : memoryBytes,
+    memory: sizeText(memoryBytes),
     health: healthPort === undefined ? health : `${healthPort}:${health}`,
     start_timeout: durationText(slice.startTimeoutMs),
     java: slice.java,
@@ -34,6 +36,29 @@ function settingsOf(slice: SliceWish): object {
     files: slice.files,
     config: unlessEmpty(config),
   }
+}
+
+function cacheTablesOf({ '*': databases = {}, ...named }: CacheConfigs): object {
+  const tables = Object.entries(named).map(([name, config]) => [name, cacheSettingsOf(config)])
+  return { ...cacheSettingsOf(databases), ...Object.fromEntries(tables) }
+}
+
+/** Without defaults: what the blueprint leaves out, a slice may set. */
+function cacheSettingsOf(config: CacheConfig): object {
+  const { defaultTtlMs, bytesMax } = config
+  return {
+    replicas: config.replicas,
+    write_quorum: config.writeQuorum,
+    default_ttl: defaultTtlMs && durationText(defaultTtlMs),
+    eviction: config.eviction,
+    engine: config.engine,
+    max_bytes: bytesMax && sizeText(bytesMax),
+    max_entries: config.entriesMax,
+  }
+}
+
+function sizeText(bytes: number): string | number {
+  return bytes % MEGABYTE === 0 ? `${bytes / MEGABYTE}MB` : bytes
 }
 
 function targetOf({ slice, call, keepsPrefix }: Route): string | object {

@@ -1,3 +1,5 @@
+import { isDatabase, spaceOf } from './settings.ts'
+
 /**
  * Which processes hold which caches, as it was committed. A cache has a place among the rows by its name, and its replicas are the first
  * of that row, the primary before the others.
@@ -10,6 +12,11 @@ export type CacheTable = {
   readonly rows: readonly string[]
   /** Whither the caches are on their way: these hold them too, and lead when all are complete. */
   readonly target?: readonly string[] | undefined
+  /**
+   * All databases of a blueprint have the row of its first one, so that one process can answer for
+   * them as one Redis. Absent while a member is of a version that gives each its own.
+   */
+  readonly colocatesDatabases?: true | undefined
 }
 
 /** The process of the caches on a node. Another `boot` is another process, without the entries of the one before. */
@@ -24,6 +31,8 @@ export type CachesReport = {
   readonly settled: number
   /** The nodes whose processes it reaches. */
   readonly reached: readonly string[]
+  /** It knows tables with `colocatesDatabases`. */
+  readonly canColocate?: true | undefined
 }
 
 /** More replicas than this protect from nothing that happens. */
@@ -31,11 +40,16 @@ export const REPLICAS_MAX = 5
 
 /** The nodes that hold a cache, the primary first. */
 export function holdersOf(table: CacheTable, name: string, replicas: number): readonly string[] {
-  const place = placeOf(name, table.rows.length)
+  const place = placeOf(unitOf(table, name), table.rows.length)
   const own = table.rows[place]?.slice(0, replicas) ?? ''
   const next = table.target?.[place]?.slice(0, replicas) ?? ''
   const places = new Set([...own, ...next].map((letter) => Number.parseInt(letter, 36)))
   return [...places].map((at) => table.members[at]?.node ?? '')
+}
+
+/** The name that stands for all caches that are placed and taken over together with this one. */
+export function unitOf(table: CacheTable, name: string): string {
+  return table.colocatesDatabases && isDatabase(name) ? `${spaceOf(name)}/0` : name
 }
 
 /** FNV-1a. */

@@ -1,7 +1,8 @@
 import { Memory, type MemoryOptions } from './memory/index.ts'
 import { type KeyEvents, NamedCache } from './named-cache.ts'
 import { type Journal, JournaledCache } from './persistent/index.ts'
-import { areSameSettings, type CacheSettings, isDatabase, PLAIN } from './settings.ts'
+import { areSameSettings, type CacheSettings, type CacheUse, isDatabase } from './settings.ts'
+import { type Opened, SettingsRegistry } from './settings-registry.ts'
 import { UndoLog } from './undo-log.ts'
 
 /** Where persistent caches write their changes. */
@@ -9,6 +10,8 @@ export type Journals = {
   /** The same one for the same name, until it is deleted. `cache` answers when there are changes. */
   open(name: string, cache: () => NamedCache | undefined): Journal
   delete(name: string): void
+  /** Keeps what any cache was opened with for the next process. */
+  saveSettings(name: string, opened: Opened): void
 }
 
 export type CachesOptions = MemoryOptions & {
@@ -23,6 +26,7 @@ export class Caches {
   readonly #memory: Memory
   readonly #journals: Journals | undefined
   events: KeyEvents = { isHeard: () => false, publish: () => {} }
+  readonly registry = new SettingsRegistry()
   readonly undo = new UndoLog()
   readonly #all = new Map<string, NamedCache>()
 
@@ -70,10 +74,29 @@ export class Caches {
     cache.changes?.configured()
   }
 
+  /** Gives a cache that this process leads the settings that it should have. */
+  applySettings(cache: NamedCache): void {
+    const { registry } = this
+    cache.uses = registry.opened.get(cache.name)?.uses ?? cache.uses
+    if (!registry.isOrphaned(cache.name)) this.configure(cache, registry.settingsOf(cache.name))
+  }
+
+  /** Remembers what a cache was opened with, unless something later is known. */
+  learn(name: string, opened: Opened): void {
+    if (this.registry.learn(name, opened)) this.#journals?.saveSettings(name, opened)
+  }
+
+  /** The same from the copy or file of a cache, which is all that older programs have. */
+  learnFromUses(name: string, uses: readonly CacheUse[]): void {
+    const settings = uses.at(-1)?.settings
+    if (settings !== undefined) this.learn(name, { settings, uses, version: 0 })
+  }
+
   /** The cache of that name, which is made with these settings if there is none. */
-  open(name: string, settings: CacheSettings = PLAIN): NamedCache {
+  open(name: string, given?: CacheSettings): NamedCache {
     const known = this.#all.get(name)
     if (known !== undefined) return known
+    const settings = given ?? this.registry.settingsOf(name)
     const engine = new JournaledCache(this.#memory, settings, isDatabase(name))
     const cache = new NamedCache(name, settings, engine, this)
     this.#all.set(name, cache)

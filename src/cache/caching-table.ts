@@ -1,9 +1,12 @@
 import type { CacheTable } from './cache-table.ts'
+import type { DeclaredCaches } from './settings-registry.ts'
 
 /** What the node tells the process of its caches, again after each change. */
 export type CachingTable = {
   readonly version: string
   readonly tokens: readonly KnownToken[]
+  /** By the blueprints that require caching. Older nodes do not send it. */
+  readonly declared?: Readonly<Record<string, DeclaredCaches>> | undefined
   /** Undefined on a single node. */
   readonly cluster?: ClusterView | undefined
   /** Shown by the node when it asks for what only administrators may do. */

@@ -9,10 +9,10 @@ import type { CachingTable, ClusterView } from './caching-table.ts'
 import { Group } from './cluster/group.driver.ts'
 import { copyCommands } from './cluster/index.ts'
 import { CacheFiles } from './persistent/cache-files.disk.ts'
-import { Service } from './redis/index.ts'
+import { type ProcessUsage, Service } from './redis/index.ts'
 import { RedisServer } from './redis/server.tcp.ts'
 import { scriptGuards } from './script-guard.driver.ts'
-import { Users } from './users.ts'
+import { NOBODY, Users } from './users.ts'
 
 /** The context from the module host. */
 type Context = {
@@ -35,6 +35,8 @@ type Settings = {
 
 const stopped = new AbortController()
 let key: string | undefined
+/** When the node has answered last. */
+let answeredMs = performance.now()
 let server: RedisServer | undefined
 let group: Group | undefined
 let files: CacheFiles | undefined
@@ -69,12 +71,13 @@ export const slice = {
     })
     files.restore(caches)
     administration = new Administration(caches, () => group)
-    const users = new Users(isOpen)
+    const users = new Users(isOpen, () => group !== undefined && isNodeAway())
     const service = new Service({
       caches,
       valueBytesMax: VALUE_BYTES_MAX,
       userOf: (name, token) => users.find(name, token),
       random: () => randomInt(2 ** 32),
+      process: { id: process.pid, port, usage: processUsage },
       scriptGuard: scriptGuards(),
     })
     server = new RedisServer({
@@ -87,7 +90,11 @@ export const slice = {
     const take = (table: CachingTable) => {
       key = table.key
       users.use(table)
-      if (table.cluster === undefined) return
+      if (table.declared !== undefined) caches.registry.declare({ ...table.declared, [NOBODY]: {} })
+      if (table.cluster === undefined) {
+        for (const cache of caches.list()) caches.applySettings(cache)
+        return
+      }
       group ??= join(table.cluster, caches, service)
       group.use(table.cluster)
     }
@@ -123,6 +130,11 @@ function join(view: ClusterView, caches: Caches, service: Service): Group {
     copyTo: (cache, node) => joined.copyTo(cache, node),
   })
   return joined
+}
+
+/** Other nodes may have revoked tokens since. */
+function isNodeAway(): boolean {
+  return performance.now() - answeredMs > AWAY_MS
 }
 
 /** Without clients too, what has expired makes room. */
@@ -179,6 +191,7 @@ async function follow(
         const table = JSON.parse(body) as CachingTable
         version = table.version
         take(table)
+        answeredMs = performance.now()
         if (mode === 'once') return
       } else {
         log.warn({ status }, 'the node refuses to tell who may use the caches')
@@ -188,6 +201,11 @@ async function follow(
       if (!asking.signal.aborted) await sleep(RETRY_MS)
     }
   }
+}
+
+function processUsage(): ProcessUsage {
+  const { user, system } = process.cpuUsage()
+  return { rssBytes: process.memoryUsage.rss(), userMs: user / 1_000, systemMs: system / 1_000 }
 }
 
 /** In whole milliseconds since 1970, and without the jumps of the system's clock. */
@@ -202,4 +220,6 @@ const TICK_MS = 100
 const METRICS_MS = 5_000
 /** The node answers after 25 s at the latest. */
 const ANSWER_MS = 35_000
+/** Longer than a restart of the node between two answers. */
+const AWAY_MS = 60_000
 const RETRY_MS = 250

@@ -31,7 +31,7 @@ export type CacheDescription = {
 }
 
 /** The settings as slices write them: `{ eviction: 'lru', defaultTtl: '5m', maxBytes: '64MB' }`. */
-export function optionsOf(settings: CacheSettings): object {
+export function optionsOf(settings: Partial<CacheSettings>): object {
   const { defaultTtlMs, bytesMax, entriesMax, ...others } = settings
   return {
     ...others,
@@ -41,7 +41,7 @@ export function optionsOf(settings: CacheSettings): object {
   }
 }
 
-export function describeSettings(settings: CacheSettings): string {
+export function describeSettings(settings: Partial<CacheSettings>): string {
   return Object.entries(optionsOf(settings))
     .map(([name, value]) => `${name} ${value}`)
     .join(', ')
@@ -68,8 +68,8 @@ function inWhole(amount: number, units: Units): string | number {
 }
 
 export function areSameSettings(a: CacheSettings, b: CacheSettings): boolean {
-  const text = (settings: CacheSettings) => JSON.stringify(Object.entries(settings).sort())
-  return text(a) === text(b)
+  const names = Object.keys({ ...a, ...b }) as (keyof CacheSettings)[]
+  return names.every((name) => a[name] === b[name])
 }
 
 /** A word, or the number of a database for clients that know nothing else. */

@@ -28,6 +28,8 @@ export class CacheKeeper {
   readonly #options: CacheKeeperOptions
   readonly #timer: NodeJS.Timeout
   #isWriting = false
+  /** Since when each node is down. */
+  readonly #downMs = new Map<NodeId, number>()
   /** Since when the nodes that had caches are coming back. */
   #returningMs: number | undefined
   /** What the process on this node has said last. */
@@ -86,7 +88,8 @@ export class CacheKeeper {
   }
 
   /**
-   * The processes that run, by their nodes. One whose node is restarted goes on, and others still reach it.
+   * The processes that run, by their nodes. One whose node is restarted goes on, and others still
+   * reach it; one whose node stays away is left out, since it learns of no new members.
    */
   #live(): readonly LiveCaches[] {
     const { fares, members } = this.#options
@@ -103,8 +106,12 @@ export class CacheKeeper {
     return members.status().members.flatMap(({ id, state }): LiveCaches[] => {
       const { caches, zone } = fares.hostReport(id) ?? {}
       if (caches === undefined) return []
-      const isKept = state === 'down' && reached.has(id) && known.get(id) === caches.boot
-      return healthy.has(id) || isKept ? [{ node: id, boot: caches.boot, zone }] : []
+      if (state !== 'down') this.#downMs.delete(id)
+      else if (!this.#downMs.has(id)) this.#downMs.set(id, performance.now())
+      const isRestarting = performance.now() - (this.#downMs.get(id) ?? -RETURN_MS) < RETURN_MS
+      const isKept = isRestarting && reached.has(id) && known.get(id) === caches.boot
+      const { boot, canColocate } = caches
+      return healthy.has(id) || isKept ? [{ node: id, boot, zone, canColocate }] : []
     })
   }
 

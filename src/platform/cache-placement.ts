@@ -2,7 +2,10 @@ import type { NodeId } from '../base/ids.ts'
 import { type CacheMember, type CacheTable, REPLICAS_MAX } from '../cache/index.ts'
 import { plan } from '../cluster/partition/index.ts'
 
-export type LiveCaches = CacheMember & { readonly zone: string | undefined }
+export type LiveCaches = CacheMember & {
+  readonly zone: string | undefined
+  readonly canColocate?: true | undefined
+}
 
 /**
  * The next table, for the processes that live now; undefined while the current one is right. Who holds a cache goes on to hold it, and the
@@ -14,6 +17,18 @@ export function nextCacheTable(
   isSettled: boolean,
 ): CacheTable | undefined {
   if (live.length === 0) return undefined
+  const colocatesDatabases = live.every(({ canColocate }) => canColocate) || undefined
+  const isSwitching = current !== undefined && current.colocatesDatabases !== colocatesDatabases
+  const next = nextRows(current, live, isSettled)
+  if (next !== undefined) return { ...next, colocatesDatabases }
+  return isSwitching ? { ...current, epoch: current.epoch + 1, colocatesDatabases } : undefined
+}
+
+function nextRows(
+  current: CacheTable | undefined,
+  live: readonly LiveCaches[],
+  isSettled: boolean,
+): CacheTable | undefined {
   const members = live.map(({ node, boot }) => ({ node, boot }))
   const isSame = current !== undefined && keysOf(current.members).join() === keysOf(members).join()
   if (isSame && (current.target === undefined || !isSettled)) return undefined

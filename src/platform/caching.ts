@@ -32,6 +32,9 @@ export function cachingTable(
   })
   const table = {
     tokens: [...tokens, ...instances],
+    declared: Object.fromEntries(
+      users.map(([name, { record }]) => [name, record.wish.caches ?? {}]),
+    ),
     cluster,
     key: makeInstanceToken(key, serviceOwner(`${CACHING}.administration`)),
   }

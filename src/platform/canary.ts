@@ -61,7 +61,7 @@ export function withoutCanary(record: BlueprintRecord, next?: Deployment): Bluep
 export function isSame(a: Deployment, b: Deployment): boolean {
   const what = ({ slices, routes, requires }: Deployment) =>
     JSON.stringify([slices.map(({ build, instances }) => [build, instances]), routes, requires])
-  return what(a) === what(b)
+  return what(a) === what(b) && JSON.stringify(a.caches) === JSON.stringify(b.caches)
 }
 
 function changedSlices(current: Deployment, next: Deployment): readonly DeployedSlice[] {

@@ -76,7 +76,7 @@ export function usesProgramSettings({ files, ports, isWorker }: SliceWish): bool
 
 /** Why a `release` token may not make this change; undefined when it may. */
 export function overreachOf(
-  { name, slices, requires, routes }: Blueprint,
+  { name, slices, requires, routes, caches }: Blueprint,
   { by, releases }: Author,
   current: Deployment | undefined,
 ): string | undefined {
@@ -97,6 +97,9 @@ export function overreachOf(
   const added = secret ?? stranger?.artifact ?? service?.service ?? place
   if (added !== undefined) {
     return `${name} has not used ${added} so far: an administrator has to apply that`
+  }
+  if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
+    return `[caches] of ${name} differs: an administrator has to apply that`
   }
   const accessOf = (slice: SliceWish | undefined) => JSON.stringify([slice?.files, slice?.ports])
   const changed = slices.find((slice) => {

@@ -37,7 +37,7 @@ describe('on a node', () => {
       "com.acme:stock wants the cache 'shop/prices' with eviction lru, maxBytes 1GB, but com.acme:shop uses it with eviction lfu, defaultTtl 5m, maxBytes 64MB",
     )
     const other = { maxBytes: '32MB' }
-    expect(await open('prices', other, 'shop', 'd2').get('a')).toBeUndefined()
+    expect(await open('prices', other, 'shop', 'd2').get('a')).toBe(1)
     await expect(open('prices', { maxBytes: 'much' }).get('a')).rejects.toThrow(
       "'maxBytes' of a cache",
     )

@@ -101,6 +101,7 @@ function changeOf(caches: Caches, apply: Change) {
 
 function describe(caches: Caches, cache: NamedCache, { settings, uses }: CacheDescription): void {
   cache.uses = uses
+  caches.learnFromUses(cache.name, uses)
   caches.configure(cache, settings)
 }
 
@@ -132,6 +133,11 @@ function memberCommands({ caches, table, led, heardFrom, copyTo }: CopyParts): C
       if (cache !== undefined) cache.leader = undefined
       const { epoch = 0, number = 0, isPartial = false } = cache ?? {}
       client.reply.text(JSON.stringify({ epoch, number, isPartial } satisfies History))
+    }),
+    /** Another process has entries of a cache that this one is to lead. */
+    'aether.held': peerOnly(2, (client) => {
+      caches.open(textIn(client.arg(1)))
+      return client.reply.ready(OK)
     }),
     'aether.copy': peerOnly(3, (client) => {
       const isSent = copyTo(textIn(client.arg(1)), textIn(client.arg(2)))

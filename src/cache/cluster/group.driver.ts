@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import { type CachesReport, type CacheTable, holdersOf } from '../cache-table.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type CachesReport, type CacheTable, holdersOf, unitOf } from '../cache-table.ts'
 import type { Caches } from '../caches.ts'
 import type { ClusterView } from '../caching-table.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { type Argument, type Place, type Places, ReplyError } from '../redis/index.ts'
+import { DATABASES, isDatabase, spaceOf } from '../settings.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
 import { Peer } from './peer.driver.ts'
@@ -24,10 +26,15 @@ export class Group implements Places {
   readonly #peers = new Map<string, Peer>()
   /** The caches that this process leads. */
   readonly #led = new Map<string, Copies>()
-  /** Those that it is about to lead. */
+  /** The units (`unitOf`) that it has taken over in this epoch, and those that it is about to. */
+  readonly #taken = new Set<string>()
   readonly #awaited = new Set<string>()
   /** By cache: who was told to forget it in this epoch. */
   readonly #released = new Map<string, { readonly epoch: number; readonly nodes: Set<string> }>()
+  /** By cache, in the current table. */
+  readonly #placed = new Map<string, { readonly unit: string; readonly leader: string }>()
+  /** The databases of which their leaders were told in this epoch. */
+  readonly #announced = new Set<string>()
   readonly #timer: NodeJS.Timeout
   #view: ClusterView
   #leadership: Leadership
@@ -63,6 +70,10 @@ export class Group implements Places {
   /** Takes a table from the node or from another process. */
   adopt(table: CacheTable): void {
     if (!this.#leadership.adopt(table, performance.now())) return
+    this.#placed.clear()
+    this.#announced.clear()
+    // A new member may bring databases that nobody here has.
+    this.#taken.clear()
     for (const [name, copies] of this.#led) {
       if (this.#leaderOf(name) === this.#view.self) continue
       copies.close()
@@ -83,13 +94,24 @@ export class Group implements Places {
   }
 
   placeOf(name: string): Place {
-    const leader = this.#leaderOf(name)
-    if (leader === undefined) return 'nowhere'
+    const placed = this.#placedAs(name)
+    if (placed === undefined) return 'nowhere'
+    const { unit, leader } = placed
     if (leader !== this.#view.self) return addressOf(this.#view.addresses[leader]) ?? 'nowhere'
     const nowMs = performance.now()
-    if (this.#led.has(name)) return this.#leadership.mayAnswer(nowMs) ? 'here' : 'nowhere'
-    if (this.#leadership.mayTakeOver(nowMs)) void this.#takeOver(name)
-    return 'nowhere'
+    if (!this.#taken.has(unit)) {
+      if (this.#leadership.mayTakeOver(nowMs)) void this.#takeOver(unit)
+      if (!this.#led.has(name)) return 'nowhere'
+    }
+    if (!this.#leadership.mayAnswer(nowMs)) return 'nowhere'
+    if (!this.#led.has(name)) this.#lead(this.#options.caches.open(name))
+    return 'here'
+  }
+
+  leadsDatabasesOf(space: string): boolean {
+    const unit = `${space}/0`
+    const isLed = this.placeOf(unit) === 'here' && this.#taken.has(unit)
+    return isLed && this.table?.colocatesDatabases === true
   }
 
   publish(cache: string, command: string, channel: string, message: Uint8Array): void {
@@ -119,12 +141,15 @@ export class Group implements Places {
     const areComplete = own.every(({ name }) => this.#led.get(name)?.areCompleteIn(epoch))
     const isSettled = areComplete && this.#awaited.size === 0
     const mayLead = this.#leadership.mayTakeOver(performance.now())
-    return { address, boot: this.boot, settled: isSettled && mayLead ? epoch : 0, reached }
+    const settled = isSettled && mayLead ? epoch : 0
+    return { address, boot: this.boot, settled, reached, canColocate: true }
   }
 
-  /** The texts that the others answer. Those that do not answer are missing. */
   async askAll(...request: readonly string[]): Promise<readonly string[]> {
-    const answers = [...this.#peers.values()].map(({ link }) => link?.ask(...request))
+    const late = sleep(ANSWER_MS, undefined, { ref: false })
+    const answers = [...this.#peers.values()].map(({ link }) =>
+      Promise.race([link?.ask(...request), late]),
+    )
     return (await Promise.all(answers)).flatMap((reply) =>
       reply instanceof Uint8Array ? `${Buffer.from(reply)}` : [],
     )
@@ -150,30 +175,58 @@ export class Group implements Places {
   }
 
   #leaderOf(name: string): string | undefined {
-    return this.table === undefined ? undefined : holdersOf(this.table, name, 1)[0]
+    return this.#placedAs(name)?.leader
   }
 
-  async #takeOver(name: string): Promise<void> {
-    if (this.#awaited.has(name)) return
-    this.#awaited.add(name)
-    const { epoch = 0, members = [] } = this.table ?? {}
-    const cache = this.#options.caches.open(name)
-    const peers = members.flatMap(({ node }) => this.#peers.get(node) ?? [])
-    await adoptLatest(cache, { self: this.#view.self, epoch, peers })
-    this.#awaited.delete(name)
-    // Somebody else may have led it meanwhile.
-    if (this.table?.epoch !== epoch) return
-    cache.leader = undefined
-    if (cache.isPartial) {
-      // Nobody has more. From here on this is the history.
-      Object.assign(cache, { epoch, number: 0, isPartial: false })
+  #placedAs(name: string) {
+    const { table } = this
+    if (table !== undefined && !this.#placed.has(name)) {
+      const [leader = ''] = holdersOf(table, name, 1)
+      this.#placed.set(name, { unit: unitOf(table, name), leader })
     }
-    this.#lead(cache)
+    return this.#placed.get(name)
+  }
+
+  async #takeOver(unit: string): Promise<void> {
+    if (this.#awaited.has(unit)) return
+    this.#awaited.add(unit)
+    const { caches } = this.#options
+    const { epoch = 0, members = [], colocatesDatabases } = this.table ?? {}
+    const isSeveral = colocatesDatabases && isDatabase(unit)
+    const all = isSeveral ? DATABASES.map((number) => `${spaceOf(unit)}/${number}`) : [unit]
+    const names = all.filter((name) => !this.#led.has(name))
+    const peers = members.flatMap(({ node }) => this.#peers.get(node) ?? [])
+    const taker = { caches, self: this.#view.self, epoch, peers }
+    await Promise.all(names.map((name) => adoptLatest(name, taker)))
+    this.#awaited.delete(unit)
+    // Somebody else may have led them meanwhile.
+    if (this.table?.epoch !== epoch) return
+    this.#taken.add(unit)
+    for (const cache of names.flatMap((name) => caches.find(name) ?? [])) this.#lead(cache)
   }
 
   #lead(cache: NamedCache): void {
+    cache.leader = undefined
+    if (cache.isPartial) {
+      // Nobody has more. From here on this is the history.
+      Object.assign(cache, { epoch: this.table?.epoch ?? 0, number: 0, isPartial: false })
+    }
+    const { settings } = cache
+    this.#options.caches.applySettings(cache)
+    // A replica of an older version drops its entries for other settings, and has to be filled.
+    if (cache.settings !== settings) cache.number++
     this.#led.set(cache.name, new Copies(cache, this.#options.caches))
     this.#spread(cache)
+  }
+
+  /** When the databases are regrouped, a leader may have none of a blueprint's, and not know them. */
+  #announce(): void {
+    for (const { name, epoch } of this.#options.caches.list()) {
+      const link = this.#peers.get(this.#leaderOf(name) ?? '')?.link
+      if (epoch === 0 || !isDatabase(name) || this.#announced.has(name) || !link) continue
+      this.#announced.add(name)
+      link.request(['aether.held', name], () => {})
+    }
   }
 
   /** Has the replicas that the table wants. */
@@ -207,7 +260,11 @@ export class Group implements Places {
 
   /** Takes over what has become free, and mends copies whose connection was lost. */
   #look(): void {
-    for (const cache of this.led()) this.#spread(cache)
+    for (const cache of this.led()) {
+      this.#options.caches.applySettings(cache)
+      this.#spread(cache)
+    }
+    this.#announce()
     for (const member of this.#leadership.departed) {
       if (this.#peers.get(member.node)?.hasEnded(member.boot)) this.#leadership.ended(member)
     }
@@ -240,6 +297,9 @@ export class Group implements Places {
           for (const script of this.#options.loadedScripts.values()) {
             link.request(['aether.script', script], () => {})
           }
+          for (const [cache, opened] of this.#options.caches.registry.opened) {
+            link.request(['aether.opened', cache, JSON.stringify(opened)], () => {})
+          }
         },
       })
       this.#peers.set(node, peer)
@@ -251,6 +311,8 @@ export class Group implements Places {
 const REPLICAS = 2
 
 const LOOK_MS = 50
+/** A process that is there answers in a millisecond, unless it runs a long script. */
+const ANSWER_MS = 2_000
 
 function addressOf(text = ''): Exclude<Place, string> | undefined {
   const cut = text.lastIndexOf(':')

@@ -1,10 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Caches } from '../caches.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { ReplyError } from '../redis/index.ts'
 import { type History, isLater, latestFirst } from './history.ts'
 import type { Peer } from './peer.driver.ts'
 
 type Taker = {
+  readonly caches: Caches
   /** The node of this process. */
   readonly self: string
   /** Of the table that makes it the leader. */
@@ -18,10 +20,15 @@ type Found = { readonly peer: Peer; readonly history: History }
  * Gives a cache, which this process is about to lead, the most recent history that it or one of the others has. Who has not answered after
  * `ANSWER_MS` is left out.
  */
-export async function adoptLatest(cache: NamedCache, { self, epoch, peers }: Taker): Promise<void> {
+export async function adoptLatest(name: string, taker: Taker): Promise<void> {
+  const { caches, self, epoch, peers } = taker
+  const own = caches.find(name)
   // Of whoever led it before, nothing more is taken.
-  cache.leader = undefined
-  const found = await Promise.all(peers.map((peer) => historyOf(cache.name, epoch, peer)))
+  if (own !== undefined) own.leader = undefined
+  const found = await Promise.all(peers.map((peer) => historyOf(name, epoch, peer)))
+  // A database that nobody has written to is opened when it is used.
+  if (own === undefined && found.every((it) => (it?.history.epoch ?? 0) === 0)) return
+  const cache = caches.open(name)
   const later = found.flatMap((it) => (it !== undefined && isLater(it.history, cache) ? it : []))
   for (const { peer } of later.sort((a, b) => latestFirst(a.history, b.history))) {
     if (await fetchFrom(peer, cache, self)) return

@@ -2,13 +2,15 @@ import fs from 'node:fs'
 import { join } from 'node:path'
 import type { Caches, Journals } from '../caches.ts'
 import type { NamedCache } from '../named-cache.ts'
+import type { Opened } from '../settings-registry.ts'
 import { FILES, fileOf } from './file-name.ts'
 import { FrameFile } from './frame-file.disk.ts'
 import { CacheJournal, NEXT } from './journal.disk.ts'
 import type { Journal } from './journaled-cache.ts'
 import { savedIn } from './saved-cache.ts'
+import { readSettings, SETTINGS, writeSettings } from './settings-file.disk.ts'
 
-/** The files of persistent caches, in a directory of the service. */
+/** The files of persistent caches and the settings of all, in a directory of the service. */
 export class CacheFiles implements Journals {
   readonly #directory: string
   readonly #warn: (reason: string) => void
@@ -35,11 +37,21 @@ export class CacheFiles implements Journals {
     this.#journals.delete(name)
   }
 
+  saveSettings(name: string, opened: Opened): void {
+    try {
+      writeSettings(join(this.#directory, `${fileOf(name)}${SETTINGS}`), name, opened)
+    } catch (cause) {
+      this.#warn(`${name}: ${(cause as Error).message}`)
+    }
+  }
+
   /** Opens all caches that have files, with what is in them. */
   restore(caches: Caches): void {
-    for (const path of this.#paths()) {
+    const isSettings = (path: string) => Number(path.endsWith(SETTINGS))
+    for (const path of this.#paths().toSorted((a, b) => isSettings(b) - isSettings(a))) {
       try {
         if (path.endsWith(NEXT)) fs.rmSync(path)
+        else if (isSettings(path)) this.#restoreSettings(path, caches)
         else this.#restore(path, caches)
       } catch (cause) {
         this.#warn((cause as Error).message)
@@ -59,6 +71,13 @@ export class CacheFiles implements Journals {
     if (saved === undefined) return
     const cache = caches.open(saved.name, saved.settings)
     this.#journals.get(saved.name)?.restore(cache)
+    if (!caches.registry.opened.has(cache.name)) caches.learnFromUses(cache.name, cache.uses)
+  }
+
+  #restoreSettings(path: string, { registry }: Caches): void {
+    const saved = readSettings(path)
+    if (saved === undefined) return
+    registry.learn(saved.name, { settings: saved.settings, uses: [], version: saved.version })
   }
 
   #look(): void {

@@ -4,7 +4,7 @@ import type { CacheDescription } from '../settings.ts'
 import { type FrameReader, readFrame } from './frame.ts'
 
 /** What the file of a cache says about it. */
-export type SavedCache = CacheDescription & { readonly name: string }
+export type SavedCache = CacheDescription & { readonly name: string; readonly version?: number }
 
 export function aboutOf({ name, settings, uses }: NamedCache): string {
   return JSON.stringify({ format: FORMAT, name, settings, uses })
@@ -48,4 +48,4 @@ function readerFor(cache: NamedCache): FrameReader {
 }
 
 /** A file of another format is left alone. */
-const FORMAT = 1
+export const FORMAT = 1

@@ -1,7 +1,7 @@
-import { databaseOf } from './channels.ts'
+import { databaseOf, type Kind } from './channels.ts'
 import type { Client } from './client.ts'
-import { type Commands, copyOf, textIn } from './command.ts'
-import { textOf } from './number.ts'
+import { type Commands, copyOf, SYNTAX, textIn } from './command.ts'
+import { answerPart, type Parts } from './parts.ts'
 
 /** Messages to whoever listens now. What SPUBLISH sends is for SSUBSCRIBE alone. */
 export const CHANNEL_COMMANDS: Commands = {
@@ -13,7 +13,7 @@ export const CHANNEL_COMMANDS: Commands = {
   sunsubscribe: { arity: -1, isForAll: true, run: (client) => unsubscribe(client, 'sunsubscribe') },
   publish: { arity: 3, isForAll: true, isForScripts: true, run: (it) => publish(it, 'publish') },
   spublish: { arity: 3, isForAll: true, isForScripts: true, run: (it) => publish(it, 'spublish') },
-  pubsub: { arity: -2, isForAll: true, run: pubsub },
+  pubsub: { arity: -2, isForAll: true, run: (client) => answerPart(client, 'pubsub', PUBSUB) },
 }
 
 /** A script or transaction may run where nobody listens. How many get its message is not known then. */
@@ -67,25 +67,40 @@ function confirm(client: Client, command: string, name: string | undefined): und
   client.reply.integer(isSharded ? shardChannels.size : channels.size + patterns.size)
 }
 
-function pubsub(client: Client): undefined {
-  const part = textOf(client.arg(1)).toLowerCase()
-  const { channels } = client.service
-  const kind = part.startsWith('shard') ? 'shardChannels' : 'channels'
-  if (/^(shard)?channels$/.test(part) && client.count < 4) {
-    const pattern = client.count === 3 ? client.arg(2) : undefined
-    const names = channels.names(client.space, pattern, kind)
-    client.reply.array(names.length)
-    for (const name of names) client.reply.text(name)
-  } else if (/^(shard)?numsub$/.test(part)) {
-    // No map, also in RESP3.
-    client.reply.array(2 * (client.count - 2))
-    for (let at = 2; at < client.count; at++) {
-      client.reply.span(client.arg(at))
-      client.reply.integer(channels.countOf(client.space, textIn(client.arg(at)), kind))
-    }
-  } else if (part === 'numpat' && client.count === 2) {
-    client.reply.integer(channels.patternCount(client.space))
-  } else {
-    client.reply.error(`ERR unknown subcommand '${part}'. Try PUBSUB HELP.`)
+const PUBSUB: Parts = {
+  channels: { arity: -2, usage: 'CHANNELS [<pattern>]', run: (it) => listNames(it, 'channels') },
+  numsub: { arity: -2, usage: 'NUMSUB [<channel> ...]', run: (it) => listCounts(it, 'channels') },
+  numpat: {
+    arity: 2,
+    usage: 'NUMPAT',
+    run: ({ reply, service, space }) => reply.integer(service.channels.patternCount(space)),
+  },
+  shardchannels: {
+    arity: -2,
+    usage: 'SHARDCHANNELS [<pattern>]',
+    run: (client) => listNames(client, 'shardChannels'),
+  },
+  shardnumsub: {
+    arity: -2,
+    usage: 'SHARDNUMSUB [<channel> ...]',
+    run: (client) => listCounts(client, 'shardChannels'),
+  },
+}
+
+function listNames(client: Client, kind: Kind): undefined {
+  if (client.count > 3) return client.reply.error(SYNTAX)
+  const pattern = client.count === 3 ? client.arg(2) : undefined
+  const names = client.service.channels.names(client.space, pattern, kind)
+  client.reply.array(names.length)
+  for (const name of names) client.reply.text(name)
+}
+
+/** No map, also in RESP3. */
+function listCounts(client: Client, kind: Kind): undefined {
+  const { reply, service, space } = client
+  reply.array(2 * (client.count - 2))
+  for (let at = 2; at < client.count; at++) {
+    reply.span(client.arg(at))
+    reply.integer(service.channels.countOf(space, textIn(client.arg(at)), kind))
   }
 }

@@ -18,7 +18,7 @@ function channelOf(cache: string, event: KeyEvent): string {
 /** A subscriber, and what comes before the message. */
 type Receiver = readonly [client: Client, head: readonly string[]]
 
-type Kind = 'channels' | 'shardChannels'
+export type Kind = 'channels' | 'shardChannels'
 
 /** A message that leaves when its script has ended. */
 type Held = { readonly deliver: () => void; readonly isUndoable: boolean }

@@ -4,7 +4,7 @@ import type { Client, User } from './client.ts'
 import { ClientSocket } from './client-socket.tcp.ts'
 import { TOO_LARGE_REQUEST } from './connection-commands.ts'
 import { keyOf, Passage } from './passage.tcp.ts'
-import type { Place, Places } from './places.ts'
+import { confirmWrites, type Place, type Places } from './places.ts'
 import type { Reply } from './reply.ts'
 import type { ReaderLimits } from './request-reader.ts'
 import type { Service } from './service.ts'
@@ -55,6 +55,7 @@ export class ClientConnection {
     this.#reply = this.#socket.reply
     this.#client = parts.service.welcome({
       address: `${socket.remoteAddress}:${socket.remotePort}`,
+      localAddress: `${socket.localAddress}:${socket.localPort}`,
       reply: this.#reply,
       user: parts.anonymous(socket.remoteAddress ?? ''),
       wake: () => this.#wake(),
@@ -148,8 +149,10 @@ export class ClientConnection {
     if (wish === undefined) return true
     this.#hold()
     const giveUp = (error?: string) => {
+      const start = this.#reply.size
       if (error === undefined) wish.giveUp()
       else this.#reply.error(error)
+      client.endReply(start)
       this.#endWait()
       this.#isWaiting = false
       this.#isHeld = false
@@ -196,7 +199,7 @@ export class ClientConnection {
     if (passage?.isBound) {
       passage.send(client)
     } else if (place !== 'here' && this.#hasGivenUp()) {
-      this.#reply.error('TRYAGAIN no node can answer for this cache at the moment')
+      client.fail('TRYAGAIN no node can answer for this cache at the moment')
     } else if (place === 'nowhere') {
       this.#hold()
       this.#goOnSoon()
@@ -207,13 +210,31 @@ export class ClientConnection {
       this.#hold()
     } else {
       this.#orphanedMs = undefined
-      const start = this.#reply.size
-      if (!this.#answer(service)) return
-      this.#endWait()
-      if (client.isSubscribed) this.#heardFrom = cache ?? this.#heardFrom
-      const confirmed = cache === undefined ? undefined : places.confirm(client.cache)
-      if (confirmed !== undefined) this.#waitForCopies(confirmed, start)
+      const request = cache === undefined ? service.peerRequestFor(client) : undefined
+      if (request === undefined) this.#answerHere(cache, places)
+      else void this.#answerWith(places.askAll(...request))
     }
+  }
+
+  #answerHere(cache: string | undefined, places: Places): void {
+    const client = this.#client
+    const start = this.#reply.size
+    if (!this.#answer(this.#parts.service)) return
+    this.#endWait()
+    if (client.isSubscribed) this.#heardFrom = cache ?? this.#heardFrom
+    const confirmed = cache === undefined ? undefined : confirmWrites(client, places)
+    if (confirmed !== undefined) this.#waitForCopies(confirmed, start)
+  }
+
+  /** Answers the current request when the other processes have said what they know. */
+  async #answerWith(answers: Promise<readonly string[]>): Promise<void> {
+    this.#isHeld = true
+    this.#client.peerAnswers = await answers
+    this.#isHeld = false
+    if (this.#socket.isClosed) return
+    this.#answer(this.#parts.service)
+    this.#client.peerAnswers = undefined
+    this.#work()
   }
 
   #pass(place: Exclude<Place, string>, { secret }: Places): void {
@@ -224,7 +245,7 @@ export class ClientConnection {
       return
     }
     if (client.hops >= HOPS_MAX) {
-      this.#reply.error('TRYAGAIN the cache is being moved to another node')
+      client.fail('TRYAGAIN the cache is being moved to another node')
       return
     }
     if (this.#passage !== undefined && this.#passage.key !== keyOf(place, client)) {
@@ -312,10 +333,10 @@ export class ClientConnection {
     this.#isUnconfirmed = true
     void confirmed.then((isConfirmed) => {
       this.#isUnconfirmed = false
-      if (!isConfirmed) {
+      if (!isConfirmed && end > start) {
         this.#reply.remove(start, end)
-        const { writeQuorum } = this.#client.cache.settings
-        this.#reply.error(`UNKNOWN the write may be lost: fewer than ${writeQuorum} nodes have it`)
+        const nodes = Math.max(2, this.#client.cache.settings.writeQuorum ?? 1)
+        this.#reply.error(`UNKNOWN the write may be lost: fewer than ${nodes} nodes have it`)
       }
       this.#isHeld = false
       if (!this.#socket.isClosed) this.#work()

@@ -3,7 +3,7 @@ import type { Entry, Span } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { CACHE_NAME, DATABASES } from '../settings.ts'
 import { Collection } from './collection.ts'
-import { STRING, WRONG_TYPE } from './command.ts'
+import { type Command, STRING, WRONG_TYPE } from './command.ts'
 import { QUEUED, type Reply } from './reply.ts'
 import type { Service } from './service.ts'
 
@@ -38,6 +38,8 @@ export type Wish = {
 export type ClientOptions = {
   readonly id: number
   readonly address: string
+  /** At which it has reached this process. */
+  readonly localAddress?: string
   readonly service: Service
   readonly reply: Reply
   /** Undefined until it has authenticated itself. */
@@ -48,7 +50,11 @@ export type ClientOptions = {
 
 /** A connected client, with the request that it makes now. */
 export class Client {
-  readonly id: number
+  /** Where its requests are passed on to, it has the same id, address and time of connecting. */
+  id: number
+  address: string
+  localAddress: string
+  connectedMs: number
   readonly service: Service
   reply: Reply
   /** The first `count` are of the request; the first of all is the name of the command. */
@@ -59,12 +65,24 @@ export class Client {
   libraryVersion = ''
   user: User | undefined
   isLeaving = false
-  /** It is another process of the caches, or a client of one. */
+  /** It is another process of the caches. */
   isPeer = false
   /** What it has to answer with the secret to be one. */
   question: string | undefined
   /** Through how many processes its requests have come. */
   hops = 0
+  /** Its last request was passed on to another process. */
+  isForwarding = false
+  /** Its last request that was answered here, and when. */
+  command: Command | undefined
+  subcommand = ''
+  activeMs: number
+  /** As CLIENT REPLY sets it. `skip-next` becomes `skip`, and then `on`, with each request. */
+  replyMode: 'on' | 'off' | 'skip' | 'skip-next' = 'on'
+  /** To the `peerRequest` of the current command. */
+  peerAnswers: readonly string[] | undefined
+  /** The caches besides the chosen one that the current request may have written to. */
+  readonly visited = new Set<NamedCache>()
   /** Requests since MULTI. */
   queue: (readonly Span[])[] | undefined
   /** The memory that they take. */
@@ -97,6 +115,9 @@ export class Client {
   constructor(options: ClientOptions) {
     this.#options = options
     this.id = options.id
+    this.address = options.address
+    this.localAddress = options.localAddress ?? ''
+    this.connectedMs = this.activeMs = options.service.caches.nowMs
     this.service = options.service
     this.reply = options.reply
     this.user = options.user
@@ -129,19 +150,27 @@ export class Client {
     const { caches, places } = this.service
     if (/^-?\d+$/.test(database)) return DATABASES.includes(database)
     if (places !== undefined) return CACHE_NAME.test(database)
-    return caches.find(`${this.space}/${database}`) !== undefined
+    const name = `${this.space}/${database}`
+    return caches.find(name) !== undefined || caches.registry.has(name)
   }
 
   /** Another database; undefined when this process cannot answer for it. */
   cacheOf(database: string): NamedCache | undefined {
+    const { caches, places } = this.service
     const name = `${this.space}/${database}`
-    const place = this.service.places?.placeOf(name) ?? 'here'
-    return this.mayChoose(database) && place === 'here' ? this.service.caches.open(name) : undefined
+    if (!this.mayChoose(database) || (places?.placeOf(name) ?? 'here') !== 'here') return undefined
+    const cache = caches.open(name)
+    if (places !== undefined) this.visited.add(cache).add(this.cache)
+    return cache
   }
 
-  /** Those that were used. */
-  databases(): readonly NamedCache[] {
-    return DATABASES.flatMap((it) => this.service.caches.find(`${this.space}/${it}`) ?? [])
+  /** Those that were used; undefined when this process cannot answer for all. */
+  allDatabases(): readonly NamedCache[] | undefined {
+    const { caches, places } = this.service
+    if (places?.leadsDatabasesOf(this.space) === false) return undefined
+    const used = DATABASES.filter((it) => caches.find(`${this.space}/${it}`) !== undefined)
+    const all = used.flatMap((it) => this.cacheOf(it) ?? [])
+    return all.length === used.length ? all : undefined
   }
 
   select(database: string): void {
@@ -283,6 +312,20 @@ export class Client {
     }
   }
 
+  /** The reply to a request is whole. It is dropped from `start` on if the client wants none. */
+  endReply(start: number): void {
+    if (this.replyMode === 'on') return
+    this.reply.size = start
+    if (this.replyMode !== 'off') this.replyMode = this.replyMode === 'skip' ? 'on' : 'skip'
+  }
+
+  /** Ends a request that no command has answered. */
+  fail(error: string): void {
+    const start = this.reply.size
+    this.reply.error(error)
+    this.endReply(start)
+  }
+
   leaveTransaction(): void {
     this.queue = undefined
     this.queuedBytes = 0
@@ -315,23 +358,10 @@ export class Client {
     this.shardChannels.clear()
     this.service.channels.delete(this)
     this.name = ''
+    this.replyMode = 'on'
     this.reply.version = 2
     this.select('0')
     this.become(this.#options.user)
-  }
-
-  /** As CLIENT LIST shows it. */
-  describe(): string {
-    const { id, name, library, libraryVersion, reply, user } = this
-    const facts = {
-      ...{ id, addr: this.#options.address, name, db: this.#database },
-      ...{ sub: this.channels.size, psub: this.patterns.size, multi: this.queue?.length ?? -1 },
-      ...{ user: user?.name ?? '', 'lib-name': library, 'lib-ver': libraryVersion },
-      resp: reply.version,
-    }
-    return Object.entries(facts)
-      .map(([fact, value]) => `${fact}=${value}`)
-      .join(' ')
   }
 }
 

@@ -19,6 +19,11 @@ export type Command = {
   readonly isForScripts?: true
   /** Runs at once, also between MULTI and EXEC. */
   readonly isImmediate?: true
+  /**
+   * What the other processes are asked first, if anything. Their answers are in `peerAnswers` when
+   * it runs, except in transactions and scripts.
+   */
+  peerRequest?(client: Client): readonly string[] | undefined
   /** Writes exactly one reply, unless it is about subscriptions. */
   run(client: Client): undefined
 }

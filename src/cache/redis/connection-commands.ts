@@ -1,7 +1,8 @@
 import { utf8 } from '../../base/bytes.ts'
 import type { Client } from './client.ts'
-import { type Commands, NO_INTEGER, SYNTAX, spanOf, textIn } from './command.ts'
-import { integerIn, textOf } from './number.ts'
+import { setName } from './client-commands.ts'
+import { type Commands, SYNTAX, spanOf, textIn } from './command.ts'
+import { textOf } from './number.ts'
 import { OK } from './reply.ts'
 
 /** For the client itself. Those that need no user say so. */
@@ -64,7 +65,6 @@ export const CONNECTION_COMMANDS: Commands = {
       client.reply.ready(OK)
     },
   },
-  client: { arity: -2, isLocal: true, run: clientCommand },
   'aether.too-large': {
     arity: 1,
     isLocal: true,
@@ -85,8 +85,10 @@ const DEFAULT_USER = 'default'
 /** False, and answered, when the credentials are wrong. */
 function authenticate(client: Client, name: string, password: string): boolean {
   const user = client.service.userOf(name, password)
-  if (user === undefined) {
-    client.reply.error('WRONGPASS invalid username-password pair or user is disabled.')
+  if (typeof user !== 'object') {
+    // Some clients look for the words of Redis.
+    const fault = 'WRONGPASS invalid username-password pair or user is disabled.'
+    client.reply.error(user === undefined ? fault : `${fault} ${user}`)
     return false
   }
   client.become(user)
@@ -116,7 +118,7 @@ function hello(client: Client): undefined {
       'HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time'
     return client.reply.error(`NOAUTH ${next}`)
   }
-  if (name !== undefined) client.name = name
+  if (name !== undefined && !setName(client, name)) return
   client.reply.version = version === '3' ? 3 : 2
   client.reply.map(7)
   const facts = { server: 'redis', version: client.service.redisVersion }
@@ -149,53 +151,4 @@ function ping(client: Client): undefined {
   } else {
     reply.status('PONG')
   }
-}
-
-function clientCommand(client: Client): undefined {
-  const { reply } = client
-  const part = textOf(client.arg(1)).toLowerCase()
-  const value = client.count > 2 ? textIn(client.arg(2)) : ''
-  switch (`${part} ${client.count}`) {
-    case 'id 2':
-      return reply.integer(client.id)
-    case 'getname 2':
-      return client.name === '' ? reply.null() : reply.text(client.name)
-    case 'setname 3':
-      if (/[^!-~]/.test(value)) {
-        const fault = 'Client names cannot contain spaces, newlines or special characters.'
-        return reply.error(`ERR ${fault}`)
-      }
-      client.name = value
-      return reply.ready(OK)
-    case 'setinfo 4':
-      if (/^lib-name$/i.test(value)) client.library = textIn(client.arg(3))
-      else if (/^lib-ver$/i.test(value)) client.libraryVersion = textIn(client.arg(3))
-      else return reply.error(`ERR Unrecognized option '${value}'`)
-      return reply.ready(OK)
-    case 'info 2':
-      return reply.text(`${client.describe()}\n`)
-    case 'list 2':
-      return reply.text(client.service.describeClients(client.user))
-    case 'unblock 3':
-    case 'unblock 4':
-      return unblock(client)
-    case 'no-evict 3':
-    case 'no-touch 3':
-      return reply.ready(OK)
-    default:
-      return reply.error(`ERR unknown subcommand '${part}'. Try CLIENT HELP.`)
-  }
-}
-
-function unblock(client: Client): undefined {
-  const id = integerIn(client.arg(2))
-  if (id === undefined) return client.reply.error(NO_INTEGER)
-  const how = client.count === 4 ? textOf(client.arg(3)).toLowerCase() : 'timeout'
-  if (how !== 'timeout' && how !== 'error') {
-    return client.reply.error('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
-  }
-  const other = client.service.clientWith(Number(id), client)
-  const isWaiting = other?.unblock !== undefined
-  other?.unblock?.(how === 'error' ? 'UNBLOCKED client unblocked via CLIENT UNBLOCK' : undefined)
-  client.reply.isTrue(isWaiting)
 }

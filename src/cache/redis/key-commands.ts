@@ -95,7 +95,7 @@ export const KEY_COMMANDS: Commands = {
     run: ({ reply, cache }) => reply.integer(cache.engine.count),
   },
   flushdb: { arity: -1, isForScripts: true, isWrite: true, run: flush },
-  flushall: { arity: -1, isForScripts: true, isWrite: true, run: flushAll },
+  flushall: { arity: -1, isForScripts: true, isWrite: true, isForAll: true, run: flushAll },
 }
 
 const TYPES: Readonly<Record<number, string>> = {
@@ -330,7 +330,11 @@ function flush(client: Client): undefined {
 
 function flushAll(client: Client): undefined {
   if (!isFlushOption(client)) return client.reply.error(SYNTAX)
-  for (const cache of client.databases()) cache.clear()
+  const caches = client.allDatabases()
+  if (caches === undefined) {
+    return client.reply.error('TRYAGAIN this node does not lead all databases at the moment')
+  }
+  for (const cache of caches) cache.clear()
   client.reply.ready(OK)
 }
 

@@ -1,11 +1,11 @@
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
-import type { NamedCache } from '../named-cache.ts'
 import {
   areSameSettings,
   CACHE_NAME,
   type CacheSettings,
   type CacheUse,
   describeSettings,
+  PLAIN,
 } from '../settings.ts'
 import type { Client } from './client.ts'
 import { type Commands, textIn } from './command.ts'
@@ -21,14 +21,25 @@ export const OPEN_COMMANDS: Commands = {
       if (!CACHE_NAME.test(name ?? '')) {
         return client.reply.error('ERR a cache has a name like prices or page-parts')
       }
-      const settings = settingsIn(given ?? '')
-      if (typeof settings === 'string') return client.reply.error(`ERR ${settings}`)
-      const { caches } = client.service
-      const cache = caches.open(`${client.space}/${name}`, settings)
-      const use = { slice: slice ?? '', digest: digest ?? '', settings }
-      const refusal = useCache(client, cache, use)
+      const wanted = settingsIn(given ?? '')
+      if (typeof wanted === 'string') return client.reply.error(`ERR ${wanted}`)
+      const cache = `${client.space}/${name}`
+      const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...wanted } }
+      const refusal = contradiction(client, cache, wanted) ?? useCache(client, cache, use)
       if (refusal !== undefined) return client.reply.error(`ERR ${refusal}`)
+      const { caches } = client.service
+      caches.applySettings(caches.open(cache))
       return client.reply.ready(OK)
+    },
+  },
+  /** What a cache was opened with, from another process. */
+  'aether.opened': {
+    arity: 3,
+    isLocal: true,
+    isPeerOnly: true,
+    run: (client) => {
+      client.service.caches.learn(textIn(client.arg(1)), JSON.parse(textIn(client.arg(2))))
+      client.reply.ready(OK)
     },
   },
   'aether.stats': {
@@ -40,36 +51,57 @@ export const OPEN_COMMANDS: Commands = {
   },
 }
 
+/** Why the settings cannot be given: the blueprint sets others. */
+function contradiction(
+  { service }: Client,
+  cache: string,
+  wanted: Partial<CacheSettings>,
+): string | undefined {
+  const declared = service.caches.registry.declaredFor(cache)
+  const names = Object.keys(wanted) as (keyof CacheSettings)[]
+  if (names.every((name) => (declared[name] ?? wanted[name]) === wanted[name])) return undefined
+  const [own, theirs] = [wanted, declared].map(describeSettings)
+  return `the cache '${cache}' is opened with ${own}, but [caches] of its blueprint sets ${theirs}`
+}
+
 /**
  * Returns why the cache cannot be used like that: something else uses it with other settings. Only a newer version of the one slice that
  * uses it may change them; the older one may go on for a while.
  */
-function useCache({ service }: Client, cache: NamedCache, use: CacheUse): string | undefined {
-  const before = cache.uses.find(({ digest }) => digest === use.digest)
+function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): string | undefined {
+  const { caches, places } = service
+  const { settings = PLAIN, uses = [], version = 0 } = caches.registry.opened.get(cache) ?? {}
+  const before = uses.find(({ digest }) => digest === use.digest)
   if (before !== undefined && areSameSettings(before.settings, use.settings)) return undefined
-  if (!areSameSettings(cache.settings, use.settings)) {
-    const other = before ?? cache.uses.find(({ slice }) => slice !== use.slice)
-    if (other !== undefined) {
-      const [own, theirs] = [use, other].map(({ settings }) => describeSettings(settings))
-      return `${use.slice} wants the cache '${cache.name}' with ${own}, but ${other.slice} uses it with ${theirs}`
-    }
-    service.caches.configure(cache, use.settings)
+  const effective = (opened: CacheSettings) => caches.registry.settingsOf(cache, opened)
+  const other = before ?? uses.find(({ slice }) => slice !== use.slice)
+  if (other !== undefined && !areSameSettings(effective(settings), effective(use.settings))) {
+    const [own, theirs] = [use, other].map((it) => describeSettings(it.settings))
+    const next = '[caches] in the blueprint sets them for all'
+    return `${use.slice} wants the cache '${cache}' with ${own}, but ${other.slice} uses it with ${theirs}; ${next}`
   }
-  cache.uses = [...cache.uses.slice(-USES_KEPT), use]
+  const opened = {
+    settings: use.settings,
+    uses: [...uses.slice(-USES_KEPT), use],
+    // By the clock too, in case this process has missed a change.
+    version: Math.max(version + 1, nowMs),
+  }
+  caches.learn(cache, opened)
+  places?.broadcast('aether.opened', cache, JSON.stringify(opened))
   return undefined
 }
 
 const USES_KEPT = 20
 
 /** A text says what is wrong with them. */
-function settingsIn(text: string): CacheSettings | string {
+function settingsIn(text: string): Partial<CacheSettings> | string {
   const given = objectIn(text)
   if (given === undefined) return `settings are JSON, such as '{"defaultTtl":"5m"}', not ${text}`
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(SETTINGS, name))
   if (unknown !== undefined) {
     return `a cache has no setting '${unknown}'; there are ${Object.keys(SETTINGS).join(', ')}`
   }
-  const settings: Record<string, unknown> = { eviction: 'lru' }
+  const settings: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(given)) {
     const [target, read, expected] = SETTINGS[name] as Setting
     const taken = read(value)
@@ -81,7 +113,7 @@ function settingsIn(text: string): CacheSettings | string {
   if (writeQuorum > replicas) {
     return `'writeQuorum' is ${writeQuorum}, but the cache has only ${replicas} replicas`
   }
-  return settings as CacheSettings
+  return settings
 }
 
 function objectIn(text: string): Readonly<Record<string, unknown>> | undefined {

@@ -25,8 +25,10 @@ export function answerPart(client: Client, command: string, parts: Parts): undef
   if (arity > 0 ? count !== arity : count < -arity) {
     return reply.error(`ERR wrong number of arguments for '${command}|${name}' command`)
   }
+  client.subcommand = name
   if (part !== undefined) return part.run(client)
-  const lines = Object.values(parts).map(({ usage }) => usage)
+  const head = `${command.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`
+  const lines = [head, ...Object.values(parts).map(({ usage }) => usage), 'HELP']
   reply.array(lines.length)
   for (const line of lines) reply.status(line)
 }

@@ -1,6 +1,7 @@
 import { ownValue } from '../../base/own-value.ts'
 import type { Span } from '../engine.ts'
 import type { Client } from './client.ts'
+import { identityOf } from './client-commands.ts'
 import { copyOf, spanOf } from './command.ts'
 import { RedisConnection } from './connection.tcp.ts'
 import { textOf } from './number.ts'
@@ -44,6 +45,8 @@ export class Passage {
   #isListening = false
   #isWatching = false
   #hasBegun = false
+  /** The client's database, user or mode of replies is known there alone. */
+  #hasState = false
 
   constructor(options: PassageOptions) {
     this.#options = options
@@ -59,7 +62,7 @@ export class Passage {
 
   /** The other process knows something of the client that counts for its next requests: a transaction, or what it listens to. */
   get isBound(): boolean {
-    return this.#isListening || this.#isWatching || this.#hasBegun
+    return this.#hasState || this.#isListening || this.#isWatching || this.#hasBegun
   }
 
   /** Whether the last reply that was passed back is whole. */
@@ -83,6 +86,12 @@ export class Passage {
 
   /** Sends the client's request; only while it is open. */
   send(client: Client): void {
+    if (client.replyMode !== 'on') {
+      this.#writer.add(['client', 'reply', client.replyMode])
+      this.#hasState = true
+      client.replyMode = 'on'
+    }
+    client.isForwarding = true
     this.#writer.add(client.args.slice(0, client.count))
     const name = textOf(client.arg(0)).toLowerCase()
     const command = ownValue(client.service.commands, name)
@@ -117,10 +126,10 @@ export class Passage {
     const proof = question instanceof Uint8Array ? proofOf(secret, `${Buffer.from(question)}`) : ''
     const { space, user, database, reply, hops } = client
     const about = [space, user?.name ?? '', database, reply.version, hops + 1]
-    const answers = [
-      this.#connection.ask('aether.peer', proof),
-      this.#connection.ask('aether.as', ...about),
-    ]
+    const proven = this.#connection.ask('aether.peer', proof)
+    // An older process refuses this, and gives the client an id of its own.
+    void this.#connection.ask('aether.client', JSON.stringify(identityOf(client)))
+    const answers = [proven, this.#connection.ask('aether.as', ...about)]
     const isRefused = (await Promise.all(answers)).some((it) => it instanceof ReplyError)
     if (isRefused) {
       this.close()
@@ -133,6 +142,7 @@ export class Passage {
 
   #notice(name: string): void {
     if (LISTENING.has(name)) this.#isListening = true
+    else if (CHANGING.has(name)) this.#hasState = true
     else if (name === 'watch') this.#isWatching = true
     else if (name === 'multi') this.#hasBegun = true
     else if (name === 'exec' || name === 'discard') this.#hasBegun = this.#isWatching = false
@@ -153,8 +163,8 @@ export class Passage {
 }
 
 export function keyOf({ host, port }: Exclude<Place, string>, client: Client): string {
-  const { space, user, database, reply } = client
-  return [host, port, space, user?.name, database, reply.version].join(' ')
+  const { space, user, database, reply, name } = client
+  return `${host} ${port} ${space} ${user?.name} ${database} ${reply.version} ${name}`
 }
 
 /** A process that is there needs some milliseconds. */
@@ -165,4 +175,6 @@ const WAITING = new Set([
   ...['blpop', 'brpop', 'blmpop', 'blmove', 'brpoplpush', 'bzpopmin', 'bzpopmax', 'bzmpop'],
   ...['xread', 'xreadgroup'],
 ])
+/** Passed on only within a transaction or subscription, where they may change the connection. */
+const CHANGING = new Set(['select', 'auth', 'hello', 'reset', 'client'])
 const LISTENING = new Set(['subscribe', 'psubscribe', 'ssubscribe'])

@@ -25,6 +25,7 @@ export const PEER_COMMANDS: Commands = {
         return client.reply.error('WRONGPASS it does not know the secret')
       }
       client.isPeer = true
+      client.service.counts.connections--
       return client.reply.text(places.boot)
     },
   },
@@ -42,6 +43,8 @@ export const PEER_COMMANDS: Commands = {
       client.reply.ready(OK)
       client.reply.version = version === '3' ? 3 : 2
       client.hops = Number(hops)
+      // From here on the requests are the client's, which knows no secret.
+      client.isPeer = false
     },
   },
   /** A message for those who listen here. */

@@ -1,15 +1,14 @@
 import { ownValue } from '../../base/own-value.ts'
-import type { Engine } from '../engine.ts'
-import { PLAIN } from '../settings.ts'
 import type { Client } from './client.ts'
 import { type Commands, textIn } from './command.ts'
 import { keysIn } from './command-keys.ts'
 import { globOf } from './glob.ts'
+import { CONNECTIONS_MAX, policyOf, settingsOf } from './info-commands.ts'
 import { textOf } from './number.ts'
+import { answerPart, type Parts } from './parts.ts'
 
 /** What clients and people ask about the server. */
 export const SERVER_COMMANDS: Commands = {
-  info: { arity: -1, isForScripts: true, isLocal: true, run: info },
   time: {
     arity: 1,
     isForScripts: true,
@@ -22,7 +21,7 @@ export const SERVER_COMMANDS: Commands = {
   },
   config: { arity: -2, isLocal: true, run: config },
   command: { arity: -1, isLocal: true, run: command },
-  memory: { arity: -2, keys: [2, 2, 1], run: memory },
+  memory: { arity: -2, keys: [2, 2, 1], run: (client) => answerPart(client, 'memory', MEMORY) },
   role: {
     arity: 1,
     isLocal: true,
@@ -43,66 +42,39 @@ export const SERVER_COMMANDS: Commands = {
   },
 }
 
-function memory(client: Client): undefined {
-  const part = textOf(client.arg(1)).toLowerCase()
-  if (part !== 'usage' || client.count < 3) {
-    return client.reply.error(`ERR unknown subcommand '${part}'. Try MEMORY HELP.`)
-  }
-  const { engine } = client.cache
-  const key = client.arg(2)
-  const entry = engine.peek(key)
-  if (entry === 0) client.reply.null()
-  else client.reply.integer(engine.sizeOf(entry))
-}
-
-function info(client: Client): undefined {
-  const { service, reply } = client
-  const engines = client.databases().map(({ engine }) => engine)
-  const sum = (count: keyof Engine['counts']) =>
-    engines.reduce((total, { counts }) => total + counts[count], 0)
-  const keyspace = client.databases().flatMap(({ name, engine }) => {
-    if (engine.count === 0) return []
-    return `${name.replace(/^.*\//, 'db')}:keys=${engine.count},expires=0,avg_ttl=0`
-  })
-  const sections: Readonly<Record<string, readonly string[]>> = {
-    Server: [
-      ...[`redis_version:${service.redisVersion}`, 'redis_mode:standalone'],
-      // Redisson reads numbers in messages of scripts as this system writes them.
-      ...['os:Linux', 'arch_bits:64', 'loading:0'],
-    ],
-    Clients: [
-      `connected_clients:${service.clientCount}`,
-      `blocked_clients:${service.waiters.count}`,
-    ],
-    Memory: [
-      ...[`used_memory:${service.caches.sizeBytes}`, `maxmemory:${service.caches.bytesMax}`],
-      `maxmemory_policy:${policyFor(client)}`,
-    ],
-    Stats: [
-      ...[`expired_keys:${sum('expirations')}`, `evicted_keys:${sum('evictions')}`],
-      ...[`keyspace_hits:${sum('hits')}`, `keyspace_misses:${sum('misses')}`],
-    ],
-    Replication: ['role:master', 'connected_slaves:0'],
-    Keyspace: keyspace,
-  }
-  const wanted = new Set<string>()
-  for (let at = 1; at < client.count; at++) wanted.add(textOf(client.arg(at)).toLowerCase())
-  const isAll = wanted.size === 0 || ['all', 'everything', 'default'].some((it) => wanted.has(it))
-  const texts = Object.entries(sections)
-    .filter(([name]) => isAll || wanted.has(name.toLowerCase()))
-    .map(([name, lines]) => [`# ${name}`, ...lines, ''].join('\r\n'))
-  reply.text(texts.join('\r\n'))
+const MEMORY: Parts = {
+  usage: {
+    arity: -3,
+    usage: 'USAGE <key>',
+    run: (client) => {
+      const { engine } = client.cache
+      const entry = engine.peek(client.arg(2))
+      if (entry === 0) client.reply.null()
+      else client.reply.integer(engine.sizeOf(entry))
+    },
+  },
 }
 
 /** Settings that clients look at before they begin. They are not for them to change. */
 function config(client: Client): undefined {
-  const { reply } = client
   const part = textOf(client.arg(1)).toLowerCase()
-  if (part !== 'get' || client.count < 3) {
-    return reply.error(`ERR unknown subcommand '${part}'. Settings are in aether.toml.`)
-  }
+  if (part === 'get' || part === 'help') return answerPart(client, 'config', CONFIG)
+  const where = 'Settings are in [caches] of the blueprint, and in [caching] of aether.toml.'
+  client.reply.error(`ERR unknown subcommand '${part}'. ${where}`)
+}
+
+const CONFIG: Parts = { get: { arity: -3, usage: 'GET <pattern> [<pattern> ...]', run: getConfig } }
+
+function getConfig(client: Client): undefined {
+  const { reply, service } = client
   const patterns = Array.from({ length: client.count - 2 }, (_, at) => globOf(client.arg(at + 2)))
-  const settings = { ...SETTINGS, 'maxmemory-policy': policyFor(client) }
+  const own = settingsOf(client)
+  const settings = {
+    ...SETTINGS,
+    appendonly: own.engine === 'persistent' ? 'yes' : 'no',
+    maxmemory: `${Math.min(service.caches.bytesMax, own.bytesMax ?? Number.POSITIVE_INFINITY)}`,
+    'maxmemory-policy': policyOf(own),
+  }
   const found = Object.entries(settings).filter(([name]) =>
     patterns.some((matches) => matches(encoder.encode(name))),
   )
@@ -113,15 +85,9 @@ function config(client: Client): undefined {
   }
 }
 
-/** What the chosen database gives up when memory is full, in Redis' words. Queues look at it. */
-function policyFor({ service, space, database }: Client): string {
-  const { eviction } = service.caches.find(`${space}/${database}`)?.settings ?? PLAIN
-  return eviction === 'none' ? 'noeviction' : `allkeys-${eviction}`
-}
-
 const SETTINGS = {
-  appendonly: 'no',
   databases: '16',
+  maxclients: `${CONNECTIONS_MAX}`,
   // Events of keys that were deleted, have expired or were evicted. Spring asks for them, unless they are on.
   'notify-keyspace-events': 'gxeE',
   save: '',
@@ -129,24 +95,36 @@ const SETTINGS = {
 }
 
 function command(client: Client): undefined {
-  const { reply, service } = client
-  const part = client.count === 1 ? '' : textOf(client.arg(1)).toLowerCase()
-  const names = Object.keys(service.commands)
-  if (part === '') {
-    reply.array(names.length)
-    for (const name of names) describe(client, name)
-  } else if (part === 'count') {
-    reply.integer(names.length)
-  } else if (part === 'docs') {
-    reply.map(0)
-  } else if (part === 'info') {
-    reply.array(client.count - 2)
-    for (let at = 2; at < client.count; at++) describe(client, textIn(client.arg(at)).toLowerCase())
-  } else if (part === 'getkeys' && client.count > 2) {
-    tellKeys(client)
-  } else {
-    reply.error(`ERR unknown subcommand '${part}'. Try COMMAND HELP.`)
-  }
+  if (client.count === 1) describeAll(client, namesOf(client))
+  else answerPart(client, 'command', COMMAND)
+}
+
+const COMMAND: Parts = {
+  count: {
+    arity: 2,
+    usage: 'COUNT',
+    run: (client) => client.reply.integer(namesOf(client).length),
+  },
+  docs: { arity: -2, usage: 'DOCS (empty)', run: ({ reply }) => reply.map(0) },
+  info: {
+    arity: -2,
+    usage: 'INFO [<command> ...]',
+    run: (client) => {
+      const given = client.args.slice(2, client.count).map((arg) => textIn(arg).toLowerCase())
+      describeAll(client, given.length === 0 ? namesOf(client) : given)
+    },
+  },
+  getkeys: { arity: -3, usage: 'GETKEYS <command> [<arg> ...]', run: tellKeys },
+}
+
+/** Of the commands that clients may use. */
+function namesOf({ service }: Client): readonly string[] {
+  return Object.entries(service.commands).flatMap(([name, it]) => (it.isPeerOnly ? [] : name))
+}
+
+function describeAll(client: Client, names: readonly string[]): undefined {
+  client.reply.array(names.length)
+  for (const name of names) describe(client, name)
 }
 
 /** Of the request that follows as arguments. */

@@ -1,5 +1,6 @@
 import { createServer, type Server } from 'node:net'
 import { ClientConnection, type ConnectionParts } from './client-connection.tcp.ts'
+import { CONNECTIONS_MAX } from './info-commands.ts'
 
 /** Listens for Redis clients. */
 export class RedisServer {
@@ -52,9 +53,6 @@ export class RedisServer {
     }
   }
 }
-
-/** As in Redis. */
-const CONNECTIONS_MAX = 10_000
 
 /** For requests and replies of all clients: half of what the process may take beside its entries. */
 const HELD_BYTES_MAX = 256 * 1_024 ** 2

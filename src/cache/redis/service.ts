@@ -7,11 +7,13 @@ import { BITFIELD_COMMANDS } from './bitfield-commands.ts'
 import { CHANNEL_COMMANDS } from './channel-commands.ts'
 import { Channels, databaseOf } from './channels.ts'
 import { Client, type ClientOptions, type User } from './client.ts'
+import { CLIENT_COMMANDS } from './client-commands.ts'
 import { type Command, type Commands, textIn } from './command.ts'
 import { CONNECTION_COMMANDS } from './connection-commands.ts'
 import { Cursors } from './cursors.ts'
 import { refusalWhileFull } from './full-cache.ts'
 import { HASH_COMMANDS } from './hash-commands.ts'
+import { INFO_COMMANDS } from './info-commands.ts'
 import { KEY_COMMANDS } from './key-commands.ts'
 import { LCS_COMMANDS } from './lcs-commands.ts'
 import { LIST_COMMANDS } from './list-commands.ts'
@@ -31,13 +33,21 @@ import { STRING_COMMANDS } from './string-commands.ts'
 import { TRANSACTION_COMMANDS } from './transaction-commands.ts'
 import { Waiters } from './waiters.ts'
 
+export type ProcessUsage = {
+  readonly rssBytes: number
+  readonly userMs: number
+  readonly systemMs: number
+}
+
 export type ServiceOptions = {
   readonly caches: Caches
   readonly valueBytesMax: number
-  /** Who shows this name and token; undefined when they are wrong. */
-  readonly userOf: (name: string, token: string) => User | undefined
+  /** Who shows this name and token; when they are wrong, perhaps a sentence that says why. */
+  readonly userOf: (name: string, token: string) => User | string | undefined
   /** Up to 2^32. */
   readonly random: () => number
+  /** What INFO says about this process. */
+  readonly process?: { readonly id: number; readonly port: number; usage(): ProcessUsage }
   /** Makes what stops one script; without it a script has a fixed number of steps. */
   readonly scriptGuard?: (() => Guard) | undefined
 }
@@ -64,9 +74,21 @@ export class Service {
   /** Clients take from it what they may use. */
   readonly redisVersion = '7.2.0'
   readonly #clients = new Set<Client>()
+  readonly process: ServiceOptions['process']
+  readonly startMs: number
+  /** Forty random hexadecimal digits. */
+  readonly runId: string
+  /** Of clients, without those of other processes. */
+  readonly counts = { connections: 0, commands: 0 }
+  /** In a cluster the ids of clients begin with it, so that each node has others. */
+  readonly #idBase: number
   #ids = 0
 
-  constructor({ caches, valueBytesMax, userOf, random, scriptGuard }: ServiceOptions) {
+  constructor({ caches, valueBytesMax, userOf, random, scriptGuard, process }: ServiceOptions) {
+    this.process = process
+    this.startMs = caches.nowMs
+    this.runId = Array.from({ length: 5 }, () => random().toString(16).padStart(8, '0')).join('')
+    this.#idBase = (random() % 2 ** 20) * 2 ** 32
     this.caches = caches
     this.valueBytesMax = valueBytesMax
     this.userOf = userOf
@@ -75,12 +97,10 @@ export class Service {
     caches.events = this.channels
   }
 
-  get clientCount(): number {
-    return this.#clients.size
-  }
-
   welcome(options: Omit<ClientOptions, 'id' | 'service'>): Client {
-    const client = new Client({ ...options, id: ++this.#ids, service: this })
+    const id = ++this.#ids + (this.places === undefined ? 0 : this.#idBase)
+    const client = new Client({ ...options, id, service: this })
+    this.counts.connections++
     this.#clients.add(client)
     return client
   }
@@ -90,15 +110,20 @@ export class Service {
     this.#clients.delete(client)
   }
 
-  /** Of the same blueprint as another one. */
-  clientWith(id: number, { space }: Client): Client | undefined {
-    return [...this.#clients].find((client) => client.id === id && client.space === space)
+  /** Those of a blueprint that are connected to this process, or whose requests come to it. */
+  clientsOf(space: string): readonly Client[] {
+    return [...this.#clients].filter((client) => client.space === space && !client.isPeer)
   }
 
-  /** Of one blueprint; of all for an administrator. */
-  describeClients(user: User | undefined): string {
-    const visible = [...this.#clients].filter((it) => it.space === user?.space)
-    return visible.map((client) => `${client.describe()}\n`).join('')
+  nameOf(command: Command | undefined): string | undefined {
+    return command && NAMES.get(command)
+  }
+
+  /** What the other processes have to be asked before the client's request can be answered. */
+  peerRequestFor(client: Client): readonly string[] | undefined {
+    const command = client.isPeer || client.queue !== undefined ? undefined : commandOf(client)
+    if (command?.peerRequest === undefined || refusalOf(client, command)) return undefined
+    return command.peerRequest(client)
   }
 
   /**
@@ -122,6 +147,12 @@ export class Service {
     client.wish = undefined
     client.hasWritten = false
     const command = commandOf(client)
+    const start = client.reply.size
+    client.command = command
+    client.subcommand = ''
+    client.activeMs = this.caches.nowMs
+    client.isForwarding = false
+    if (!client.isPeer && !client.isAwoken) this.counts.commands++
     const fault =
       command === undefined
         ? unknown(client)
@@ -131,6 +162,7 @@ export class Service {
     if (fault !== undefined) client.refuse(fault)
     else if (client.queue !== undefined && command?.isImmediate !== true) client.enqueue()
     else this.#answer(client, command)
+    if (client.wish === undefined) client.endReply(start)
     this.waiters.serve()
   }
 
@@ -203,6 +235,8 @@ const COMMANDS: Commands = {
   ...SORT_COMMANDS,
   ...STREAM_COMMANDS,
   ...CONNECTION_COMMANDS,
+  ...CLIENT_COMMANDS,
+  ...INFO_COMMANDS,
   ...CHANNEL_COMMANDS,
   ...TRANSACTION_COMMANDS,
   ...SERVER_COMMANDS,
@@ -220,6 +254,7 @@ const BY_CODE = new Map(
   }),
 )
 const BY_NAME = new Map(Object.entries(COMMANDS))
+const NAMES = new Map([...BY_NAME].map(([name, command]) => [command, name]))
 
 function runInScript(client: Client, command: Command | undefined): void {
   const { reply } = client

@@ -16,7 +16,6 @@ export class Wait {
     const about = `${cache.name} ${wanted}`
     this.#waiter = { about, retry }
     const watcher = { touched: () => service.waiters.awaken(this.#waiter) }
-    service.waiters.count++
     this.#ends = wish.keys.map((key) => cache.watch(key, watcher))
     client.unblock = giveUp
     if (wish.timeoutMs > 0) {
@@ -28,7 +27,6 @@ export class Wait {
     clearTimeout(this.#timer)
     this.#client.unblock = undefined
     for (const end of this.#ends) end()
-    this.#client.service.waiters.count--
     this.#client.service.waiters.forget(this.#waiter)
   }
 }

@@ -8,8 +8,6 @@ export type Waiter = {
 
 /** The requests whose keys have changed, in the order in which they will be tried again: who has waited for longest comes first. */
 export class Waiters {
-  /** How many there are, those that sleep among them. */
-  count = 0
   readonly #awoken = new Set<Waiter>()
   #isAtWork = false
 

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,6 +29,8 @@ const LIMIT = 16 * 1_024 ** 2
 export class Circle {
   readonly members = new Map<string, Member>()
   table: CacheTable | undefined
+  /** False: the tables are as while a process of an older version takes part. */
+  colocates = true
   /** Outlives the members. */
   readonly #directory = mkdtempSync(join(tmpdir(), 'aether-circle-'))
   readonly #clients: RawClient[] = []
@@ -95,6 +97,12 @@ export class Circle {
     return this.table === undefined ? [] : holdersOf(this.table, cache, replicas)
   }
 
+  /** How many whole files of persistent caches there are, on all members. */
+  journalCount(): number {
+    const paths = readdirSync(this.#directory, { recursive: true, encoding: 'utf8' })
+    return paths.filter((path) => /[\da-f]{64}\/[\da-f]{64}$/.test(path)).length
+  }
+
   async kill(name: string): Promise<void> {
     const member = this.members.get(name)
     this.members.delete(name)
@@ -130,6 +138,7 @@ export class Circle {
       node,
       boot: group.boot,
       zone: undefined,
+      canColocate: this.colocates || undefined,
     }))
     if (isReturning(this.table, live)) return
     this.table = nextCacheTable(this.table, live, this.#isSettled()) ?? this.table
@@ -149,6 +158,7 @@ export class Circle {
 class Member {
   readonly caches: Caches
   readonly group: Group
+  readonly service: Service
   readonly #server: RedisServer
   readonly #files: CacheFiles
   port = 0
@@ -168,6 +178,7 @@ class Member {
       random: () => Math.floor(random() * 2 ** 32),
       scriptGuard: scriptGuards(QUICK_LIMITS),
     })
+    this.service = service
     this.group = new Group(view(), {
       ...{ caches: this.caches, changed: () => {} },
       loadedScripts: service.loadedScripts,

@@ -8,10 +8,13 @@ let circle: Circle
 
 afterEach(() => circle.end())
 
-/** Which the leader of the first one does not lead. */
+/** Caches with names, which are spread over the nodes. */
+const NAMES = Array.from({ length: 8 }, (_, at) => `c${at}`)
+
+/** One that the leader of the databases does not lead. */
 function databaseElsewhere(): string {
-  const leaders = Array.from({ length: 16 }, (_, at) => circle.holdersOf(`default/${at}`, 1)[0])
-  return `${leaders.findIndex((leader) => leader !== leaders[0])}`
+  const leaderOf = (name: string) => circle.holdersOf(`default/${name}`, 1)[0]
+  return NAMES.find((name) => leaderOf(name) !== leaderOf('0'))
 }
 
 test('any node answers for every cache', async () => {
@@ -19,12 +22,12 @@ test('any node answers for every cache', async () => {
   await circle.settled()
   const clients = ['a', 'b', 'c'].map((name) => circle.client(name))
   for (const [at, client] of clients.entries()) {
-    for (let database = 0; database < 8; database++) {
-      await client.ask('select', `${database}`)
+    for (const database of ['0', '1', ...NAMES]) {
+      await client.ask('select', database)
       expect(await client.ask('incr', 'count')).toBe(`:${at + 1}`)
     }
   }
-  const leaders = Array.from({ length: 8 }, (_, at) => circle.leaderOf(`default/${at}`))
+  const leaders = NAMES.map((it) => circle.leaderOf(`default/${it}`))
   expect(new Set(leaders).size).toBeGreaterThan(1)
 })
 
@@ -34,7 +37,7 @@ test('replies come in order, whoever gives them', async () => {
   const client = circle.client('a')
   const requests: string[] = []
   for (let round = 0; round < 50; round++) {
-    requests.push(`select ${round % 4}`, `set key ${round}`, 'get key', 'ping')
+    requests.push(`select ${NAMES[round % 4]}`, `set key ${round}`, 'get key', 'ping')
   }
   client.send(`${requests.join('\r\n')}\r\n`)
   for (let round = 0; round < 50; round++) {
@@ -121,7 +124,7 @@ test('messages never come within a reply that another node gives', async () => {
   expect(reply === `$${value.length} ${value}`).toBe(true)
 })
 
-test('a transaction does not go on in a database that another node leads', async () => {
+test('a transaction does not go on in a cache that another node leads', async () => {
   circle = await new Circle().start('a', 'b', 'c')
   await circle.settled()
   const database = databaseElsewhere()
@@ -135,22 +138,20 @@ test('the death of a node takes nothing with it, and a new one gets its share', 
   circle = await new Circle().start('a', 'b', 'c')
   await circle.settled()
   const client = circle.client('a')
-  for (let database = 0; database < 8; database++) {
-    await client.ask('select', `${database}`)
+  for (const database of ['0', '1', ...NAMES]) {
+    await client.ask('select', database)
     for (let at = 0; at < 100; at++) await client.ask('set', `${at}`, 'x'.repeat(at))
   }
   for (const name of ['b', 'c']) {
     await circle.kill(name)
-    for (let database = 0; database < 8; database++) {
-      await client.ask('select', `${database}`)
+    for (const database of ['0', '1', ...NAMES]) {
+      await client.ask('select', database)
       expect(await client.ask('dbsize')).toBe(':100')
       expect(await client.ask('strlen', '99')).toBe(':99')
     }
     await circle.start(name)
     await circle.settled()
-    expect(
-      new Set(Array.from({ length: 8 }, (_, at) => circle.leaderOf(`default/${at}`))).size,
-    ).toBe(3)
+    expect(new Set(NAMES.map((it) => circle.leaderOf(`default/${it}`))).size).toBe(3)
   }
 })
 

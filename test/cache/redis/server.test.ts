@@ -133,7 +133,43 @@ test('INFO tells monitors of the memory and how the caches are used', async () =
   const [, before = ''] = /keyspace_hits:(\d+)/.exec(await client.ask('info', 'stats')) ?? []
   await client.ask('get', 'a')
   expect(await client.ask('info', 'stats')).toContain(`keyspace_hits:${Number(before) + 1}`)
-  expect(await client.ask('info', 'memory')).toMatch(/used_memory:1\d{3}\s+maxmemory:67108864/)
+  expect(await client.ask('info', 'memory')).toMatch(/used_memory:1\d{3} .* maxmemory:67108864/)
+})
+
+test('INFO and CLIENT INFO have the fields that common clients read', async () => {
+  const info = await client.ask('info')
+  const fields = `redis_version run_id uptime_in_seconds uptime_in_days connected_clients maxclients
+    used_memory_human used_memory_peak_human maxmemory_human loading aof_enabled role cluster_enabled
+    total_commands_processed total_connections_received pubsub_channels`.split(/\s+/)
+  expect(fields.filter((field) => !info.includes(` ${field}:`))).toEqual([])
+  expect(await client.ask('info', 'persistence')).toContain('loading:0')
+  place.nowMs += 3_000
+  const own = await client.ask('client', 'info')
+  expect(own).toMatch(/ age=3 idle=0 flags=N db=0 .* cmd=client\|info user=default /)
+  expect(own.match(/[\w-]+(?==)/g).join(' ')).toBe(
+    'id addr laddr fd name age idle flags db sub psub ssub multi qbuf qbuf-free argv-mem ' +
+      'multi-mem rbs rbp obl oll omem tot-mem events cmd user redir resp lib-name lib-ver',
+  )
+})
+
+test.each([
+  'client',
+  'command',
+  'config',
+  'memory',
+  'object',
+  'pubsub',
+  'script',
+  'xgroup',
+  'xinfo',
+])('%s has the HELP that its errors recommend', async (command) => {
+  expect(await client.ask(command, 'nonsense')).toMatch(/^-ERR unknown subcommand/)
+  expect(await client.ask(command, 'help')).toMatch(/^\*\d+ \+\w+ <subcommand>/)
+})
+
+test('nothing that a client says of itself breaks the lines of CLIENT LIST', async () => {
+  expect(await client.ask('client', 'setinfo', 'lib-name', 'a\nid=1')).toMatch(/^-ERR/)
+  expect(await client.ask('hello', '2', 'setname', 'a b')).toMatch(/^-ERR/)
 })
 
 test('a transaction runs as one, or not at all when a watched key has changed', async () => {

@@ -3,34 +3,51 @@ import { readdirSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Redis } from 'ioredis'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { LEASE_MS } from '../../../src/platform/tasks.ts'
 import { RawClient } from '../../cache/redis/place.ts'
 import { NODES, Site, until } from './site.ts'
 
 let site: Site
 
-beforeAll(async () => {
+beforeEach(async () => {
   site = await Site.open()
   expect(await site.run(['infra', 'install', 'caching'])).toMatchObject({ exitCode: 0 })
-  const blueprint = '[blueprint]\nname = "shop"\nrequires = ["caching"]\n[slices]\n'
-  writeFileSync(join(site.directory, 'shop.toml'), blueprint)
-  const applied = await site.run(['blueprint', 'apply', 'shop.toml'])
-  expect(applied).toMatchObject({ exitCode: 0, stderr: expect.any(String) })
 })
 
-afterAll(() => site.close())
+afterEach(() => site?.close())
 
-/** Connected to the caches of a node, where a cache of that name is chosen. */
-async function open(node: string, cache: string, settings: object): Promise<RawClient> {
+async function apply(caches = ''): Promise<void> {
+  const blueprint = `[blueprint]\nname = "shop"\nrequires = ["caching"]\n[slices]\n${caches}`
+  writeFileSync(join(site.directory, 'shop.toml'), blueprint)
+  const { exitCode, stderr } = await site.run(['blueprint', 'apply', 'shop.toml'])
+  expect(exitCode, stderr).toBe(0)
+}
+
+function addressOf(node: string) {
   const port = Number(new URL(site.arena.node(node).origin).port)
-  const token = site.arena.cluster.credentials['Authorization']?.replace('Bearer ', '') ?? ''
-  for (;;) {
-    const client = new RawClient(connect(port + (port > 55_535 ? -10_000 : 10_000), '127.0.0.1'))
-    await client.ask('auth', 'shop', token)
+  const password = site.arena.cluster.credentials['Authorization']?.replace('Bearer ', '') ?? ''
+  return { host: '127.0.0.1', port: port + (port > 55_535 ? -10_000 : 10_000), password }
+}
+
+/** Connected to the caches of a node, where a cache of that name is chosen and answers. */
+async function open(node: string, cache: string, settings = {}): Promise<RawClient> {
+  const { host, port, password } = addressOf(node)
+  let client: RawClient | undefined
+  await until(async () => {
+    client?.socket.destroy()
+    client = new RawClient(connect(port, host))
+    if ((await client.ask('auth', 'shop', password)) !== '+OK') return false
     const opened = await client.ask('aether.open', cache, JSON.stringify(settings), 'a:shop', '1')
-    if (opened === '+OK' && (await client.ask('select', cache)) === '+OK') return client
-    client.socket.destroy()
-  }
+    return opened === '+OK' && (await client.ask('select', cache)) === '+OK'
+  })
+  return client
+}
+
+/** Nodes may just be joining: a write under way is unsure when its cache moves to one. */
+function write(client: RawClient, ...request: string[]): Promise<unknown> {
+  return until(async () => (await client.ask(...request)) === '+OK')
 }
 
 /** The files of caches on all nodes. */
@@ -41,16 +58,49 @@ function files(): readonly string[] {
   }).map(({ name }) => name)
 }
 
-test('a persistent cache outlives the power of all machines, another one does not', async () => {
-  const kept = await open('n1', 'kept', { engine: 'persistent' })
-  const plain = await open('n2', 'plain', {})
-  for (let at = 0; at < 500; at++) {
-    for (const client of [kept, plain]) {
-      // The last nodes may just be joining: a write under way is unsure when its cache moves to one.
-      await until(async () => (await client.ask('set', `${at}`, `value ${at}`)) === '+OK')
-    }
+const journals = () => files().filter((name) => !name.includes('.'))
+
+test('three nodes are one Redis with the settings of the blueprint', { tags: ['ci'] }, async () => {
+  await apply('[caches]\nreplicas = 3\nwrite_quorum = 3\n')
+  for (const node of NODES) await open(node, '0')
+  await write(await open('n3', '5'), 'set', 'session', 'ann')
+  await apply('[caches]\nreplicas = 3\nwrite_quorum = 2\ndefault_ttl = "1h"\neviction = "none"\n')
+  const [first, second] = ['n1', 'n2'].map(
+    (node) => new Redis({ ...addressOf(node), username: 'shop', db: 5 }),
+  )
+  try {
+    await expect.poll(() => first.info('memory')).toContain('maxmemory_policy:noeviction')
+    await expect.poll(() => first.set('new', 1).then(() => second.ttl('new'))).toBeGreaterThan(0)
+    expect(await second.get('session')).toBe('ann')
+    await expect.poll(() => first.info('keyspace')).toContain('db5:keys=2,expires=1,')
+    await second.select(0)
+    await expect.poll(() => second.flushall()).toBe('OK')
+    expect(await first.dbsize()).toBe(0)
+    await expect(first.auth('shpo', addressOf('n1').password)).rejects.toThrow(/there are: shop/)
+  } finally {
+    for (const client of [first, second]) client.disconnect()
   }
-  await until(() => files().length === 2)
+})
+
+test('the last node keeps what was answered, however long the others are away', async () => {
+  await apply('[caches]\nreplicas = 3\nwrite_quorum = 3\n')
+  await write(await open('n1', '0'), 'set', 'session', 'ann')
+  await Promise.all(['n2', 'n3'].map((id) => site.switchOff(id)))
+  // By then the runner has ended the instances of applications.
+  await sleep(LEASE_MS + 10_000)
+  await site.arena.start()
+  const client = await open('n2', '0')
+  await expect.poll(() => client.ask('get', 'session')).toBe('$3 ann')
+})
+
+test('a persistent cache outlives the power of all machines, and goes with the data', async () => {
+  await apply()
+  const kept = await open('n1', 'kept', { engine: 'persistent' })
+  const plain = await open('n2', 'plain')
+  for (let at = 0; at < 500; at++) {
+    for (const client of [kept, plain]) await write(client, 'set', `${at}`, `value ${at}`)
+  }
+  await until(() => journals().length === 2)
   // The changes of the last second are not promised.
   await sleep(1_000)
   await Promise.all(NODES.map((id) => site.switchOff(id)))
@@ -59,12 +109,9 @@ test('a persistent cache outlives the power of all machines, another one does no
     const client = await open(node, 'kept', { engine: 'persistent' })
     expect(await client.ask('dbsize')).toBe(':500')
     expect(await client.ask('get', '499')).toBe('$9 value 499')
-    expect(await (await open(node, 'plain', {})).ask('dbsize')).toBe(':0')
+    expect(await (await open(node, 'plain')).ask('dbsize')).toBe(':0')
   }
   expect((await site.run(['cache', 'list'])).stdout).toMatch(/shop\/kept +500 /)
-})
-
-test('with the data of its blueprint a persistent cache is deleted', async () => {
   expect(await site.run(['blueprint', 'delete', 'shop', '--data'])).toMatchObject({ exitCode: 0 })
   await until(() => files().length === 0)
 })

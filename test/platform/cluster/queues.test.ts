@@ -12,22 +12,29 @@ let site: Site
 
 function connectionTo(node: string) {
   const port = Number(new URL(site.arena.node(node).origin).port) + 10_000
-  return { host: '127.0.0.1', port, db: 1, maxRetriesPerRequest: null }
+  const password = site.arena.cluster.credentials['Authorization']?.replace('Bearer ', '')
+  return {
+    host: '127.0.0.1',
+    port,
+    username: 'cached',
+    password,
+    db: 1,
+    maxRetriesPerRequest: null,
+  }
 }
 
 beforeAll(async () => {
   site = await Site.open()
-  const blueprint = '[blueprint]\nname = "cached"\nrequires = ["caching"]\n[slices]\n'
+  // With the usual settings, a job that was added in the last moment may be lost.
+  const [settings] = /\[caches\.1\][^`]+/.exec(MANUAL.slice(MANUAL.indexOf('### Queues')))
+  const blueprint = `[blueprint]\nname = "cached"\nrequires = ["caching"]\n[slices]\n${settings}`
   writeFileSync(join(site.directory, 'cached.toml'), blueprint)
   for (const command of ['infra install caching', 'blueprint apply cached.toml']) {
     const { exitCode, stderr } = await site.run(command.split(' '))
     expect(exitCode, stderr).toBe(0)
   }
-  // With the usual settings, a job that was added in the last moment may be lost.
-  const settings = /aether\.open 1 '(.+)'/.exec(MANUAL)?.[1] ?? ''
   const client = new Redis(connectionTo('n1')).on('error', () => {})
-  const open = () => client.call('aether.open', '1', settings, 'com.acme:shop', '1')
-  await until(async () => (await open().catch(String)) === 'OK')
+  await until(async () => (await client.info('memory').catch(String)).includes('noeviction'))
   client.disconnect()
 })
 
