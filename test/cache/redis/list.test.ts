@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
@@ -65,13 +64,18 @@ test('elements can be put between the same two without end', async () => {
   expect(Number((await client.ask('memory', 'usage', 'a')).slice(1))).toBeLessThan(250_000)
 })
 
+/** Resolves when so many clients wait. */
+function blocked(count: number): Promise<void> {
+  return expect.poll(() => client.ask('info', 'clients')).toContain(`blocked_clients:${count}`)
+}
+
 test('who has waited for longest gets the next element', async () => {
   const waiting = [place.client(), place.client(), place.client()]
-  for (const one of waiting) {
+  for (const [at, one] of waiting.entries()) {
     one.send(requestOf('blpop', 'other', 'a', '0'))
     // Behind it in the same connection.
     one.send(requestOf('ping'))
-    await sleep(20)
+    await blocked(at + 1)
   }
   expect(await client.ask('rpush', 'a', '1', '2')).toBe(':2')
   expect(await waiting[0]?.reply()).toBe('*2 $1 a $1 1')
@@ -79,7 +83,7 @@ test('who has waited for longest gets the next element', async () => {
   expect(await waiting[1]?.reply()).toBe('*2 $1 a $1 2')
   expect(await client.ask('llen', 'a')).toBe(':0')
   waiting[2]?.socket.destroy()
-  await sleep(20)
+  await blocked(0)
   expect(await client.ask('rpush', 'a', '3')).toBe(':1')
   expect(await client.ask('llen', 'a')).toBe(':1')
 })
@@ -99,7 +103,7 @@ test('elements go on from list to list', async () => {
   const [first, second] = [place.client(), place.client()]
   first.send(requestOf('blmove', 'a', 'b', 'left', 'right', '0'))
   second.send(requestOf('brpoplpush', 'b', 'c', '0'))
-  await sleep(20)
+  await blocked(2)
   await client.ask('multi')
   await client.ask('lpush', 'a', 'gone')
   await client.ask('del', 'a')
@@ -116,7 +120,7 @@ test('elements go on from list to list', async () => {
   expect(await client.ask('lrange', 'd', '0', '-1')).toBe('*3 $1 1 $1 3 $1 2')
 })
 
-test('100,000 elements take as long each as 100', async () => {
+test('a list of 100,000 elements is read, renamed and trimmed', async () => {
   const elements = Array.from({ length: 100 }, (_, at) => `${at}`.padStart(20, 'x'))
   for (let round = 0; round < 1_000; round++) await client.ask('rpush', 'a', ...elements)
   expect(await client.ask('lindex', 'a', '50000')).toBe(`$20 ${elements[0]}`)

@@ -73,14 +73,13 @@ test('BullMQ does its jobs: at once, later, again after a failure, and in a flow
 
 test('BullMQ keeps to its rate limit, with several workers too', async () => {
   const [queue] = await open('limited')
-  const times: number[] = []
-  const limiter = { max: 5, duration: 200 }
+  let count = 0
+  const limiter = { max: 5, duration: 3_600_000 }
   await queue.addBulk(Array.from({ length: 20 }, () => ({ name: 'call', data: {} })))
-  for (let workers = 0; workers < 3; workers++) {
-    work('limited', () => times.push(performance.now()), { limiter })
-  }
-  await expect.poll(() => times.length, { timeout: 20_000 }).toBe(20)
-  expect((times[19] as number) - (times[0] as number)).toBeGreaterThan(450)
+  for (let workers = 0; workers < 3; workers++) work('limited', () => count++, { limiter })
+  await expect.poll(() => queue.getCompletedCount()).toBe(5)
+  expect(await queue.getRateLimitTtl(limiter.max)).toBeGreaterThan(0)
+  expect([count, await queue.getWaitingCount()]).toEqual([5, 15])
 })
 
 test('BullMQ repeats a job as its scheduler says', async () => {

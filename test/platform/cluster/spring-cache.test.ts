@@ -1,7 +1,7 @@
 /** Spring Boot with `@Cacheable` and Spring Session. Its blueprint requires caching, and nothing else is configured. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { missingMaven } from '../../clients/maven.ts'
 import { springCacheJar } from '../../clients/spring.ts'
 import { Site } from './site.ts'
@@ -44,6 +44,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Spring Boot with caches',
     await site.routed('/prices/actuator/health')
   }, 600_000)
 
+  beforeEach(() => {
+    cookie = ''
+  })
   afterAll(() => site?.close())
 
   async function ask(path: string): Promise<string> {
@@ -54,6 +57,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Spring Boot with caches',
   }
 
   test('the second call is answered from the cache, whoever answers', async () => {
+    // The other test ends an instance.
+    const states = async () => (await site.status('prices')).instances.map(({ state }) => state)
+    await expect.poll(states, { timeout: 300_000 }).toEqual(['healthy', 'healthy'])
     const price = await ask('/price/tea')
     expect(price).toMatch(/^200 tea \S{36}$/)
     for (let count = 0; count < 10; count++) expect(await ask('/price/tea')).toBe(price)
