@@ -29,6 +29,13 @@ export function entriesBytes(entries: readonly EngineEntry[]): number {
   return entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
 }
 
+/** A state that later commits do not change. Replaced values keep their space meanwhile. */
+export interface EngineSnapshot {
+  scan(range: EngineRange): Promise<readonly EngineEntry[]>
+  /** Call it once. Scans under way still end; none may follow. */
+  release(): void
+}
+
 /**
  * An ordered, durable map from bytes to bytes, in which replicas keep their partitions.
  *
@@ -43,6 +50,8 @@ export interface Engine {
   get(key: Uint8Array): Uint8Array | undefined
   /** The state at the moment of the call, even if commits follow before it resolves. */
   scan(range: EngineRange): Promise<readonly EngineEntry[]>
+  /** The state at the moment of the call, for several scans. Release it before `close`. */
+  snapshot(): EngineSnapshot
   /** Ownership of the bytes passes to the engine. With `no-space` nothing of it was written. */
   commit(operations: readonly EngineOperation[]): Promise<Result<void, NoSpace>>
   /** Waits for commits in flight. No call may follow. */

@@ -10,6 +10,7 @@ export {
   type EngineEntry,
   type EngineOperation,
   type EngineRange,
+  type EngineSnapshot,
   entriesBytes,
   isCut,
 } from './engine.ts'

@@ -13,7 +13,7 @@ import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { CommitQueue } from './commit-queue.ts'
-import type { Engine, EngineEntry, EngineOperation, EngineRange } from './engine.ts'
+import type { Engine, EngineEntry, EngineOperation, EngineRange, EngineSnapshot } from './engine.ts'
 import type { FailStop } from './fail-stop.ts'
 import { type Disk, isNoSpace } from './file-system.ts'
 import type { SpaceGuard } from './free-space.ts'
@@ -87,6 +87,8 @@ class LevelEngine implements Engine {
   #visible: unknown
   /** Scans under way. Files whose values were moved or replaced stay until these scans have ended. */
   readonly #scans = new Set<Promise<unknown>>()
+  /** States of the store that `snapshot` has handed out, and how often. */
+  readonly #pinned = new Map<unknown, number>()
   #collecting: Promise<void> | undefined
   /** Steps that collections have read, minus the groups written since. The next collection waits until this is 0. */
   #readsOwed = 0
@@ -115,9 +117,30 @@ class LevelEngine implements Engine {
 
   scan(range: EngineRange): Promise<readonly EngineEntry[]> {
     this.#assertOpen()
-    const scan = this.#scan(range).finally(() => this.#scans.delete(scan))
-    this.#scans.add(scan)
-    return scan
+    return this.#track(this.#scan(range, this.#visible))
+  }
+
+  snapshot(): EngineSnapshot {
+    this.#assertOpen()
+    const state = this.#visible
+    this.#pinned.set(state, (this.#pinned.get(state) ?? 0) + 1)
+    const scans: Promise<unknown>[] = []
+    const released = Promise.withResolvers<unknown>()
+    void this.#track(released.promise)
+    return {
+      scan: (range) => {
+        const scan = this.#scan(range, state)
+        scans.push(scan.then(ignore, ignore))
+        return scan
+      },
+      release: () => {
+        const holders = (this.#pinned.get(state) ?? 0) - 1
+        if (holders > 0) this.#pinned.set(state, holders)
+        else this.#pinned.delete(state)
+        if (holders === 0 && state !== this.#visible) this.#store.release(state)
+        released.resolve(Promise.all(scans))
+      },
+    }
   }
 
   async commit(operations: readonly EngineOperation[]): Promise<Result<void, NoSpace>> {
@@ -136,12 +159,18 @@ class LevelEngine implements Engine {
     await this.#store.close()
   }
 
-  async #scan(range: EngineRange): Promise<readonly EngineEntry[]> {
+  #track<T>(reading: Promise<T>): Promise<T> {
+    const scan = reading.finally(() => this.#scans.delete(scan))
+    this.#scans.add(scan)
+    return scan
+  }
+
+  async #scan(range: EngineRange, state: unknown): Promise<readonly EngineEntry[]> {
     const { bytesMax = Number.POSITIVE_INFINITY, keysOnly = false } = range
     const entries: EngineEntry[] = []
     let sizeBytes = 0
     // The store itself holds only small values.
-    for (const { key, value: sealed } of await this.#store.scan(range, this.#visible)) {
+    for (const { key, value: sealed } of await this.#store.scan(range, state)) {
       const value = keysOnly ? NOTHING : await this.#opened(key, sealed)
       entries.push({ key, value })
       sizeBytes += key.length + value.length
@@ -173,7 +202,7 @@ class LevelEngine implements Engine {
     }
     const previous = this.#visible
     this.#visible = this.#store.snapshot()
-    this.#store.release(previous)
+    if (!this.#pinned.has(previous)) this.#store.release(previous)
     if (this.#readsOwed > 0) this.#readsOwed--
     this.#collectWhenDue({ isFull: false })
     return ok(undefined)
@@ -350,6 +379,8 @@ type Pointed = {
   readonly sealed: Uint8Array
   readonly pointer: ValuePointer
 }
+
+function ignore(): void {}
 
 function kindOf(operations: readonly WriteOperation[]): 'records' | 'moves' | 'notes' {
   if (operations.some(isLarge)) return 'records'

@@ -193,6 +193,21 @@ export function engineConformance(harness: {
     await engine.close()
   })
 
+  test('a snapshot keeps its state while commits go on', async () => {
+    const engine = await open()
+    const large = 'x'.repeat(5_000)
+    await engine.commit([put('a', large), put('b', '2')])
+    const [first, second] = [engine.snapshot(), engine.snapshot()]
+    await engine.commit([put('a', '3'), remove('b'), put('c', '4')])
+    first.release()
+    const found = await second.scan({ gte: utf8('a'), lt: utf8('z'), limit: 100 })
+    second.release()
+    expect(found.map(({ value }) => Buffer.from(value).toString())).toEqual([large, '2'])
+    engine.snapshot().release()
+    expect(await keys(engine, 'a', 'z')).toEqual(['a', 'c'])
+    await engine.close()
+  })
+
   test('close waits for commits in flight', async () => {
     const engine = await open()
     let isDone = false

@@ -22,9 +22,13 @@ export async function openLevelTwin(disk: DiskTwin, directory: string): Promise<
   return new LevelTwin(log, entries)
 }
 
-class LevelTwin implements LevelStore {
+/** A state of the entries. Once a write has followed, it knows how to take that write back. */
+type State = { later?: { readonly state: State; readonly undo: readonly EngineOperation[] } }
+
+class LevelTwin implements LevelStore<State> {
   readonly #log: TwinFile
   readonly #entries: EngineEntry[]
+  #state: State = {}
   #sizeBytes = 0
 
   constructor(log: TwinFile, entries: EngineEntry[]) {
@@ -32,13 +36,15 @@ class LevelTwin implements LevelStore {
     this.#entries = entries
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    const { index, isFound } = find(this.#entries, key)
-    return isFound ? this.#entries[index]?.value : undefined
+  get(key: Uint8Array, state: State): Uint8Array | undefined {
+    const entries = this.#entriesAt(state)
+    const { index, isFound } = find(entries, key)
+    return isFound ? entries[index]?.value : undefined
   }
 
-  async scan({ gte, lt, limit, reverse }: EngineRange): Promise<EngineEntry[]> {
-    const found = this.#entries.slice(find(this.#entries, gte).index, find(this.#entries, lt).index)
+  async scan({ gte, lt, limit, reverse }: EngineRange, state: State): Promise<EngineEntry[]> {
+    const entries = this.#entriesAt(state)
+    const found = entries.slice(find(entries, gte).index, find(entries, lt).index)
     if (reverse) found.reverse()
     return found.slice(0, limit)
   }
@@ -53,16 +59,32 @@ class LevelTwin implements LevelStore {
     this.#sizeBytes += record.length
     await this.#log.write(record, position)
     if (sync) await this.#log.datasync(site)
+    const undo = operations.map(({ key }): EngineOperation => {
+      const value = this.get(key, this.#state)
+      return value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }
+    })
+    this.#state.later = { state: {}, undo }
+    this.#state = this.#state.later.state
     apply(this.#entries, operations)
   }
 
-  /** Reads are synchronous and writes are applied when they resolve, so every state read is a snapshot. */
-  snapshot(): undefined {}
+  snapshot(): State {
+    return this.#state
+  }
 
   release(): void {}
 
   close(): Promise<void> {
     return this.#log.close()
+  }
+
+  #entriesAt(state: State): readonly EngineEntry[] {
+    if (state.later === undefined) return this.#entries
+    const undos: (readonly EngineOperation[])[] = []
+    for (let at = state; at.later !== undefined; at = at.later.state) undos.push(at.later.undo)
+    const entries = [...this.#entries]
+    for (const undo of undos.reverse()) apply(entries, undo)
+    return entries
   }
 }
 

@@ -138,6 +138,7 @@ export class HostWorld {
     return {
       get: (key) => engine.get(key),
       scan: (range) => engine.scan(range),
+      snapshot: () => engine.snapshot(),
       commit: async (operations) => {
         await this.diskHolds.get(id)
         return engine.commit(operations)
