@@ -8,6 +8,7 @@ import { BlobCache } from '../storage/index.ts'
 import { openLevelStore } from '../storage/level.disk.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
 import type { ConsensusMeter } from './control/consensus.driver.ts'
+import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
 import type { Feature } from './feature.ts'
 import { openReplicatedMap, type ReplicatedMap } from './map/map.driver.ts'
 import type { Founding } from './membership/consensus-directory.driver.ts'
@@ -66,6 +67,8 @@ export type Peering = {
 export type Cluster = {
   readonly map: DistributedMap
   readonly blobs: BlobStore
+  /** Reads and writes map and blobs as a whole, for backups. */
+  readonly transfer: DataTransfer
   /** Answers once this node has started and reaches a quorum. */
   readonly control: ControlStore
   readonly members: ClusterAdmin
@@ -147,6 +150,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
     return {
       map,
       blobs: blobs.store,
+      transfer: dataTransferOf(map.transfer, blobs),
       control: member.control,
       members: member,
       isKnownByAll: (feature) => member.control.isKnownByAll(feature),

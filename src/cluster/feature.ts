@@ -28,6 +28,8 @@ export const FEATURES = {
   'route-options': 5,
   /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */
   'upstream-settings': 5,
+  /** Calls that export partitions, the pause of blob deletion, control keys below `backup/`. */
+  backup: 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -2,8 +2,10 @@ import type { NodeId } from '../base/ids.ts'
 import type { BlobStore } from '../base/port.ts'
 import type { BlobCache, ChunkStore } from '../storage/index.ts'
 import { BlobReplication } from './blob/blob-replication.driver.ts'
-import { createBlobStore } from './blob/blob-store.driver.ts'
+import { type BlobTransfer, createBlobStore } from './blob/blob-store.driver.ts'
 import { ChunkSweeper } from './blob/chunk-sweeper.driver.ts'
+import { DeletionPause, PAUSE_SPACE } from './blob/deletion-pause.driver.ts'
+import { MANIFEST_SPACE } from './blob/index.ts'
 import { quietPeriod } from './blob/quiet-period.driver.ts'
 import type { ReplicatedMap } from './map/map.driver.ts'
 import type { Report } from './membership/index.ts'
@@ -12,7 +14,8 @@ import type { ReplicationHealth } from './replication-health.ts'
 
 /** The blob store of this node, with the copies on other nodes and the sweeps of unused chunks. */
 export class NodeBlobs {
-  readonly store: BlobStore
+  readonly store: BlobStore & BlobTransfer
+  readonly pause: DeletionPause
   readonly #options: NodeBlobsOptions
   readonly #replication: BlobReplication | undefined
   readonly #sweeper: ChunkSweeper
@@ -26,7 +29,7 @@ export class NodeBlobs {
     this.#replication = replication
     this.#sweeper = new ChunkSweeper({
       chunks,
-      manifests: () => map.valuesHere(SPACE),
+      manifests: () => map.valuesHere(MANIFEST_SPACE),
       quiet: replication && ((signal) => this.#quiet(replication, signal)),
       swept: () => replication?.swept(),
       report,
@@ -35,12 +38,17 @@ export class NodeBlobs {
       this.#removed++
       this.#sweeper.later()
     }
+    this.pause = new DeletionPause({
+      space: map.space(PAUSE_SPACE),
+      release: (digest, reference) => this.store.releaseNow(digest, [reference]),
+    })
     this.store = createBlobStore({
-      manifests: map.space(SPACE),
+      manifests: map.space(MANIFEST_SPACE),
       chunks,
       cache,
       replication,
       removed,
+      pause: this.pause,
     })
   }
 
@@ -50,6 +58,7 @@ export class NodeBlobs {
 
   start(): void {
     this.#replication?.start()
+    this.pause.checkLater()
   }
 
   /** The replicas have caught up. They may have got manifests whose chunks this node lacks. */
@@ -70,6 +79,7 @@ export class NodeBlobs {
   /** Uploads and reads have ended. A sweep goes on until the chunk store is closed; see `swept`. */
   async close(): Promise<void> {
     this.#sweeper.stop()
+    this.pause.close()
     await this.#replication?.close()
   }
 
@@ -102,9 +112,6 @@ export type NodeBlobsOptions = {
   readonly report: Report
 }
 
-/** The space of the blobs' manifests. */
-const SPACE = 'blobs'
-
 /** The report of a single node, which cannot get chunks from anywhere. */
 const ALL_CHUNKS = { missing: 0, repaired: 0, isSettled: true, uploads: { begun: 0, oldest: 1 } }
 
@@ -113,11 +120,11 @@ function replicationOf({ member, map, chunks, self, report }: NodeBlobsOptions):
   const replication = new BlobReplication({
     ...{ network, chunks, self, report },
     replicasOf: (partition) => roles.partitions.row(partition)?.replicas,
-    manifests: () => map.valuesHere(SPACE),
+    manifests: () => map.valuesHere(MANIFEST_SPACE),
   })
   map.replicas.onApplied((_, entries) => {
     for (const { space, value } of entries) {
-      if (space === SPACE && value !== undefined) replication.notice(value)
+      if (space === MANIFEST_SPACE && value !== undefined) replication.notice(value)
     }
   })
   roles.partitions.follow(() => replication.tableChanged())

@@ -25,9 +25,10 @@ import { type BlobCache, type ChunkStore, SegmentPool } from '../../storage/inde
 import { ChunkReader, memoryReader } from './blob-reader.driver.ts'
 import type { BlobReplication } from './blob-replication.driver.ts'
 import { BlobUpload } from './blob-upload.driver.ts'
+import type { DeletionPause } from './deletion-pause.driver.ts'
 import { DownloadMemory } from './download-memory.ts'
 import { BLOB_BYTES_MAX, decodeFirstPage, referencedChunks } from './manifest.ts'
-import { Manifests } from './manifests.driver.ts'
+import { type ManifestRefusal, Manifests } from './manifests.driver.ts'
 import { OutgoingMemory } from './outgoing-memory.ts'
 import { Releases } from './releases.driver.ts'
 
@@ -46,13 +47,41 @@ export type BlobStoreParts = {
   readonly replication?: BlobReplication | undefined
   /** Called when a blob is gone and its chunks may be unused: see `ChunkSweeper`. */
   readonly removed?: () => void
+  /** Defers releases while a backup runs. Its owner closes it. */
+  readonly pause?: DeletionPause
+}
+
+/** What backups need of the blob store beyond its port. */
+export interface BlobTransfer {
+  /** Fills `into` with the blob's bytes from `start` on, bypassing the cache. */
+  readInto(
+    digest: Digest,
+    start: number,
+    into: Uint8Array,
+  ): Promise<Result<void, Missing | Corrupt | Unavailable>>
+  /** As `BlobStore.put`, with a reference that a restored record holds already. */
+  restore(
+    digest: Digest,
+    reference: BlobReference,
+    bytes: AsyncIterable<Uint8Array>,
+  ): Promise<Result<StoredBlob, PutRefusal>>
+  /** Adds references if the blob exists, and resolves with whether it does. Idempotent. */
+  retain(
+    digest: Digest,
+    references: readonly BlobReference[],
+  ): Promise<Result<boolean, ManifestRefusal>>
+  /** Releases references even during a `DeletionPause`. */
+  releaseNow(
+    digest: Digest,
+    references: readonly BlobReference[],
+  ): Promise<Result<void, ManifestRefusal>>
 }
 
 /**
  * Blobs as chunks on the disk and a manifest in the map. The manifest is written last, on the condition that there is none, so
  * that visible blobs are complete.
  */
-export function createBlobStore(parts: BlobStoreParts): BlobStore {
+export function createBlobStore(parts: BlobStoreParts): BlobStore & BlobTransfer {
   return new ChunkedBlobStore(parts)
 }
 
@@ -63,7 +92,7 @@ export async function* chunksOf(pages: AsyncIterable<Uint8Array>): AsyncGenerato
 
 type Received = { readonly blob: Blob; readonly pages: readonly Uint8Array[] }
 
-class ChunkedBlobStore implements BlobStore {
+class ChunkedBlobStore implements BlobStore, BlobTransfer {
   readonly #manifests: Manifests
   readonly #chunks: ChunkStore
   readonly #cache: BlobCache
@@ -72,12 +101,14 @@ class ChunkedBlobStore implements BlobStore {
   readonly #uploadMemory = new SegmentPool(UPLOAD_SEGMENTS)
   readonly #outgoing = new OutgoingMemory(this.#uploadMemory)
   readonly #removed: () => void
+  readonly #pause: DeletionPause | undefined
   readonly #releases = new Releases((digest, references) => this.#release(digest, references))
   #openUploads = 0
 
-  constructor({ manifests, chunks, cache, replication, removed = () => {} }: BlobStoreParts) {
+  constructor({ manifests, chunks, cache, replication, removed, pause }: BlobStoreParts) {
     this.#manifests = new Manifests(manifests)
-    this.#removed = removed
+    this.#removed = removed ?? (() => {})
+    this.#pause = pause
     this.#chunks = chunks
     this.#cache = cache
     this.#replication = replication
@@ -87,6 +118,7 @@ class ChunkedBlobStore implements BlobStore {
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation = {},
     begun?: (blob: PartialBlob) => void,
+    reference = randomBytes(16).toString('hex') as BlobReference,
   ): Promise<Result<StoredBlob, PutRefusal>> {
     if (this.#openUploads >= UPLOADS_OPEN_MAX) {
       return err({ kind: 'unavailable', reason: `${UPLOADS_OPEN_MAX} uploads are open` })
@@ -103,7 +135,7 @@ class ChunkedBlobStore implements BlobStore {
     })
     begun?.(upload.stored)
     try {
-      return await this.#put(upload, bytes, { ...expected, maxBytes: limitBytes })
+      return await this.#put(upload, bytes, { ...expected, maxBytes: limitBytes }, reference)
     } finally {
       this.#openUploads--
     }
@@ -151,15 +183,52 @@ class ChunkedBlobStore implements BlobStore {
     return ok(this.#cachedReader(digest, range) ?? open(wanted))
   }
 
-  async #release(
+  async readInto(
+    digest: Digest,
+    start: number,
+    into: Uint8Array,
+  ): Promise<Result<void, Missing | Corrupt | Unavailable>> {
+    const first = await this.#manifests.page(digest, 0)
+    if (!first.ok) return first
+    const { blob, inline } = decodeFirstPage(digest, first.value)
+    const range = { start, end: start + into.length }
+    if (range.end > blob.sizeBytes) return err({ kind: 'missing' })
+    return fill(into, inline ? memoryReader(inline, range) : this.#reader(blob, first.value, range))
+  }
+
+  restore(
+    digest: Digest,
+    reference: BlobReference,
+    bytes: AsyncIterable<Uint8Array>,
+  ): Promise<Result<StoredBlob, PutRefusal>> {
+    return this.put(bytes, { digest }, undefined, reference)
+  }
+
+  retain(
     digest: Digest,
     references: readonly BlobReference[],
-  ): Promise<Result<void, Unavailable | OutcomeUnknown | NoSpace>> {
+  ): Promise<Result<boolean, ManifestRefusal>> {
+    return this.#manifests.retain(digest, references)
+  }
+
+  async releaseNow(
+    digest: Digest,
+    references: readonly BlobReference[],
+  ): Promise<Result<void, ManifestRefusal>> {
     const released = await this.#manifests.release(digest, references)
     // If the outcome is unknown, the blob may be gone, and no later attempt can tell.
     const mayHaveGone = released.ok ? released.value : released.error.kind === 'outcome-unknown'
     if (mayHaveGone) this.#removed()
     return released.ok ? ok(undefined) : released
+  }
+
+  async #release(
+    digest: Digest,
+    references: readonly BlobReference[],
+  ): Promise<Result<void, ManifestRefusal>> {
+    const deferred = (await this.#pause?.defer(digest, references)) ?? ok(false)
+    if (!deferred.ok) return deferred
+    return deferred.value ? ok(undefined) : this.releaseNow(digest, references)
   }
 
   #cachedReader(digest: Digest, range: ByteRange | undefined): BlobReader | undefined {
@@ -171,6 +240,7 @@ class ChunkedBlobStore implements BlobStore {
     upload: BlobUpload,
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation & { readonly maxBytes: number },
+    reference: BlobReference,
   ): Promise<Result<StoredBlob, PutRefusal>> {
     let outcome: 'kept' | 'dropped' | 'unknown' = 'dropped'
     try {
@@ -182,7 +252,6 @@ class ChunkedBlobStore implements BlobStore {
       // From here on the manifest may become durable, even if this call fails.
       outcome = 'unknown'
       const { blob, pages } = received.value
-      const reference = randomBytes(16).toString('hex') as BlobReference
       const added = await this.#manifests.add(blob, pages, reference)
       if (added.ok) outcome = 'kept'
       else if (added.error.kind !== 'outcome-unknown') outcome = 'dropped'
@@ -213,20 +282,12 @@ class ChunkedBlobStore implements BlobStore {
   ): Promise<Result<void, Missing | Corrupt | Unavailable>> {
     const memory = this.#cache.reserve(blob.sizeBytes)
     if (memory === undefined) return ok(undefined)
-    const reader = open({ start: 0, end: blob.sizeBytes })
     let isWhole = false
     try {
-      for (let offset = 0; offset < memory.length; ) {
-        const piece = await reader.next()
-        if (!piece.ok) return piece
-        assert(piece.value !== undefined, 'the chunks of a blob add up to its size')
-        memory.set(piece.value, offset)
-        offset += piece.value.length
-      }
-      isWhole = true
-      return ok(undefined)
+      const filled = await fill(memory, open({ start: 0, end: blob.sizeBytes }))
+      isWhole = filled.ok
+      return filled
     } finally {
-      reader.close()
       if (isWhole) this.#cache.admit(blob.digest, memory)
       else this.#cache.giveUp(memory)
     }
@@ -237,6 +298,25 @@ class ChunkedBlobStore implements BlobStore {
     if (memory === undefined) return
     memory.set(bytes)
     this.#cache.admit(digest, memory)
+  }
+}
+
+/** Copies as many bytes as `memory` takes, and closes the reader. */
+async function fill(
+  memory: Uint8Array,
+  reader: BlobReader,
+): Promise<Result<void, Missing | Corrupt | Unavailable>> {
+  try {
+    for (let offset = 0; offset < memory.length; ) {
+      const piece = await reader.next()
+      if (!piece.ok) return piece
+      assert(piece.value !== undefined, 'the chunks of a blob add up to its size')
+      memory.set(piece.value, offset)
+      offset += piece.value.length
+    }
+    return ok(undefined)
+  } finally {
+    reader.close()
   }
 }
 

@@ -17,6 +17,9 @@ import type { BlobReference, Digest } from '../../base/ids.ts'
 import { type Blob, VALUE_BYTES_MAX } from '../../base/port.ts'
 import { CHUNK_BYTES, SEGMENT_BYTES } from '../../storage/index.ts'
 
+/** The space of the map that holds the manifests. */
+export const MANIFEST_SPACE = 'blobs'
+
 /** Up to this size a blob is inside its manifest: one commit instead of a file, a rename and two syncs. */
 export const INLINE_BLOB_BYTES_MAX = 64 * 1_024
 
@@ -190,6 +193,12 @@ export function* entriesOf(page: Uint8Array): Generator<ChunkEntry> {
 /** The chunks that a page refers to. */
 export function* referencedChunks(page: Uint8Array): Generator<Digest> {
   for (const { digest } of entriesOf(page)) yield digest
+}
+
+/** The SHA-256 and size of each piece of the blob that a page describes; inline bytes are one. */
+export function piecesOf(digest: Digest, page: Uint8Array): readonly (readonly [Digest, number])[] {
+  if (kindOf(page) === KIND_INLINE) return [[digest, page.length - FIRST_HEADER_BYTES]]
+  return Array.from(entriesOf(page), (entry) => [entry.digest, entry.sizeBytes])
 }
 
 function kindOf(page: Uint8Array): number {

@@ -56,8 +56,23 @@ export class Manifests {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const made = await this.#write(digest, [...manifest, putReferences([reference])])
       if (made !== 'changed') return made
-      const joined = await this.#join(digest, reference)
+      const joined = await this.#join(digest, [reference])
       if (joined !== 'changed') return joined
+    }
+    return err(CONTENDED)
+  }
+
+  /** Adds these references if the blob exists, and resolves with whether it does. Idempotent. */
+  async retain(
+    digest: Digest,
+    references: readonly BlobReference[],
+  ): Promise<Result<boolean, ManifestRefusal>> {
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const first = await this.#space.get(digest, pageKey(0))
+      if (!first.ok) return first
+      if (first.value === undefined) return ok(false)
+      const joined = await this.#join(digest, references)
+      if (joined !== 'changed') return joined.ok ? ok(true) : joined
     }
     return err(CONTENDED)
   }
@@ -96,16 +111,16 @@ export class Manifests {
     ])
   }
 
-  /** Adds a reference to an existing manifest. */
-  async #join(digest: Digest, reference: BlobReference): Promise<Outcome> {
+  /** Adds references to an existing manifest. */
+  async #join(digest: Digest, added: readonly BlobReference[]): Promise<Outcome> {
     const found = await this.#space.get(digest, REFERENCES_KEY)
     if (!found.ok) return found
     if (found.value === undefined) return this.#stays(digest)
     const { value, version: condition } = found.value
-    const references = decodeReferences(value)
+    const references = [...new Set([...decodeReferences(value), ...added])]
     const joined: MapOperation =
-      references.length < REFERENCES_MAX
-        ? { ...putReferences([...references, reference]), condition }
+      references.length <= REFERENCES_MAX
+        ? { ...putReferences(references), condition }
         : { kind: 'delete', sortKey: REFERENCES_KEY, condition }
     return this.#write(digest, [joined])
   }

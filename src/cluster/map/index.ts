@@ -1,1 +1,2 @@
-export { partitionOf } from './partitioning.ts'
+export type { MapEntry } from './export-call.ts'
+export { PARTITIONS_MAX, partitionOf } from './partitioning.ts'

@@ -11,7 +11,7 @@
  * entries lie in the order of its UTF-8 bytes.
  */
 import { assert } from '../../base/assert.ts'
-import { encodeBinary, encodeTransient } from '../../base/binary.ts'
+import { BinaryReader, encodeBinary, encodeTransient } from '../../base/binary.ts'
 import { concat, text } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
 
@@ -49,6 +49,19 @@ export function entryKey(prefix: Uint8Array, sortKey: string): Uint8Array {
 /** The sort key within an engine key that begins with the `entryPrefix` `prefix`. */
 export function sortKeyOf(prefix: Uint8Array, key: Uint8Array): string {
   return text(key.subarray(prefix.length))
+}
+
+/** The parts of an entry's engine key. */
+export function parseEntryKey(key: Uint8Array): {
+  readonly space: string
+  readonly partitionKey: string
+  readonly sortKey: string
+} {
+  // After the kind and the partition.
+  const reader = new BinaryReader(key.subarray(3))
+  const space = reader.sizedText()
+  const partitionKey = reader.sizedText()
+  return { space, partitionKey, sortKey: text(reader.rest()) }
 }
 
 /**

@@ -16,6 +16,7 @@ import { isSameVersion, VERSION_NONE } from '../../base/write-version.ts'
 import { type Engine, type EngineEntry, entriesBytes, isCut } from '../../storage/index.ts'
 import { decodeEntry } from './entry.ts'
 import type { EntryCache } from './entry-cache.ts'
+import type { ExportCall } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
 import { entryKey, entryName, keyAfter, prefixEnd, sortKeyOf } from './key.ts'
 import type { MapAnswers, MapCall, MapRefusal, ScanRange } from './map-call.ts'
@@ -90,7 +91,7 @@ export class LocalMap {
   }
 
   /** Performs a call of another node at a primary here. */
-  perform(place: Place, call: MapCall): LocalAnswer<MapCall['kind']> {
+  perform(place: Place, call: Exclude<MapCall, ExportCall>): LocalAnswer<MapCall['kind']> {
     switch (call.kind) {
       case 'get':
         return this.get(place, call.sortKey)

@@ -28,6 +28,14 @@ import {
   whole,
   word,
 } from '../wire/index.ts'
+import {
+  CURSOR,
+  EXPORT_PAGE,
+  EXPORT_QUERY,
+  type ExportCall,
+  type ExportPage,
+  PARTITION,
+} from './export-call.ts'
 import { isKey, isSpaceName, writeFault } from './limit.ts'
 import { consistencyOf, partitionOf } from './partitioning.ts'
 import type { Forgotten, NotServing } from './replica/index.ts'
@@ -46,6 +54,7 @@ export type MapCall =
   | (Target & { readonly kind: 'scan' } & ScanRange)
   | (Target & { readonly kind: 'version' })
   | WriteCall
+  | ExportCall
 
 export type Target = {
   readonly partition: PartitionId
@@ -65,6 +74,8 @@ export type MapAnswers = {
   readonly scan: Page
   readonly version: Version
   readonly write: Written
+  readonly cursor: string
+  readonly export: ExportPage | undefined
 }
 
 /** Why a primary refuses a call. */
@@ -145,6 +156,8 @@ const CALLS: { readonly [K in ListKind]: Field<Parts<K>> } = {
     (scan) => isPlaced(scan) && scan.limit <= SCAN_LIMIT_MAX,
   ),
   version: record<Parts<'version'>>(target, isPlaced),
+  cursor: record<Parts<'cursor'>>({ partition: PARTITION }),
+  export: record<Parts<'export'>>({ partition: PARTITION, query: EXPORT_QUERY }),
 }
 
 const entry = record<Page['entries'][number]>({ sortKey: key, value, version })
@@ -153,6 +166,8 @@ const ANSWERS: { readonly [K in MapCall['kind']]: AnswerCodec<MapAnswers[K]> } =
   get: answers(maybe(versioned, undefined)),
   scan: answers(record<Page>({ entries: list(entry), next: maybe(key, undefined), version })),
   version: answers(version),
+  cursor: answers(CURSOR),
+  export: answers(maybe(EXPORT_PAGE, undefined)),
   write: {
     encode: encodeWritten,
     decode: (bytes) => (isWriteBytes(bytes) ? ok(decodeWritten(bytes)) : undefined),

@@ -34,6 +34,7 @@ import {
   type MapCall,
   type MapRefusal,
 } from './map-call.ts'
+import type { PartitionExport } from './partition-export.driver.ts'
 import { rowNumberOf } from './partitioning.ts'
 import type { Place } from './place.ts'
 import { PrimaryCalls, type RelaysTo } from './primary-calls.driver.ts'
@@ -60,7 +61,7 @@ export class MapRouter {
 
   /** `here` makes the call at this node's replica. For reads, which are refused only with `unavailable`. */
   async route<K extends MapCall['kind']>(
-    place: Place,
+    place: Destination,
     call: Extract<MapCall, { kind: K }>,
     here: () => LocalAnswer<K>,
   ): Promise<Result<MapAnswers[K], RoutedRefusal>> {
@@ -102,14 +103,19 @@ export class MapRouter {
 
   /** Never forwarded: the asking node has the same table, an older or a newer one, and asks again. */
   async #answer(call: MapCall): Promise<Uint8Array> {
+    const { exporter } = this.#options
+    if (call.kind === 'cursor') return encodeAnswer('cursor', await exporter.cursor(call.partition))
+    if (call.kind === 'export') {
+      return encodeAnswer('export', await exporter.page(call.partition, call.query))
+    }
     const { space, partitionKey, partition, kind } = call
     const keys = entryPrefix(partition, space, partitionKey)
     const place = { space, partitionKey, partition, keys }
-    return encodeAnswer(kind, await this.#options.local.perform(place, call))
+    return encodeAnswer<MapCall['kind']>(kind, await this.#options.local.perform(place, call))
   }
 
   async #route<K extends MapCall['kind']>(
-    place: Place,
+    place: Destination,
     call: Extract<MapCall, { kind: K }>,
     here: () => LocalAnswer<K>,
     deadlineMs: number,
@@ -165,7 +171,7 @@ export class MapRouter {
     return promise.finally(() => this.#asking.delete(asking))
   }
 
-  #row({ partition }: Place): PartitionRow | undefined {
+  #row({ partition }: Destination): PartitionRow | undefined {
     return this.#options.cluster.directory.row(rowNumberOf(partition))
   }
 
@@ -199,6 +205,7 @@ export type MapRouterOptions = {
   readonly self: NodeId
   readonly cluster: MapCluster
   readonly local: LocalMap
+  readonly exporter: PartitionExport
   readonly waitMs: number
 }
 
@@ -221,8 +228,10 @@ const PAUSE_MS = 50
 /** Calls that wait for a primary, some kilobytes each; one more is refused at once. */
 const WAITING_MAX = 4_096
 
+type Destination = Pick<Place, 'partition'>
+
 type Asking = {
-  readonly place: Place
+  readonly place: Destination
   /** The row at the time of the call. */
   readonly row: PartitionRow
   giveUp(reason: string): void

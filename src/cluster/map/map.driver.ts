@@ -11,6 +11,8 @@ import { entryName, keyAfter, prefixEnd, spacePrefix } from './key.ts'
 import { isSpaceName } from './limit.ts'
 import { LocalMap } from './local-map.driver.ts'
 import { type MapCluster, MapRouter, WAIT_MS } from './map-router.driver.ts'
+import { MapTransfer } from './map-transfer.driver.ts'
+import { PartitionExport } from './partition-export.driver.ts'
 import { upgradeRecords } from './replica/index.ts'
 import { Space, type SpaceParts } from './space.driver.ts'
 
@@ -29,9 +31,10 @@ export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<
     }
   })
   const local = new LocalMap({ host, engine, cache, isAlone: cluster === undefined })
-  const router = cluster && new MapRouter({ self, cluster, local, waitMs })
+  const exporter = new PartitionExport({ host, engine, isAlone: cluster === undefined })
+  const router = cluster && new MapRouter({ self, cluster, local, exporter, waitMs })
   await host.verify()
-  return new ReplicatedMap({ host, engine, local, cache, router })
+  return new ReplicatedMap({ host, engine, local, cache, router, exporter })
 }
 
 /** The whole map, wherever the primaries are. */
@@ -40,12 +43,15 @@ export class ReplicatedMap implements DistributedMap {
    * Resolves with the error when the engine has failed; the node has to stop. Pending otherwise.
    */
   readonly failed: Promise<unknown>
+  /** Reads and writes whole partitions, for backups. */
+  readonly transfer: MapTransfer
   readonly #parts: MapParts
   readonly #spaces = new Map<string, Space>()
 
   /** Use `openReplicatedMap`. */
   constructor(parts: MapParts) {
     this.failed = parts.host.failed
+    this.transfer = new MapTransfer(parts)
     this.#parts = parts
   }
 
@@ -90,11 +96,16 @@ export class ReplicatedMap implements DistributedMap {
   /** Waits for the writes under way; the engine stays open. No call may follow. */
   close(): Promise<void> {
     this.#parts.router?.close()
+    this.#parts.exporter.close()
     return this.#parts.host.close()
   }
 }
 
-export type MapParts = SpaceParts & { readonly host: ReplicaHost; readonly engine: Engine }
+export type MapParts = SpaceParts & {
+  readonly host: ReplicaHost
+  readonly engine: Engine
+  readonly exporter: PartitionExport
+}
 
 /** Values held in memory at a time; of the largest ones that is 16 MiB. */
 const VALUES_STEP = 64

@@ -44,6 +44,9 @@ export type MapRead = {
   readonly sortKey?: string
 }
 
+/** The read of all entries of the partition. No space has this name. */
+export const WHOLE_PARTITION: MapRead = { space: '*', partitionKey: '' }
+
 /**
  * `client` names the receiver of the reply. `persisted` and `refused` answer a `persist`, in order; after `refused`, later ones
  * are dropped and get no answer of their own.

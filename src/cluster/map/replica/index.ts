@@ -10,7 +10,7 @@ export type {
   ReplicaInput,
   Role,
 } from './effect.ts'
-export { isQuestion } from './effect.ts'
+export { isQuestion, WHOLE_PARTITION } from './effect.ts'
 export { RECORDS_RETAINED } from './history.ts'
 export type { Run } from './log.ts'
 export {

@@ -24,7 +24,7 @@ import { encodeEntry } from '../entry.ts'
 import { entryKey, entryName, entryPrefix } from '../key.ts'
 import type { ReplicaBounds } from './bound.ts'
 import { failedCondition, type Pending, type View } from './condition.ts'
-import type { Answer, MapRead, MapWrite } from './effect.ts'
+import { type Answer, type MapRead, type MapWrite, WHOLE_PARTITION } from './effect.ts'
 import type { Retained } from './history.ts'
 import { type Log, NO_REQUEST } from './log.ts'
 import type { AppendedWrite, ReplicaMessage } from './message.ts'
@@ -120,9 +120,10 @@ export class Primary {
   /** Replies when the engine's current state is committed, and no other primary can have answered anything before this call. */
   read({ space, partitionKey, sortKey }: MapRead, client: number): void {
     const isSeen = (write: InFlight) =>
-      sortKey === undefined
+      space === WHOLE_PARTITION.space ||
+      (sortKey === undefined
         ? write.space === space && write.partitionKey === partitionKey
-        : write.pending.some(([name]) => name === entryName(space, partitionKey, sortKey))
+        : write.pending.some(([name]) => name === entryName(space, partitionKey, sortKey)))
     const basis = this.#inFlight.findLast(isSeen)?.version ?? this.#committed
     this.#reads.add({ client, result: ok(basis) }, basis)
   }

@@ -1,0 +1,1 @@
+export { decodeReferences, MANIFEST_SPACE, piecesOf, REFERENCES_KEY } from './manifest.ts'

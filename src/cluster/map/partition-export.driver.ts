@@ -1,0 +1,211 @@
+/**
+ * Reads whole partitions at their primary, for backups.
+ *
+ * A partition's cursor is the hash of its last write record that changed an entry. The record has
+ * a unique request id, so a cursor survives failovers and matches no other cluster's data. While
+ * the retained records reach back to a cursor, they also name the entries written since.
+ */
+import { randomUUID } from 'node:crypto'
+import { concat, hex } from '../../base/bytes.ts'
+import { sha256 } from '../../base/hash.ts'
+import type { PartitionId } from '../../base/ids.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Engine, type EngineEntry, type EngineSnapshot, isCut } from '../../storage/index.ts'
+import { decodeEntry } from './entry.ts'
+import { CURSOR_EMPTY, type ExportPage, type ExportQuery, type MapEntry } from './export-call.ts'
+import type { ReplicaHost } from './host/replica-host.driver.ts'
+import {
+  entryKey,
+  entryPrefix,
+  keyAfter,
+  parseEntryKey,
+  partitionPrefix,
+  prefixEnd,
+  recordKey,
+  spacePrefix,
+} from './key.ts'
+import type { MapRefusal } from './map-call.ts'
+import { consistencyOf } from './partitioning.ts'
+import { decodeRecord, RECORDS_RETAINED, WHOLE_PARTITION } from './replica/index.ts'
+
+export type PartitionExportParts = {
+  readonly host: ReplicaHost
+  readonly engine: Engine
+  /** There are no other nodes, so everything on the disk is committed. */
+  readonly isAlone: boolean
+}
+
+/** A page is cut after this many entries or bytes: some milliseconds of reading. */
+const PAGE_ENTRIES = 1_000
+const PAGE_BYTES = 1_024 * 1_024
+
+/** A backup reads a few partitions at a time; this leaves room for several backups. */
+const SNAPSHOTS_MAX = 64
+
+/** An open snapshot keeps deleted values on the disk, so one whose reader has gone is released. */
+const SNAPSHOT_IDLE_MS = 60_000
+
+type Answer<T> = Promise<Result<T, MapRefusal>>
+
+/** An export whose last page has not been read. */
+type OpenExport = {
+  readonly partition: PartitionId
+  readonly cursor: string
+  readonly snapshot: EngineSnapshot
+  readonly timer: NodeJS.Timeout
+}
+
+export class PartitionExport {
+  readonly #parts: PartitionExportParts
+  readonly #open = new Map<string, OpenExport>()
+  #isClosed = false
+
+  constructor(parts: PartitionExportParts) {
+    this.#parts = parts
+  }
+
+  /** The cursor of the partition's committed state. */
+  async cursor(partition: PartitionId): Answer<string> {
+    if (this.#isUnused(partition)) return ok(CURSOR_EMPTY)
+    return this.#readCommitted(partition, (seq) => this.#cursorAt(partition, seq))
+  }
+
+  /** Undefined when the export that `after` continues is no longer open here: start it again. */
+  async page(partition: PartitionId, query: ExportQuery): Answer<ExportPage | undefined> {
+    if (query.after !== undefined) {
+      const [id = '', suffix = ''] = query.after.split('.')
+      const last = concat([partitionPrefix(partition), Buffer.from(suffix, 'hex')])
+      return ok(await this.#scan(id, partition, query, keyAfter(last)))
+    }
+    if (this.#open.size >= SNAPSHOTS_MAX) {
+      return err({ kind: 'unavailable', reason: 'too many backups are reading from this node' })
+    }
+    const id = randomUUID()
+    const update = await this.#readCommitted(partition, (seq) => {
+      const cursor = this.#cursorAt(partition, seq)
+      const entries = this.#changes(partition, seq, query)
+      if (entries !== undefined) return { cursor, isUpdate: true, entries, next: undefined }
+      const timer = setTimeout(() => this.#release(id), SNAPSHOT_IDLE_MS).unref()
+      this.#open.set(id, { partition, cursor, snapshot: this.#parts.engine.snapshot(), timer })
+      return undefined
+    })
+    if (!update.ok) this.#release(id)
+    if (!update.ok || update.value !== undefined) return update
+    return ok(await this.#scan(id, partition, query))
+  }
+
+  /** Releases all snapshots, so that the engine can close. */
+  close(): void {
+    this.#isClosed = true
+    for (const id of this.#open.keys()) this.#release(id)
+  }
+
+  /** Calls `read` with the engine's last seq, and resolves once that state is committed. */
+  async #readCommitted<T>(partition: PartitionId, read: (seq: number) => T): Answer<T> {
+    const { host, isAlone } = this.#parts
+    const replica = await host.replica(partition)
+    if (this.#isClosed) return err({ kind: 'unavailable', reason: 'this node has stopped' })
+    const refusal = host.refusal()
+    if (refusal !== undefined) return err(refusal)
+    const confirmed = isAlone ? ok(undefined) : host.read(partition, replica, WHOLE_PARTITION)
+    const value = read(replica.version().seq)
+    const outcome = await confirmed
+    return outcome.ok ? ok(value) : outcome
+  }
+
+  /** Few eventual partitions are ever used, and opening one would make its primary write to it. */
+  #isUnused(partition: PartitionId): boolean {
+    const { host, engine } = this.#parts
+    if (consistencyOf(partition) === 'strong' || host.opened(partition) !== undefined) return false
+    // The first write's record is only ever replaced by a later one.
+    return engine.get(recordKey(partition, 1, RECORDS_RETAINED)) === undefined
+  }
+
+  /** The retained records from `seq` backwards, as far as there is no gap. */
+  *#records(partition: PartitionId, seq: number) {
+    for (let wanted = seq; wanted > 0; wanted--) {
+      const bytes = this.#parts.engine.get(recordKey(partition, wanted, RECORDS_RETAINED))
+      if (bytes === undefined) return
+      const record = decodeRecord(bytes)
+      if (record.version.seq !== wanted) return
+      yield { record, cursor: hex(sha256(bytes).subarray(0, 16)) }
+    }
+  }
+
+  #cursorAt(partition: PartitionId, seq: number): string {
+    let unseen = seq
+    for (const { record, cursor } of this.#records(partition, seq)) {
+      if (record.sortKeys.length > 0) return cursor
+      unseen--
+    }
+    // The last change is older than the retained records: give a cursor that never matches.
+    return unseen === 0 ? CURSOR_EMPTY : randomUUID()
+  }
+
+  /**
+   * The entries written after `query.since`. Undefined when the whole partition has to be read: the
+   * records do not reach back, the changes exceed a page, or an entry was deleted.
+   */
+  #changes(partition: PartitionId, seq: number, query: ExportQuery): MapEntry[] | undefined {
+    if (query.since === undefined) return undefined
+    const changed = new Map<string, MapEntry>()
+    let sizeBytes = 0
+    for (const { record, cursor } of this.#records(partition, seq)) {
+      if (cursor === query.since) return [...changed.values()]
+      if (!isWanted(record.space, query)) continue
+      const prefix = entryPrefix(partition, record.space, record.partitionKey)
+      for (const sortKey of record.sortKeys) {
+        const key = entryKey(prefix, sortKey)
+        if (changed.has(hex(key))) continue
+        const value = this.#parts.engine.get(key)
+        const entry = value && liveEntry(partition, { key, value })
+        sizeBytes += key.length + (value?.length ?? 0)
+        if (entry === undefined || sizeBytes > PAGE_BYTES) return undefined
+        changed.set(hex(key), entry)
+      }
+    }
+    return undefined
+  }
+
+  async #scan(
+    id: string,
+    partition: PartitionId,
+    query: ExportQuery,
+    from?: Uint8Array,
+  ): Promise<ExportPage | undefined> {
+    const open = this.#open.get(id)
+    if (open?.partition !== partition) return undefined
+    open.timer.refresh()
+    const all = partitionPrefix(partition)
+    const only = query.isInverted || query.spaces.length > 1 ? undefined : query.spaces[0]
+    const prefix = only === undefined ? all : spacePrefix(partition, only)
+    const gte = from ?? prefix
+    const range = { gte, lt: prefixEnd(prefix), limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES }
+    const found = await open.snapshot.scan(range)
+    const last = isCut(range, found) ? found.at(-1)?.key : undefined
+    if (last === undefined) this.#release(id)
+    const entries = found
+      .flatMap((entry) => liveEntry(partition, entry) ?? [])
+      .filter(({ space }) => isWanted(space, query))
+    const next = last && `${id}.${hex(last.subarray(all.length))}`
+    return { cursor: open.cursor, isUpdate: false, entries, next }
+  }
+
+  #release(id: string): void {
+    const open = this.#open.get(id)
+    this.#open.delete(id)
+    clearTimeout(open?.timer)
+    open?.snapshot.release()
+  }
+}
+
+function isWanted(space: string, { spaces, isInverted }: ExportQuery): boolean {
+  return spaces.includes(space) !== isInverted
+}
+
+/** Undefined for a tombstone. */
+function liveEntry(partition: PartitionId, found: EngineEntry): MapEntry | undefined {
+  const { version, value } = decodeEntry(found.value)
+  const isEventual = consistencyOf(partition) === 'eventual'
+  return value && { ...parseEntryKey(found.key), isEventual, version, value }
+}
