@@ -21,6 +21,7 @@ export function isDamage(error: unknown): error is AetherError {
 
 /** A code exists only where some caller reacts to it. */
 export type FaultCode =
+  | 'backup-failed'
   | 'data-directory-in-use'
   | 'data-directory-foreign'
   | 'data-damaged'

@@ -3,18 +3,20 @@ import { dirname, join } from 'node:path'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
+const TOKENS = 'tokens.json'
+
 /**
  * The administrator's token of a node that this user has started, so that it need not be copied on that machine. Undefined when
  * there is none for `server`, or the user has no folder for settings.
  */
 export function keptToken(server: string, env: Environment): string | undefined {
-  const file = fileOf(env)
+  const file = userFile(TOKENS, env)
   return file === undefined ? undefined : read(file)[addressOf(server)]
 }
 
 /** Stores it in a file that only this user may read. Rejects with the system's error. */
 export function keepToken(server: string, token: string, env: Environment): void {
-  const file = fileOf(env)
+  const file = userFile(TOKENS, env)
   if (file === undefined) return
   const tokens = { ...read(file), [addressOf(server)]: token }
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
@@ -23,11 +25,14 @@ export function keepToken(server: string, token: string, env: Environment): void
   renameSync(part, file)
 }
 
-/** https://specifications.freedesktop.org/basedir-spec, and where Windows has such files. */
-function fileOf(env: Environment): string | undefined {
+/**
+ * A file among this user's settings, if there is a folder for them:
+ * https://specifications.freedesktop.org/basedir-spec, and where Windows has such files.
+ */
+export function userFile(name: string, env: Environment): string | undefined {
   const home = env['HOME'] ? join(env['HOME'], '.config') : undefined
   const folder = env['XDG_CONFIG_HOME'] || env['APPDATA'] || home
-  return folder ? join(folder, 'aether', 'tokens.json') : undefined
+  return folder ? join(folder, 'aether', name) : undefined
 }
 
 function read(file: string): Readonly<Record<string, string>> {

@@ -1,6 +1,7 @@
 import { Command, CommanderError } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { defineBackup } from './backup/command.ts'
 import { definePlatform } from './blueprint.ts'
 import { defineCache } from './cache.ts'
 import { defineCluster } from './cluster/command.ts'
@@ -84,6 +85,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
     if (run.ok) exit(run.value)
     else finish(run)
   })
+  defineBackup(program, run)
   defineToken(program, run)
   defineRepo(program, run)
   defineMirror(program, run)

@@ -56,6 +56,8 @@ const CONNECT_TIMEOUT_MS = 10_000
  */
 export class Server {
   readonly url: string
+  /** Those of every request, the token among them. */
+  readonly headers: Readonly<Record<string, string>>
   readonly #client: Got
   readonly #token: string | undefined
 
@@ -63,11 +65,12 @@ export class Server {
   constructor(url: string, token: string | undefined, notice: (text: string) => void) {
     this.url = url
     this.#token = token
+    this.headers = {
+      'user-agent': 'aether-cli',
+      ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+    }
     this.#client = got.extend({
-      headers: {
-        'user-agent': 'aether-cli',
-        ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-      },
+      headers: this.headers,
       decompress: false,
       // A redirected request would lack the token, which would then seem to be wrong.
       followRedirect: false,

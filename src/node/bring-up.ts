@@ -6,6 +6,7 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import { TokenBook } from './access/token-book.ts'
 import { RestartRequests } from './api/restart-requests.ts'
+import type { NodeBackups } from './backup/node-backups.ts'
 import type { HttpServer } from './http/server.ts'
 import { SliceVersions } from './slice-versions.ts'
 import type { LoadedSlices } from './slices.ts'
@@ -18,6 +19,7 @@ export type BringUpParts = {
   readonly isAlone: boolean
   readonly slicePlatform: SlicePlatform
   readonly platform: Platform
+  readonly backups: NodeBackups
   readonly log: Logger
   readonly newRequestId: () => RequestId
   /** The random name of this process; each start has another. */
@@ -29,6 +31,7 @@ export class BringUp {
   /** Followed from the moment at which the control state answers. */
   readonly restarts: RestartRequests
   readonly tokens: TokenBook
+  readonly backups: NodeBackups
   readonly #parts: BringUpParts
   readonly #versions: SliceVersions
   #slicesStart: Promise<void> | undefined
@@ -37,6 +40,7 @@ export class BringUp {
 
   constructor(parts: BringUpParts) {
     this.#parts = parts
+    this.backups = parts.backups
     const { cluster, http, newRequestId, boot } = parts
     const worthAsking = () => this.#untilAnswering()
     this.tokens = new TokenBook({
@@ -82,6 +86,7 @@ export class BringUp {
     const freshToken = await (newAdminToken ? this.tokens.renew() : this.tokens.claim())
     if (this.#isStopped) return new Promise(() => {})
     this.#settled = this.#versions.settle(slices.named('artifact-repo'))
+    this.backups.start()
     return { freshToken }
   }
 
@@ -93,6 +98,7 @@ export class BringUp {
     this.#versions.close()
     await this.#slicesStart?.catch(() => {})
     await this.#settled
+    await this.backups.close()
   }
 
   #untilAnswering(): Promise<void> {

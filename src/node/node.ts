@@ -11,16 +11,18 @@ import { type Cluster, openCluster } from '../cluster/cluster.driver.ts'
 import type { Report } from '../cluster/index.ts'
 import { VitalSigns } from '../cluster/vital-signs.driver.ts'
 import { Platform } from '../platform/platform.driver.ts'
-import type { Principal, Remotes } from '../slice/index.ts'
+import type { Exchange, Principal, Remotes } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { type AnonymousAccess, Authenticator } from './access/authenticator.ts'
 import { Guard, isWildcard } from './access/guard.ts'
 import { API_MOUNT, apiHandler } from './api/api.ts'
 import { type OperationParts, operationListener } from './api/operation.ts'
 import { pageHandler } from './api/page.ts'
+import { noted } from './api/platform-api.ts'
 import { remotesIn } from './api/remote-summary.ts'
 import type { Place } from './api/shown-url.ts'
 import { artifactsOf, booksOf, bundledServices, compareVersions, remotesOf } from './artifacts.ts'
+import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import { cachingOf, cachingPort } from './caching.ts'
 import { callsOf } from './calls.ts'
@@ -147,6 +149,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const bringUp = new BringUp({
     ...{ cluster, loaded, platform, http, newRequestId, boot: vitals.boot, log: logger },
     isAlone: config.cluster === undefined,
+    backups: backupsOf(parts, options, platform),
     slicePlatform: slicePlatform(parts, http, logger),
   })
   const shown = {
@@ -156,6 +159,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     restarts: bringUp.restarts,
     requestStop: (by: string) => options.onStopRequest?.(by),
     tokens: bringUp.tokens,
+    backups: bringUp.backups,
     platform,
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
@@ -166,15 +170,12 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   http.showPage(pageHandler({ ...shown, ...placeOf(config), authenticator, notReady }))
   const url = urlOf(config, await listen(http, vitals, parts, config))
   const ready = bringUp.run(newAdminToken)
-  const failure = new Promise<unknown>((resolve) => {
-    ready.then(() => logger.info({ url, version: VERSION, data: config.data }, 'ready'), resolve)
-  })
   return {
     url,
     publicUrl: publicUrlOf(config, url),
     anonymous: authenticator.anonymous({}),
     ready,
-    failed: Promise.race([cluster.failed, failure]),
+    failed: Promise.race([cluster.failed, failureOf(ready, url, options)]),
     restart: bringUp.restarts.granted,
     close: (endsInstances = false) =>
       closeInOrder([
@@ -196,6 +197,25 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
         () => cluster.close(),
       ]),
   }
+}
+
+/** Logs when the node is ready, or resolves with the reason why it cannot be. */
+function failureOf(ready: Promise<unknown>, url: string, options: NodeOptions): Promise<unknown> {
+  const { config, logger } = options
+  return new Promise((resolve) => {
+    ready.then(() => logger.info({ url, version: VERSION, data: config.data }, 'ready'), resolve)
+  })
+}
+
+function backupsOf(
+  { cluster, metrics: { registry } }: NodeParts,
+  { config, logger: log }: NodeOptions,
+  platform: Platform,
+): NodeBackups {
+  const audit = (exchange: Exchange, action: string, subject: string) =>
+    noted({ exchange, platform }, action, subject)
+  const parts = { ...cluster, version: VERSION, newRequestId, audit }
+  return new NodeBackups({ parts, schedule: config.backup, registry, log })
 }
 
 /** What the runner knows of the instances, and what they tell themselves. */

@@ -13,6 +13,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   slice: ['base'],
   runner: ['base'],
   mirror: ['base'],
+  backup: ['base'],
   maven: ['base', 'slice', 'mirror'],
   routing: ['base', 'slice', 'calls'],
   cache: ['base', 'slice'],
@@ -31,8 +32,18 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'cache',
     'calls',
   ],
-  node: ['base', 'storage', 'cluster', 'slice', 'bootstrap', 'platform', 'calls', 'mirror'],
-  cli: ['base', 'slice', 'maven', 'blueprint', 'node', 'mirror'],
+  node: [
+    'base',
+    'storage',
+    'cluster',
+    'slice',
+    'bootstrap',
+    'platform',
+    'calls',
+    'mirror',
+    'backup',
+  ],
+  cli: ['base', 'slice', 'maven', 'blueprint', 'node', 'mirror', 'backup'],
 }
 
 /**
@@ -55,6 +66,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     config: ['access'],
     http: ['access', 'metrics'],
     api: ['access', 'metrics', 'http'],
+    backup: ['config', 'http', 'api'],
   },
 }
 
@@ -84,7 +96,19 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   xml2js: { in: ['maven'] },
   yauzl: { in: ['slice', 'launch', 'cli'], doesIo: true },
   yazl: { in: ['launch', 'cli'], doesIo: true },
-  zod: { in: ['slice', 'maven', 'mirror', 'routing', 'cache', 'bootstrap', 'blueprint', 'node'] },
+  zod: {
+    in: [
+      'slice',
+      'maven',
+      'mirror',
+      'routing',
+      'cache',
+      'bootstrap',
+      'blueprint',
+      'backup',
+      'node',
+    ],
+  },
 }
 
 /** Every import in `files` that the two tables above do not allow. */

@@ -1,6 +1,10 @@
-/** The data directory of the released version, opened by this one. */
+/** The data directory of the released version, opened by this one and restored from a backup. */
+import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
+import { startNode } from '../backup/fixture.ts'
 import { released, unpackReleasedData } from '../fixture/released.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 
@@ -19,6 +23,15 @@ test('a data directory of the released version opens whole, and is written to an
   expect(await textOf(second, path)).toBe('new')
   await expectWhole(second)
   await second.stop()
+})
+
+test('a backup in format 1 of the same data restores whole', async () => {
+  const home = temporaryDirectory()
+  const fixture = fileURLToPath(new URL('../fixture/backup-format-1', import.meta.url))
+  execFileSync('tar', ['-xzf', join(fixture, 'backup.tar.gz'), '-C', home])
+  const admin = await startNode(home)
+  await admin.json('backup', 'restore', 'backup', '--key', join(fixture, 'backup.key'))
+  await expectWhole(admin.server)
 })
 
 async function expectWhole(server: Server): Promise<void> {

@@ -33,6 +33,7 @@ export type ApiParts = SelfParts & {
   /** Ends this node and all that it runs, on behalf of a principal. */
   readonly requestStop: (by: string) => void
   readonly tokens: TokenBook
+  readonly backups: { serve(exchange: Exchange, rest: string): Answered }
   readonly calls: PlatformCalls
   readonly mirror: MirrorBook
   readonly keys: KeySettings
@@ -75,6 +76,7 @@ export function apiHandler(parts: ApiParts): HttpHandler {
     if (path === CALL || path.startsWith(`${CALL}/`)) {
       return serveCall(exchange, path.slice(CALL.length), parts.calls)
     }
+    if (path.startsWith(BACKUP)) return parts.backups.serve(exchange, path.slice(BACKUP.length))
     if (path.startsWith(MAPS)) return sliceMaps.serve(exchange, path.slice(MAPS.length))
     if (path.startsWith(SELF)) {
       return serveSelf(exchange, path.slice(SELF.length), parts)
@@ -97,6 +99,7 @@ const STOP = '/api/v1/stop'
 const TOKENS = '/api/v1/tokens'
 const REPOSITORIES = '/api/v1/repositories'
 const ARTIFACTS = '/api/v1/artifacts/'
+const BACKUP = '/api/v1/backup/'
 const CALL = '/api/v1/call'
 const MAPS = '/api/v1/maps/'
 const SELF = '/api/v1/self'

@@ -4,6 +4,7 @@ import { parseBytes } from '../../base/quantity.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { readPublicKey } from '../../mirror/index.ts'
 import { boolean, integer, readSettings, type SliceSettings } from '../../slice/index.ts'
+import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
 import { PathPrefix } from './path-prefix.ts'
@@ -104,6 +105,7 @@ const Settings = z.strictObject({
       memory: CacheMemory.default(256 * MiB),
     })
     .prefault({}),
+  backup: BackupSection.optional(),
   cluster: ClusterSection.optional(),
 })
 

@@ -1,0 +1,53 @@
+/** The blobs that the entries of a section in the group `blobs` describe. */
+import * as z from 'zod'
+import { type BlobReference, type Digest, isDigest } from '../base/ids.ts'
+import { parseJson, Sha256 } from './contents.ts'
+import { byPartitionKey, type Entry } from './page.ts'
+
+/** No chunk in a backup is larger. */
+export const CHUNK_BYTES_MAX = 4 * 1_024 * 1_024
+
+export type Chunk = { readonly digest: Digest; readonly start: number; readonly sizeBytes: number }
+
+export type ListedBlob = {
+  readonly digest: Digest
+  readonly sizeBytes: number
+  readonly chunks: readonly Chunk[]
+  /** Empty for a blob that is never deleted. */
+  readonly references: readonly BlobReference[]
+}
+
+export const Reference = z.custom<BlobReference>(
+  (given) => typeof given === 'string' && /^[0-9a-f]{32}$/.test(given),
+)
+
+const Description = z.object({
+  chunks: z.array(z.tuple([Sha256, z.int().min(0).max(CHUNK_BYTES_MAX)])).default([]),
+  references: z.array(Reference).default([]),
+})
+
+const decoder = new TextDecoder('utf-8')
+
+/** Undefined when an entry describes no blob. */
+export function listBlobs(entries: readonly Entry[]): ListedBlob[] | undefined {
+  const blobs = byPartitionKey(entries).map(blobOf)
+  return blobs.every((blob) => blob !== undefined) ? blobs : undefined
+}
+
+function blobOf(entries: readonly Entry[]): ListedBlob | undefined {
+  const digest = entries[0]?.partitionKey ?? ''
+  if (!isDigest(digest)) return undefined
+  const chunks: Chunk[] = []
+  const references: BlobReference[] = []
+  let start = 0
+  for (const { value } of entries.toSorted((a, b) => (a.sortKey < b.sortKey ? -1 : 1))) {
+    const described = Description.safeParse(parseJson(decoder.decode(value))).data
+    if (described === undefined) return undefined
+    references.push(...described.references)
+    for (const [chunk, sizeBytes] of described.chunks) {
+      chunks.push({ digest: chunk, start, sizeBytes })
+      start += sizeBytes
+    }
+  }
+  return { digest, sizeBytes: start, chunks, references }
+}

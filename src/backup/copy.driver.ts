@@ -1,0 +1,169 @@
+import type { Digest } from '../base/ids.ts'
+import { CHUNK_BYTES_MAX, type Chunk } from './blob-list.ts'
+import { concurrently } from './concurrently.ts'
+import type { Contents, Group, Section } from './contents.ts'
+import { type BackupDirectory, digestOf } from './directory.disk.ts'
+import { backupFailure } from './failure.ts'
+import type { BackupSource, OnProgress } from './port.ts'
+
+export type CopyOptions = {
+  readonly source: BackupSource
+  readonly concurrency: number
+  readonly onProgress?: OnProgress
+  readonly signal?: AbortSignal
+}
+
+/** A section is read whole again after this many updates, which drops the replaced entries. */
+const UPDATES_MAX = 16
+
+/** Each attempt after the first means that the partition's primary has changed. */
+const ATTEMPTS_MAX = 5
+
+/** A chunk that the directory lacks, and a blob that has it. */
+type Wanted = Chunk & { readonly blob: Digest }
+
+/** Copies the pages and chunks of one backup that the directory does not have yet. */
+export class BackupCopy {
+  /** Objects in the directory that this backup does not need, as far as it has run. */
+  readonly unused: Set<Digest>
+  addedBytes = 0
+  readonly #directory: BackupDirectory
+  readonly #options: CopyOptions
+  /** Objects in the directory that it needs. */
+  readonly #used = new Set<Digest>()
+
+  /** Takes ownership of `present`, the objects in the directory. */
+  constructor(directory: BackupDirectory, present: Set<Digest>, options: CopyOptions) {
+    this.#directory = directory
+    this.unused = present
+    this.#options = options
+  }
+
+  async run(
+    previous: Contents | undefined,
+  ): Promise<Pick<Contents, 'sizeBytes' | 'sections' | 'unreadableBlobs'>> {
+    const records = await this.#copyGroup('records', previous)
+    const directories = await this.#copyGroup('directories', previous)
+    const wanted: Wanted[] = []
+    let sizeBytes = 0
+    const blobs = await this.#copyGroup('blobs', previous, async (section) => {
+      const listed = await this.#directory.readBlobs(section)
+      if (!listed.ok) return false
+      for (const { digest: blob, chunks } of listed.value) {
+        for (const chunk of chunks) {
+          if (!this.#used.has(chunk.digest)) sizeBytes += chunk.sizeBytes
+          if (!this.#use(chunk.digest)) wanted.push({ ...chunk, blob })
+        }
+      }
+      return true
+    })
+    const unreadableBlobs = await this.#copyChunks(wanted)
+    for (const section of [...records, ...directories, ...blobs]) sizeBytes += section.sizeBytes
+    return { sizeBytes, sections: { records, directories, blobs }, unreadableBlobs }
+  }
+
+  /** `accept` gets each section, and returns false if its pages turn out to be damaged. */
+  async #copyGroup(
+    group: Group,
+    previous: Contents | undefined,
+    accept: (section: Section) => Promise<boolean> = async () => true,
+  ): Promise<Section[]> {
+    const { source, concurrency, signal } = this.#options
+    const intact = (previous?.sections[group] ?? []).filter(({ pages }) =>
+      pages.every((page) => this.unused.has(page) || this.#used.has(page)),
+    )
+    const known = new Map(intact.map((section) => [section.partition, section]))
+    const sections: Section[] = []
+    const cursors = await source.cursors()
+    await concurrently(cursors.entries(), concurrency, async ([partition, cursor]) => {
+      if (cursor === '') return
+      signal?.throwIfAborted()
+      const old = known.get(partition)
+      let section = old?.cursor === cursor ? old : await this.#copySection(group, partition, old)
+      if (!(await accept(section))) {
+        section = await this.#copySection(group, partition, undefined, { overwrites: true })
+        if (!(await accept(section))) throw backupFailure(NOT_WRITTEN, CHECK_DISK)
+      }
+      for (const page of section.pages) this.#use(page)
+      sections.push(section)
+    })
+    return sections.sort((a, b) => a.partition - b.partition)
+  }
+
+  async #copySection(
+    group: Group,
+    partition: number,
+    old: Section | undefined,
+    { overwrites } = { overwrites: false },
+  ): Promise<Section> {
+    const { source, signal, onProgress } = this.#options
+    const since = old !== undefined && old.updates < UPDATES_MAX ? old.cursor : undefined
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      let page = await source.page({ group, partition, since })
+      const base = page?.isUpdate ? old : undefined
+      const pages = [...(base?.pages ?? [])]
+      let { updates, sizeBytes } = base ?? { updates: 0, sizeBytes: 0 }
+      while (page !== undefined) {
+        const { bytes, cursor, next } = page
+        if (bytes.length > 0) {
+          const digest = await digestOf(bytes)
+          const isPresent = this.unused.has(digest) || this.#used.has(digest)
+          if (overwrites || !isPresent) await this.#write(digest, bytes)
+          onProgress?.('records', this.addedBytes)
+          pages.push(digest)
+          sizeBytes += bytes.length
+          if (base !== undefined) updates++
+        }
+        if (next === undefined) return { partition, cursor, pages, updates, sizeBytes }
+        signal?.throwIfAborted()
+        page = await source.page({ group, partition, after: next })
+      }
+    }
+    throw backupFailure(
+      `partition ${partition} keeps moving between nodes while it is read`,
+      'See aether cluster status, and run this again: what was copied is kept.',
+    )
+  }
+
+  /** Resolves with the blobs of which the server could not read a chunk. */
+  async #copyChunks(wanted: readonly Wanted[]): Promise<Digest[]> {
+    const { source, concurrency, signal, onProgress } = this.#options
+    const byDigest = Map.groupBy(wanted, ({ digest }) => digest)
+    let totalBytes = 0
+    for (const [chunk] of byDigest.values()) totalBytes += chunk?.sizeBytes ?? 0
+    let doneBytes = 0
+    const buffers: Uint8Array[] = []
+    const unreadable = new Set<Digest>()
+    await concurrently(byDigest.values(), concurrency, async (uses, worker) => {
+      buffers[worker] ??= new Uint8Array(CHUNK_BYTES_MAX)
+      for (const { blob, digest, start, sizeBytes } of uses) {
+        signal?.throwIfAborted()
+        const bytes = buffers[worker].subarray(0, sizeBytes)
+        if (!(await source.readBlob(blob, start, bytes))) continue
+        if ((await digestOf(bytes)) !== digest) continue
+        await this.#write(digest, bytes)
+        doneBytes += sizeBytes
+        onProgress?.('large files', doneBytes, totalBytes)
+        this.#use(digest)
+        return
+      }
+      for (const { blob } of uses) unreadable.add(blob)
+    })
+    return [...unreadable].sort()
+  }
+
+  async #write(digest: Digest, bytes: Uint8Array): Promise<void> {
+    await this.#directory.writeObject(digest, bytes)
+    if (!this.#used.has(digest)) this.unused.add(digest)
+    this.addedBytes += bytes.length
+  }
+
+  /** Marks an object as needed, and returns whether the directory has it. */
+  #use(digest: Digest): boolean {
+    if (this.unused.delete(digest)) this.#used.add(digest)
+    return this.#used.has(digest)
+  }
+}
+
+const NOT_WRITTEN = 'a file of the backup is damaged right after it was written'
+const CHECK_DISK = 'Check the disk of the backup directory.'

@@ -1,0 +1,126 @@
+/**
+ * Takes a backup: the control state, the groups of sections in their order, the chunks, and last
+ * the table of contents. Objects that the directory has already are not fetched again, which makes
+ * a backup incremental, and lets it resume one that was interrupted.
+ */
+import { type Backup, type Contents, FORMAT } from './contents.ts'
+import { BackupCopy } from './copy.driver.ts'
+import { BackupDirectory } from './directory.disk.ts'
+import { backupFailure } from './failure.ts'
+import { BackupKey, isInside } from './key.disk.ts'
+import { DirectoryLock } from './lock.disk.ts'
+import type { BackupSource, BackupStart, OnProgress } from './port.ts'
+import { type Pruned, prune } from './prune.driver.ts'
+
+export type CreateOptions = {
+  readonly source: BackupSource
+  /** Absolute. Made if it does not exist. */
+  readonly directory: string
+  /** Absolute. Made with the first backup in the directory if it does not exist. */
+  readonly keyFile: string
+  /** How many backups stay, this one included; all if undefined. */
+  readonly keep: number | undefined
+  /** How many objects are copied at a time; each takes 4 MiB of memory. */
+  readonly concurrency: number
+  readonly onProgress?: OnProgress
+  readonly signal?: AbortSignal
+}
+
+export type Created = Pruned & {
+  readonly backup: Backup
+  /** What had to be written. */
+  readonly addedBytes: number
+  readonly isNewKey: boolean
+}
+
+/** The lease and the lock both last five minutes. */
+const RENEW_MS = 30_000
+
+/** Rejects with an AetherError, or with the system's error when the directory cannot be used. */
+export async function createBackup(options: CreateOptions): Promise<Created> {
+  const { source, keyFile } = options
+  if (await isInside(keyFile, options.directory)) {
+    throw backupFailure(
+      `the key ${keyFile} would be in the backup that it protects`,
+      `Name a file outside ${options.directory}.`,
+    )
+  }
+  const start = await source.begin()
+  let lock: DirectoryLock | undefined
+  let created: Created | undefined
+  // A failed renewal is tried again, and the last one, before the backup is completed, decides.
+  const renew = () => Promise.allSettled([source.renew(start.lease), lock?.refresh()])
+  const timer = setInterval(renew, RENEW_MS).unref()
+  try {
+    const directory = new BackupDirectory(options.directory)
+    await directory.prepare()
+    lock = await DirectoryLock.acquire(directory.path)
+    created = await write(directory, lock, start, options)
+    return created
+  } finally {
+    clearInterval(timer)
+    const isWhole = created?.backup.unreadableBlobs.length === 0
+    const ended = source.end(start.lease, isWhole ? created?.backup.createdMs : undefined)
+    // Both expire by themselves.
+    await Promise.allSettled([ended, lock?.release()])
+  }
+}
+
+async function write(
+  directory: BackupDirectory,
+  lock: DirectoryLock,
+  { lease, origin, aetherVersion }: BackupStart,
+  options: CreateOptions,
+): Promise<Created> {
+  const { source, keyFile, keep } = options
+  const previous = await newestBackup(directory)
+  // Otherwise the backups of a new, empty server would push out those of the lost one.
+  if (previous !== undefined && previous.origin !== origin) {
+    throw backupFailure(
+      `${directory.path} holds the backups of another server`,
+      `Name another directory, or restore this server first: aether backup restore ${directory.path}`,
+    )
+  }
+  const found = await BackupKey.read(keyFile)
+  if (previous !== undefined && previous.keyId !== found?.id) {
+    const has = found === undefined ? 'does not exist' : `has the key ${found.id}`
+    throw backupFailure(
+      `the backups in ${directory.path} have the key ${previous.keyId}, but ${keyFile} ${has}`,
+      'Name the file with their key, or begin a new directory.',
+    )
+  }
+  const key = found ?? (await BackupKey.create(keyFile))
+  await directory.removePartial()
+  const createdMs = Date.now()
+  const control = await source.control()
+  const copy = new BackupCopy(directory, await directory.listObjects(), options)
+  const copied = await copy.run(previous)
+  if (!(await source.renew(lease))) {
+    throw backupFailure(
+      'the server has not heard from this backup for minutes, and has deleted files again',
+      'Run it again: what was copied is kept.',
+    )
+  }
+  await lock.refresh()
+  const contents: Contents = {
+    format: FORMAT,
+    createdMs,
+    aetherVersion,
+    origin,
+    keyId: key.id,
+    ...copied,
+    control: key.encrypt(control, copied),
+  }
+  const backup = await directory.writeBackup(contents)
+  const pruned = await prune({ directory, lock, newest: backup.id, keep, unused: copy.unused })
+  return { ...pruned, backup, addedBytes: copy.addedBytes, isNewKey: found === undefined }
+}
+
+/** The newest backup whose table of contents is intact. */
+async function newestBackup(directory: BackupDirectory): Promise<Backup | undefined> {
+  for (const id of (await directory.ids()).reverse()) {
+    const backup = await directory.readBackup(id)
+    if (backup.ok) return backup.value
+  }
+  return undefined
+}

@@ -1,0 +1,71 @@
+import type { Digest } from '../base/ids.ts'
+import { concurrently } from './concurrently.ts'
+import { type Backup, GROUPS } from './contents.ts'
+import { type BackupDirectory, contentsFile, type Damage } from './directory.disk.ts'
+import type { BackupKey } from './key.disk.ts'
+import type { OnProgress } from './port.ts'
+
+export type Verified = {
+  readonly id: string
+  readonly damage: readonly Damage[]
+  /** Blobs that were damaged on the server already. */
+  readonly unreadableBlobs: readonly Digest[]
+  /** Whether the encrypted part was checked, which needs the backup's key. */
+  readonly isKeyChecked: boolean
+}
+
+/** Keeps a disk busy while the previous objects are hashed. */
+const CONCURRENCY = 4
+
+/** Reads backups whole and checks them. An object that several of them share is read once. */
+export class BackupVerifier {
+  /** Of the objects that were found intact. */
+  checkedBytes = 0
+  readonly #directory: BackupDirectory
+  readonly #key: BackupKey | undefined
+  readonly #onProgress: OnProgress
+  readonly #checked = new Map<Digest, Damage | undefined>()
+
+  constructor(directory: BackupDirectory, key: BackupKey | undefined, onProgress: OnProgress) {
+    this.#directory = directory
+    this.#key = key
+    this.#onProgress = onProgress
+  }
+
+  async verify(id: string): Promise<Verified> {
+    const read = await this.#directory.readBackup(id)
+    if (!read.ok) return { id, damage: [read.error], unreadableBlobs: [], isKeyChecked: false }
+    const backup = read.value
+    const found = await this.#checkObjects(backup)
+    const isKeyChecked = this.#key?.id === backup.keyId
+    if (isKeyChecked && this.#key?.decrypt(backup) === undefined) {
+      found.push({ file: contentsFile(id), problem: 'damaged' })
+    }
+    const damage = [...new Map(found.map((each) => [each.file, each])).values()]
+    damage.sort((a, b) => (a.file < b.file ? -1 : 1))
+    return { id, damage, unreadableBlobs: backup.unreadableBlobs, isKeyChecked }
+  }
+
+  async #checkObjects({ id, sections, unreadableBlobs }: Backup): Promise<Damage[]> {
+    const damage: Damage[] = []
+    const objects = new Set(GROUPS.flatMap((group) => sections[group]).flatMap((it) => it.pages))
+    await concurrently(sections.blobs, CONCURRENCY, async (section) => {
+      const blobs = await this.#directory.readBlobs(section)
+      if (!blobs.ok) damage.push(blobs.error)
+      for (const { digest, chunks } of blobs.ok ? blobs.value : []) {
+        if (!unreadableBlobs.includes(digest)) for (const chunk of chunks) objects.add(chunk.digest)
+      }
+    })
+    await concurrently(objects, CONCURRENCY, async (digest) => {
+      if (!this.#checked.has(digest)) {
+        const bytes = await this.#directory.readObject(digest)
+        this.#checked.set(digest, bytes.ok ? undefined : bytes.error)
+        if (bytes.ok) this.checkedBytes += bytes.value.length
+        this.#onProgress(id, this.checkedBytes)
+      }
+      const found = this.#checked.get(digest)
+      if (found !== undefined) damage.push(found)
+    })
+    return damage
+  }
+}

@@ -1,0 +1,110 @@
+import { randomUUID } from 'node:crypto'
+import {
+  type BackupSource,
+  type BackupStart,
+  type ControlRecord,
+  concurrently,
+  encodePage,
+  type PageQuery,
+  type SourcePage,
+} from '../../backup/index.ts'
+import { utf8 } from '../../base/bytes.ts'
+import type { Digest, PartitionId } from '../../base/ids.ts'
+import {
+  type BackupParts,
+  BackupRefusal,
+  PARTITIONS_AT_ONCE,
+  readRestore,
+  requireFeature,
+  spacesOf,
+  unwrap,
+} from './cluster-access.ts'
+import { isBackedUp, LAST_BACKUP, ORIGIN } from './control-keys.ts'
+
+/** The cluster of this node as the source of a backup. Rejects with `BackupRefusal`. */
+export class ClusterSource implements BackupSource {
+  readonly #parts: BackupParts
+
+  constructor(parts: BackupParts) {
+    this.#parts = parts
+  }
+
+  async begin(): Promise<BackupStart> {
+    const { transfer, version } = this.#parts
+    requireFeature(this.#parts)
+    const restore = await readRestore(this.#parts)
+    if (restore?.isFinished === false) {
+      throw new BackupRefusal(
+        'conflict',
+        `This server has only a part of its data: the restore of ${restore.backup} is unfinished.`,
+        `Finish it: aether backup restore <directory> ${restore.backup}`,
+      )
+    }
+    const origin = await this.#origin()
+    return { lease: unwrap(await transfer.pause.acquire()), origin, aetherVersion: version }
+  }
+
+  async renew(lease: string): Promise<boolean> {
+    return unwrap(await this.#parts.transfer.pause.renew(lease))
+  }
+
+  async end(lease: string, createdMs: number | undefined): Promise<void> {
+    const { transfer, control, newRequestId } = this.#parts
+    requireFeature(this.#parts)
+    if (createdMs !== undefined) {
+      // The clock of the machine that took the backup may be ahead.
+      const value = String(Math.min(createdMs, Date.now()))
+      const operation = { kind: 'put', key: LAST_BACKUP, value } as const
+      unwrap(await control.write([operation], { requestId: newRequestId() }))
+    }
+    unwrap(await transfer.pause.end(lease))
+  }
+
+  async control(): Promise<readonly ControlRecord[]> {
+    return unwrap(await this.#parts.control.list('')).filter(({ key }) => isBackedUp(key))
+  }
+
+  async cursors(): Promise<readonly string[]> {
+    const { map, partitionCount } = this.#parts.transfer
+    requireFeature(this.#parts)
+    const cursors = new Array<string>(partitionCount).fill('')
+    await concurrently(cursors.keys(), PARTITIONS_AT_ONCE, async (partition) => {
+      cursors[partition] = unwrap(await map.cursor(partition as PartitionId))
+    })
+    return cursors
+  }
+
+  async page({ group, partition, since, after }: PageQuery): Promise<SourcePage | undefined> {
+    const { transfer } = this.#parts
+    requireFeature(this.#parts)
+    const query = { ...spacesOf(group, this.#parts), since, after }
+    const page = unwrap(await transfer.map.page(partition as PartitionId, query))
+    if (page === undefined) return undefined
+    const { entries, ...head } = page
+    if (group !== 'blobs') return { ...head, bytes: encodePage(entries) }
+    // A manifest's own form belongs to the data directory, and may change.
+    const described = entries.map((entry) => {
+      return { ...entry, value: utf8(JSON.stringify(transfer.describeBlob(entry))) }
+    })
+    return { ...head, bytes: encodePage(described) }
+  }
+
+  async readBlob(digest: Digest, start: number, into: Uint8Array): Promise<boolean> {
+    const read = await this.#parts.transfer.blobs.readInto(digest, start, into)
+    if (!read.ok && read.error.kind === 'unavailable') unwrap(read)
+    return read.ok
+  }
+
+  async #origin(): Promise<string> {
+    const { control, newRequestId } = this.#parts
+    for (;;) {
+      const found = unwrap(await control.get(ORIGIN))
+      if (found !== undefined) return found.value
+      const written = await control.write([{ kind: 'put', key: ORIGIN, value: randomUUID() }], {
+        preconditions: [{ key: ORIGIN, revision: 'absent' }],
+        requestId: newRequestId(),
+      })
+      if (!written.ok && written.error.kind !== 'conflict') unwrap(written)
+    }
+  }
+}

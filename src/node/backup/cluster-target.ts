@@ -1,0 +1,159 @@
+import {
+  type BlobUpload,
+  batches,
+  byPartitionKey,
+  type ControlRecord,
+  concurrently,
+  decodePage,
+  type Entry,
+  type ReferencedBlob,
+  type RestoreEnd,
+  type RestoreTarget,
+} from '../../backup/index.ts'
+import type { Digest, PartitionId } from '../../base/ids.ts'
+import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
+import { err } from '../../base/result.ts'
+import {
+  type BackupParts,
+  BackupRefusal,
+  DIRECTORY_SPACE,
+  PARTITIONS_AT_ONCE,
+  readRestore,
+  requireFeature,
+  spacesOf,
+  unwrap,
+} from './cluster-access.ts'
+import { isOfEmptyCluster, planControl, RESTORE } from './control-keys.ts'
+
+/** Writes of one request at a time; they share their syncs. */
+const WRITES_AT_ONCE = 16
+
+const NEW_SERVER = 'Restore into a node or cluster that was started with empty data directories.'
+
+/** The cluster of this node as the target of a restore. Rejects with `BackupRefusal`. */
+export class ClusterTarget implements RestoreTarget {
+  readonly #parts: BackupParts
+
+  constructor(parts: BackupParts) {
+    this.#parts = parts
+  }
+
+  async begin(backup: string): Promise<void> {
+    const { control, newRequestId } = this.#parts
+    requireFeature(this.#parts)
+    if ((await readRestore(this.#parts)) === undefined) {
+      const found = await this.#findData()
+      if (found !== undefined) {
+        throw new BackupRefusal(
+          'conflict',
+          `This server is not empty: it has ${found}.`,
+          NEW_SERVER,
+        )
+      }
+      const written = await control.write(
+        [{ kind: 'put', key: RESTORE, value: `${backup} running` }],
+        { preconditions: [{ key: RESTORE, revision: 'absent' }], requestId: newRequestId() },
+      )
+      if (!written.ok && written.error.kind !== 'conflict') unwrap(written)
+    }
+    await this.#requireRunning(backup)
+  }
+
+  async retainBlobs(backup: string, blobs: readonly ReferencedBlob[]): Promise<readonly Digest[]> {
+    await this.#requireRunning(backup)
+    const missing: Digest[] = []
+    await concurrently(blobs, WRITES_AT_ONCE, async ({ digest, references }) => {
+      const exists = unwrap(await this.#parts.transfer.blobs.retain(digest, references))
+      if (!exists) missing.push(digest)
+    })
+    return missing
+  }
+
+  async putBlob(backup: string, blob: Omit<BlobUpload, 'sizeBytes'>): Promise<void> {
+    await this.#requireRunning(backup)
+    unwrap(await this.#parts.transfer.blobs.restore(blob.digest, blob.reference, blob.open()))
+  }
+
+  async putEntries(backup: string, page: Uint8Array): Promise<void> {
+    const { map, internalSpaces } = this.#parts.transfer
+    await this.#requireRunning(backup)
+    const entries = decodePage(page)
+    if (entries === undefined || entries.some(({ space }) => internalSpaces.includes(space))) {
+      return unwrap(err({ kind: 'invalid', reason: 'it is no page of records' }))
+    }
+    await concurrently(byPartitionKey(entries), WRITES_AT_ONCE, async (group) => {
+      // Of two plugins with one prefix the later wins, so directories keep their separate writes.
+      const countMax = group[0]?.space === DIRECTORY_SPACE ? 1 : OPERATIONS_MAX
+      for (const batch of batches(group, { countMax, bytesMax: WRITE_BYTES_MAX })) {
+        unwrap(await map.write(batch))
+      }
+    })
+  }
+
+  async finish(backup: string, saved: readonly ControlRecord[]): Promise<RestoreEnd> {
+    const { control, newRequestId } = this.#parts
+    const restore = await readRestore(this.#parts)
+    // The answer to the first attempt was lost.
+    if (restore?.backup === backup && restore.isFinished) return { renamedTokens: [] }
+    await this.#requireRunning(backup)
+    const { writes, renamedTokens } = planControl(saved, unwrap(await control.list('')))
+    const last = [{ kind: 'put', key: RESTORE, value: `${backup} finished` }] as const
+    for (const operations of [...writes, last]) {
+      unwrap(await control.write(operations, { requestId: newRequestId() }))
+    }
+    return { renamedTokens }
+  }
+
+  /** Without this check the calls of a restore could overwrite the data of any server. */
+  async #requireRunning(backup: string): Promise<void> {
+    const restore = await readRestore(this.#parts)
+    if (restore === undefined) {
+      const next = 'Run aether backup restore <directory>.'
+      throw new BackupRefusal('conflict', 'No restore has begun on this server.', next)
+    }
+    if (restore.isFinished) {
+      const message = `This server is not empty: it was restored from ${restore.backup}.`
+      throw new BackupRefusal('conflict', message, NEW_SERVER)
+    }
+    if (restore.backup === backup) return
+    throw new BackupRefusal(
+      'conflict',
+      `This server has a part of another backup, ${restore.backup}.`,
+      `Finish that one: aether backup restore <directory> ${restore.backup}. Or: ${NEW_SERVER}`,
+    )
+  }
+
+  /** Something that a new cluster does not have, in words; undefined when there is nothing. */
+  async #findData(): Promise<string | undefined> {
+    const { control, transfer } = this.#parts
+    const setting = unwrap(await control.list('')).find(({ key }) => !isOfEmptyCluster(key))
+    if (setting !== undefined) return setting.key
+    let found: Entry | undefined
+    const partitions = Array.from({ length: transfer.partitionCount }, (_, index) => index)
+    await concurrently(partitions, PARTITIONS_AT_ONCE, async (partition) => {
+      if (found !== undefined) return
+      const entry = await this.#findRecord(partition as PartitionId)
+      found ??= entry
+    })
+    return found && `${found.space} of ${found.partitionKey}`
+  }
+
+  async #findRecord(partition: PartitionId): Promise<Entry | undefined> {
+    const { map } = this.#parts.transfer
+    if (unwrap(await map.cursor(partition)) === '') return undefined
+    const query = { ...spacesOf('records', this.#parts), since: undefined }
+    for (let after: string | undefined; ; ) {
+      const page = unwrap(await map.page(partition, { ...query, after }))
+      const found = page?.entries.find((entry) => !isWrittenByNodes(entry))
+      // Without a page the primary has changed, and the partition is read from its start.
+      if (found !== undefined || (page !== undefined && page.next === undefined)) return found
+      after = page?.next
+    }
+  }
+}
+
+/** A new cluster stores its bundled services in the repository `infra`, and keeps an audit log. */
+function isWrittenByNodes({ space, partitionKey }: Entry): boolean {
+  if (space === 'artifacts') return partitionKey.startsWith('infra/')
+  return space === 'platform' && partitionKey.startsWith('audit ')
+}

@@ -1,0 +1,103 @@
+/** Which keys of the control state go into a backup, and what a restore makes of them. Pure. */
+import type { ControlRecord, RestoreEnd } from '../../backup/index.ts'
+import type { ControlOperation } from '../../base/port.ts'
+
+/** A random name of this installation, made for its first backup. A restore passes it on. */
+export const ORIGIN = 'backup/origin'
+/** When the last complete backup began, in milliseconds since 1970. */
+export const LAST_BACKUP = 'backup/last'
+/** The restore into this cluster, if there was one: `<id of the backup> <running|finished>`. */
+export const RESTORE = 'backup/restore'
+
+const TOKENS = 'tokens/'
+const REPOSITORIES = 'repository/'
+const SERVICES = 'platform/service/'
+const BLUEPRINTS = 'platform/blueprint/'
+
+/** Members and partitions, and what runs where. A cluster of another size derives them anew. */
+const BOUND_TO_NODES = /^(cluster\/|platform\/(assignment\/|route\/|routes$|caches$))/
+
+export function isBackedUp(key: string): boolean {
+  return !BOUND_TO_NODES.test(key) && key !== LAST_BACKUP && key !== RESTORE
+}
+
+/** Whether a cluster with this key may still count as empty. */
+export function isOfEmptyCluster(key: string): boolean {
+  return !isBackedUp(key) || key === ORIGIN || key.startsWith(TOKENS) || key.startsWith(SERVICES)
+}
+
+export type ControlPlan = RestoreEnd & {
+  /** To be made one after the other; the operations of each are atomic. */
+  readonly writes: readonly (readonly ControlOperation[])[]
+}
+
+/** The writes that bring `saved` into a cluster that has `present`. May be applied repeatedly. */
+export function planControl(
+  saved: readonly ControlRecord[],
+  present: readonly ControlRecord[],
+): ControlPlan {
+  const values = new Map(present.map(({ key, value }) => [key, value]))
+  const taken = new Set([...saved, ...present].map(({ key }) => key))
+  const writes: ControlOperation[][] = []
+  const renamedTokens: { from: string; to: string }[] = []
+  for (const record of saved.filter(({ key }) => isBackedUp(key)).sort(inWriteOrder)) {
+    const { key } = record
+    const value = restoredValue(record)
+    if (value === undefined) continue
+    const write: ControlOperation[] = [{ kind: 'put', key, value }]
+    const replaced = values.get(key)
+    // The administrator who restores must not be locked out.
+    if (key.startsWith(TOKENS) && replaced !== undefined && replaced !== value) {
+      const to = freeTokenKey(key, taken)
+      taken.add(to)
+      write.push({ kind: 'put', key: to, value: replaced })
+      renamedTokens.push({ from: key.slice(TOKENS.length), to: to.slice(TOKENS.length) })
+    }
+    writes.push(write)
+  }
+  return { writes, renamedTokens }
+}
+
+/** Blueprints come last, so that their instances find secrets and services when they start. */
+function inWriteOrder(a: ControlRecord, b: ControlRecord): number {
+  const rank = ({ key }: ControlRecord) => Number(key.startsWith(BLUEPRINTS))
+  return rank(a) - rank(b) || addedAt(a) - addedAt(b)
+}
+
+/** The revision at which repositories were added is their order in the group `public`. */
+function addedAt({ key, value, revision }: ControlRecord): number {
+  const { since } = key.startsWith(REPOSITORIES) ? fieldsOf(value) : {}
+  return typeof since === 'number' ? since : revision
+}
+
+/** Undefined for a record that is left out. */
+function restoredValue({ key, value }: ControlRecord): string | undefined {
+  if (key.startsWith(REPOSITORIES)) {
+    // A revision of the old cluster. The order of the writes takes its place.
+    const { since, ...settings } = fieldsOf(value)
+    return since === undefined ? value : JSON.stringify(settings)
+  }
+  if (!key.startsWith(SERVICES)) return value
+  // A change of the version that was under way names nodes of the old cluster.
+  const { next, failure, ...service } = fieldsOf(value)
+  // The service inside the nodes stays the one that they run.
+  if (service['isInside'] === true) return undefined
+  return next === undefined && failure === undefined ? value : JSON.stringify(service)
+}
+
+function freeTokenKey(key: string, taken: ReadonlySet<string>): string {
+  // Leaves room for the suffix within the 63 characters of a name.
+  const stem = `${key.slice(0, TOKENS.length + 40)}-before-restore`
+  for (let number = 1; ; number++) {
+    const candidate = number === 1 ? stem : `${stem}-${number}`
+    if (!taken.has(candidate)) return candidate
+  }
+}
+
+function fieldsOf(value: string): Readonly<Record<string, unknown>> {
+  try {
+    return { ...JSON.parse(value) }
+  } catch {
+    return {}
+  }
+}

@@ -1,0 +1,86 @@
+import type { Logger } from 'pino'
+import { Counter, Gauge, type Registry } from 'prom-client'
+import { ControlFollower } from '../../cluster/control/follower.driver.ts'
+import type { Exchange } from '../../slice/index.ts'
+import type { ApiRefusal } from '../api/api-refusal.ts'
+import type { BackupSchedule } from '../config/backup-section.ts'
+import type { BackupApi, BackupApiParts } from './backup-api.ts'
+import { LAST_BACKUP } from './control-keys.ts'
+
+export type NodeBackupsOptions = {
+  readonly parts: BackupApiParts
+  /** Undefined without `[backup]`. */
+  readonly schedule: BackupSchedule | undefined
+  readonly registry: Registry
+  readonly log: Logger
+}
+
+const AGE = 'aether_backup_age_seconds'
+
+/** The backups of a node: interface, schedule and metrics. Their code is loaded on first use. */
+export class NodeBackups {
+  readonly #options: NodeBackupsOptions
+  readonly #follower: ControlFollower
+  readonly #closing = new AbortController()
+  #api: Promise<BackupApi> | undefined
+  #running: Promise<void> | undefined
+
+  constructor(options: NodeBackupsOptions) {
+    this.#options = options
+    const { control } = options.parts
+    this.#follower = new ControlFollower({ control, worthAsking: async () => {} })
+  }
+
+  /** As `BackupApi.serve`. */
+  async serve(exchange: Exchange, rest: string): Promise<ApiRefusal | undefined> {
+    this.#api ??= import('./backup-api.ts').then((it) => new it.BackupApi(this.#options.parts))
+    return (await this.#api).serve(exchange, rest)
+  }
+
+  /** Call it when the node is ready. */
+  start(): void {
+    const { schedule } = this.#options
+    if (this.#closing.signal.aborted) return
+    this.#showAge()
+    if (schedule !== undefined) this.#running = this.#run(schedule)
+  }
+
+  /** Interrupts a scheduled backup; the next one resumes it. */
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.#follower.close()
+    await this.#running
+  }
+
+  async #run(schedule: BackupSchedule): Promise<void> {
+    const { parts, registry, log } = this.#options
+    const failures = new Counter({
+      name: 'aether_backup_failures_total',
+      help: 'Scheduled backups of this node that have failed or lack damaged files, since its start.',
+      registers: [registry],
+    })
+    const { runSchedule } = await import('./schedule.ts')
+    const { signal } = this.#closing
+    await runSchedule({ schedule, parts, log, signal, onFailure: () => failures.inc() })
+  }
+
+  /** The metric appears with the first backup, or with a schedule. */
+  #showAge(): void {
+    const { registry, schedule } = this.#options
+    let lastMs = Number.NEGATIVE_INFINITY
+    void this.#follower.follow(LAST_BACKUP, async () => {
+      const found = await this.#follower.answer((control) => control.get(LAST_BACKUP))
+      if (found?.ok && found.value !== undefined) lastMs = Number(found.value.value)
+      else if (schedule === undefined) return
+      if (registry.getSingleMetric(AGE) !== undefined) return
+      new Gauge({
+        name: AGE,
+        help: 'Time since the last complete backup of the cluster began; +Inf before the first.',
+        registers: [registry],
+        collect() {
+          this.set(Math.max(0, Date.now() - lastMs) / 1_000)
+        },
+      })
+    })
+  }
+}

@@ -1,0 +1,92 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Logger } from 'pino'
+import { createBackup } from '../../backup/create.driver.ts'
+import { BackupDirectory } from '../../backup/directory.disk.ts'
+import { DirectoryBusy } from '../../backup/lock.disk.ts'
+import { AetherError } from '../../base/fault.ts'
+import type { BackupSchedule } from '../config/backup-section.ts'
+import type { BackupParts } from './cluster-access.ts'
+import { ClusterSource } from './cluster-source.ts'
+
+export type ScheduleOptions = {
+  readonly schedule: BackupSchedule
+  readonly parts: BackupParts
+  readonly log: Logger
+  readonly onFailure: () => void
+  readonly signal: AbortSignal
+}
+
+/** After a failure; also the longest sleep, since timers stand still on a suspended machine. */
+const RETRY_MS = 300_000
+
+/** While members have yet to announce the feature, which takes a moment after each upgrade. */
+const POLL_MS = 1_000
+
+/** One file at a time leaves the disk and its threads to the builds. */
+const CONCURRENCY = 1
+
+/**
+ * Takes a backup whenever the newest one in the directory is older than `every`, until `signal`
+ * aborts. The directory is the only state, so nodes that share one take turns. Never rejects.
+ */
+export async function runSchedule(options: ScheduleOptions): Promise<void> {
+  const { schedule, parts, log, signal } = options
+  while (!signal.aborted) {
+    let waitMs = POLL_MS
+    try {
+      if (parts.isKnownByAll('backup')) waitMs = await backUpIfDue(options)
+    } catch (error) {
+      if (signal.aborted) return
+      waitMs = schedule.every
+      const next = error instanceof AetherError ? error.next : undefined
+      const detail = { directory: schedule.directory, reason: (error as Error).message, next }
+      if (error instanceof DirectoryBusy) log.info(detail, 'the scheduled backup waits')
+      else {
+        options.onFailure()
+        log.error(detail, 'the scheduled backup has failed')
+      }
+    }
+    // Nodes that share the directory must not all ask for its lock at the same moment.
+    const jitterMs = Math.random() * POLL_MS
+    await sleep(Math.min(waitMs, RETRY_MS) + jitterMs, 0, { signal, ref: false }).catch(() => {})
+  }
+}
+
+/** Resolves with the time until the next backup is due. */
+async function backUpIfDue(options: ScheduleOptions): Promise<number> {
+  const { schedule, parts, log, signal } = options
+  const { directory, keyFile, keep, every } = schedule
+  const ageMs = await newestAgeMs(new BackupDirectory(directory))
+  if (ageMs < every) return every - ageMs
+  const { backup, addedBytes, removed, damage, isNewKey } = await createBackup({
+    source: new ClusterSource(parts),
+    directory,
+    keyFile,
+    keep,
+    concurrency: CONCURRENCY,
+    signal,
+  })
+  const { id, keyId, sizeBytes, unreadableBlobs } = backup
+  if (isNewKey) log.warn({ keyFile, keyId }, NEW_KEY)
+  log.info({ directory, id, sizeBytes, addedBytes, removed, keyFile }, 'a backup is complete')
+  if (damage !== undefined) log.warn({ directory, ...damage }, OLD_DAMAGE)
+  if (unreadableBlobs.length > 0) {
+    options.onFailure()
+    log.error({ id, unreadableBlobs }, 'the backup lacks files that are damaged on the server')
+  }
+  return Math.max(0, backup.createdMs + every - Date.now())
+}
+
+/** Backups from the future, made under a wrong clock, do not count. */
+async function newestAgeMs(directory: BackupDirectory): Promise<number> {
+  for (const id of (await directory.ids()).reverse()) {
+    const backup = await directory.readBackup(id)
+    const ageMs = backup.ok ? Date.now() - backup.value.createdMs : -Infinity
+    if (ageMs > -RETRY_MS) return ageMs
+  }
+  return Infinity
+}
+
+const NEW_KEY =
+  'a key for backups was made: keep a copy on another machine, since secrets cannot be restored without it'
+const OLD_DAMAGE = 'an older backup is damaged, so no space was freed; run aether backup verify'

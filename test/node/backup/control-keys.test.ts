@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest'
+import { planControl } from '../../../src/node/backup/control-keys.ts'
+
+function records(values: Record<string, string | object>) {
+  return Object.entries(values).map(([key, value], at) => {
+    return {
+      key,
+      value: typeof value === 'string' ? value : JSON.stringify(value),
+      revision: at + 1,
+    }
+  })
+}
+
+function written(saved: Record<string, string | object>, present = {}) {
+  const { writes } = planControl(records(saved), records(present))
+  return writes.map((write) => write.map((it) => `${it.key}=${it.kind === 'put' && it.value}`))
+}
+
+test('leaves out what names the nodes of the old cluster', () => {
+  const saved = {
+    'cluster/partitions/3': '',
+    'platform/assignment/shop': '',
+    'platform/caches': '',
+    'platform/route/shop/web/1': '',
+    'backup/restore': '',
+    'platform/service/artifact-repo': { isInside: true },
+    'platform/service/caching': { current: 1, next: { nodes: ['n1'] } },
+  }
+  expect(written(saved)).toEqual([['platform/service/caching={"current":1}']])
+})
+
+test('writes repositories in the order in which they were added, and blueprints last', () => {
+  const saved = { 'platform/blueprint/a': '', 'repository/b': {}, 'repository/c': { since: 1 } }
+  expect(written(saved).flat()).toEqual([
+    'repository/c={}',
+    'repository/b={}',
+    'platform/blueprint/a=',
+  ])
+})
+
+test('renames a token in the write that replaces it, and only once', () => {
+  const saved = { 'tokens/admin': 'old', 'tokens/admin-before-restore': 'older' }
+  expect(written(saved, { 'tokens/admin': 'new' })).toEqual([
+    ['tokens/admin=old', 'tokens/admin-before-restore-2=new'],
+    ['tokens/admin-before-restore=older'],
+  ])
+  expect(written(saved, { ...saved, 'tokens/admin-before-restore-2': 'new' })[0]).toHaveLength(1)
+})
