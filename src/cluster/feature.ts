@@ -24,7 +24,7 @@ export const FEATURES = {
   'mirror-answers': 5,
   /** Two versions of an application side by side. */
   canaries: 4,
-  /** Routes that keep their prefix, and slices with sticky sessions. */
+  /** Routes with `keep_prefix` or `rewrite`, and slices with sticky sessions. */
   'route-options': 5,
   /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */
   'upstream-settings': 5,

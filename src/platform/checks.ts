@@ -91,7 +91,6 @@ export function overreachOf(
   const stranger = slices.find(({ artifact }) => !known.has(withoutVersion(artifact)))
   // Both reach beyond the blueprint: a service runs on every node, and a route may lie within another's.
   const service = requires.find((it) => !current.requires.some((old) => old.service === it.service))
-  const placeOf = ({ host, path }: Route) => routeText({ host, path })
   const places = new Set(current.routes.map(placeOf))
   const place = routes.map(placeOf).find((it) => !places.has(it))
   const added = secret ?? stranger?.artifact ?? service?.service ?? place
@@ -108,6 +107,12 @@ export function overreachOf(
   return (
     changed && `the files or ports of ${changed.name} differ: an administrator has to apply that`
   )
+}
+
+/** With the options, which decide which paths of a program are public and where its cookies go. */
+function placeOf({ host, path, keepsPrefix, skipsRewrite }: Route): string {
+  const options = [keepsPrefix && 'keep_prefix', skipsRewrite && 'rewrite = false'].filter(Boolean)
+  return [routeText({ host, path }), ...options].join(' with ')
 }
 
 function withoutVersion(artifact: string): string {

@@ -43,6 +43,11 @@ test('a token that releases a blueprint changes versions, and nothing else', () 
   expect(overreachOf(caching, ci, record.wish)).toMatch(/caching/)
   const wider = { ...shop(), routes: [{ path: '/*', slice: 'web' }] }
   expect(overreachOf(wider, ci, record.wish)).toMatch(/not used \/\* so far/)
+  const kept = { ...record.wish, routes: [{ path: '/a/*', slice: 'web', keepsPrefix: true }] }
+  const stripped = { ...kept, routes: [{ path: '/a/*', slice: 'web' }] }
+  expect(overreachOf(kept, ci, kept)).toBeUndefined()
+  expect(overreachOf(kept, ci, stripped)).toMatch(/not used \/a\/\* with keep_prefix so far/)
+  expect(overreachOf(stripped, ci, kept)).toMatch(/not used \/a\/\* so far/)
   expect(overreachOf(blueprint(), ci, record.wish)).toMatch(/may release shop, not other/)
   expect(overreachOf(shop(), ci, undefined)).toMatch(/administrator has to apply/)
   expect(overreachOf(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
