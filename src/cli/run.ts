@@ -3,6 +3,7 @@ import { stringify } from 'smol-toml'
 import { err, ok, type Result } from '../base/result.ts'
 import { parseBlueprint, parseSliceArtifact, sliceNameOf } from '../blueprint/index.ts'
 import { applyText } from './blueprint-admin.ts'
+import { askBlueprint } from './blueprint-watch.ts'
 import { deploy } from './deploy.ts'
 import { badUsage, type Failure, refused } from './failure.ts'
 import { applyWithWorkingRoute } from './run-route.ts'
@@ -32,7 +33,7 @@ export async function run(
   flags: RunFlags,
   session: Session,
 ): Outcome {
-  const program = programOf(given, flags.name)
+  const program = programOf(given, flags.name ?? (await nameWithoutClassifier(given, session)))
   if (!program.ok) return program
   const text = blueprintText(program.value, args, flags)
   if (!text.ok) return text
@@ -61,7 +62,9 @@ export async function run(
   if (applied.ok) return applied
   // Nobody has seen the file that the lines are of.
   const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
-  return err({ ...applied.error, lines })
+  const isElsewhere = !isFile && lines?.some((line) => line.includes('no repository has'))
+  const download = `Only what was deployed here runs. For a program of another server: aether resolve ${given} -o ${name}.jar && aether run ${name}.jar`
+  return err({ ...applied.error, lines, ...(isElsewhere && { next: download }) })
 }
 
 type Program = {
@@ -73,10 +76,9 @@ type Program = {
 }
 
 function programOf(given: string, chosen: string | undefined): Result<Program, Failure> {
-  const [, stem, extension] = /^(.*)\.([jw]ar)$/is.exec(basename(given)) ?? []
+  const [, stem, extension] = ARCHIVE.exec(basename(given)) ?? []
   if (stem !== undefined) {
-    const name =
-      chosen ?? sliceNameOf(stem.replace(VERSION_SUFFIX, '').replace(/[^a-z0-9]+/gi, '-'))
+    const name = chosen ?? nameOf(stem)
     if (name === '') return err(badUsage(`${given} has no usable name`, 'Choose one with --name.'))
     const artifact = [GROUP, name, ...(extension === 'jar' ? [] : [extension]), VERSION].join(':')
     return ok({ name, artifact, slice: name, isFile: true })
@@ -85,6 +87,25 @@ function programOf(given: string, chosen: string | undefined): Result<Program, F
   if (slice !== '') return ok({ name: chosen ?? slice, artifact: given, slice, isFile: false })
   const next = 'A JavaScript module is packed into a jar whose manifest has Slice-Main.'
   return err(badUsage(`${given} is no jar, no war, and not group:artifact:version`, next))
+}
+
+const ARCHIVE = /^(.*)\.([jw]ar)$/is
+
+function nameOf(stem: string): string {
+  return sliceNameOf(stem.replace(VERSION_SUFFIX, '').replace(/[^a-z0-9]+/gi, '-'))
+}
+
+/**
+ * `shop-1.0-all.jar` is `shop`, so that the next version replaces it. An earlier release called it
+ * `shop-1-0-all`; a blueprint of that name is kept.
+ */
+async function nameWithoutClassifier(file: string, session: Session): Promise<string | undefined> {
+  const [, stem = ''] = ARCHIVE.exec(basename(file)) ?? []
+  const [, artifactId] = /^(.+?)-\d+(?:\.\d+)+[-.].*[a-z]/i.exec(stem) ?? []
+  if (artifactId === undefined) return undefined
+  const name = sliceNameOf(artifactId.replace(/[^a-z0-9]+/gi, '-'))
+  if (name === nameOf(stem) || (await askBlueprint(nameOf(stem), session)).ok) return undefined
+  return name
 }
 
 /** The coordinates of jars that were started with `aether run`. */
