@@ -38,6 +38,11 @@ export class Secrets {
     }
     const changedMs = Date.now()
     const isText = isUtf8(bytes) && !bytes.includes(0)
+    const user = isText ? undefined : this.#userOf(name, 'env')
+    if (user !== undefined) {
+      const detail = `${user} has the secret "${name}" in a variable, so it has to be UTF-8 text`
+      return err({ kind: 'conflict', detail })
+    }
     const content = isText
       ? { value: bytes.toString() }
       : { value: '', base64: bytes.toString('base64') }
@@ -47,25 +52,31 @@ export class Secrets {
   }
 
   async remove(name: string): Promise<Result<Secret, PlatformRefusal>> {
-    const { blueprints, secrets } = this.#options.state.records
+    const { secrets } = this.#options.state.records
     const found = secrets.get(name)
     if (found === undefined) {
       const names = [...secrets.keys()].join(', ')
       const there = names === '' ? 'there is none yet' : `there are ${names}`
       return err({ kind: 'not-found', detail: `there is no secret "${name}"; ${there}` })
     }
-    const user = [...blueprints.values()].find(({ record }) =>
-      versionsIn(record)
-        .flatMap(({ slices }) => slices)
-        .flatMap(secretsIn)
-        .some(({ secret }) => secret === name),
-    )
+    const user = this.#userOf(name)
     if (user !== undefined) {
-      const detail = `${user.record.wish.name} uses the secret "${name}", and could not start without it`
+      const detail = `${user} uses the secret "${name}", and could not start without it`
       return err({ kind: 'conflict', detail })
     }
     const written = await this.#write({ kind: 'delete', key: SECRETS + name })
     return written.ok ? ok({ name, changedMs: found.record.changedMs }) : written
+  }
+
+  /** The name of a blueprint that uses the secret, anywhere or in this setting. */
+  #userOf(name: string, where?: 'env'): string | undefined {
+    const user = [...this.#options.state.records.blueprints.values()].find(({ record }) =>
+      versionsIn(record)
+        .flatMap(({ slices }) => slices)
+        .flatMap(secretsIn)
+        .some(({ secret, setting }) => secret === name && setting === (where ?? setting)),
+    )
+    return user?.record.wish.name
   }
 
   async #write(
