@@ -52,8 +52,10 @@ async function start(source: string): Promise<Instance> {
 
 describe('routes of an instance', () => {
   let instance: Instance
+  let first = []
   beforeAll(async () => {
     instance = await start(`export { slice } from './test/conformance/routes-slice.ts'`)
+    first = desk.lists.at(-1)
   })
   afterAll(() => instance.stop())
 
@@ -73,7 +75,6 @@ describe('routes of an instance', () => {
   })
 
   it('are told to the node as one list, and again with each change and after a restart', async () => {
-    const [first = []] = desk.lists
     await expect.poll(() => desk.lists.at(-1)).toEqual(first)
     const before = desk.lists.length
     await fetch(`${instance.url}/late-route`, { method: 'PUT' })

@@ -1,4 +1,4 @@
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, afterEach, expect, test } from 'vitest'
 import type { NodeId, RequestId } from '../../src/base/ids.ts'
 import { ok } from '../../src/base/result.ts'
 import { Agent } from '../../src/platform/agent.driver.ts'
@@ -53,6 +53,11 @@ const assigned = (build: string, isLeaving = false) => ({
 })
 const running = () => specs.map(({ id, revision }) => `${id} ${revision}`)
 
+afterEach(async () => {
+  for (const name of [...state.records.assignments.keys()])
+    await write(ASSIGNMENTS + name, undefined)
+})
+
 test('what no record describes any more goes on until it has left, and answers its requests first', async () => {
   await write(`${BLUEPRINTS}shop`, wish('v1'))
   await write(`${ASSIGNMENTS}shop`, assigned('v1'))
@@ -77,7 +82,6 @@ test('a slice that becomes a singleton keeps its process, with the lease of a si
   const single = slice({ build: 'v1', instances: 1, isSingleton: true })
   await write(`${BLUEPRINTS}shop`, { wish: { requires: [], slices: [single] } })
   expect(leases()).toEqual([['v1', 5_000]])
-  await write(`${ASSIGNMENTS}shop`, undefined)
 })
 
 test('the same slice in two blueprints gets the token of each', async () => {

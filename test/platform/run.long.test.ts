@@ -1,7 +1,7 @@
-import { chmodSync, writeFileSync } from 'node:fs'
+import { chmodSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 
@@ -13,6 +13,15 @@ let server: Server
 
 beforeAll(async () => {
   server = await startServer({ data })
+  token = server.token ?? ''
+  await runWith('mellon', 'secret', 'set', 'word')
+})
+
+/** Each test finds the same program running, with no crash in its past. */
+beforeEach(async ({ task }) => {
+  const env = ['--env', 'SECRET=secret:word', `TEST=${task.id}`]
+  started = await run('run', await slice('hello'), ...env, ...AT_ONCE)
+  address = /http:\S+\/hello/.exec(started.stdout)?.[0] ?? ''
 })
 
 /** As Ctrl-C, which ends all that the node runs. */
@@ -61,17 +70,14 @@ function slice(word: string, code = ''): Promise<string> {
 }
 
 let address = ''
+let started: Ran
 
 async function ask(path: string): Promise<string> {
   return (await fetch(`${address}${path}`)).text()
 }
 
 test('a jar runs with one command', async () => {
-  token = server.token ?? ''
-  await runWith('mellon', 'secret', 'set', 'word')
-  const ran = await run('run', await slice('hello'), '--env', 'SECRET=secret:word', ...AT_ONCE)
-  expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('is healthy') })
-  address = /http:\S+\/hello/.exec(ran.stdout)?.[0] ?? ''
+  expect(started).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('is healthy') })
   expect(await ask('/x')).toBe('hello /x /hello')
 })
 
@@ -96,11 +102,23 @@ test('one that crashes a second after it has opened its port replaces nothing', 
   expect(await ask('/pid')).toBe(pid)
 })
 
+test('a version and a classifier in the name of the jar are no part of its name', async () => {
+  renameSync(await slice('next'), join(directory, 'hello-1.1-SNAPSHOT-all.jar'))
+  expect((await run('run', 'hello-1.1-SNAPSHOT-all.jar', ...AT_ONCE)).exitCode).toBe(0)
+  expect(await ask('/')).toBe('next / /hello')
+})
+
+test('a secret that is a variable cannot become binary', async () => {
+  const { stderr } = await runWith(Buffer.from([255]), 'secret', 'set', 'word')
+  expect(stderr).toContain('hello has the secret "word" in a variable')
+  expect(await ask('/secret')).toBe('mellon')
+})
+
 test('one that crashes starts again, and its log tells of it', async () => {
   await ask('/crash').catch(() => {})
-  await expect.poll(() => ask('/')).toBe('again / /hello')
+  await expect.poll(() => ask('/')).toBe('hello / /hello')
   const { stdout } = await run('logs', 'hello')
-  expect(stdout).toMatch(/again is up[\s\S]*ended with code 3[\s\S]*again is up/)
+  expect(stdout).toMatch(/hello is up[\s\S]*ended with code 3[\s\S]*hello is up/)
 })
 
 test('it has no rights in the repository, though the node is open on loopback', async () => {
@@ -144,7 +162,7 @@ test('a service that is nowhere is named, with those that there are', async () =
   )
   const { stderr } = await run('blueprint', 'apply', 'cached.toml')
   expect(stderr).toMatch(
-    /Blueprint deployment failed:\n\nRequired infrastructure service 'caching' not found\.\n\nAvailable services in infrastructure repository:\n {2}- artifact-repo \(v\S+\)\n {2}- http-routing \(v\S+\)\n\nTo add caching service:\n {2}aether infra install caching/,
+    /Blueprint deployment failed:\n\nRequired infrastructure service 'caching' not found\.\n\nAvailable services in infrastructure repository:\n {2}- artifact-repo \(v\S+\)\n(?: {2}- greeter .*\n)? {2}- http-routing \(v\S+\)\n\nTo add caching service:\n {2}aether infra install caching/,
   )
 })
 
@@ -161,5 +179,5 @@ test('a service of your own is installed from its jar, without a POM', async () 
 test('a blueprint that is deleted leaves nothing running', async () => {
   expect((await run('blueprint', 'delete', 'hello')).exitCode).toBe(0)
   await expect.poll(async () => (await run('blueprint', 'list')).stdout).toContain('no blueprint')
-  await expect(ask('/')).rejects.toThrow()
+  await expect.poll(() => ask('/').catch(() => 'the router has ended')).toBe('the router has ended')
 })
