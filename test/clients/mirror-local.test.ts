@@ -94,6 +94,7 @@ describe('A recorded build with repositories of its own', () => {
             maven { url = uri('repo') }
             mavenLocal()
             maven { url = '${named.upstream.url}'; credentials { username = 'a'; password = 'b' } }
+            maven { name = 'late' }.url = '${named.upstream.url}/late'
             flatDir { dirs 'libs' }
             if (repositories.respondsTo('exclusiveContent')) exclusiveContent {
               forRepository { maven {

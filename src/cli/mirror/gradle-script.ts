@@ -4,12 +4,14 @@
  */
 export function gradleScript(url: string, token: string): string {
   return `def address = '${url.replaceAll("'", '%27')}'
+def login = [
+  getUsername: { 'record' }, getPassword: { '${token}' }, setUsername: {}, setPassword: {}
+] as PasswordCredentials
 def redirect = { repository ->
   repository.url = address
   if (repository.hasProperty('allowInsecureProtocol')) repository.allowInsecureProtocol = true
-  // Credentials of another kind, such as a header, could not be replaced.
-  repository.configuredCredentials = null
-  repository.credentials { username = 'record'; password = '${token}' }
+  // credentials {} cannot replace a header, nor a password that comes from properties.
+  repository.setConfiguredCredentials(login)
   repository.authentication.clear()
   repository.authentication { basic(BasicAuthentication) }
 }
