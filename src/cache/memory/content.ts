@@ -96,6 +96,7 @@ export class Content {
 
   /** The entry takes so many words more, or fewer. */
   grow(entry: number, words: number): void {
+    if (words === 0) return
     this.#tierOf(entry).words += words
     this.words += words
     this.#memory.countWords(words)
