@@ -30,6 +30,8 @@ export const FEATURES = {
   'upstream-settings': 5,
   /** Calls that export partitions, the pause of blob deletion, control keys below `backup/`. */
   backup: 5,
+  /** Blueprints with `[caches]`. The processes of the caches agree among themselves on the rest. */
+  'cache-settings': 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -117,6 +117,7 @@ export class Deployments {
     const { state, isKnownByAll } = this.#options
     const features: (keyof typeof MIXED_CLUSTER)[] = [...routeFeaturesOf(blueprint)]
     if (blueprint.slices.some(usesProgramSettings)) features.push('route-options')
+    if (blueprint.caches !== undefined) features.push('cache-settings')
     const lacking = features.find((needed) => !isKnownByAll(needed))
     if (lacking !== undefined) return err(MIXED_CLUSTER[lacking])
     const read = await state.read()
@@ -348,6 +349,7 @@ export class Deployments {
 const MIXED_CLUSTER = {
   instances: mixedCluster('cannot run applications yet'),
   canaries: mixedCluster('has no canaries yet'),
+  'cache-settings': mixedCluster('knows no [caches] yet'),
   routes: mixedCluster('knows no hosts in routes yet'),
   'route-options': mixedCluster('knows neither keep_prefix nor sticky yet'),
 }
