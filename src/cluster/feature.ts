@@ -26,6 +26,10 @@ export const FEATURES = {
   canaries: 4,
   /** Routes with `keep_prefix` or `rewrite`, and slices with sticky sessions. */
   'route-options': 5,
+  /** Slices with `files`, `ports` or `port = false`, and the binary secrets for their files. */
+  'program-settings': 5,
+  /** `min_healthy_time`, and `healthyMs` in reports. Sent at once: older nodes just do not wait. */
+  'healthy-time': 5,
   /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */
   'upstream-settings': 5,
   /** Calls that export partitions, the pause of blob deletion, control keys below `backup/`. */

@@ -116,7 +116,7 @@ export class Deployments {
   ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
     const { state, isKnownByAll } = this.#options
     const features: (keyof typeof MIXED_CLUSTER)[] = [...routeFeaturesOf(blueprint)]
-    if (blueprint.slices.some(usesProgramSettings)) features.push('route-options')
+    if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
     if (blueprint.caches !== undefined) features.push('cache-settings')
     const lacking = features.find((needed) => !isKnownByAll(needed))
     if (lacking !== undefined) return err(MIXED_CLUSTER[lacking])
@@ -352,6 +352,7 @@ const MIXED_CLUSTER = {
   'cache-settings': mixedCluster('knows no [caches] yet'),
   routes: mixedCluster('knows no hosts in routes yet'),
   'route-options': mixedCluster('knows neither keep_prefix nor sticky yet'),
+  'program-settings': mixedCluster('knows neither files nor ports nor port = false yet'),
 }
 
 function mixedCluster(lack: string): PlatformRefusal {
