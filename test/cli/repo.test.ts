@@ -1,6 +1,6 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type Server, startServer } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { Client, detailOf } from '../http/client.ts'
@@ -29,6 +29,14 @@ afterAll(async () => {
 let home: string
 beforeEach(() => {
   home = temporaryDirectory()
+})
+
+afterEach(async () => {
+  const headers = { Authorization: `Bearer ${server.token}` }
+  await client.send('DELETE', '/repository/libs/com', { headers })
+  for (const name of ['central', 'libs']) {
+    await client.send('DELETE', `/api/v1/repositories/${name}`, { headers })
+  }
 })
 
 /** With a home of its own, where there is no Maven unless a test puts one there. */
@@ -88,6 +96,8 @@ describe('repositories of this cluster', () => {
   })
 
   test('can be members of groups, and of groups in groups', async () => {
+    await repo('add', 'libs', '--type', 'hosted')
+    await client.put('libs/com/acme/lib/1/lib-1.pom', '<project/>')
     await repo('add', 'inner', '--members', 'libs,snapshots')
     await repo('add', 'outer', '--members', 'releases, inner')
     expect((await client.get('outer/com/acme/lib/1/lib-1.pom')).status).toBe(200)
@@ -229,6 +239,7 @@ describe('where an artifact comes from', () => {
   })
 
   test('is asked again at once when somebody says so', async () => {
+    await repo('add', 'central', '--url', upstream.url)
     const later = POM.replaceAll('1.0', '2.0')
     const versions = async () => (await client.get(`public/${LIB}/maven-metadata.xml`)).body
     upstream.answer(`${LIB}/maven-metadata.xml`, metadataOf('1.0'))

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { gradle } from './gradle.ts'
@@ -31,6 +31,22 @@ function coordinatesOf(name: string): string {
   return `<groupId>org.late</groupId><artifactId>${name}</artifactId><version>1</version>`
 }
 
+/** A node that proxies `upstream`. The `settings.xml` in its directory makes it Maven's mirror. */
+async function startNode(cwd: string, upstream: Upstream): Promise<Server> {
+  const repositories = `
+    [repositories.central]
+    type = "proxy"
+    url = "${upstream.url}"
+    [repositories.public]
+    type = "group"
+    members = ["releases", "snapshots", "central"]`
+  writeFileSync(join(cwd, 'aether.toml'), repositories)
+  const server = await startServer({ cwd })
+  const mirror = `<mirror><id>node</id><mirrorOf>*</mirrorOf><url>${server.url}/repository/public</url></mirror>`
+  writeFileSync(join(cwd, 'settings.xml'), `<settings><mirrors>${mirror}</mirrors></settings>`)
+  return server
+}
+
 describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repository', () => {
   const directory = temporaryDirectory()
   const settings = join(directory, 'settings.xml')
@@ -43,20 +59,10 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
     expect(missing).toBeUndefined()
     upstream = await Upstream.start()
     upstream.serve(PLUGIN_CACHE)
-    const repositories = `
-      [repositories.central]
-      type = "proxy"
-      url = "${upstream.url}"
-      [repositories.public]
-      type = "group"
-      members = ["releases", "snapshots", "central"]`
-    writeFileSync(join(directory, 'aether.toml'), repositories)
-    server = await startServer({ cwd: directory })
+    server = await startNode(directory, upstream)
     maven = new Maven(directory, server.url)
     const fetched = await maven.fetchPlugins()
     expect(fetched.code, fetched.output).toBe(0)
-    const mirror = `<mirror><id>node</id><mirrorOf>*</mirrorOf><url>${server.url}/repository/public</url></mirror>`
-    writeFileSync(settings, `<settings><mirrors>${mirror}</mirrors></settings>`)
   })
 
   afterAll(async () => {
@@ -65,7 +71,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
   })
 
   /** Builds a jar with an empty local repository and no settings but ours. */
-  async function build(name: string): Promise<void> {
+  async function build(name: string, settings: string): Promise<void> {
     const project = maven.project({
       'pom.xml': maven.pom({ artifactId: name, version: '1.0' }),
       'src/main/resources/content.txt': name,
@@ -76,11 +82,19 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
     expect(code, output).toBe(0)
   }
 
-  it('builds by the node alone', async () => {
-    await build('first')
-    const asked = upstream.requests.map(({ path }) => path)
+  it('builds by the node alone, also when the other server is gone', async () => {
+    const gone = await Upstream.start()
+    onTestFinished(() => gone.close())
+    gone.serve(PLUGIN_CACHE)
+    const cwd = temporaryDirectory()
+    const node = await startNode(cwd, gone)
+    onTestFinished(async () => void (await node.stop()))
+    await build('first', join(cwd, 'settings.xml'))
+    const asked = gone.requests.map(({ path }) => path)
     expect(asked.length).toBeGreaterThan(50)
     expect(new Set(asked).size).toBe(asked.length)
+    await gone.close()
+    await build('second', join(cwd, 'settings.xml'))
   })
 
   describe.each(['installed', '3.9.16', '4.0.0-rc-5'])('Maven %s', (version) => {
@@ -134,9 +148,4 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
     const { code, output } = await build()
     expect(code, output).toBe(0)
   }
-
-  it('builds when the other server is gone', async () => {
-    await upstream.close()
-    await build('second')
-  })
 })

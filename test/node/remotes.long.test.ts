@@ -1,41 +1,43 @@
 /** A remote repository in a cluster: one command for all nodes, one request for all clients. */
 import { setTimeout } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { ClusterFixture, sendRequest } from '../fixture/cluster.ts'
-import { temporaryDirectory } from '../fixture/server.ts'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { sendRequest } from '../fixture/cluster.ts'
+import { NODES, sharedCluster } from '../fixture/shared-cluster.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { hex } from '../http/client.ts'
 
-const NODES = ['n1', 'n2', 'n3']
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'
 const JAR = 'org/lib/lib/1.0/lib-1.0.jar'
 
-let upstream: Upstream
-let cluster: ClusterFixture
+const cluster = await sharedCluster()
 
-beforeAll(async () => {
+/** Each test has a repository of its own, in `public`, with a server of its own. */
+let upstream: Upstream
+let name: string
+
+beforeEach(async () => {
   upstream = await Upstream.start()
-  cluster = await ClusterFixture.found(NODES, { directory: temporaryDirectory() })
-  for (const id of NODES) cluster.node(id).launch()
-  await Promise.all(NODES.map((id) => cluster.node(id).ready()))
-  await cluster.authorize()
+  name = `remote${upstream.port}`
   // All have to be known to know remote repositories first.
-  const addition = { method: 'POST', body: JSON.stringify({ name: 'central', url: upstream.url }) }
+  const addition = { method: 'POST', body: JSON.stringify({ name, url: upstream.url }) }
   await vi.waitFor(
     async () => expect((await ask('n1', '/api/v1/repositories', addition)).status).toBe(201),
     { timeout: 30_000, interval: 200 },
   )
-  for (const id of NODES) {
-    const listed = async () => (await ask(id, '/api/v1/repositories')).body
-    await vi.waitFor(async () => expect(await listed()).toContain('central'), 10_000)
+  for (const id of NODES) await expect.poll(() => listedAt(id)).toContain(name)
+  const listed = JSON.parse(await listedAt('n1')).repositories
+  for (const earlier of listed.filter((each) => each.type === 'proxy' && each.name !== name)) {
+    await ask('n1', `/api/v1/repositories/${earlier.name}`, { method: 'DELETE' })
+    for (const id of NODES) await expect.poll(() => listedAt(id)).not.toContain(earlier.name)
   }
 })
 
-afterAll(async () => {
-  await cluster.close()
-  await upstream.close()
-})
+afterEach(() => upstream.close())
+
+async function listedAt(id: string): Promise<string> {
+  return (await ask(id, '/api/v1/repositories')).body
+}
 
 function ask(id: string, path: string, call = {}) {
   return sendRequest(`${cluster.node(id).origin}${path}`, {
@@ -52,13 +54,13 @@ test('what one node has fetched all nodes serve', async () => {
     expect(await ask(id, `/repository/public/${POM}`)).toMatchObject({ status: 200, body })
   await take('n2')
   // Its client has the file a moment before the other nodes know of it.
-  const directory = `/repository/central/${POM.slice(0, POM.lastIndexOf('/') + 1)}`
+  const directory = `/repository/${name}/${POM.slice(0, POM.lastIndexOf('/') + 1)}`
   await vi.waitFor(async () => expect((await ask('n1', directory)).body).toContain('lib-1.0.pom'))
   for (const id of NODES) await take(id)
   expect(upstream.requests.map(({ path }) => path)).toEqual([POM])
   // Each node counts what it has given out itself, and any of them tells the sum.
   const { remotes, silent } = JSON.parse((await ask('n3', '/api/v1/mirror/remotes')).body)
-  expect(remotes).toMatchObject([{ name: 'central', state: 'ok' }])
+  expect(remotes).toMatchObject([{ name, state: 'ok' }])
   expect({ served: remotes[0].hits + remotes[0].misses, silent }).toEqual({ served: 4, silent: [] })
 })
 
@@ -86,17 +88,11 @@ test('what one node is told holds for all', async () => {
 })
 
 test('all nodes tell a missing file of a bucket from a ban', { tags: ['ci'] }, async () => {
-  const bucket = await Upstream.start()
-  onTestFinished(() => bucket.close())
-  const at = (id: string, path: string) => ask(id, `/repository/bucket/${path}`)
-  const send = (method: string, path: string, settings: object) =>
-    ask('n1', `/api/v1/repositories${path}`, { method, body: JSON.stringify(settings) })
-  expect((await send('POST', '', { name: 'bucket', url: bucket.url })).status).toBe(201)
-  onTestFinished(async () => void (await send('DELETE', '/bucket', {})))
+  const at = (id: string, path: string) => ask(id, `/repository/${name}/${path}`)
   const archive = gzipSync(Buffer.alloc(1_024))
-  bucket.answer('tool.tar.gz', { body: archive, headers: { 'Content-Encoding': 'gzip' } })
+  upstream.answer('tool.tar.gz', { body: archive, headers: { 'Content-Encoding': 'gzip' } })
   for (const path of ['tool.tar.gz.sha1', 'tool.tar.gz.sha256', 'missing.zip', 'banned.zip']) {
-    bucket.answer(path, { status: 403 })
+    upstream.answer(path, { status: 403 })
   }
   expect((await at('n1', 'tool.tar.gz.sha1')).body).toBe(hex('sha1', archive))
   for (const id of NODES) {
@@ -105,14 +101,14 @@ test('all nodes tell a missing file of a bucket from a ban', { tags: ['ci'] }, a
   }
 
   // With a token 403 is a refusal, which the setting does not change while it is for all files.
-  bucket.answer('tool.tar.gz', { status: 403 })
+  upstream.answer('tool.tar.gz', { status: 403 })
   const settings = { header: 'Private-Token', password: 'expired', notFoundStatuses: [403] }
-  expect((await send('PATCH', '/bucket', settings)).status).toBe(200)
+  const change = { method: 'PATCH', body: JSON.stringify(settings) }
+  expect((await ask('n1', `/api/v1/repositories/${name}`, change)).status).toBe(200)
   for (const id of NODES) {
-    const listed = async () => (await ask(id, '/api/v1/repositories')).body
-    await expect.poll(listed).toContain('Private-Token')
+    await expect.poll(() => listedAt(id)).toContain('Private-Token')
     expect((await at(id, 'banned.zip')).status).toBe(403)
-    expect(bucket.requests.at(-1)?.headers['private-token']).toBe('expired')
+    expect(upstream.requests.at(-1)?.headers['private-token']).toBe('expired')
   }
 })
 
@@ -140,11 +136,14 @@ test('another node goes on when the one that fetches a file is killed', async ()
 })
 
 test('without a quorum nobody is asked, since nobody knows what is our own', async () => {
-  await cluster.node('n2').kill()
+  upstream.answer(POM, { body: '<project></project>' })
+  // Its checksum is answered once the file is stored.
+  expect((await ask('n1', `/repository/${name}/${POM}.sha1`)).status).toBe(200)
+  for (const id of ['n2', 'n3']) await cluster.node(id).kill()
   const before = upstream.requests.length
   upstream.answer('org/new/new/1.0/new-1.0.pom', { body: '<project></project>' })
   const answer = await ask('n1', '/repository/public/org/new/new/1.0/new-1.0.pom')
   expect(answer.status).toBe(503)
   expect(upstream.requests).toHaveLength(before)
-  expect((await ask('n1', `/repository/central/${POM}`)).status).toBe(200)
+  expect((await ask('n1', `/repository/${name}/${POM}`)).status).toBe(200)
 })
