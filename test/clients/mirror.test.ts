@@ -1,6 +1,6 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
@@ -39,9 +39,10 @@ describe.skipIf(missing !== undefined && !isRequired)('A build in a closed netwo
     closed = await serverWith('closed', `[mirror]\ntrusted_keys = ["${key.stdout.trim()}"]`)
     // Not the open node, which would remember that the upstream lacks what Maven is about to fetch.
     const maven = new Maven(directory, closed.url)
-    project = maven.project({ ...twoModules(maven), ...GRADLE_BUILD })
+    project = maven.project({ ...twoModules(maven), ...gradleBuild(`${upstream.url}/empty`) })
     // Once, with the settings of this machine: what it fetches is what the upstream has.
-    const fetched = await maven.mvn(project, ['clean', 'package'], PLUGIN_CACHE)
+    const goals = ['clean', 'package', 'install:help', 'deploy:help']
+    const fetched = await maven.mvn(project, goals, PLUGIN_CACHE)
     expect(fetched.code, fetched.output).toBe(0)
   })
 
@@ -70,7 +71,7 @@ describe.skipIf(missing !== undefined && !isRequired)('A build in a closed netwo
     return ran.stdout
   }
 
-  const build = ['record', 'site-a', '--', 'mvn', '-B', '-q', 'clean', 'package']
+  const build = ['record', 'site-a', '--', 'mvn', '-B', '-q', 'package']
 
   async function carry(): Promise<void> {
     const exported = JSON.parse(await mirror(open, 'export', '--for', 'site-a', '-o', media))
@@ -92,30 +93,35 @@ describe.skipIf(missing !== undefined && !isRequired)('A build in a closed netwo
     },
   )
 
-  it('works with what a recorded one has used', async () => {
-    await mirror(open, ...build)
-    await upstream.close()
+  it('works with what a recorded one has used, and can clean and install too', async () => {
+    expect(JSON.parse(await mirror(open, ...build))).toMatchObject({ notes: [] })
+    // What was fetched once is recorded without the upstream too.
+    const switchTo = (flag: string) =>
+      aether(['repo', 'set', '--all', flag, '--server', open.url, '--token', `${open.token}`])
+    onTestFinished(async () => void (await switchTo('--no-offline')))
+    expect((await switchTo('--offline')).exitCode).toBe(0)
     await mirror(open, ...build)
     await carry()
     // The closed side has never heard of any other server.
-    await mirror(closed, ...build)
+    await mirror(closed, ...build.slice(0, -1), 'clean', 'install')
     expect(JSON.parse(await mirror(closed, 'missing'))).toMatchObject({ sites: [{ missing: [] }] })
   })
 })
 
-/** Nobody answers at the repository that it names. */
-const REPOSITORIES = "repositories { maven { url = 'http://127.0.0.1:1/' } }"
-const GRADLE_BUILD = {
-  'settings.gradle': `buildscript {
-    if (gradle.gradleVersion.tokenize('.')[0].toInteger() >= 6) {
-      ${REPOSITORIES}; dependencies { classpath 'org.slf4j:slf4j-api:2.0.9' }
-    }
-  }`,
-  'build.gradle': `buildscript { ${REPOSITORIES}; dependencies { classpath 'org.slf4j:slf4j-api:2.0.9' } }
-    ${REPOSITORIES}
-    configurations { needed }
-    dependencies { needed 'org.slf4j:slf4j-simple:2.0.9' }
-    task fetch(type: Copy) { from configurations.needed; into 'got' }`,
+/** It names a repository that has nothing. */
+function gradleBuild(url: string): Readonly<Record<string, string>> {
+  const repositories = `repositories { maven { url = '${url}' } }`
+  const script = `${repositories}; dependencies { classpath 'org.slf4j:slf4j-api:2.0.9' }`
+  return {
+    'settings.gradle': `buildscript {
+      if (gradle.gradleVersion.tokenize('.')[0].toInteger() >= 6) { ${script} }
+    }`,
+    'build.gradle': `buildscript { ${script} }
+      ${repositories}
+      configurations { needed }
+      dependencies { needed 'org.slf4j:slf4j-simple:2.0.9' }
+      task fetch(type: Copy) { from configurations.needed; into 'got' }`,
+  }
 }
 
 /** A library with a dependency, and an application that uses it. */

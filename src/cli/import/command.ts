@@ -48,6 +48,7 @@ export async function importFrom(from: string, flags: ImportFlags, session: Sess
     isNamed: repository !== undefined,
   })
   const report = new ImportReport(from, source.value, session)
+  if (isOfCopies && proxies.length === 0) report.warn(NO_PROXY)
   const small = server.smallUploads(UPLOADS_MAX)
   const upload = new ImportUpload(server, small, targets)
   const take = async (found: SourceFile): Promise<Result<Taken, Failure>> => {
@@ -67,6 +68,10 @@ export async function importFrom(from: string, flags: ImportFlags, session: Sess
 }
 
 const GRADLE = "Gradle's cache"
+
+const NO_PROXY =
+  'The server has no proxy repository, so these copies count as deployed. After aether repo add ' +
+  'central, repeat the import with --as-cached: otherwise they hide all other versions.'
 
 /** Recognises what is there. */
 async function sourceAt(from: string, { surroundings }: Session): Promise<Result<Source, Failure>> {

@@ -28,6 +28,7 @@ export class ImportReport {
   readonly #groups = new Map<string, Group>()
   readonly #missing: { readonly file: string; readonly why: string }[] = []
   readonly #skipped = new Map<string, number>()
+  readonly #warnings: string[] = []
   #files = 0
   #missingFiles = 0
   #bytes = 0
@@ -54,6 +55,10 @@ export class ImportReport {
     this.#progress.show(this.#bytes, `${this.#files} files`)
   }
 
+  warn(text: string): void {
+    this.#warnings.push(text)
+  }
+
   skip({ skipped: why }: Skipped): void {
     this.#skipped.set(why, (this.#skipped.get(why) ?? 0) + 1)
   }
@@ -70,6 +75,7 @@ export class ImportReport {
       leftOut: [...this.#groups].map(([why, { files, next }]) => ({ why, files, next })),
       others: this.#source.others ?? [],
       skipped: [...this.#skipped].map(([why, files]) => ({ why, files })),
+      warnings: this.#warnings,
       hidden: hidden.artifacts,
       unchecked: hidden.unchecked,
     }
@@ -123,6 +129,7 @@ export class ImportReport {
       ...(others.length === 0 ? [] : [`Left alone, since no repository: ${others.join(', ')}`]),
       ...[...this.#skipped].map(([why, files]) => `${files} files are skipped: ${why}`),
       ...groups,
+      ...this.#warnings.map((text) => `Warning: ${text}`),
     ].map(plain)
   }
 }

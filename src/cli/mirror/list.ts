@@ -19,7 +19,11 @@ export function parseArtifactList(
   given: string,
   { projects = [], notice = () => {} }: ListContext = {},
 ): Result<readonly Wanted[], ListRefusal> {
-  const text = stripVTControlCharacters(given).replaceAll('\uFEFF', '')
+  // Lists that were pasted from a wiki or a chat come with its spaces, fences and comments.
+  const text = stripVTControlCharacters(given)
+    .replaceAll('\uFEFF', '')
+    .replaceAll('\u00A0', ' ')
+    .replace(/^(?:```|\/\/).*$/gm, '')
   const isSbom = /^\s*[{<]/.test(text) || (text.includes('pkg:maven/') && !text.includes('[INFO]'))
   const listing = isSbom ? parseSbom(text, notice) : parseLines(text)
   if (!listing.ok) return listing

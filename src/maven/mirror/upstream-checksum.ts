@@ -65,7 +65,7 @@ async function read(
   if (!answered.ok) return failed(answered.error.reason)
   const answer = answered.value
   try {
-    if (answer.status === 404 || answer.status === 410) return ok(false)
+    if ([404, 410, ...(proxy.notFoundStatuses ?? [])].includes(answer.status)) return ok(false)
     if (answer.status !== 200) return failed(`it answered ${answer.status}`)
     let sizeBytes = 0
     for await (const piece of answer.body) {

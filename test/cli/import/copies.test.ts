@@ -99,6 +99,17 @@ describe("Gradle's cache", () => {
     expect(portal.upstream.requests.map(({ path }) => path)).not.toContain(plugin.jar)
   })
 
+  test('is deployed on a server without proxies, until that has one', async () => {
+    const alone = await Side.start()
+    const root = treeOf(cached('org.alone:lib:1'))
+    expect((await alone.run(['import', root])).stdout).toContain('--as-cached')
+    expect(await alone.get(central.artifact('org.alone:lib:1').jar)).toBe('org.alone:lib:1')
+    await alone.json('repo', 'add', 'central', '--url', central.upstream.url)
+    await alone.json('import', root, '--as-cached')
+    expect(await alone.get(central.artifact('org.alone:lib:2').jar)).toBe('org.alone:lib:2')
+    await alone.stop()
+  })
+
   test('is checked by the names of its directories', async () => {
     const path = `${FILES}/org.bad/lib/1/${hash('sha1', 'sound')}/lib-1.jar`
     const ran = await side.run(['import', treeOf({ [path]: 'damaged' })])

@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { readFileSync } from 'node:fs'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { pomOf } from '../fixture.ts'
 import { metadataOf, Publisher, Side } from './sides.ts'
 
@@ -158,6 +159,26 @@ describe('the trip is survived by', () => {
     await inside.import(old)
     for (const path of paths) expect(await inside.get(path)).toBe(await outside.get(path))
     expect(await inside.get('archetype-catalog.xml')).toBe('<new/>')
+  })
+
+  test.each([401, 403])('an upstream with a header and %i for what it lacks', async (status) => {
+    const [name, secret] = [`guarded${status}`, 'private-secret']
+    const guarded = await Publisher.start()
+    onTestFinished(() => guarded.upstream.close())
+    const flags = ['--allow', `com.${name}`, '--header', 'Private-Token', '--not-found-statuses']
+    const add = ['repo', 'add', name, '--url', guarded.upstream.url, ...flags, `${status}`]
+    expect(await outside.run(add, { stdin: secret })).toMatchObject({ exitCode: 0 })
+    const { pom, jar } = guarded.artifact(`com.${name}:lib:2`)
+    const absent = `com/${name}/lib/1/lib-1.pom`
+    guarded.upstream.answer(absent, { status })
+    expect(await outside.record(name, pom, jar, absent)).toEqual([200, 200, 404])
+    expect(guarded.upstream.requests[0]?.headers['private-token']).toBe(secret)
+    const parts = await outside.export(name)
+    expect(readFileSync(parts[0]).includes(secret)).toBe(false)
+    await inside.import(parts)
+    const asked = guarded.upstream.requests.length
+    expect([await inside.get(jar), await inside.get(absent)]).toEqual([`com.${name}:lib:2`, 404])
+    expect(guarded.upstream.requests).toHaveLength(asked)
   })
 
   test('a hosted repository that is not there inside, with a file that changes', async () => {

@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import {
   centralDirectory,
   frameHead,
@@ -107,7 +107,22 @@ async function exported(site: string, ...flags: readonly string[]): Promise<read
   return ran.data.parts.map(({ path }: { path: string }) => path)
 }
 
+let siteCount = 0
+
+/** A new part with the jar, its POM and the parent. */
+async function wholePart(): Promise<string> {
+  const [part = ''] = await bundle(`whole-${siteCount++}`, 'org.lib:lib:1.0')
+  return part
+}
+
 test('files resolve in a closed network from the moment they are imported', async () => {
+  // Of its own, so that all files are new.
+  const closed = await serverWith(`[mirror]\ntrusted_keys = ["${await publicKey('mirror.key')}"]`)
+  const to = new Client(closed)
+  onTestFinished(async () => {
+    to.close()
+    await closed.stop()
+  })
   const parts = await bundle('site-a', 'org.lib:lib:1.0', 'com.acme:app:1.0')
   expect(parts).toHaveLength(1)
   const verified = await mirror(closed, 'verify', ...parts)
@@ -139,7 +154,7 @@ test('files resolve in a closed network from the moment they are imported', asyn
 test('parts arrive in any order, and what is not there yet is listed', async () => {
   const first = await bundle('site-b', 'org.lib:lib:1.0')
   const second = await bundle('site-b', 'org.lib:late:1.0')
-  await mirror(closed, 'import', ...second)
+  await mirror(closed, 'import', await wholePart(), ...second)
   // The files of the first part are there already, since another site had them.
   expect((await mirror(closed, 'missing')).data.sites).toContainEqual(
     expect.objectContaining({ site: 'site-b', files: 5, missing: [] }),
@@ -236,7 +251,7 @@ test.each([
   ],
   ['would unpack to more than it is', (part: Buffer) => bomb(part), 'compressed'],
 ])('a part that %s is refused', async (_, change, why) => {
-  const [part = ''] = await exported('site-a', '--again')
+  const part = await wholePart()
   const changed = join(directory, 'changed.zip')
   writeFileSync(changed, change(readFileSync(part)))
   const verified = await mirror(closed, 'verify', changed)
@@ -246,7 +261,7 @@ test.each([
 
 test('damage that only the server can see is refused by it', async () => {
   const other = await serverWith('')
-  const [part = ''] = await exported('site-a', '--again')
+  const part = await wholePart()
   const changed = join(directory, 'changed.zip')
   writeFileSync(changed, flipped(readFileSync(part)))
   const ran = await mirror(other, 'import', '--allow-untrusted', changed)

@@ -99,6 +99,7 @@ test.each([
 +--- org.lib:lib:[1.0, 2.0) -> 1.0\n+--- a:constraint:1 (c)\n\\--- a:declared:1 (n)\n\nBUILD SUCCESSFUL in 1s`,
     [LIB],
   ],
+  ['what a wiki makes of a list', '```\n\u00A0org.lib:lib:1.0\u00A0--\u00A0module\n```', [LIB]],
   ['comments behind coordinates', 'org.lib:lib:1.0   # for the reports', [LIB]],
   [
     'CycloneDX with its project, tools, ancestors and escapes',

@@ -27,7 +27,7 @@ async function untrustedPart(site: string): Promise<{ part: string; key: string 
   return { part, key }
 }
 
-test("the manual's first commands work as they are typed", async () => {
+test("the manual's first commands work as they are typed", { tags: ['ci'] }, async () => {
   const manual = readFileSync(new URL('../../../docs/mirrors.md', import.meta.url), 'utf8')
   const lines = /```sh\n(.*?)\n```/s.exec(manual)?.[1]?.split('\n') ?? []
   const medium = temporaryDirectory()
