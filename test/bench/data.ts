@@ -75,10 +75,11 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
 
   const rate = rsync.seconds / first.seconds
   const again = second.seconds / first.seconds
+  const extraMB = nodeMB + commandMB
+  const parts = `node ${round(nodeMB)} MB, command ${round(commandMB)} MB`
   const bars = [
     ['rate of the first backup, against rsync', rate, '×', rate >= RSYNC_RATIO_MIN, '≥ 0.5×'],
-    ['extra memory of the node', nodeMB, ' MB', nodeMB <= EXTRA_MB_MAX, '≤ 100 MB'],
-    ['extra memory of the command', commandMB, ' MB', commandMB <= EXTRA_MB_MAX, '≤ 100 MB'],
+    [`extra memory: ${parts}`, extraMB, ' MB', extraMB <= EXTRA_MB_MAX, '≤ 100 MB'],
     [
       'time of the second backup, against the first',
       again,
@@ -103,7 +104,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   ]
   return {
     passed: bars.every(([, , , isMet]) => isMet),
-    text: `\n${tables.join('\n\n')}`,
+    text: `\n${tables.join('\n')}`,
     report: { sizeBytes, files: paths.length, times, rate, again, nodeMB, commandMB },
   }
 }

@@ -10,7 +10,7 @@ import { keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
 export type CreateFlags = { readonly key?: string; readonly keep?: number }
 
 /** While some objects are synced, others are fetched and hashed. */
-const CONCURRENCY = 6
+const CONCURRENCY = 4
 
 /** `aether backup create`: fails if the backup lacks files that are damaged on the server. */
 export async function create(given: string, flags: CreateFlags, session: Session): Outcome {

@@ -50,6 +50,11 @@ function getDirectly(
   }
   const client = url.startsWith('https:') ? https : http
   const request = client.get(url, { headers, timeout: IDLE_MS }, receive)
+  // The parser has copied what it needs by then. Left to the collector, these reads take 90 MB.
+  request.on('socket', (socket) => {
+    socket.on('data', giveBack)
+    request.on('close', () => socket.off('data', giveBack))
+  })
   request.on('timeout', () => request.destroy())
   request.on('error', () => resolve(undefined))
   return promise
