@@ -1,10 +1,14 @@
 /** Backups between three real nodes and one, taken while files are deployed and deleted. */
 import { dirname } from 'node:path/posix'
+import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { ClusterFixture } from '../fixture/cluster.ts'
+import { unpackReleased020Program } from '../fixture/released.ts'
 import { rounds } from '../fixture/seed.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { Admin, bytesOf, jarPath, MiB, sha256, startNode, through } from './fixture.ts'
+
+const LAUNCHER = fileURLToPath(new URL('../../bin/aether.mjs', import.meta.url))
 
 const FILES_BEFORE = rounds(24, 300)
 
@@ -14,10 +18,10 @@ const DELETIONS_AHEAD = rounds(6, 100)
 /** Inside the record, one chunk, and now and then two. */
 const SIZES = [300, 70_000, 5_000, 150_000, 60_000, 80_000, 0, 90_000, 2_000, 66_000, 4 * MiB + 9]
 
-async function startCluster(home: string) {
-  const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], {
-    directory: temporaryDirectory(),
-  })
+async function startCluster(home: string, size = 3, released?: string) {
+  const ids = Array.from({ length: size }, (_, at) => `n${at + 1}`)
+  const launcher = (id: string) => (id === 'n3' ? released : undefined) ?? LAUNCHER
+  const cluster = await ClusterFixture.found(ids, { directory: temporaryDirectory(), launcher })
   onTestFinished(() => cluster.close())
   const nodes = [...cluster.nodes.values()]
   await Promise.all(nodes.map((node) => node.start()))
@@ -25,7 +29,7 @@ async function startCluster(home: string) {
   await cluster.authorize()
   const token = cluster.credentials['Authorization']!.replace('Bearer ', '')
   const admins = nodes.map(({ origin }) => new Admin(origin, token, home))
-  for (const admin of admins) await admin.untilBackupsWork()
+  if (released === undefined) for (const admin of admins) await admin.untilBackupsWork()
   return { cluster, admins }
 }
 
@@ -168,4 +172,29 @@ test('an incremental backup of three nodes goes on when one of them dies', async
   const single = await startNode(home)
   await single.json('backup', 'restore', 'out')
   await check(single)
+})
+
+test('a backup of five nodes has what lies on other nodes than the one that is asked', async () => {
+  const home = temporaryDirectory()
+  const { admins } = await startCluster(home, 5)
+  const load = new Load(admins.slice(0, 3))
+  const check = await backUpUnderLoad(admins[4]!, load)
+  await load.stop()
+  const single = await startNode(home)
+  await single.json('backup', 'restore', 'out')
+  await check(single)
+})
+
+test('a cluster with a node of 0.2.0 deletes files as before, and refuses backups', async () => {
+  const home = temporaryDirectory()
+  const released = `${unpackReleased020Program(home)}/bin/aether.mjs`
+  const { admins } = await startCluster(home, 3, released)
+  await new Load(admins).progress(6)
+  for (const [admin, message] of [
+    [admins[0]!, 'Upgrade the nodes'],
+    [admins[2]!, 'is no Aether server with backups'],
+  ] as const) {
+    const ran = await admin.run('backup', 'create', 'out')
+    expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) })
+  }
 })

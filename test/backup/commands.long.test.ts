@@ -1,5 +1,5 @@
 /** `aether backup` against single real nodes. */
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
   existsSync,
@@ -13,8 +13,10 @@ import {
 } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { encodeContents } from '../../src/backup/contents.ts'
+import { concurrently } from '../../src/backup/index.ts'
 import { aether } from '../cli/fixture.ts'
 import { cleanEnvironment } from '../fixture/environment.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
@@ -369,4 +371,31 @@ test('takes backups on a schedule, keeps the newest, and shows their age and fai
   const next = await startNode(home)
   await next.json('backup', 'restore', 'disk/out', '--key', 'the.key')
   await expectFiles(next, jars)
+})
+
+test('copies a partition of many pages over TLS', async () => {
+  const home = temporaryDirectory()
+  const plain = await startNode(home)
+  // One artifact is one partition key: 4 MB in more entries than a page or a request holds.
+  const files = new Map<string, Buffer>()
+  for (let at = 0; at < 600; at++) files.set(jarPath('many', `${at}`), bytesOf(`${at}`, 7_000))
+  files.set(jarPath('large'), bytesOf('large', 5 * MiB))
+  await concurrently(files, 16, ([path, bytes]) => plain.deploy(path, bytes))
+  await plain.server.stop()
+  const tls = fileURLToPath(new URL('../fixture/tls/', import.meta.url))
+  const { server } = await startNode(home, {
+    data: plain.server.data,
+    env: { AETHER_TLS_CERTIFICATE: `${tls}localhost.pem`, AETHER_TLS_KEY: `${tls}localhost.key` },
+  })
+  const env = {
+    ...cleanEnvironment(),
+    ...plain.env,
+    AETHER_SERVER: `https://localhost:${server.port}`,
+    NODE_EXTRA_CA_CERTS: `${tls}localhost.pem`,
+  }
+  const args = [LAUNCHER, 'backup', 'create', 'out', '--key', 'the.key']
+  await promisify(execFile)(process.execPath, args, { env, cwd: home })
+  const next = await startNode(home)
+  await next.json('backup', 'restore', 'out', '--key', 'the.key')
+  await expectFiles(next, files)
 })
