@@ -231,7 +231,8 @@ function openMap(
   return openReplicatedMap({ engine, highWater, self, damaged, ...(isAlone ? {} : { cluster }) })
 }
 
-function foundingOf(peering: Peering | undefined): Founding {
+/** How a data directory with these settings begins. */
+export function foundingOf(peering: Peering | undefined): Founding {
   if (peering === undefined) return { kind: 'form', roster: new Map([[ALONE, '']]) }
   if (!peering.join) return { kind: 'form', roster: peering.peers }
   const contacts = [...peering.peers].filter(([id]) => id !== peering.id)

@@ -1,4 +1,5 @@
 export type { ClusterStatus } from '../cluster/membership/index.ts'
+export type { RecoveryPlan } from '../cluster/recovery.driver.ts'
 export type {
   BlueprintStatus,
   ListedRoute,

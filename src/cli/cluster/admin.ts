@@ -29,6 +29,14 @@ export async function clusterRemove(id: string, session: Session): Outcome {
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
+/** `aether cluster accept-loss`: after a recovery, lost partitions go on with what is left. */
+export async function clusterAcceptLoss(session: Session): Outcome {
+  const status = await session.server.askFor('PUT', '/api/v1/cluster/accept-loss', isStatus)
+  if (!status.ok) return status
+  const text = 'No partition is marked as lost now. What was lost is answered as not found.'
+  return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
+}
+
 /** The status as the server has it now. */
 export function askStatus({ server }: Session): Promise<Result<ClusterStatus, Failure>> {
   return server.askFor('GET', '/api/v1/cluster', isStatus)

@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import { numberFlag } from '../number-flag.ts'
 import type { Outcome, Session } from '../session.ts'
+import type { RecoverFlags } from './recover.ts'
 import type { RollingRestartFlags } from './restart.ts'
 import type { ClusterStartFlags } from './start.ts'
 
@@ -42,6 +43,19 @@ export function defineCluster(
     .command('remove <node>')
     .description('remove a member for good')
     .action((id: string) => run(async (session) => (await admin()).clusterRemove(id, session)))
+  cluster
+    .command('recover')
+    .description('the majority is gone for good: make this stopped node the only member')
+    .option('--config <file>', 'the settings of the node, instead of aether.toml')
+    .option('--data <directory>', 'its data directory')
+    .option('--others-are-off', 'confirm that, and recover; otherwise only say what may be missing')
+    .action((flags: RecoverFlags) =>
+      run(async (session) => (await import('./recover.ts')).clusterRecover(flags, session)),
+    )
+  cluster
+    .command('accept-loss')
+    .description('after a recovery: let partitions without a copy go on without their data')
+    .action(() => run(async (session) => (await admin()).clusterAcceptLoss(session)))
 }
 
 /** The most voters; a trial has no use for more. */

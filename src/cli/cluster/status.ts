@@ -89,9 +89,13 @@ function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
 
 function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string {
   if (partitions === undefined) return 'partitions: not assigned to members yet'
-  const { tableVersion, total, underReplicated, removed = [] } = partitions
+  const { tableVersion, total, underReplicated, removed = [], lost } = partitions
   const version = `table version ${tableVersion}`
   if (!hasQuorum) return `partitions: ${total}, whose replicas are unknown now, ${version}`
+  if (lost !== undefined) {
+    const next = 'to go on without their data: aether cluster accept-loss'
+    return `partitions: ${lost} of ${total} LOST in a recovery, ${version}; ${next}`
+  }
   if (underReplicated === 0) return `partitions: ${total}, none under-replicated, ${version}`
   const many = `partitions: ${underReplicated} of ${total} UNDER-REPLICATED`
   if (removed.length > 0) {

@@ -12,7 +12,8 @@ export function weakness(status: ClusterStatus): string | undefined {
     if (reason !== undefined) return reason
   }
   if (partitions === undefined) return 'the partitions are not assigned to members yet'
-  const { underReplicated, total } = partitions
+  const { underReplicated, total, lost } = partitions
+  if (lost !== undefined) return `${lost} of ${total} partitions are lost`
   return underReplicated === 0
     ? undefined
     : `${underReplicated} of ${total} partitions are under-replicated`

@@ -1,1 +1,7 @@
-export { decodeReferences, MANIFEST_SPACE, piecesOf, REFERENCES_KEY } from './manifest.ts'
+export {
+  decodeReferences,
+  MANIFEST_SPACE,
+  piecesOf,
+  REFERENCES_KEY,
+  referencedChunks,
+} from './manifest.ts'

@@ -21,7 +21,7 @@ import type {
 } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
 import { laterOf, VERSION_NONE } from '../../base/write-version.ts'
-import type { PartitionRow } from '../partition/index.ts'
+import { LOST, type PartitionRow } from '../partition/index.ts'
 import type { HostCluster } from './host-options.ts'
 import { entryPrefix } from './key.ts'
 import type { LocalAnswer, LocalMap } from './local-map.driver.ts'
@@ -128,6 +128,7 @@ export class MapRouter {
       const leftMs = deadlineMs - performance.now()
       if (leftMs <= 0 || this.#isClosed) return err(refusal)
       const row = this.#row(place)
+      if (row?.primary === LOST) return DATA_LOST
       if (row !== asked) astray = 0
       asked = row
       const to = row && leaderOf(row, astray)
@@ -248,6 +249,11 @@ const NO_TIME: Unavailable = { kind: 'unavailable', reason: 'no node has answere
 const NO_ROW = err({
   kind: 'unavailable',
   reason: 'the cluster has not placed its data yet',
+} as const)
+
+const DATA_LOST = err({
+  kind: 'unavailable',
+  reason: 'the cluster was recovered without this data; see aether cluster status',
 } as const)
 
 /** The primary, or after `astray` vain attempts one of the other replicas in turn. */

@@ -3,11 +3,10 @@ import type { PartitionId } from '../../base/ids.ts'
 import type { DistributedMap, MapSpace, SpaceOptions } from '../../base/port.ts'
 import type { Engine } from '../../storage/index.ts'
 import { PARTITION_COUNT } from '../partition/index.ts'
-import { decodeEntry } from './entry.ts'
 import { EntryCache } from './entry-cache.ts'
 import { ReplicaHost } from './host/replica-host.driver.ts'
 import type { ReplicaHostOptions } from './host-options.ts'
-import { entryName, keyAfter, prefixEnd, spacePrefix } from './key.ts'
+import { entryName } from './key.ts'
 import { isSpaceName } from './limit.ts'
 import { LocalMap } from './local-map.driver.ts'
 import { type MapCluster, MapRouter, WAIT_MS } from './map-router.driver.ts'
@@ -15,6 +14,7 @@ import { MapTransfer } from './map-transfer.driver.ts'
 import { PartitionExport } from './partition-export.driver.ts'
 import { upgradeRecords } from './replica/index.ts'
 import { Space, type SpaceParts } from './space.driver.ts'
+import { valuesIn } from './stored-values.ts'
 
 /**
  * The map over this node's engine. Rejects with an AetherError when the engine has lost durable writes (`data-damaged`) or was
@@ -77,19 +77,7 @@ export class ReplicatedMap implements DistributedMap {
     for (let index = 0; index < PARTITION_COUNT; index++) {
       const partition = index as PartitionId
       await this.#parts.host.replica(partition)
-      const prefix = spacePrefix(partition, space)
-      const lt = prefixEnd(prefix)
-      let gte = prefix
-      for (;;) {
-        const found = await this.#parts.engine.scan({ gte, lt, limit: VALUES_STEP })
-        for (const { value: bytes } of found) {
-          const { value } = decodeEntry(bytes)
-          if (value !== undefined) yield value
-        }
-        const last = found.at(-1)
-        if (last === undefined || found.length < VALUES_STEP) break
-        gte = keyAfter(last.key)
-      }
+      yield* valuesIn(this.#parts.engine, partition, space)
     }
   }
 
@@ -106,9 +94,6 @@ export type MapParts = SpaceParts & {
   readonly engine: Engine
   readonly exporter: PartitionExport
 }
-
-/** Values held in memory at a time; of the largest ones that is 16 MiB. */
-const VALUES_STEP = 64
 
 export type ReplicatedMapOptions = ReplicaHostOptions & {
   readonly cluster?: MapCluster

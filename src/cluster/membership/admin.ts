@@ -19,6 +19,11 @@ export interface ClusterAdmin {
    * committed.
    */
   remove(id: NodeId): Promise<Result<ClusterStatus, RemoveRefusal>>
+  /**
+   * Lets the partitions that a recovery has marked as lost serve again, with what the survivor has
+   * of them. Ok when that is committed, or when there are none.
+   */
+  acceptLoss(): Promise<Result<ClusterStatus, Unavailable>>
 }
 
 /** The cluster as one node sees it; members and waiting nodes ascend by their ids. */
@@ -76,6 +81,8 @@ export type PartitionStatus = {
   readonly led: readonly { readonly node: NodeId; readonly partitions: number }[]
   /** Removed members that still have replicas in the table, ascending: their places wait for a node of that name. */
   readonly removed: readonly NodeId[]
+  /** Partitions that answer 503 since a recovery, until their loss is accepted; absent for none. */
+  readonly lost?: number
 }
 
 /** A node that proved to know the secret and is not a member. */

@@ -50,6 +50,7 @@ export async function openConsensusDirectory(
 ): Promise<ConsensusDirectory> {
   const { disk, storage, self, cluster, founding } = options
   const directory = `${options.directory}/consensus`
+  if (await isRefounding(options)) throw recoveryUnfinished()
   await makeDirectories(disk, options.directory, directory)
   const admit = (sizeBytes: number) => storage.space.admit(sizeBytes, 'records')
   const shared = { disk, failStop: storage.failStop, admit }
@@ -86,6 +87,18 @@ export async function openConsensusDirectory(
     throw cause
   }
   return { identity, consensus }
+}
+
+/** The control key with the time at which the cluster was recovered from one node, if it was. */
+export const RECOVERED_KEY = 'cluster/recovered'
+
+/** Whether a recovery was interrupted between the two renames of `refounding.driver.ts`. */
+export async function isRefounding({
+  disk,
+  directory,
+}: Pick<ConsensusDirectoryOptions, 'disk' | 'directory'>): Promise<boolean> {
+  const isPrepared = await disk.exists(`${directory}/consensus.new`)
+  return isPrepared && !(await disk.exists(`${directory}/consensus`))
 }
 
 /** The state that a founder begins with, durable; undefined for a node that joins. */
@@ -169,6 +182,7 @@ async function settleIdentity(
 
 /** Whether another node ever had data. Its place in the table is kept when it is removed. */
 function hadOthers({ machine }: Consensus, self: NodeId): boolean {
+  if (machine.state.get(RECOVERED_KEY) !== undefined) return true
   const table = decodeTable(machine.state.get(tableKey(REPLICATION_FACTOR))?.value ?? '')
   return table.ok && table.value.rows.some(({ replicas }) => replicas.some((id) => id !== self))
 }
@@ -204,6 +218,14 @@ function partMissing(part: string): AetherError {
     'data-damaged',
     `${part} is missing from the data directory`,
     'restore the data directory from a backup or, as one node of several, empty it and add the node anew',
+  )
+}
+
+function recoveryUnfinished(): AetherError {
+  return new AetherError(
+    'data-damaged',
+    'the recovery of this node was interrupted',
+    'Run aether cluster recover again, with the same settings.',
   )
 }
 

@@ -4,7 +4,8 @@
  */
 import { closeInOrder } from '../../base/closing.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { Result } from '../../base/result.ts'
+import type { Unavailable } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import { type Consensus, TICK_MS } from '../control/consensus.driver.ts'
 import { excluded, type ReplicatedControlStore, removed } from '../control/index.ts'
 import { ROLES_TICK_MS } from '../partition/directory.driver.ts'
@@ -193,6 +194,13 @@ export class ClusterMember implements ClusterAdmin {
 
   remove(id: NodeId): Promise<Result<ClusterStatus, RemoveRefusal>> {
     return this.#changes.remove(id)
+  }
+
+  async acceptLoss(): Promise<Result<ClusterStatus, Unavailable>> {
+    const members = this.#members.members.map(({ id }) => id)
+    if (await this.roles.partitions.acceptLoss(members)) return ok(this.status())
+    const reason = this.obstacle() ?? 'the partition table is being changed'
+    return err({ kind: 'unavailable', reason })
   }
 
   /** Ends the connections, answers waiting requests and closes the files. No call may follow. */

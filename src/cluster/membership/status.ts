@@ -2,6 +2,8 @@ import type { NodeId } from '../../base/ids.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
 import {
   behindIn,
+  LOST,
+  lostPartitions,
   type PartitionTable,
   partitionsLed,
   type Standing,
@@ -102,12 +104,16 @@ function partitionStatus(
   const members = new Set(committed.members.map(({ id }) => id))
   const holders = new Set(table.rows.flatMap(({ replicas }) => replicas))
   const voters = votersOf(committed).length
-  const led = [...partitionsLed(table)].map(([node, partitions]) => ({ node, partitions }))
+  const lost = lostPartitions(table)
+  const led = [...partitionsLed(table)]
+    .filter(([node]) => node !== LOST)
+    .map(([node, partitions]) => ({ node, partitions }))
   return {
     tableVersion: table.version,
     total: table.rows.length,
     underReplicated: underReplicated(table, Math.min(table.factor, voters), standings, isBehind),
     led,
-    removed: [...holders].filter((id) => !members.has(id)).sort(),
+    removed: [...holders].filter((id) => !members.has(id) && id !== LOST).sort(),
+    ...(lost > 0 && { lost }),
   }
 }

@@ -12,6 +12,7 @@ import type { ControlEntry, ControlStore, Revision } from '../../base/port.ts'
 import type { Report } from '../report.ts'
 import { growing, grown } from './growth.ts'
 import { type RoleChange, type Standings, type Transition, transition } from './leadership.ts'
+import { lostPartitions, withLossAccepted } from './loss.ts'
 import { type Candidate, plan } from './placement.ts'
 import { behindIn, type Progress } from './progress.ts'
 import {
@@ -125,6 +126,22 @@ export class PartitionDirectory {
     if (this.#fault === undefined && rank >= 0) this.#review(situation, rank)
     const isZoneSaid = this.#zoneOf(this.#options.self) === (this.#options.zone ?? '')
     if (!isZoneSaid && !this.#isWriting && this.#pauseTicks === 0) void this.#writeZone()
+  }
+
+  /**
+   * Lets the partitions that a recovery has marked as lost serve again. False when the table has
+   * changed meanwhile or could not be written.
+   */
+  async acceptLoss(members: readonly NodeId[]): Promise<boolean> {
+    const table = this.#table
+    if (table === undefined) return false
+    const partitions = lostPartitions(table)
+    if (partitions === 0) return true
+    const { self, report } = this.#options
+    const next = encodeTable(withLossAccepted(table, members, self))
+    const isDone = await this.#put(tableKey(REPLICATION_FACTOR), next, this.#revision)
+    if (isDone) report('warn', 'the loss of partitions was accepted', { partitions })
+    return isDone
   }
 
   #review(situation: Situation, rank: number): void {

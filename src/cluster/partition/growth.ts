@@ -7,6 +7,7 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { RoleChange, Standing, Standings, Transition } from './leadership.ts'
+import { LOST } from './loss.ts'
 import { type Candidate, plan } from './placement.ts'
 import type { IsBehind } from './progress.ts'
 import type { PartitionRow, PartitionTable } from './table.ts'
@@ -28,6 +29,7 @@ export function growing({ table, members, standings, isBehind }: GrowthOptions):
   const wanted: number[] = []
   let underWay = 0
   for (const [partition, row] of table.rows.entries()) {
+    if (row.primary === LOST) continue
     const standing = standingOf(row.primary)
     const canLead = standing !== 'leaving' && standing !== 'down'
     // A member that is down fetches nothing, and is not waited for.

@@ -1,5 +1,6 @@
 export * from './growth.ts'
 export * from './leadership.ts'
+export * from './loss.ts'
 export * from './placement.ts'
 export * from './progress.ts'
 export * from './table.ts'

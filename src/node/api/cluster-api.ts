@@ -5,7 +5,13 @@ import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { sendJson } from '../http/json.ts'
 import { readJson } from '../http/request-body.ts'
-import { type ApiRefusal, badRequest, methodNotAllowed, notFound } from './api-refusal.ts'
+import {
+  type ApiRefusal,
+  badRequest,
+  methodNotAllowed,
+  notFound,
+  unanswered,
+} from './api-refusal.ts'
 import { addRefusal, removeRefusal, restartRefusal } from './cluster-refusal.ts'
 import type { RestartRequests } from './restart-requests.ts'
 
@@ -39,6 +45,10 @@ export class ClusterApi {
     if (rest === RESTART) {
       if (method !== 'POST') return methodNotAllowed('POST')
       return principal.may('administer') ? this.#restart(exchange) : challengeOf(principal)
+    }
+    if (rest === ACCEPT_LOSS) {
+      if (method !== 'PUT') return methodNotAllowed('PUT')
+      return principal.may('administer') ? this.#acceptLoss(exchange) : challengeOf(principal)
     }
     if (rest.startsWith(MEMBER)) {
       if (method !== 'DELETE') return methodNotAllowed('DELETE')
@@ -76,6 +86,13 @@ export class ClusterApi {
     return undefined
   }
 
+  async #acceptLoss({ response }: Exchange): Promise<ApiRefusal | undefined> {
+    const accepted = await this.#admin.acceptLoss()
+    if (!accepted.ok) return unanswered(accepted.error, 'Try again.')
+    sendJson(response, 200, accepted.value)
+    return undefined
+  }
+
   async #remove({ response }: Exchange, id: NodeId): Promise<ApiRefusal | undefined> {
     const removed = await this.#admin.remove(id)
     if (!removed.ok) return removeRefusal(id, removed.error)
@@ -87,6 +104,7 @@ export class ClusterApi {
 const MEMBERS = '/members'
 const MEMBER = '/members/'
 const RESTART = '/restart'
+const ACCEPT_LOSS = '/accept-loss'
 
 const PLACES = '/api/v1/cluster, …/members, …/members/<node> and …/restart'
 

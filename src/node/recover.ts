@@ -1,0 +1,69 @@
+/** `aether cluster recover` on the data directory of a stopped node. */
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { AetherError } from '../base/fault.ts'
+import { type RecoveryPlan, recoverCluster } from '../cluster/recovery.driver.ts'
+import { parseAddress } from '../cluster/wire/index.ts'
+import { readConfig } from './config/config.ts'
+import type { Flags, Variables } from './config/given.ts'
+
+export type RecoverOptions = {
+  readonly flags: Flags
+  readonly env: Variables
+  /** The operator has confirmed that the other members are off. Otherwise nothing is changed. */
+  readonly areOthersOff: boolean
+  /** Called before anything is changed; not when an interrupted recovery is finished. */
+  readonly onPlan: (plan: RecoveryPlan) => void
+}
+
+/** A machine that is gone answers nothing; one that runs answers within this time. */
+const CONNECT_MS = 3_000
+
+/** Resolves with whether the node was recovered. Rejects with an AetherError or a system error. */
+export async function recoverNode(options: RecoverOptions): Promise<boolean> {
+  const config = readConfig(options.flags, options.env)
+  if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
+  const { data: directory, cluster: peering } = config.value
+  if (peering === undefined) {
+    const next = 'Name the file with which the survivor was started: --config <file>'
+    throw new AetherError('settings-refused', 'the settings have no [cluster]', next)
+  }
+  // As for a running node: only this user may read the data.
+  const umask = process.umask(0o077)
+  try {
+    return await recoverCluster({ directory, peering, confirm: (plan) => confirm(plan, options) })
+  } finally {
+    process.umask(umask)
+  }
+}
+
+async function confirm(plan: RecoveryPlan, options: RecoverOptions): Promise<boolean> {
+  if (plan.others.length === 0) {
+    const message = `${plan.self} is the only member of its cluster, and needs no recovery`
+    throw new AetherError('data-directory-foreign', message, 'Start it: aether start')
+  }
+  options.onPlan(plan)
+  if (!options.areOthersOff) return false
+  const answers = await Promise.all(plan.others.map(({ address }) => isListening(address)))
+  const running = plan.others.find((_, at) => answers[at])
+  if (running === undefined) return true
+  throw new AetherError(
+    'data-directory-in-use',
+    `${running.id} is not off: something answers at ${running.address}`,
+    'If a majority runs, start this node instead. Otherwise stop that one, and run this again.',
+  )
+}
+
+async function isListening(address: string): Promise<boolean> {
+  const parsed = parseAddress(address)
+  if (parsed === undefined) return false
+  const socket = connect(parsed)
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) })
+    return true
+  } catch {
+    return false
+  } finally {
+    socket.destroy()
+  }
+}

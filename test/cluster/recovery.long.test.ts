@@ -1,0 +1,146 @@
+/** `aether cluster recover` on real nodes. */
+import { renameSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { partitionOf } from '../../src/cluster/map/partitioning.ts'
+import { HAD_UNKNOWN, incompleteOperation } from '../../src/cluster/map/replica/promise.ts'
+import { localDisk } from '../../src/storage/disk.ts'
+import { openLevelStore } from '../../src/storage/level.disk.ts'
+import { openStorage } from '../../src/storage/storage.disk.ts'
+import { Admin, bytesOf, jarPath, sha256 } from '../backup/fixture.ts'
+import { aether } from '../cli/fixture.ts'
+import { ClusterFixture, type ClusterNode } from '../fixture/cluster.ts'
+import { temporaryDirectory } from '../fixture/server.ts'
+
+const SLOW = { timeout: 200_000 }
+
+/** A cluster at full strength with files, which are returned with their digests. */
+async function startCluster(size: number) {
+  const ids = Array.from({ length: size }, (_, at) => `n${at + 1}`)
+  const cluster = await ClusterFixture.found(ids, { directory: temporaryDirectory() })
+  onTestFinished(() => cluster.close())
+  await Promise.all(ids.map((id) => cluster.node(id).start()))
+  await Promise.all(ids.map((id) => cluster.node(id).ready(SLOW.timeout)))
+  await cluster.authorize()
+  const token = cluster.credentials['Authorization']!.replace('Bearer ', '')
+  const at = (id: string) => new Admin(cluster.node(id).origin, token, '/')
+  const files = new Map<string, string>()
+  for (let number = 0; number < 24; number++) {
+    const bytes = bytesOf(`${number}`, number % 2 === 0 ? 500 : 100_000)
+    await at('n1').deploy(jarPath(`app${number}`), bytes)
+    files.set(jarPath(`app${number}`), sha256(bytes))
+  }
+  await untilStatus(at('n1'), 'strength: full')
+  return { cluster, at, files }
+}
+
+function untilStatus(admin: Admin, text: string) {
+  return expect
+    .poll(async () => (await admin.run('cluster', 'status')).stdout, SLOW)
+    .toContain(text)
+}
+
+function recover(node: ClusterNode, ...flags: string[]) {
+  return aether(['cluster', 'recover', '--config', node.config, ...flags])
+}
+
+async function addEmpty(cluster: ClusterFixture, admin: Admin, id: string) {
+  await cluster.empty(id)
+  await cluster.node(id).start()
+  await untilStatus(admin, `${id} at `)
+  await admin.json('cluster', 'add', id)
+}
+
+test('one survivor of three goes on with all files, refuses the others, and grows', async () => {
+  const { cluster, at, files } = await startCluster(3)
+  const [n1, n2, n3] = [...cluster.nodes.values()] as [ClusterNode, ClusterNode, ClusterNode]
+  expect((await recover(n2, '--others-are-off')).stderr).toContain('another process uses')
+  await Promise.all([n1.kill(), n2.kill()])
+  expect((await recover(n2, '--others-are-off')).stderr).toContain('n3 is not off')
+  await n3.kill()
+  expect(await recover(n2)).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringMatching(/Refused from then on: n1, n3[\s\S]*all 1024 partitions/),
+    stderr: expect.stringContaining('nothing was changed'),
+  })
+  expect(await recover(n2, '--others-are-off')).toMatchObject({ exitCode: 0 })
+
+  // As if the command had been killed before its last step.
+  renameSync(join(n2.data, 'consensus'), join(n2.data, 'consensus.new'))
+  n2.launch()
+  expect((await n2.ends()).code).toBe(1)
+  expect(n2.logTail()).toContain('Run aether cluster recover again')
+  expect(await recover(n2)).toMatchObject({ exitCode: 0 })
+  expect((await recover(n2, '--others-are-off')).stderr).toContain('needs no recovery')
+
+  await n2.start()
+  await n2.ready(SLOW.timeout)
+  for (const [path, digest] of files) expect(await at('n2').digest(path), path).toBe(digest)
+  const later = bytesOf('later', 100_000)
+  await at('n2').deploy(jarPath('later'), later)
+  files.set(jarPath('later'), sha256(later))
+
+  n1.launch()
+  expect((await n1.ends()).code).toBe(1)
+  expect(n1.logTail()).toContain('has removed n1')
+
+  for (const id of ['n1', 'n3']) await addEmpty(cluster, at('n2'), id)
+  await untilStatus(at('n2'), 'quorum: 3 of 3')
+  await untilStatus(at('n2'), 'strength: full')
+  await n2.kill()
+  for (const [path, digest] of files) await expect.poll(() => at('n3').digest(path)).toBe(digest)
+})
+
+test('partitions without a complete copy answer 503 until their loss is accepted', async () => {
+  const { cluster, at, files } = await startCluster(5)
+  await cluster.close()
+  const survivor = cluster.node('n4')
+  // It was catching up in the partitions of these files, if it has them at all.
+  const partial = [0, 2, 4, 6, 8, 10].map((number) => `app${number}`)
+  const place = { disk: localDisk, directory: survivor.data, openStore: openLevelStore }
+  const storage = await openStorage(place)
+  for (const name of partial) {
+    const partition = partitionOf('artifacts', `releases/com/acme/${name}`)
+    await storage.engine.commit([incompleteOperation(partition, HAD_UNKNOWN)])
+  }
+  await storage.close()
+  const plan = JSON.parse((await recover(survivor, '--others-are-off', '--json')).stdout)
+  expect(plan.lostPartitions).toBeGreaterThan(300)
+  expect(plan.missingChunks).toBeGreaterThan(0)
+
+  await survivor.start()
+  await survivor.ready(SLOW.timeout)
+  const admin = at('n4')
+  await untilStatus(admin, `${plan.lostPartitions} of 1024 LOST`)
+  const small = [...files].filter((_, number) => number % 2 === 0)
+  for (const name of partial) expect(await admin.digest(jarPath(name))).toBe(503)
+  for (const [path, digest] of small) expect([digest, 503]).toContain(await admin.digest(path))
+  const anonymous = await fetch(`${admin.url}/api/v1/cluster/accept-loss`, { method: 'PUT' })
+  expect(anonymous.status).toBe(401)
+
+  // A new node under an old name does not stand in for what is lost.
+  await addEmpty(cluster, admin, 'n1')
+  await untilStatus(admin, 'quorum: 2 of 2')
+  await cluster.node('n1').ready(SLOW.timeout)
+  for (const name of partial) expect(await at('n1').digest(jarPath(name))).toBe(503)
+
+  await expect.poll(async () => (await at('n1').run('cluster', 'accept-loss')).exitCode).toBe(0)
+  await untilStatus(admin, 'none under-replicated')
+  const kept = new Map<string, string>()
+  for (const [path, digest] of small) {
+    const found = await admin.digest(path)
+    expect([digest, 404], path).toContain(found)
+    if (found === digest) kept.set(path, digest)
+    else await admin.deploy(path, Buffer.from('again'))
+  }
+  expect(partial.filter((name) => kept.has(jarPath(name)))).not.toEqual([])
+
+  // The new node has fetched all of it, and can be the next survivor.
+  await untilStatus(admin, 'none under-replicated')
+  await cluster.close()
+  const next = cluster.node('n1')
+  expect((await recover(next, '--others-are-off')).stdout).toContain('all 1024 partitions')
+  await next.start()
+  await next.ready(SLOW.timeout)
+  for (const [path, digest] of kept) expect(await at('n1').digest(path), path).toBe(digest)
+})
