@@ -12,8 +12,8 @@ export type ScriptLimits = {
 export const SCRIPT_LIMITS: ScriptLimits = {
   // The process answers nothing meanwhile. BullMQ drains several hundred thousand jobs in it.
   cpuMs: 10_000,
-  // The process has 512 MB beside its entries, and a heap of 350 MB.
-  memoryBytes: 200 * 1_024 ** 2,
+  // The process has 512 MB beside its entries, and a table that grows is there twice for a moment.
+  memoryBytes: 150 * 1_024 ** 2,
 }
 
 /**
@@ -81,4 +81,4 @@ export function collectGarbage(): void {
 
 const CHECK_MS = 10
 /** So that a script near its limit does not run the collector at every check. */
-const GARBAGE_SHARE = 1 / 8
+const GARBAGE_SHARE = 1 / 16

@@ -39,7 +39,11 @@ export class Copies implements Changes {
     this.#epoch = epoch
     this.#isUsed = true
     for (const [node, copy] of this.#copies) {
-      if (links.get(node) !== copy.link || copy.hasFailed) this.#copies.delete(node)
+      const isWanted = links.has(node) && links.get(node) === copy.link
+      if (isWanted && !copy.hasFailed) continue
+      // One that is still being filled stops, since it hears of no more changes.
+      copy.hasFailed = true
+      this.#copies.delete(node)
     }
     for (const [node, link] of links) {
       if (!this.#copies.has(node)) {
