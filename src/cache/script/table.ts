@@ -1,3 +1,4 @@
+import { LimitFault } from './fault.ts'
 import type { Value } from './values.ts'
 
 /** A list that begins at 1, and entries under all other keys in the order in which they came. */
@@ -98,6 +99,7 @@ export class Table {
       while (list.length > 0 && list.at(-1) === undefined) list.pop()
       return false
     }
+    if (list.length >= LIST_MAX) throw new LimitFault('a table is too long')
     list.push(value)
     const entries = this.#entries
     if (entries === undefined) return true
@@ -141,13 +143,20 @@ class Entries {
     this.values.push(value)
   }
 
+  /** Makes as few copies as it can: a large table has no room for them. */
   #tidy(): void {
-    this.keys = this.keys.filter((_, place) => this.values[place] !== undefined)
-    this.values = this.values.filter((value) => value !== undefined)
+    if (this.values.includes(undefined)) {
+      this.keys = this.keys.filter((_, place) => this.values[place] !== undefined)
+      this.values = this.values.filter((value) => value !== undefined)
+      this.#places = undefined
+    }
     this.#room = Math.max(FEW, this.keys.length * 2)
-    this.#places =
-      this.#room === FEW ? undefined : new Map(this.keys.map((key, place) => [key, place]))
+    if (this.#room === FEW || this.#places !== undefined) return
+    this.#places = new Map()
+    for (const [place, key] of this.keys.entries()) this.#places.set(key, place)
   }
 }
 
 const FEW = 8
+/** 64 MB. A list that grows is copied in one step, before anything could stop the script. */
+const LIST_MAX = 8_000_000

@@ -76,3 +76,8 @@ test('what one script does to the library, another does not see', () => {
   expect(resultOf('return cjson.encode_max_depth()')).toBe(1_000)
   expect(resultOf('return math.random()')).toBe(resultOf('return math.random()'))
 })
+
+test('a list ends before copying it could take all memory', () => {
+  const table = new Table(Array(8_000_000).fill(1))
+  expect(() => table.set(table.length + 1, 1)).toThrow('a table is too long')
+})
