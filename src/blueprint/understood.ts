@@ -61,9 +61,11 @@ function sizeText(bytes: number): string | number {
   return bytes % MEGABYTE === 0 ? `${bytes / MEGABYTE}MB` : bytes
 }
 
-function targetOf({ slice, call, keepsPrefix }: Route): string | object {
-  if (call !== undefined) return `${slice}:${call.method}(${call.parameters.join(', ')})`
-  return keepsPrefix ? { slice, keep_prefix: true } : slice
+function targetOf({ slice, call, keepsPrefix, skipsRewrite }: Route): string | object {
+  const target = call ? `${slice}:${call.method}(${call.parameters.join(', ')})` : slice
+  const options = { keep_prefix: keepsPrefix, rewrite: skipsRewrite && false }
+  const given = Object.entries(options).filter(([, value]) => value !== undefined)
+  return given.length === 0 ? target : { slice: target, ...Object.fromEntries(given) }
 }
 
 function durationText(ms: number): string {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { parseBlueprint } from '../../src/blueprint/index.ts'
+import { tablesOf } from '../../src/blueprint/understood.ts'
 import { routeFeaturesOf } from '../../src/platform/owned-routes.ts'
 
 function parse(routing: string, settings = '') {
@@ -38,6 +39,7 @@ test.each([
 test('rewriting can be switched off', () => {
   const blueprint = blueprintOf('"/shop/*" = { slice = "web", rewrite = false }')
   expect(blueprint.routes).toEqual([{ path: '/shop/*', slice: 'web', skipsRewrite: true }])
+  expect(tablesOf(blueprint).routing).toEqual({ '/shop/*': { slice: 'web', rewrite: false } })
   expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
 })
 
