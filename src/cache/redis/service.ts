@@ -162,7 +162,11 @@ export class Service {
     if (fault !== undefined) client.refuse(fault)
     else if (client.queue !== undefined && command?.isImmediate !== true) client.enqueue()
     else this.#answer(client, command)
-    if (client.wish === undefined) client.endReply(start)
+    if (client.replyMode !== 'on' && client.wish === undefined) {
+      // What confirms a subscription is a message, and comes even when replies are switched off.
+      const isMessage = fault === undefined && this.nameOf(command)?.endsWith('subscribe')
+      client.endReply(isMessage ? client.reply.size : start)
+    }
     this.waiters.serve()
   }
 

@@ -256,6 +256,14 @@ test('messages reach those who listen', async () => {
   expect(await listener.reply()).toBe('*3 $7 message $4 news $5 hello')
 })
 
+test('subscriptions are confirmed and messages come while replies are off', async () => {
+  const listener = place.client()
+  listener.send('client reply off\r\n')
+  expect(await listener.ask('subscribe', 'quiet')).toBe('*3 $9 subscribe $5 quiet :1')
+  await client.ask('publish', 'quiet', 'hi')
+  expect(await listener.reply()).toBe('*3 $7 message $5 quiet $2 hi')
+})
+
 test('sharded messages are for those who listen to them alone', async () => {
   const [listener, other] = [place.client(), place.client()]
   expect(await listener.ask('ssubscribe', 'cups')).toBe('*3 $10 ssubscribe $4 cups :1')
