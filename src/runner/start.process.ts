@@ -27,9 +27,17 @@ export function startRunner(data: string, ended: (failure: string | undefined) =
   child.on('error', ({ message }) => ended(message))
   child.on('exit', (code, signal) => {
     if (code === 0) return ended(undefined)
-    const said = readFileSync(path, 'utf8').match(/^\w*Error.*$/m)?.[0]
-    ended(said ?? `ended with ${signal ?? `code ${code}`}`)
+    ended(errorIn(path) ?? `ended with ${signal ?? `code ${code}`}`)
   })
+}
+
+/** Undefined too when the file has gone with its directory. */
+function errorIn(stderrPath: string): string | undefined {
+  try {
+    return readFileSync(stderrPath, 'utf8').match(/^\w*Error.*$/m)?.[0]
+  } catch {
+    return undefined
+  }
 }
 
 /** Kills the runner of this data directory with all that it runs; resolves when they are gone. */

@@ -10,10 +10,18 @@ import type { InstanceSpec, LogLine } from '../../src/runner/index.ts'
 import { readLog } from '../../src/runner/log-file.disk.ts'
 import { sendMessage } from '../../src/runner/messages.tcp.ts'
 import { logDirectory, socketPath } from '../../src/runner/place.disk.ts'
-import { startRunner } from '../../src/runner/start.process.ts'
-import { connectNode, dataDirectory, isRunning, SERVER, script } from './fixture.ts'
+import { killRunner, startRunner } from '../../src/runner/start.process.ts'
+import {
+  afterThisTest,
+  connectNode,
+  dataDirectory,
+  eventually,
+  isRunning,
+  SERVER,
+  script,
+} from './fixture.ts'
 
-test('runs what is in the list on a port of its own, and ends it when it is gone from there', async () => {
+test.concurrent('runs what is in the list on a port of its own, and ends it when it is gone from there', async () => {
   const { runner, until, seen } = await connectNode()
   runner.run([script('shop.web.1', SERVER, { health: '/' }), script('shop.web.2', SERVER)])
   const first = await until('shop.web.1', { state: 'healthy' })
@@ -22,12 +30,13 @@ test('runs what is in the list on a port of its own, and ends it when it is gone
   expect(await answer.text()).toBe(`${first.pid}`)
   expect(second.port).not.toBe(first.port)
   runner.run([script('shop.web.2', SERVER)])
-  await expect.poll(() => isRunning(first.pid), { interval: 10 }).toBe(false)
+  await until('shop.web.1', undefined)
+  expect(isRunning(first.pid)).toBe(false)
   expect(seen('shop.web.1').at(-1)?.state).toBe('stopping')
   expect(isRunning(second.pid)).toBe(true)
 })
 
-test('keeps to other ports than another node on the machine, whose instance may just be restarting', async () => {
+test.concurrent('keeps to other ports than another node on the machine, whose instance may just be restarting', async () => {
   const ports: number[] = []
   for (let node = 1; node <= 2; node++) {
     const { runner, until } = await connectNode()
@@ -39,7 +48,7 @@ test('keeps to other ports than another node on the machine, whose instance may 
   expect(ports[0]).not.toBe(ports[1])
 })
 
-test('leaves the instances alone when the node is killed, and the next node finds them', async () => {
+test.concurrent('leaves the instances alone when the node is killed, and the next node finds them', async () => {
   const directory = dataDirectory()
   const node = await nodeProcess(directory, [script('a.b.1', SERVER)])
   node.kill('SIGKILL')
@@ -51,106 +60,94 @@ test('leaves the instances alone when the node is killed, and the next node find
   await next.until('a.b.1', { pid: found?.pid, state: 'healthy' })
 })
 
-test('ends the instances with a runner that is killed, and runs them again on the same ports', async () => {
+test.concurrent('ends the instances with a runner that is killed, and runs them again on the same ports', async () => {
   const { runner, until, directory } = await connectNode()
   const child = `const child = require('child_process').spawn('/bin/sleep', ['1000'], { detached: true })
     console.log(child.pid);`
   runner.run([script('a.b.1', child + SERVER)])
   const before = await until('a.b.1', { state: 'healthy' })
-  await expect.poll(() => recordOf(directory).instances).toHaveLength(2)
+  await eventually(() => expect(recordOf(directory).instances).toHaveLength(2))
   const { runner: own, instances: old } = recordOf(directory)
   process.kill(own.pid, 'SIGKILL')
   await until('a.b.1', undefined)
   const after = await until('a.b.1', { state: 'healthy', port: before.port, restarts: 0 })
   expect(after.pid).not.toBe(before.pid)
-  await expect.poll(() => old.filter(({ pid }) => isRunning(pid))).toEqual([])
+  await eventually(() => expect(old.filter(({ pid }) => isRunning(pid))).toEqual([]))
 })
 
-test('restarts what has crashed on the port that it had, and tells why', async () => {
-  const { runner, until, output } = await connectNode()
-  const crash = "console.error('no database'); setTimeout(() => process.exit(3), 300);"
-  runner.run([script('a.b.1', `${SERVER}\n;${crash}`)])
-  const { port } = await until('a.b.1', { state: 'healthy' })
-  await until('a.b.1', { state: 'waiting', reason: 'ended with code 3', port })
+test.concurrent('restarts what has crashed on the port that it had, and tells why', async () => {
+  const { runner, until, seen, output } = await connectNode()
+  const crash = "console.error('no database'); process.on('SIGUSR2', () => process.exit(3));"
+  runner.run([script('a.b.1', crash + SERVER)])
+  const { port, pid } = await until('a.b.1', { state: 'healthy' })
+  process.kill(pid, 'SIGUSR2')
   await until('a.b.1', { state: 'healthy', restarts: 1, port })
-  expect(await output('a.b.1')).toBe('no database\nno database')
+  const waiting = { state: 'waiting', reason: 'ended with code 3', port }
+  expect(seen('a.b.1')).toContainEqual(expect.objectContaining(waiting))
+  await eventually(async () => expect(await output('a.b.1')).toBe('no database\nno database'))
 })
 
-test('says what is missing when a program cannot start', async () => {
+test.concurrent('says what is missing when a program cannot start', async () => {
   const { runner, until } = await connectNode()
   runner.run([
     script('a.b.1', '', { command: '/no/java' }),
     script('a.b.2', '', { cwd: '/no/where' }),
     script('a.b.3', 'setInterval(() => {}, 1000)', { startTimeoutMs: 500 }),
   ])
-  await until('a.b.1', { state: 'waiting', reason: 'cannot start: there is no /no/java' })
+  await until('a.b.1', { reason: 'cannot start: there is no /no/java' })
   await until('a.b.2', { reason: 'cannot start: there is no directory /no/where' })
   const { port } = await until('a.b.3', { state: 'waiting' })
   await until('a.b.3', { reason: `nothing listens on its port ${port} after 1 s` })
 })
 
-test('ends all with the node when it is told to, also what has left its session', async () => {
-  const { runner, until, directory } = await connectNode()
-  const child = "require('child_process').spawn('/bin/sleep', ['1000'], { detached: true });"
-  runner.run([script('a.b.1', child + SERVER, { graceMs: 20_000 })])
+test.concurrent('ends all with the node when it is told to, also what has left its session', async () => {
+  const { runner, until, directory, output } = await connectNode()
+  const shell = 'trap "echo asked to end; exit" TERM; echo up; while :; do sleep 1 & wait; done'
+  const options = "{ detached: true, stdio: 'inherit' }"
+  const child = `require('child_process').spawn('/bin/sh', ['-c', '${shell}'], ${options});`
+  runner.run([script('a.b.1', child + SERVER)])
   await until('a.b.1', { state: 'healthy' })
+  await eventually(async () => expect(await output('a.b.1')).toBe('up'))
+  await eventually(() => expect(recordOf(directory).instances.length).toBeGreaterThan(1))
   const { runner: own, instances } = recordOf(directory)
-  const startedMs = performance.now()
   await runner.quit()
-  expect(performance.now() - startedMs).toBeLessThan(10_000)
-  await expect.poll(() => [own, ...instances].filter(({ pid }) => isRunning(pid))).toEqual([])
+  await eventually(() =>
+    expect([own, ...instances].filter(({ pid }) => isRunning(pid))).toEqual([]),
+  )
+  expect(await output('a.b.1')).toContain('asked to end')
 })
 
-test('ends what may not outlive its node when that is frozen, and nothing else', async () => {
+// `lease-renewal.test.ts` and `supervisor.test.ts` prove the leases in virtual time.
+test.concurrent('ends what may not outlive its node when that is frozen, and nothing else', async () => {
   const directory = dataDirectory()
-  const single = script('a.single.1', SERVER, { outlivesNodeMs: 1_500, graceMs: 20_000 })
-  const node = await nodeProcess(directory, [single, script('a.other.1', SERVER)])
+  const [single, other] = [script('a.single.1', SERVER), script('a.other.1', SERVER)]
+  // It gets its short lease only now, so that a slow start does not end it.
+  const leased = [{ ...single, outlivesNodeMs: 1_500 }, other]
+  const node = await nodeProcess(directory, [single, other], leased)
   node.kill('SIGSTOP')
   let isCurrent = false
   const next = await connectNode(directory, { isCurrent: () => isCurrent })
+  next.runner.run([single, other])
   await next.until('a.single.1', { state: 'waiting' })
   await next.until('a.other.1', { state: 'healthy', restarts: 0 })
-  node.kill('SIGCONT')
-  await next.until('a.single.1', { state: 'waiting' })
-  next.runner.run([single])
-  await next.until('a.single.1', { state: 'waiting' })
   isCurrent = true
   await next.until('a.single.1', { state: 'healthy' })
-  node.kill('SIGKILL')
 })
 
-test('lets run what may run twice while the others answer its node late, unless that wants it no more', async () => {
-  let isCurrent = true
-  const { runner, until, seen } = await connectNode(dataDirectory(), {
-    isCurrent: () => isCurrent,
-    heardAgoMs: () => 500,
-    mayOverlap: ({ id }) => id !== 'a.single.1',
-  })
-  const lease = { outlivesNodeMs: 1_500 }
-  const [single, web, old] = ['a.single.1', 'a.web.1', 'a.old.1'].map((id) =>
-    script(id, SERVER, lease),
-  ) as [InstanceSpec, InstanceSpec, InstanceSpec]
-  runner.run([single, web, old])
-  for (const { id } of [single, web, old]) await until(id, { state: 'healthy' })
-  isCurrent = false
-  await until('a.single.1', { state: 'waiting' })
-  expect(seen('a.old.1').at(-1)?.state).toBe('healthy')
-  runner.run([single, web])
-  await until('a.old.1', { state: 'waiting' })
-  await until('a.web.1', { state: 'healthy', restarts: 0 })
-})
-
-test('takes nothing of its node along, and gives nothing to its instances', async () => {
+test.concurrent('takes nothing of its node along, and gives nothing to its instances', async () => {
   const directory = dataDirectory()
   const database = new Level(join(directory, 'engine'))
   await database.open()
+  afterThisTest(() => database.close())
   const { runner, until, output } = await connectNode(directory)
   const user = process.getuid?.() === 0 ? { uid: 54_321, gid: 54_322 } : undefined
-  const look = 'ls -l /proc/self/fd; env; umask; pwd; cat /proc/self/status'
+  const look =
+    'ls -l /proc/self/fd; env; umask; pwd; cat /proc/self/status; echo end; exec sleep 1000'
   runner.run([
     script('a.b.1', '', { command: '/bin/sh', args: ['-c', look], env: { A: 'b{port}' }, user }),
   ])
-  const { port } = await until('a.b.1', { state: 'waiting' })
+  await eventually(async () => expect(await output('a.b.1')).toMatch(/\nend$/))
+  const { port } = await until('a.b.1', { pid: expect.any(Number) })
   const text = await output('a.b.1')
   const files = [...text.matchAll(/ (\d+) -> (\w+|\S+)/g)].map(
     ([, number, to]) => `${number} ${to}`,
@@ -166,10 +163,9 @@ test('takes nothing of its node along, and gives nothing to its instances', asyn
   const { pid } = recordOf(directory).runner
   const open = readdirSync(`/proc/${pid}/fd`).map((name) => readlinkSync(`/proc/${pid}/fd/${name}`))
   expect(open.filter((path) => path.includes('engine'))).toEqual([])
-  await database.close()
 })
 
-test('kills what takes more memory than it may, with its children, and says so', async () => {
+test.concurrent('kills what takes more memory than it may, with its children, and says so', async () => {
   const { runner, until } = await connectNode()
   const hog = 'const all = []; setInterval(() => all.push(Buffer.alloc(10_000_000, 1)), 5)'
   const parent = `require('child_process').spawn(process.execPath, ['-e', '${hog}']);`
@@ -177,30 +173,41 @@ test('kills what takes more memory than it may, with its children, and says so',
   await until('a.b.1', { state: 'waiting', reason: 'used more than 300 MB' })
 })
 
-test('holds up no program that floods its log, and takes no memory for it', async () => {
+test.concurrent('holds up no program that floods its log, and takes no memory for it', async () => {
   const { runner, until, directory } = await connectNode()
   const flood = 'yes 0123456789012345678901234567890123456789 | head -c 100000000; echo'
   // Lines right after the flood may be dropped with it.
   const end = 'for i in $(seq 20); do echo end; sleep 0.2; done; exec sleep 99'
   runner.run([script('a.b.1', '', { command: '/bin/sh', args: ['-c', `${flood}; ${end}`] })])
   const last = async () => (await readLog(logDirectory(directory, 'a.b.1'), 30)).map(said)
-  await expect.poll(last).toContainEqual(expect.stringMatching(/^\d+ KB of output were dropped/))
-  await expect.poll(last).toContain('end')
+  const dropped = expect.stringMatching(/^\d+ KB of output were dropped/)
+  await eventually(async () => expect(await last()).toContainEqual(dropped))
+  await eventually(async () => expect(await last()).toContain('end'))
   await until('a.b.1', { state: 'starting' })
   const status = readFileSync(`/proc/${recordOf(directory).runner.pid}/status`, 'utf8')
   expect(Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1])).toBeLessThan(250_000)
 })
 
-test('ends all when its data directory is removed, since nobody could any more', async () => {
+test.concurrent('ends all when its data directory is removed, since nobody could any more', async () => {
   const { runner, until, directory } = await connectNode()
   runner.run([script('a.b.1', SERVER)])
   const { pid } = await until('a.b.1', { state: 'healthy' })
   runner.close()
   rmSync(directory, { recursive: true })
-  await expect.poll(() => isRunning(pid)).toBe(false)
+  await eventually(() => expect(isRunning(pid)).toBe(false))
 })
 
-test('lets no second runner work for a data directory', async () => {
+test.concurrent('reports a runner that is killed after its directory was removed', async () => {
+  const directory = dataDirectory()
+  const ended = new Promise((resolve) => startRunner(directory, resolve))
+  await eventually(() => recordOf(directory))
+  const { pid } = recordOf(directory).runner
+  rmSync(directory, { recursive: true })
+  process.kill(pid, 'SIGKILL')
+  expect(await ended).toBe('ended with SIGKILL')
+})
+
+test.concurrent('lets no second runner work for a data directory', async () => {
   const { runner, until, directory } = await connectNode()
   runner.run([script('a.b.1', SERVER)])
   const { pid } = await until('a.b.1', { state: 'healthy' })
@@ -209,9 +216,10 @@ test('lets no second runner work for a data directory', async () => {
   await until('a.b.1', { state: 'healthy', pid, restarts: 0 })
 })
 
-test('understands a node of another release, and works in a directory with a long path', async () => {
+test.concurrent('understands a node of another release, and works in a directory with a long path', async () => {
   const directory = join(dataDirectory(), 'd'.repeat(120))
   mkdirSync(directory)
+  afterThisTest(() => killRunner(directory))
   const { runner, until } = await connectNode(directory)
   const later = { ...script('a.b.1', SERVER), isLater: true }
   runner.run([later])
@@ -225,21 +233,30 @@ test('understands a node of another release, and works in a directory with a lon
   await runner.quit()
 })
 
-/** A node in a process of its own, whose instances are healthy. */
-async function nodeProcess(directory: string, instances: readonly InstanceSpec[]) {
+/** A node in a process of its own. When its instances are healthy it sends `then`, and resolves. */
+async function nodeProcess(
+  directory: string,
+  instances: readonly InstanceSpec[],
+  then = instances,
+) {
   const node = spawn(process.execPath, [
     '--input-type=module-typescript',
     '--eval',
     `import { Runner } from '${join(import.meta.dirname, '../../src/runner/client.driver.ts')}'
+     const up = Promise.withResolvers()
      const runner = await Runner.connect({
        directory: '${directory}',
        isCurrent: () => true,
        onFailure: console.error,
        onState: (all) => all.filter(({ state }) => state === 'healthy').length === ${instances.length}
-         && console.log('up'),
+         && up.resolve(),
      })
-     runner.run(${JSON.stringify(instances)})`,
+     runner.run(${JSON.stringify(instances)})
+     await up.promise
+     runner.run(${JSON.stringify(then)})
+     console.log('up')`,
   ])
+  afterThisTest(() => node.kill('SIGKILL'))
   await once(node.stdout, 'data')
   return node
 }

@@ -1,11 +1,13 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished } from 'vitest'
+import { aroundEach, expect, vi } from 'vitest'
 import { Runner, type RunnerOptions } from '../../src/runner/client.driver.ts'
 import type { InstanceSpec, InstanceStatus } from '../../src/runner/index.ts'
 import { readLog } from '../../src/runner/log-file.disk.ts'
 import { logDirectory } from '../../src/runner/place.disk.ts'
+import { killRunner } from '../../src/runner/start.process.ts'
 
 export type TestNode = {
   readonly runner: Runner
@@ -18,12 +20,32 @@ export type TestNode = {
   output(id: string): Promise<string>
 }
 
+/** What the current test has to undo. Vitest's own list is wrong for tests that run side by side. */
+const cleanups = new AsyncLocalStorage<(() => unknown)[]>()
+
+aroundEach(async (runTest) => {
+  const own: (() => unknown)[] = []
+  try {
+    await cleanups.run(own, runTest)
+  } finally {
+    for (const cleanup of own.toReversed()) await cleanup()
+  }
+})
+
+export function afterThisTest(cleanup: () => unknown): void {
+  cleanups.getStore().push(cleanup)
+}
+
+/** As `expect.poll`, for tests that run side by side. */
+export function eventually(check: () => unknown): Promise<unknown> {
+  return vi.waitFor(check, { interval: 10, timeout: 50_000 })
+}
+
 /** A data directory that is removed after the test, and what runs for it ended. */
 export function dataDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'aether-runner-'))
-  onTestFinished(async () => {
-    const runner = await Runner.connect({ directory, ...SILENT })
-    await runner.quit()
+  afterThisTest(async () => {
+    await killRunner(directory)
     rmSync(directory, { recursive: true, force: true })
   })
   return directory
@@ -41,7 +63,7 @@ export async function connectNode(
     directory,
     onState: (instances) => states.push(instances),
   })
-  onTestFinished(() => runner.close())
+  afterThisTest(() => runner.close())
   const seen = (id: string) => states.flat().filter((status) => status.id === id)
   return {
     runner,
@@ -49,8 +71,9 @@ export async function connectNode(
     seen,
     async until(id, expected) {
       const last = () => states.at(-1)?.find((status) => status.id === id)
-      const matches = expect.poll(last, { interval: 10 })
-      await (expected === undefined ? matches.toBeUndefined() : matches.toMatchObject(expected))
+      await eventually(() =>
+        expected ? expect(last()).toMatchObject(expected) : expect(last()).toBeUndefined(),
+      )
       return seen(id).at(-1) as InstanceStatus
     },
     async output(id) {

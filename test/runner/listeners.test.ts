@@ -19,7 +19,7 @@ function listening(name: string, port: number): InstanceSpec {
   return script(name, PROGRAM, { env, listen: { host: 'localhost', ports: [port] } })
 }
 
-test('a program replaces another on its socket, and no connection is refused', async () => {
+test.concurrent('a program replaces another on its socket, and no connection is refused', async () => {
   const { runner, until } = await connectNode()
   const port = await freePort()
   const [old, next] = [listening('old', port), listening('next', port)]
@@ -48,7 +48,7 @@ test('a program replaces another on its socket, and no connection is refused', a
   await expect(ask()).rejects.toThrow('ECONNREFUSED')
 })
 
-test('a port that another program has is passed over, and named when there is no other', async () => {
+test.concurrent('a port that another program has is passed over, and named when there is no other', async () => {
   const { runner, until } = await connectNode()
   const other = createServer().listen(0, '127.0.0.1')
   await once(other, 'listening')
@@ -63,7 +63,7 @@ test('a port that another program has is passed over, and named when there is no
   other.close()
 })
 
-test('a program gets a second socket, and keeps neither when that has no free port', async () => {
+test.concurrent('a program gets a second socket, and keeps neither when that has no free port', async () => {
   const { runner, until } = await connectNode()
   const ports = [await freePort(), await freePort()]
   const program = PROGRAM.replace('[{ fd: 3 }]', '[{ fd: 3 }], [{ fd: 4 }]')

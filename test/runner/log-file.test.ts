@@ -1,7 +1,6 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { readLog } from '../../src/runner/log-file.disk.ts'
 import { LogWriter } from '../../src/runner/log-writer.disk.ts'
@@ -9,6 +8,7 @@ import { LogWriter } from '../../src/runner/log-writer.disk.ts'
 test('gives the last lines with their streams, the oldest first', async () => {
   const directory = logs()
   const log = new LogWriter(directory)
+  const beforeMs = Date.now()
   log.note('started')
   log.write('stdout', Buffer.from('one\r\ntwo\nth'))
   log.write('stderr', Buffer.from('oh \u{1f4a5}\n\n'))
@@ -22,7 +22,8 @@ test('gives the last lines with their streams, the oldest first', async () => {
     'stderr ',
     'stdout three',
   ])
-  expect(Math.abs(Date.now() - (lines[0]?.timeMs ?? 0))).toBeLessThan(60_000)
+  const times = [beforeMs, ...lines.map(({ timeMs }) => timeMs), Date.now()]
+  expect(times).toEqual(times.toSorted())
   expect(await readLog(directory, 0)).toEqual([])
   expect(await readLog(join(directory, 'nowhere'), 5)).toEqual([])
 })
@@ -79,7 +80,9 @@ test('goes on when the disk has room again, and says what is missing', async () 
   symlinkSync('/dev/full', join(directory, '1.log'))
   const log = new LogWriter(directory)
   log.write('stdout', Buffer.from(`${'x'.repeat(1_999)}\n`))
-  await sleep(200)
+  // The write has failed when no file operation is under way any more.
+  const isWriting = () => process.getActiveResourcesInfo().some((name) => name.includes('Req'))
+  await expect.poll(isWriting, { interval: 5 }).toBe(false)
   rmSync(join(directory, '1.log'))
   log.write('stdout', Buffer.from('kept\n'))
   const texts = async () => (await readLog(directory, 10)).map(({ text }) => text)
