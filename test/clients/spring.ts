@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { run } from './maven.ts'
@@ -118,14 +118,19 @@ export function springCacheJar(): Promise<string> {
 /** Has Maven build it from its own upstream; kept from run to run. */
 async function build(program: Program): Promise<string> {
   const { name, source } = program
-  const project = join(tmpdir(), `aether-test-spring-boot-${SPRING_BOOT}-${name}`)
-  const jar = join(project, `target/${name}-1.0.jar`)
+  const kept = join(tmpdir(), `aether-test-spring-boot-${SPRING_BOOT}-${name}`)
+  const jar = join(kept, `${name}-1.0.jar`)
   if (existsSync(jar)) return jar
+  // Another test may be building it too: only a finished jar gets the name.
+  mkdirSync(kept, { recursive: true })
+  const project = mkdtempSync(join(kept, 'build-'))
   const file = join(project, `src/main/java/com/example/${/class (\w+)/.exec(source)?.[1]}.java`)
   mkdirSync(dirname(file), { recursive: true })
   writeFileSync(join(project, 'pom.xml'), pomOf(program))
   writeFileSync(file, source)
   const { code, output } = await run('mvn', ['-q', '-B', 'package'], { cwd: project })
   if (code !== 0) throw new Error(output)
+  if (!existsSync(jar)) renameSync(join(project, `target/${name}-1.0.jar`), jar)
+  rmSync(project, { recursive: true })
   return jar
 }

@@ -1,105 +1,107 @@
-import { afterAll, afterEach, expect, test } from 'vitest'
-import type { NodeId, RequestId } from '../../src/base/ids.ts'
-import { ok } from '../../src/base/result.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { err, ok } from '../../src/base/result.ts'
 import { Agent } from '../../src/platform/agent.driver.ts'
 import { ASSIGNMENTS, BLUEPRINTS, encodeRecord } from '../../src/platform/records.ts'
 import { PlatformState } from '../../src/platform/state.driver.ts'
 import { leaseMsOf } from '../../src/platform/tasks.ts'
-import type { InstanceSpec } from '../../src/runner/index.ts'
 import { hostReplicated } from '../cluster/control/replicated-host.ts'
+import { VirtualClock } from '../twin/clock.ts'
 import { slice } from './world.ts'
 
-const self = 'n1' as NodeId
-const host = hostReplicated(1)
-const state = new PlatformState(host.tenant)
-let specs: readonly InstanceSpec[] = []
-const busy = new Set<string>()
-const agent = new Agent({
-  self,
-  state,
-  prepare: async ({ blueprint }) => {
-    const place = { cwd: '/', user: undefined, memoryBytes: 1e9 }
-    return ok({ command: '/bin/true', args: [], env: { AETHER_TOKEN: blueprint }, ...place })
-  },
-  run: (list) => {
-    specs = list
-  },
-  isBusy: (id) => busy.has(id),
-  outlivesNodeMs: leaseMsOf,
-  changed: () => {},
-})
-afterAll(async () => {
-  agent.close()
-  state.close()
-  await host.close()
-})
-
-let requests = 0
-
-async function write(key: string, record: object | undefined): Promise<void> {
-  const operation =
-    record === undefined
-      ? ({ kind: 'delete', key } as const)
-      : ({ kind: 'put', key, value: encodeRecord(record) } as const)
-  const requestId = `agent ${++requests}` as RequestId
-  expect(await host.tenant.write([operation], { requestId })).toMatchObject({ ok: true })
-  await state.read()
+/** The agent of n1 in virtual time. `lists` has all that it has sent to its runner. */
+function startAgent() {
+  const host = hostReplicated(1)
+  onTestFinished(() => host.close())
+  const clock = new VirtualClock()
+  const state = new PlatformState(host.tenant)
+  const lists = []
+  const busy = new Set<string>()
+  const faults: string[] = []
+  const agent = new Agent({
+    clock,
+    self: 'n1',
+    state,
+    prepare: async ({ blueprint }) => {
+      if (faults.length > 0) return err({ detail: faults.shift() })
+      return ok({ command: '/bin/true', args: [], env: { AETHER_TOKEN: blueprint }, cwd: '/' })
+    },
+    run: (list) => lists.push(list),
+    isBusy: (id) => busy.has(id),
+    outlivesNodeMs: leaseMsOf,
+    changed: () => {},
+  })
+  let requests = 0
+  const write = async (key: string, record: object | undefined) => {
+    const operation = record
+      ? { kind: 'put', key, value: encodeRecord(record) }
+      : { kind: 'delete', key }
+    const requestId = `agent ${++requests}`
+    expect(await host.tenant.write([operation], { requestId })).toMatchObject({ ok: true })
+    await state.read()
+    await clock.advance(0)
+  }
+  const running = () => lists.at(-1).map(({ id, revision }) => `${id} ${revision}`)
+  return { agent, clock, lists, busy, faults, write, running }
 }
 
 const wish = (build: string) => ({ wish: { requires: [], slices: [slice({ build })] } })
-const assigned = (build: string, isLeaving = false) => ({
+const assigned = (blueprint: string, isLeaving = false) => ({
   next: 2,
-  instances: [{ id: 'shop.web.1', slice: 'web', build, node: self, isLeaving }],
-})
-const running = () => specs.map(({ id, revision }) => `${id} ${revision}`)
-
-afterEach(async () => {
-  for (const name of [...state.records.assignments.keys()])
-    await write(ASSIGNMENTS + name, undefined)
+  instances: [{ id: `${blueprint}.web.1`, slice: 'web', build: 'v1', node: 'n1', isLeaving }],
 })
 
 test('what no record describes any more goes on until it has left, and answers its requests first', async () => {
+  const { clock, busy, write, running } = startAgent()
   await write(`${BLUEPRINTS}shop`, wish('v1'))
-  await write(`${ASSIGNMENTS}shop`, assigned('v1'))
-  await expect.poll(running).toEqual(['shop.web.1 v1'])
+  await write(`${ASSIGNMENTS}shop`, assigned('shop'))
+  expect(running()).toEqual(['shop.web.1 v1'])
   // Two versions later, while it is still needed.
   await write(`${BLUEPRINTS}shop`, wish('v3'))
   expect(running()).toEqual(['shop.web.1 v1'])
   await write(`${BLUEPRINTS}shop`, undefined)
   busy.add('shop.web.1')
-  await write(`${ASSIGNMENTS}shop`, assigned('v1', true))
-  await new Promise((resolve) => setTimeout(resolve, 1_300))
+  await write(`${ASSIGNMENTS}shop`, assigned('shop', true))
+  await clock.advance(20_000)
   expect(running()).toEqual(['shop.web.1 v1'])
   busy.clear()
-  await expect.poll(running).toEqual([])
+  await clock.advance(100)
+  expect(running()).toEqual([])
 })
 
 test('a slice that becomes a singleton keeps its process, with the lease of a singleton', async () => {
-  const leases = () => specs.map(({ revision, outlivesNodeMs }) => [revision, outlivesNodeMs])
+  const { lists, write } = startAgent()
   await write(`${BLUEPRINTS}shop`, wish('v1'))
-  await write(`${ASSIGNMENTS}shop`, assigned('v1'))
-  await expect.poll(leases).toEqual([['v1', 20_000]])
+  await write(`${ASSIGNMENTS}shop`, assigned('shop'))
+  expect(lists.at(-1)).toMatchObject([{ revision: 'v1', outlivesNodeMs: 20_000 }])
   const single = slice({ build: 'v1', instances: 1, isSingleton: true })
   await write(`${BLUEPRINTS}shop`, { wish: { requires: [], slices: [single] } })
-  expect(leases()).toEqual([['v1', 5_000]])
+  expect(lists.at(-1)).toMatchObject([{ revision: 'v1', outlivesNodeMs: 5_000 }])
 })
 
 test('the same slice in two blueprints gets the token of each', async () => {
+  const { lists, write } = startAgent()
   for (const name of ['east', 'west']) {
     await write(BLUEPRINTS + name, wish('v1'))
-    const instance = {
-      id: `${name}.web.1`,
-      slice: 'web',
-      build: 'v1',
-      node: self,
-      isLeaving: false,
-    }
-    await write(ASSIGNMENTS + name, { next: 2, instances: [instance] })
+    await write(ASSIGNMENTS + name, assigned(name))
   }
-  await expect
-    .poll(() => specs.map(({ id, env }) => [id, env['AETHER_TOKEN']]))
-    .toEqual([
-      ['east.web.1', 'east'],
-      ['west.web.1', 'west'],
-    ])
+  expect(lists.at(-1)).toMatchObject([
+    { id: 'east.web.1', env: { AETHER_TOKEN: 'east' } },
+    { id: 'west.web.1', env: { AETHER_TOKEN: 'west' } },
+  ])
+})
+
+test('a jar that cannot be prepared is reported, and tried again after 5 s', async () => {
+  const { agent, clock, faults, write, running } = startAgent()
+  faults.push('the disk is full')
+  await write(`${BLUEPRINTS}shop`, wish('v1'))
+  await write(`${ASSIGNMENTS}shop`, assigned('shop'))
+  expect(agent.reports()).toMatchObject([{ state: 'failed', reason: 'the disk is full' }])
+  expect(await clock.until(() => running().length === 1)).toBe(5_000)
+})
+
+test('the first list is sent though it is empty, unless the node is stopping', () => {
+  const [starting, stopping] = [startAgent(), startAgent()]
+  stopping.agent.close()
+  for (const { agent } of [starting, starting, stopping]) agent.update()
+  expect([starting.lists, stopping.lists]).toEqual([[[]], []])
 })

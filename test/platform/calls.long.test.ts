@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CallError } from 'aether/slice'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
 import {
   type Ask,
@@ -25,12 +25,6 @@ beforeAll(async () => {
   }
   const configured = '{ instances = 1, config = { colour = "blue" } }'
   await apply('trial', ['"com.acme:peer:1.0" = 2', `"com.acme:probe:1.0" = ${configured}`])
-})
-
-/** As Ctrl-C, which ends all that the node runs. */
-afterAll(async () => {
-  process.kill(server.pid, 'SIGINT')
-  await server.exited
 })
 
 function run(...args: string[]): Promise<Ran> {
@@ -81,7 +75,7 @@ function askOf(service: string): Ask {
   }
 }
 
-describe('a slice in a process of its own', () => {
+describe('a slice in a process of its own', { tags: ['ci'] }, () => {
   describeSliceContext(askOf('probe'))
   describeSliceLibrary(askOf('probe'))
 
@@ -115,6 +109,7 @@ describe.skipIf(!isRequired && !hasJava)('a program with nothing but the JDK', (
 })
 
 test('the node shows the metrics of a slice', async () => {
+  await askOf('probe')('echo', 1)
   const metrics = async () => {
     const headers = { Authorization: `Bearer ${server.token}` }
     return (await fetch(`${server.url}/metrics`, { headers })).text()
@@ -124,7 +119,7 @@ test('the node shows the metrics of a slice', async () => {
   expect(await metrics()).toContain('# TYPE probe_calls_total counter')
 })
 
-test('a command calls a slice and prints what it gives', async () => {
+test('a command calls a slice and prints what it gives', { tags: ['ci'] }, async () => {
   const called = await run('call', 'probe', 'callEcho', '{"item":"book"}')
   expect(called).toMatchObject({ exitCode: 0, stderr: '' })
   expect(JSON.parse(called.stdout)).toEqual({ item: 'book' })

@@ -1,4 +1,4 @@
-import { afterAll, afterEach, expect, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import type { NodeId, RequestId } from '../../src/base/ids.ts'
 import type { ControlStore } from '../../src/base/port.ts'
 import type { ClusterStatus } from '../../src/cluster/membership/index.ts'
@@ -18,12 +18,11 @@ import { type SliceOptions, slice } from './world.ts'
 const self = 'n1' as NodeId
 const network = { send: () => false, isConnected: () => false, listen: () => {} }
 const peers = new PlatformPeers(network, () => undefined)
-const host = hostReplicated(1)
-const closers: (() => void)[] = []
-afterEach(() => {
-  for (const close of closers.splice(0)) close()
+let host: ReturnType<typeof hostReplicated>
+beforeEach(() => {
+  host = hostReplicated(1)
+  return () => host.close()
 })
-afterAll(() => host.close())
 
 let requests = 0
 const newRequestId = () => `platform ${++requests}` as RequestId
@@ -78,10 +77,10 @@ async function coordinate(
     lastLines: async () => [],
     report: (_level, _message, detail) => told.push(detail),
   })
-  closers.push(
-    () => coordinator.close(),
-    () => state.close(),
-  )
+  onTestFinished(() => {
+    coordinator.close()
+    state.close()
+  })
   return { state, told }
 }
 
@@ -94,9 +93,6 @@ test('a record that cannot be written holds back no other blueprint, and is told
   expect(stateOf('a-large')).toBe('changing')
   const faults = told.filter((detail) => 'reason' in detail)
   expect(faults).toEqual([{ blueprint: 'a-large', reason: expect.stringContaining('65536') }])
-  await host.tenant.write([{ kind: 'delete', key: `${BLUEPRINTS}a-large` }], {
-    requestId: newRequestId(),
-  })
 })
 
 test('what was decided on an older wish is not written over a newer one', async () => {

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { chmodSync, copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
 import { freePort } from '../fixture/port.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
@@ -58,12 +58,6 @@ beforeAll(async () => {
   expect(await run('run', jar, '--min-healthy-time', '0')).toMatchObject({
     exitCode: 0,
   })
-})
-
-/** As Ctrl-C, which ends all that the node runs. */
-afterAll(async () => {
-  process.kill(server.pid, 'SIGINT')
-  await server.exited
 })
 
 test('an application is reached with TLS, and without it the client is sent there', async () => {

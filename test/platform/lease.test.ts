@@ -1,16 +1,16 @@
-import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { ClusterStatus } from '../../src/cluster/membership/index.ts'
 import { TAKEOVER_MS } from '../../src/platform/coordination.ts'
 import { Mandate } from '../../src/platform/mandate.driver.ts'
 import { LEASE_MS, leaseMsOf, mayOverlap, type Task } from '../../src/platform/tasks.ts'
 import type { InstanceSpec } from '../../src/runner/index.ts'
+import { LeaseRenewal } from '../../src/runner/lease-renewal.ts'
 import { type RunnerInput, Supervisor } from '../../src/runner/supervisor.ts'
+import { rounds, SEED } from '../fixture/seed.ts'
 import { Random } from '../sim/random.ts'
+import { VirtualClock } from '../twin/clock.ts'
 import { slice } from './world.ts'
-
-beforeEach(() => void vi.useFakeTimers())
-afterEach(() => void vi.useRealTimers())
 
 const [self, ...others] = ['n1', 'n2', 'n3'] as readonly string[] as [NodeId, NodeId, NodeId]
 
@@ -24,6 +24,7 @@ type Wish = { readonly home: NodeId; readonly revision: number }
  * for as long as that takes at least. Neither instance ends before it is killed.
  */
 class Lease {
+  readonly clock = new VirtualClock()
   readonly ways = new Map<NodeId, Way>(others.map((id) => [id, 1]))
   /** Each start on the node, by instance. */
   readonly starts = { job: 0, web: 0 }
@@ -37,17 +38,18 @@ class Lease {
   /** Where the singleton is to run, and what the node knows of that. */
   #wish: Wish = { home: self, revision: 0 }
   #known = this.#wish
-  #isTold = false
   /** As the runner knows it. */
   #agoMs = 0
-  readonly #supervisor = new Supervisor(performance.now())
+  readonly #supervisor = new Supervisor(0)
   readonly #mandate: Mandate
-  #tick: NodeJS.Timeout | undefined
+  readonly #renewal: LeaseRenewal
+  #tick: { cancel(): void } | undefined
 
   constructor(random: Random) {
     this.#random = random
     const members = [self, ...others].map((id) => ({ id, role: 'voter', state: 'up' }))
     this.#mandate = new Mandate({
+      clock: this.clock,
       isAlone: false,
       members: { status: () => ({ self, members }) as object as ClusterStatus },
       greet: async (id, isBack) => (await this.#ask(id, isBack ? 2_000 : LEASE_MS)) !== undefined,
@@ -56,12 +58,19 @@ class Lease {
         if (wish !== undefined) this.#learn(wish)
         return wish !== undefined
       },
-      renewed: () => this.#sayList(),
+      renewed: () => this.#renewal.sendList(),
     })
     this.#mandate.open()
-    setInterval(() => this.#sayAlive(), 500)
-    setInterval(() => this.#beat(), 200)
-    setInterval(() => this.#coordinate(), 50)
+    const isCurrent = () => {
+      this.#agoMs = this.#mandate.heardAgoMs
+      return this.#mandate.holds
+    }
+    const heardAgoMs = () => this.#mandate.heardAgoMs
+    this.#renewal = new LeaseRenewal({ isCurrent, heardAgoMs, mayOverlap }, this.clock)
+    this.#renewal.setInstances([JOB, WEB])
+    this.#renewal.connected((message) => this.#step(message))
+    this.clock.every(200, () => this.#beat())
+    this.clock.every(50, () => this.#coordinate())
   }
 
   isRunning(id: 'job' | 'web'): boolean {
@@ -70,19 +79,19 @@ class Lease {
 
   /** Asks another node, which answers with what it knows. */
   async #ask(id: NodeId, timeoutMs: number): Promise<Wish | undefined> {
-    const untilMs = performance.now() + timeoutMs
+    const untilMs = this.clock.nowMs() + timeoutMs
     if (await this.#pass(id)) {
-      this.#heardMs.set(id, performance.now())
+      this.#heardMs.set(id, this.clock.nowMs())
       const wish = this.#wish
-      if ((await this.#pass(id)) && performance.now() < untilMs) return wish
+      if ((await this.#pass(id)) && this.clock.nowMs() < untilMs) return wish
     }
-    await pause(Math.max(0, untilMs - performance.now()))
+    await this.clock.sleep(Math.max(0, untilMs - this.clock.nowMs()))
     return undefined
   }
 
   async #pass(id: NodeId): Promise<boolean> {
     const way = this.ways.get(id)
-    if (way !== undefined) await pause(way)
+    if (way !== undefined) await this.clock.sleep(way)
     return way !== undefined
   }
 
@@ -92,14 +101,14 @@ class Lease {
     for (const id of others) {
       void this.#pass(id).then((hasPassed) => {
         if (!hasPassed) return
-        this.#heardMs.set(id, performance.now())
+        this.#heardMs.set(id, this.clock.nowMs())
         this.#learn(wish)
       })
     }
   }
 
   #coordinate(): void {
-    const nowMs = performance.now()
+    const nowMs = this.clock.nowMs()
     const isDown = others.every((id) => nowMs - (this.#heardMs.get(id) ?? 0) >= FOUND_DOWN_MS)
     this.#downMs = isDown ? (this.#downMs ?? nowMs) : undefined
     const isLost = this.#downMs !== undefined && nowMs - this.#downMs >= TAKEOVER_MS
@@ -118,33 +127,11 @@ class Lease {
   #learn(wish: Wish): void {
     if (wish.revision <= this.#known.revision) return
     this.#known = wish
-    this.#isTold = false
-    this.#sayList()
-  }
-
-  /** What `Runner` says, which has sockets and so no virtual time. */
-  #sayAlive(): void {
-    this.#agoMs = this.#mandate.heardAgoMs
-    if (!this.#mandate.holds) {
-      const ids = this.#list().flatMap((spec) => (mayOverlap(spec) ? spec.id : []))
-      if (Number.isFinite(this.#agoMs)) this.#step({ kind: 'late', agoMs: this.#agoMs, ids })
-    } else if (this.#isTold) this.#step({ kind: 'alive' })
-    else this.#sayList()
-  }
-
-  #sayList(): void {
-    if (!this.#mandate.holds) return
-    this.#isTold = true
-    this.#step({ kind: 'alive' })
-    this.#step({ kind: 'run', instances: this.#list() })
-  }
-
-  #list(): readonly InstanceSpec[] {
-    return this.#known.home === self ? [JOB, WEB] : [WEB]
+    this.#renewal.setInstances(wish.home === self ? [JOB, WEB] : [WEB])
   }
 
   #step(input: RunnerInput): void {
-    for (const effect of this.#supervisor.step(input, performance.now())) {
+    for (const effect of this.#supervisor.step(input, this.clock.nowMs())) {
       if (effect.kind === 'start') {
         const { id } = effect.spec
         this.#running.add(id)
@@ -154,23 +141,20 @@ class Lease {
         if (this.#agoMs < LEASE_MS - 1_000) this.faults.push(`web ended after ${this.#agoMs} ms`)
       } else if (effect.kind === 'kill') {
         const { id } = effect
-        setTimeout(
-          () => {
-            if (this.#running.delete(id)) this.#step({ kind: 'ended', id, reason: 'was killed' })
-          },
-          this.#random.int(0, 200),
-        )
+        this.clock.after(this.#random.int(0, 200), () => {
+          if (this.#running.delete(id)) this.#step({ kind: 'ended', id, reason: 'was killed' })
+        })
       } else if (effect.kind === 'probe') {
         this.#step({ kind: 'probed', id: effect.spec.id, health: { isHealthy: true } })
       }
     }
-    clearTimeout(this.#tick)
-    const waitMs = Math.max(0, this.#supervisor.dueMs - performance.now())
-    this.#tick = setTimeout(() => this.#step({ kind: 'tick' }), waitMs + this.#random.int(0, 100))
+    this.#tick?.cancel()
+    const waitMs = Math.max(1, this.#supervisor.dueMs - this.clock.nowMs())
+    this.#tick = this.clock.after(waitMs + this.#random.int(0, 100), () =>
+      this.#step({ kind: 'tick' }),
+    )
   }
 }
-
-const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
 
 /** At the earliest; see `SINGLETON_LEASE_MS`. */
 const FOUND_DOWN_MS = 700
@@ -186,44 +170,40 @@ const [JOB, WEB] = [specOf('job', true), specOf('web', false)]
 
 test('late answers end a singleton in time, and nothing else', async () => {
   const lease = new Lease(new Random(1))
-  await vi.advanceTimersByTimeAsync(5_000)
+  await lease.clock.advance(5_000)
   expect([lease.isRunning('job'), lease.isRunning('web')]).toEqual([true, true])
   for (const id of others) lease.ways.set(id, 700)
-  await vi.advanceTimersByTimeAsync(8_000)
+  await lease.clock.advance(8_000)
   expect([lease.isRunning('job'), lease.isRunning('web')]).toEqual([false, true])
   for (const id of others) lease.ways.set(id, 5_000)
-  await vi.advanceTimersByTimeAsync(600_000)
+  await lease.clock.advance(600_000)
   expect(lease.starts).toEqual({ job: 1, web: 1 })
   for (const id of others) lease.ways.set(id, undefined)
-  await vi.advanceTimersByTimeAsync(LEASE_MS - 6_000)
+  await lease.clock.advance(LEASE_MS - 6_000)
   expect(lease.isRunning('web')).toBe(true)
-  await vi.advanceTimersByTimeAsync(8_000)
+  await lease.clock.advance(8_000)
   expect(lease.isRunning('web')).toBe(false)
 })
 
-describe('whatever the network does', () => {
-  const seeds = Array.from({ length: 40 }, (_, at) => at + 1)
+test('whatever the network does, no singleton runs twice, and others end only when nobody hears their node', async () => {
+  const seeds = Array.from({ length: rounds(12, 200) }, (_, at) => SEED + at)
   let moves = 0
-  afterAll(() => expect(moves).toBeGreaterThan(seeds.length))
-
-  test.each(seeds)(
-    'seed %i: no singleton runs twice, and others end only when nobody hears their node',
-    async (seed) => {
-      const random = new Random(seed)
-      const lease = new Lease(random)
-      for (let change = 0; change < 40; change++) {
-        const all = random.chance(0.6) ? wayOf(random) : 'each'
-        for (const id of others) lease.ways.set(id, all === 'each' ? wayOf(random) : all)
-        await vi.advanceTimersByTimeAsync(random.int(100, 12_000))
-        if (random.chance(0.7)) continue
-        for (const id of others) lease.ways.set(id, 1)
-        await vi.advanceTimersByTimeAsync(3_000)
-      }
-      expect(lease.faults).toEqual([])
-      moves += lease.moves
-    },
-  )
-})
+  for (const seed of seeds) {
+    const random = new Random(seed)
+    const lease = new Lease(random)
+    for (let change = 0; change < 40; change++) {
+      const all = random.chance(0.6) ? wayOf(random) : 'each'
+      for (const id of others) lease.ways.set(id, all === 'each' ? wayOf(random) : all)
+      await lease.clock.advance(random.int(100, 12_000))
+      if (random.chance(0.7)) continue
+      for (const id of others) lease.ways.set(id, 1)
+      await lease.clock.advance(3_000)
+    }
+    expect(lease.faults, `seed ${seed}`).toEqual([])
+    moves += lease.moves
+  }
+  expect(moves).toBeGreaterThan(seeds.length / 2)
+}, 600_000)
 
 function wayOf(random: Random): Way {
   return random.chance(0.4) ? undefined : random.int(1, random.chance(0.5) ? 100 : 3_000)

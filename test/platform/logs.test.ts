@@ -1,6 +1,6 @@
 import { appendFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { ChannelListener, PeerNetwork } from '../../src/cluster/wire/index.ts'
 import { InstanceLogs } from '../../src/platform/logs.driver.ts'
@@ -60,6 +60,7 @@ test('follows with each line once, whichever nodes come and go', async () => {
   })()
   await expect.poll(() => seen).toEqual(['old 2', 'old 3'])
   up.delete('n2')
+  onTestFinished(() => void up.add('n2'))
   n3.write('shop.web.3', 'new 3')
   await expect.poll(() => seen.length).toBe(3)
   up.add('n2')
@@ -72,11 +73,13 @@ test('follows with each line once, whichever nodes come and go', async () => {
 })
 
 test('gives none of the lines that there are when none is wanted', async () => {
-  expect(await n1.logs.last('shop', 0)).toEqual([])
+  n2.write('quiet.web.1', 'before', 1_000)
+  expect(await n1.logs.last('quiet', 0)).toEqual([])
   const end = new AbortController()
-  const following = n1.logs.follow('shop', 0, end.signal)
+  const following = n1.logs.follow('quiet', 0, end.signal)
   const next = following.next()
-  setTimeout(() => n2.write('shop.web.2', 'later'), 500)
+  const writing = setInterval(() => n2.write('quiet.web.1', 'later'), 100)
+  onTestFinished(() => clearInterval(writing))
   expect((await next).value).toMatchObject({ text: 'later' })
   end.abort()
 })

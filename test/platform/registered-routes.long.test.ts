@@ -1,7 +1,8 @@
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
+import { freePort } from '../fixture/port.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 
 const directory = temporaryDirectory()
@@ -34,7 +35,8 @@ export default {
 `
 
 beforeAll(async () => {
-  server = await startServer({ data: join(directory, 'data') })
+  writeFileSync(join(directory, 'aether.toml'), `[routing]\nport = ${await freePort()}\n`)
+  server = await startServer({ data: join(directory, 'data'), cwd: directory })
   const manifest = 'Manifest-Version: 1.0\nSlice-Artifact: g:web:1\nSlice-Main: main.mjs\n\n'
   const files = { 'META-INF/MANIFEST.MF': manifest, 'main.mjs': PROGRAM }
   const jar = await writeJar(directory, 'web.jar', files)
@@ -44,12 +46,6 @@ beforeAll(async () => {
       exitCode: 0,
     })
   }
-})
-
-/** As Ctrl-C, which ends all that the node runs. */
-afterAll(async () => {
-  process.kill(server.pid, 'SIGINT')
-  await server.exited
 })
 
 function run(...args: string[]): Promise<Ran> {

@@ -1,9 +1,10 @@
 import { chmodSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
+import { freePort } from '../fixture/port.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
+import { until } from './cluster/site.ts'
 
 const directory = temporaryDirectory()
 const data = join(directory, 'data')
@@ -11,37 +12,24 @@ const data = join(directory, 'data')
 chmodSync(directory, 0o755)
 let server: Server
 
+/** Only the first start prints it. */
+let token = ''
+
 beforeAll(async () => {
-  server = await startServer({ data })
+  writeFileSync(join(directory, 'aether.toml'), `[routing]\nport = ${await freePort()}\n`)
+  server = await startServer({ data, cwd: directory })
   token = server.token ?? ''
-  await runWith('mellon', 'secret', 'set', 'word')
-})
-
-/** Each test finds the same program running, with no crash in its past. */
-beforeEach(async ({ task }) => {
-  const env = ['--env', 'SECRET=secret:word', `TEST=${task.id}`]
-  started = await run('run', await slice('hello'), ...env, ...AT_ONCE)
-  address = /http:\S+\/hello/.exec(started.stdout)?.[0] ?? ''
-})
-
-/** As Ctrl-C, which ends all that the node runs. */
-afterAll(async () => {
-  process.kill(server.pid, 'SIGINT')
-  await server.exited
 })
 
 /** A command of the administrator of the node. */
 function run(...args: string[]): Promise<Ran> {
-  const env = { AETHER_SERVER: server.url, AETHER_TOKEN: token }
-  return aether(args, { env, cwd: directory })
+  return runWith('', ...args)
 }
 
 function runWith(stdin: string, ...args: string[]): Promise<Ran> {
   const env = { AETHER_SERVER: server.url, AETHER_TOKEN: token }
   return aether(args, { env, cwd: directory, stdin })
 }
-
-let token = ''
 
 const AT_ONCE = ['--min-healthy-time', '0']
 
@@ -69,20 +57,29 @@ function slice(word: string, code = ''): Promise<string> {
   return writeJar(directory, 'hello.jar', { 'META-INF/MANIFEST.MF': manifest, 'main.mjs': main })
 }
 
-let address = ''
-let started: Ran
+/** Runs the slice as the blueprint `hello` until the test ends; gives what asks it for a path. */
+async function runHello(...flags: string[]) {
+  onTestFinished(deleteHello)
+  const ran = await run('run', await slice('hello'), ...flags, ...AT_ONCE)
+  expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('is healthy') })
+  const [address] = /http:\S+\/hello/.exec(ran.stdout)
+  return async (path: string) => (await fetch(address + path)).text()
+}
 
-async function ask(path: string): Promise<string> {
-  return (await fetch(`${address}${path}`)).text()
+async function deleteHello(): Promise<void> {
+  await run('blueprint', 'delete', 'hello')
+  await until(async () => (await run('blueprint', 'list')).stdout.includes('no blueprint'))
 }
 
 test('a jar runs with one command', async () => {
-  expect(started).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('is healthy') })
-  expect(await ask('/x')).toBe('hello /x /hello')
+  await runWith('mellon', 'secret', 'set', 'word')
+  const ask = await runHello('--env', 'SECRET=secret:word')
+  expect([await ask('/x'), await ask('/secret')]).toEqual(['hello /x /hello', 'mellon'])
 })
 
 test('the same command replaces it after the next build, without a failed request', async () => {
-  const words = new Set<string>()
+  const ask = await runHello()
+  const words = new Set([await ask('/')])
   const replaced = run('run', await slice('again'), ...AT_ONCE)
   let isDone = false
   void replaced.then(() => {
@@ -95,6 +92,7 @@ test('the same command replaces it after the next build, without a failed reques
 })
 
 test('one that crashes a second after it has opened its port replaces nothing', async () => {
+  const ask = await runHello()
   const pid = await ask('/pid')
   const brief = await slice('brief', 'setTimeout(() => process.exit(7), 1_000)')
   const { exitCode, stderr } = await run('run', brief)
@@ -103,18 +101,22 @@ test('one that crashes a second after it has opened its port replaces nothing', 
 })
 
 test('a version and a classifier in the name of the jar are no part of its name', async () => {
+  const ask = await runHello()
   renameSync(await slice('next'), join(directory, 'hello-1.1-SNAPSHOT-all.jar'))
   expect((await run('run', 'hello-1.1-SNAPSHOT-all.jar', ...AT_ONCE)).exitCode).toBe(0)
   expect(await ask('/')).toBe('next / /hello')
 })
 
 test('a secret that is a variable cannot become binary', async () => {
+  await runWith('mellon', 'secret', 'set', 'word')
+  const ask = await runHello('--env', 'SECRET=secret:word')
   const { stderr } = await runWith(Buffer.from([255]), 'secret', 'set', 'word')
   expect(stderr).toContain('hello has the secret "word" in a variable')
   expect(await ask('/secret')).toBe('mellon')
 })
 
 test('one that crashes starts again, and its log tells of it', async () => {
+  const ask = await runHello()
   await ask('/crash').catch(() => {})
   await expect.poll(() => ask('/')).toBe('hello / /hello')
   const { stdout } = await run('logs', 'hello')
@@ -122,16 +124,21 @@ test('one that crashes starts again, and its log tells of it', async () => {
 })
 
 test('it has no rights in the repository, though the node is open on loopback', async () => {
+  const ask = await runHello()
   const isOpen = process.getuid?.() !== 0
   expect(await ask('/deploy')).toBe(isOpen ? '201' : '401')
 })
 
-test('it goes on while the node is killed and comes back', async () => {
+test('it goes on while the node is killed and comes back', { tags: ['ci'] }, async () => {
+  const ask = await runHello()
   const pid = await ask('/pid')
   await server.kill()
   expect(await ask('/pid')).toBe(pid)
-  server = await startServer({ data, port: server.port })
-  await sleep(2_000)
+  server = await startServer({ data, port: server.port, cwd: directory })
+  // Once another blueprint runs, the runner has had a complete list from the new process.
+  const other = await run('run', await slice('other'), '--name', 'other', ...AT_ONCE)
+  await run('blueprint', 'delete', 'other')
+  expect(other.exitCode, other.stderr).toBe(0)
   expect(await ask('/pid')).toBe(pid)
 })
 
@@ -177,7 +184,13 @@ test('a service of your own is installed from its jar, without a POM', async () 
 })
 
 test('a blueprint that is deleted leaves nothing running', async () => {
+  const ask = await runHello()
   expect((await run('blueprint', 'delete', 'hello')).exitCode).toBe(0)
   await expect.poll(async () => (await run('blueprint', 'list')).stdout).toContain('no blueprint')
-  await expect.poll(() => ask('/').catch(() => 'the router has ended')).toBe('the router has ended')
+  await until(() =>
+    ask('/').then(
+      () => false,
+      () => true,
+    ),
+  )
 })

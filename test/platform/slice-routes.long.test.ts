@@ -1,7 +1,7 @@
 /** Routes that slices register, through the router of a real node. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
 import { describeRoutes, sendTo } from '../conformance/routes.ts'
 import { freePort } from '../fixture/port.ts'
@@ -18,12 +18,9 @@ beforeAll(async () => {
   writeFileSync(join(directory, 'aether.toml'), `[routing]\nport = ${port}\n`)
   server = await startServer({ data: join(directory, 'data'), cwd: directory })
   await store('routes', `export { slice } from './test/conformance/routes-slice.ts'`)
-})
-
-/** As Ctrl-C, which ends all that the node runs. */
-afterAll(async () => {
-  process.kill(server.pid, 'SIGINT')
-  await server.exited
+  const shown = expect.stringContaining(`${router}/items/{id}\n`)
+  expect(await apply('routes')).toMatchObject({ exitCode: 0, stdout: shown })
+  await until(async () => (await sendTo(router, `${router}/nothing`)).status === 204)
 })
 
 function run(...args: string[]): Promise<Ran> {
@@ -55,12 +52,7 @@ function apply(name: string): Promise<Ran> {
   return run('blueprint', 'apply', `${name}.toml`)
 }
 
-describe('behind the router', () => {
-  beforeAll(async () => {
-    const shown = expect.stringContaining(`${router}/items/{id}\n`)
-    expect(await apply('routes')).toMatchObject({ exitCode: 0, stdout: shown })
-    await until(async () => (await sendTo(router, `${router}/nothing`)).status === 204)
-  })
+describe('behind the router', { tags: ['ci'] }, () => {
   describeRoutes((url, init) => sendTo(router, url, init))
 })
 

@@ -4,7 +4,7 @@ import { copyFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { RawClient } from '../cache/redis/place.ts'
 import { writeJar } from '../cli/fixture.ts'
 import { cleanEnvironment } from '../fixture/environment.ts'
@@ -43,12 +43,6 @@ beforeAll(async () => {
     port = ${cachePort}`
   writeFileSync(join(directory, 'aether.toml'), settings)
   server = await startServer({ data: join(directory, 'data'), cwd: directory })
-})
-
-/** As Ctrl-C, which ends all that the node runs. */
-afterAll(async () => {
-  process.kill(server.pid, 'SIGINT')
-  await server.exited
 })
 
 test('routes, maps and caches work', async () => {

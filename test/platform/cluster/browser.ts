@@ -91,7 +91,12 @@ export class Browser {
     const profile = mkdtempSync(join(directory, 'chromium-'))
     // Containers have neither the rights for its sandbox nor much shared memory.
     const flags = ['--headless', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage']
-    const args = [...flags, '--no-first-run', `--user-data-dir=${profile}`, url]
+    const offline = [
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+    ]
+    const args = [...flags, ...offline, '--no-first-run', `--user-data-dir=${profile}`, url]
     // Without a debugging port it would take the page's first state and end.
     this.#chromium = spawn('chromium', ['--remote-debugging-port=0', ...args], { stdio: 'ignore' })
   }

@@ -3,12 +3,13 @@ import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { sendRequest } from '../../fixture/cluster.ts'
 import { bundledSlice } from '../../fixture/slice.ts'
-import { NODES, Site, until } from './site.ts'
+import { sharedSite } from './shared-site.ts'
+import { NODES, until } from './site.ts'
 
-let site: Site
+const site = sharedSite()
 
 /** Each execution leaves an entry of its own, so that a second one is noticed. */
 const LEDGER = `
@@ -44,7 +45,6 @@ const FRONT = `
   })`
 
 beforeAll(async () => {
-  site = await Site.open()
   await site.store('ledger', '1', await bundledSlice(LEDGER))
   await site.store('front', '1', await bundledSlice(FRONT))
   const file = join(site.directory, 'calls.toml')
@@ -56,7 +56,9 @@ beforeAll(async () => {
   if (applied.exitCode !== 0) throw new Error(applied.stderr)
 })
 
-afterAll(() => site.close())
+beforeEach(async () => {
+  await site.healthy('calls')
+})
 
 type Called = { readonly status: number; readonly body: string }
 
@@ -85,22 +87,31 @@ test('nothing acknowledged is lost, and nothing is done twice, while nodes fail'
       await sleep(status === 200 ? 5 : 50)
     }
   })
-  const [n1, n2, n3] = NODES.map((id) => site.arena.node(id)) as [Node, Node, Node]
-  await sleep(2_000)
-  await n2.kill()
-  await sleep(3_000)
-  await n2.start()
-  await n2.ready()
-  await sleep(1_000)
-  n3.pause()
-  await sleep(4_000)
-  n3.resume()
-  await n3.ready()
-  await sleep(1_000)
-  await n1.stop()
-  await n1.start()
-  await n1.ready()
-  await sleep(2_000)
+  const goOn = () => {
+    const goal = acknowledged.length + 100
+    return until(() => acknowledged.length >= goal)
+  }
+  const isDown = (id: string) => (status) =>
+    status.members.some((member) => member.id === id && member.state === 'down')
+  onTestFinished(() => {
+    isOver = true
+  })
+  await goOn()
+  for (const [id, fail] of [
+    ['n2', 'kill'],
+    ['n3', 'pause'],
+    ['n1', 'stop'],
+  ]) {
+    await site.arena.node(id)[fail]()
+    await site.arena.until(
+      NODES.find((other) => other !== id),
+      isDown(id),
+    )
+    // Calls go on all the time, on the other nodes.
+    await goOn()
+    await site.restore()
+    await goOn()
+  }
   isOver = true
   await Promise.all(clients)
   await until(async () => (await call('n1', 'ledger/all', {})).status === 200)
@@ -111,11 +122,7 @@ test('nothing acknowledged is lost, and nothing is done twice, while nodes fail'
   expect(acknowledged.filter((id) => !times.has(id))).toEqual([])
   expect([...times].filter(([, count]) => count > 1)).toEqual([])
   expect(failures.get('unknown')).toBeUndefined()
-  // It went on all the time, on the other nodes.
-  expect(acknowledged.length).toBeGreaterThan(500)
 })
-
-type Node = ReturnType<Site['arena']['node']>
 
 test('an idempotent method is called again when its answer was lost', async () => {
   const { instances } = await site.status('calls')
@@ -125,11 +132,18 @@ test('an idempotent method is called again when its answer was lost', async () =
   const clients = NODES.map(async (at) => {
     while (!isOver) results.push(await call(at, 'front/time', {}))
   })
-  for (const { pid } of ledgers.slice(0, 3)) {
-    await sleep(300)
-    process.kill(pid ?? 0, 'SIGKILL')
+  onTestFinished(() => {
+    isOver = true
+  })
+  const goOn = () => {
+    const goal = results.length + 50
+    return until(() => results.length >= goal)
   }
-  await sleep(300)
+  for (const { pid } of ledgers.slice(0, 3)) {
+    await goOn()
+    process.kill(pid, 'SIGKILL')
+  }
+  await goOn()
   isOver = true
   await Promise.all(clients)
   expect(results.filter(({ status }) => status !== 200)).toEqual([])

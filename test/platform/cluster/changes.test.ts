@@ -1,137 +1,87 @@
-/** Small slices on three nodes, while requests to the routers of all of them go on: none may fail. */
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+/** New versions on three nodes, while requests to the routers of all of them go on: none may fail. */
+import { request } from 'node:http'
+import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, test } from 'vitest'
-import { NODES, Site, until } from './site.ts'
-import { Traffic } from './traffic.ts'
+import { beforeAll, describe, expect, test } from 'vitest'
+import { sendRequest } from '../../fixture/cluster.ts'
+import { applyHello, underLoad } from './hello.ts'
+import { sharedSite } from './shared-site.ts'
+import { NODES, until } from './site.ts'
 
-let site: Site
+const site = sharedSite()
+
+/** Answers with its word, or counts the uploads under way. It does not wait for them to end. */
+const program = (word: string) => `
+  process.on('SIGTERM', () => process.kill(process.pid, 'SIGKILL'))
+  let uploads = 0
+  export default {
+    async fetch(request) {
+      if (request.url.endsWith('/uploads')) return new Response(String(uploads))
+      if (request.method === 'POST') uploads++
+      return new Response('${word}' + (await request.text()))
+    },
+  }`
 
 beforeAll(async () => {
-  site = await Site.open()
-})
-
-afterAll(() => site.close())
-
-const HELLO = (word: string) => `
-  export default { fetch: () => new Response('${word}') }
-`
-
-async function apply(version: string, at = 'n1') {
-  const file = join(site.directory, 'hello.toml')
-  writeFileSync(
-    file,
-    `[blueprint]
-min_healthy_time = 0
-name = "hello"
-requires = ["http-routing"]
-[slices."com.acme:hello:${version}"]
-instances = 3
-memory = "128MB"
-[routing]
-"/hello/*" = "hello"
-`,
-  )
-  return site.run(['blueprint', 'apply', file], { at })
-}
-
-/** Requests to all routers during `work`; resolves with the answers when none has failed. */
-async function underLoad(work: (traffic: Traffic) => Promise<unknown>): Promise<Traffic> {
-  const traffic = new Traffic(NODES.map((id) => `${site.router(id)}/hello/`))
-  try {
-    await work(traffic)
-    await sleep(500)
-  } finally {
-    const failures = await traffic.end()
-    if (failures.length > 0) console.log(failures.slice(0, 20).join('\n'), site.complaints())
-  }
-  expect(traffic.failures).toEqual([])
-  return traffic
-}
-
-test('three instances start on three nodes', async () => {
-  await site.store('hello', '1', HELLO('one'))
-  await site.store('hello', '2', HELLO('two'))
+  await site.store('hello', '1', program('one'))
+  await site.store('hello', '2', program('two'))
   await site.store('hello', '3', "console.log('no table product'); process.exit(3)")
-  expect(await apply('1')).toMatchObject({ exitCode: 0 })
-  await site.routed('/hello/')
-  const { instances } = await site.status('hello')
-  expect(instances.map(({ node }) => node).sort()).toEqual(NODES)
 })
 
-test('a new version takes over', async () => {
-  const { answers } = await underLoad(async () => {
-    expect(await apply('2', 'n2')).toMatchObject({ exitCode: 0 })
+/** Each test has a blueprint of its own, which begins with version 1. */
+async function running(name: string, instances = 3): Promise<void> {
+  const { exitCode, stderr } = await applyHello(site, name, '1', { instances })
+  expect(exitCode, stderr).toBe(0)
+  await site.routed(`/${name}/`)
+}
+
+describe.concurrent('a blueprint on three nodes', { tags: ['ci'] }, () => {
+  test('starts an instance on each, which every router reaches', async () => {
+    await running('spread')
+    const { instances } = await site.status('spread')
+    expect(instances.map(({ node }) => node).sort()).toEqual(NODES)
   })
-  expect([...answers.keys()]).toEqual(['one', 'two'])
-})
 
-test('a version that crashes is taken back, and the command says why', async () => {
-  const { answers } = await underLoad(async () => {
-    const { exitCode, stderr } = await apply('3')
-    expect(exitCode).toBe(1)
-    expect(stderr).toMatch(/revision 3 did not become healthy.*ended with code 3/)
-    expect(stderr).toContain('no table product')
-  })
-  expect([...answers.keys()]).toEqual(['two'])
-})
-
-test('rollback brings the version before', async () => {
-  const { answers } = await underLoad(async () => {
-    expect(await site.run(['blueprint', 'rollback', 'hello'])).toMatchObject({ exitCode: 0 })
-  })
-  expect([...answers.keys()]).toEqual(['two', 'one'])
-})
-
-test('a node is killed and started again: every instance goes on', async () => {
-  const before = await site.processes('hello')
-  await underLoad(async () => {
-    await site.arena.node('n1').kill()
-    await sleep(1_000)
-    await site.arena.start()
-    await sleep(3_000)
-  })
-  expect(await site.processes('hello', 'n2')).toEqual(before)
-  expect(await site.processes('hello', 'n1')).toEqual(before)
-})
-
-test('so do they in a rolling restart of the cluster', async () => {
-  const before = await site.processes('hello')
-  await underLoad(async () => {
-    expect(await site.run(['cluster', 'rolling-restart'])).toMatchObject({ exitCode: 0 })
-  })
-  for (const id of NODES) expect(await site.processes('hello', id)).toEqual(before)
-})
-
-test('what a lost node ran runs elsewhere within ten seconds', async () => {
-  await underLoad(async (traffic) => {
-    await traffic.leave(`${site.router('n3')}/hello/`)
-    await site.switchOff('n3')
-    await until(async () => (await site.arena.status('n1')).members[2]?.state === 'down')
-    const downMs = Date.now()
-    await until(async () => {
-      const { instances } = await site.status('hello')
-      return (
-        instances.filter(({ node, state }) => node !== 'n3' && state === 'healthy').length === 3
-      )
+  test('gets a new version step by step, and the one before by a rollback', async () => {
+    await running('rolled')
+    const forth = await underLoad(site, 'rolled', async () => {
+      expect(await applyHello(site, 'rolled', '2', { at: 'n2' })).toMatchObject({ exitCode: 0 })
     })
-    const { instances } = await site.status('hello')
-    const startedMs = Math.max(...instances.map((instance) => instance.startedMs))
-    expect(startedMs - downMs).toBeGreaterThan(0)
-    expect(startedMs - downMs).toBeLessThan(10_000)
+    expect(forth).toEqual(['one', 'two'])
+    const back = await underLoad(site, 'rolled', async () => {
+      expect(await site.run(['blueprint', 'rollback', 'rolled'])).toMatchObject({ exitCode: 0 })
+    })
+    expect(back).toEqual(['two', 'one'])
   })
-  await site.arena.start()
-  await site.routed('/hello/')
-})
 
-test('the whole cluster is switched off and on: it runs what it ran, where it ran', async () => {
-  const places = async () =>
-    (await site.status('hello')).instances.map(({ id, node, state }) => `${id} ${node} ${state}`)
-  const before = await places()
-  await Promise.all(NODES.map((id) => site.switchOff(id)))
-  await site.arena.start()
-  await site.routed('/hello/')
-  await until(async () => (await site.status('hello')).state === 'healthy')
-  expect(await places()).toEqual(before)
+  test('takes a version back that crashes, and the command says why', async () => {
+    await running('broken')
+    const answers = await underLoad(site, 'broken', async () => {
+      const { exitCode, stderr } = await applyHello(site, 'broken', '3')
+      expect(exitCode).toBe(1)
+      expect(stderr).toMatch(/revision 2 did not become healthy.*ended with code 3/)
+      expect(stderr).toContain('no table product')
+    })
+    expect(answers).toEqual(['one'])
+  })
+
+  test('lets an instance that is replaced finish the request that it has', async () => {
+    await running('drained', 1)
+    const [{ node }] = (await site.status('drained')).instances
+    const url = `${site.router(NODES.find((id) => id !== node))}/drained/`
+    const upload = request(url, { method: 'POST' })
+    const answer = new Promise((resolve) => {
+      upload.on('response', (response) => resolve(text(response))).on('error', resolve)
+    })
+    upload.write(' got')
+    const ask = async (path: string) => (await sendRequest(url + path).catch(() => ({}))).body
+    await until(async () => (await ask('uploads')) === '1')
+    const applied = applyHello(site, 'drained', '2', { instances: 1 })
+    await until(async () => (await ask('')) === 'two')
+    // An instance without requests would be gone after one second.
+    await sleep(3_000)
+    upload.end(' all')
+    expect(await answer).toBe('one got all')
+    expect(await applied).toMatchObject({ exitCode: 0 })
+  })
 })

@@ -1,3 +1,34 @@
+import { expect } from 'vitest'
+import { NODES, type Site } from './site.ts'
+import { Traffic } from './traffic.ts'
+
+/** Applies a blueprint that routes `/<name>/*` to a version of `com.acme:hello`. */
+export function applyHello(site: Site, name: string, version: string, options = {}) {
+  const { instances = 3, data = false, at } = options
+  const rest = `requires = ["http-routing"]
+    [slices."com.acme:hello:${version}"]
+    instances = ${instances}
+    memory = "128MB"
+    data = ${data}
+    [routing]
+    "/${name}/*" = "hello"`
+  return site.apply(name, rest, at)
+}
+
+/** Sends requests to all routers during `work`; none may fail. Resolves with the answers. */
+export async function underLoad(site: Site, name: string, work): Promise<readonly string[]> {
+  const traffic = new Traffic(NODES.map((id) => `${site.router(id)}/${name}/`))
+  try {
+    await traffic.more()
+    await work(traffic)
+    await traffic.more()
+  } finally {
+    if ((await traffic.end()).length > 0) console.log(site.complaints())
+  }
+  expect(traffic.failures).toEqual([])
+  return [...traffic.answers.keys()]
+}
+
 /**
  * A program that answers requests with its word. At `/events` and over a WebSocket it says ten times a second who it is: its word and its
  * process.

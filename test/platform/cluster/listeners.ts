@@ -8,6 +8,8 @@ export class Listeners {
   readonly cuts: Cut[] = []
   /** Connections that nobody took. */
   readonly refusals: string[] = []
+  /** The process that has most recently sent something. */
+  latestPid: number | undefined
   readonly #listening: readonly Promise<void>[]
   readonly #over = new AbortController()
   readonly #startMs = performance.now()
@@ -42,6 +44,7 @@ export class Listeners {
       const failure = await follow((text) => {
         if (pid === undefined) this.#open++
         pid = Number(/\d+$/.exec(text.trimEnd()))
+        this.latestPid = pid
       }).catch((cause: Error) => cause.message)
       if (pid !== undefined) this.#open--
       if (this.#over.signal.aborted) return

@@ -2,21 +2,21 @@
 import { cpSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { missingMaven, run } from '../../clients/maven.ts'
 import { sendRequest } from '../../fixture/cluster.ts'
-import { NODES, Site, until } from './site.ts'
+import { sharedSite } from './shared-site.ts'
+import { NODES, until } from './site.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 
-let site: Site
-beforeAll(async () => {
-  site = await Site.open()
+const site = sharedSite()
+
+beforeAll(() => {
   for (const path of ['lib', 'node_modules', 'tsconfig.json']) {
     symlinkSync(join(ROOT, path), join(site.directory, path))
   }
 })
-afterAll(() => site.close())
 
 /** A copy of an example, with what follows its page there: each command has to succeed. */
 function example(name: string) {
@@ -59,21 +59,29 @@ async function routedTo(path: string, input: object): Promise<string> {
 }
 
 describe('the order system', () => {
-  let first = ''
-
-  test('runs after the commands of its page', async () => {
+  beforeAll(async () => {
     const follow = example('order-system')
     await follow('aether slice build')
     const jars = ['place-order', 'inventory', 'get-order-status'].map((it) => `${it}-1.0.0.jar`)
     await follow('aether deploy *.jar', jars)
     await follow('aether blueprint apply order-system.toml')
-    first = await routedTo('/api/orders', { item: 'book' })
-    await site.routed(first)
+  }, 600_000)
+
+  /** Places an order, and resolves with its path when all routers answer it. */
+  async function order(): Promise<string> {
+    const path = await routedTo('/api/orders', { item: 'book' })
+    await site.routed(path)
+    return path
+  }
+
+  test('runs after the commands of its page', { tags: ['ci'] }, async () => {
+    const { body } = await sendRequest(site.router('n3') + (await order()), { timeoutMs: 60_000 })
+    expect(JSON.parse(body)).toMatchObject({ item: 'book' })
   })
 
   test('loses no order that it has taken while a node is killed', async () => {
+    const first = await order()
     const orders = new Map<string, string>()
-    const refused: string[] = []
     let isOver = false
     const customers = NODES.map(async (id) => {
       for (let number = 0; !isOver; number++) {
@@ -82,22 +90,24 @@ describe('the order system', () => {
           ({ message }: Error) => ({ status: 0, body: message }),
         )
         if (status === 200) orders.set(JSON.parse(body).orderId, item)
-        else refused.push(`${item}: ${status} ${body}`)
         await sleep(5)
       }
     })
-    await sleep(2_000)
-    const before = orders.size
-    await site.switchOff('n3')
-    await sleep(6_000)
-    // On a busy machine an order takes seconds.
-    await until(() => orders.size > before)
-    const during = orders.size
-    await site.arena.start()
-    await sleep(3_000)
-    isOver = true
-    await Promise.all(customers)
-    console.log(`${before}, ${during}, ${orders.size} orders; refused: ${refused.length}`)
+    const goOn = () => {
+      const goal = orders.size + 50
+      return until(() => orders.size >= goal)
+    }
+    try {
+      await goOn()
+      await site.switchOff('n3')
+      await site.arena.until('n1', ({ members }) => members[2].state === 'down')
+      await goOn()
+      await site.restore()
+      await goOn()
+    } finally {
+      isOver = true
+      await Promise.all(customers)
+    }
     await site.routed(first)
     const lost: string[] = []
     for (const [id, item] of orders) {
@@ -108,6 +118,7 @@ describe('the order system', () => {
   })
 
   test('says what is wrong with an order', async () => {
+    await order()
     const { status, body } = await post(`${site.router('n1')}/api/orders`, { item: 7 })
     expect([status, JSON.parse(body).detail]).toEqual([400, expect.stringContaining('item')])
   })

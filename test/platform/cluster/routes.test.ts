@@ -1,10 +1,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest'
+import { beforeAll, expect, onTestFailed, test } from 'vitest'
 import { sendRequest } from '../../fixture/cluster.ts'
-import { Site, until } from './site.ts'
+import { sharedSite } from './shared-site.ts'
+import { until } from './site.ts'
 
-let site: Site
+const site = sharedSite()
 
 /** Registers one route over HTTP, as programs in any language do, and ends when that is refused. */
 const PROGRAM = `
@@ -24,7 +25,6 @@ export default { fetch: (request) => new Response(new URL(request.url).pathname)
 `
 
 beforeAll(async () => {
-  site = await Site.open()
   for (const name of ['left', 'right']) {
     await site.store(name, '1.0', PROGRAM)
     const lines = [
@@ -40,7 +40,6 @@ beforeAll(async () => {
     )
   }
 })
-afterAll(() => site.close())
 
 const apply = (name: string, at: string) => site.run(['blueprint', 'apply', `${name}.toml`], { at })
 

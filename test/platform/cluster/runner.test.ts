@@ -1,10 +1,12 @@
 /** What goes wrong beside a node, with its runner and what that runs: the node goes on, and so do builds. */
-import { chmodSync } from 'node:fs'
+import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { readRecord } from '../../../src/runner/record.disk.ts'
+import { killRunner } from '../../../src/runner/start.process.ts'
 import { aether, writeJar } from '../../cli/fixture.ts'
 import { sendRequest } from '../../fixture/cluster.ts'
+import { freePort } from '../../fixture/port.ts'
 import { type Server, startServer, temporaryDirectory } from '../../fixture/server.ts'
 import { SmallDisk } from '../../nemesis/small-disk.ts'
 import { until } from './site.ts'
@@ -31,7 +33,8 @@ const MAIN = `
 
 beforeAll(async () => {
   disk = SmallDisk.mount(join(data, 'instances'))
-  server = await startServer({ data })
+  writeFileSync(join(directory, 'aether.toml'), `[routing]\nport = ${await freePort()}\n`)
+  server = await startServer({ data, cwd: directory })
   const manifest =
     'Manifest-Version: 1.0\nSlice-Artifact: com.acme:app:1.0\nSlice-Main: main.mjs\n\n'
   const files = { 'META-INF/MANIFEST.MF': manifest, 'main.mjs': MAIN }
@@ -41,9 +44,11 @@ beforeAll(async () => {
   address = /http:\S+\/app/.exec(ran.stdout)?.[0] ?? ''
 })
 
+beforeEach(() => until(async () => (await ask()) !== ''))
+
 afterAll(async () => {
-  process.kill(server.pid, 'SIGINT')
-  await server.exited
+  await server?.kill()
+  await killRunner(data)
   disk?.unmount()
 })
 
@@ -85,9 +90,12 @@ test('the runner is killed: another one runs the same again', async () => {
 test('the runner is frozen: what it runs goes on', async () => {
   const pid = await ask()
   process.kill(runner(), 'SIGSTOP')
-  await deploy()
-  expect(await ask()).toBe(pid)
-  process.kill(runner(), 'SIGCONT')
+  try {
+    await deploy()
+    expect(await ask()).toBe(pid)
+  } finally {
+    process.kill(runner(), 'SIGCONT')
+  }
   expect(await ask()).toBe(pid)
 })
 

@@ -1,5 +1,5 @@
 /** Versions of services on three nodes: taken one node after the other, taken back where they fail, and kept through every end. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import type { Service } from '../../../src/node/index.ts'
 import { sendRequest } from '../../fixture/cluster.ts'
 import { writeServiceJar } from '../../fixture/service-jar.ts'
@@ -7,12 +7,13 @@ import { NODES, Site, until } from './site.ts'
 
 let site: Site
 
-beforeAll(async () => {
-  site = await Site.open()
+// A cluster never returns to the services that it began with, so each test has its own.
+beforeEach(async ({ onTestFinished }) => {
+  const own = await Site.open()
+  onTestFinished(() => own.close())
+  site = own
   await until(async () => (await services()).length === 2)
 })
-
-afterAll(() => site.close())
 
 async function services(at = 'n1'): Promise<readonly Service[]> {
   const { stdout } = await site.run(['infra', 'list', '--json'], { at })
@@ -86,41 +87,52 @@ test('a version that does not start stops at the first node, and is taken back t
   expect([failure?.node, deployed]).toEqual(['n1', undefined])
 })
 
-test.each([
-  ['loaded', '1.2.1'],
-  ['started', '1.2.2'],
-  ['active', '1.2.3'],
-  ['noted', '1.2.4'],
-])(
+/** Has n1 restart into a new version, and waits until that has killed it at the moment `trap`. */
+async function killWhileUpgrading(trap: string): Promise<void> {
+  const version = '1.2.0'
+  await deploy(version, TELLING(version, trap))
+  expect(await ask('PUT', 'services/artifact-repo', { version })).toMatchObject({ status: 202 })
+  const node = site.arena.node('n1')
+  void node.ends()
+  expect(await ask('POST', 'cluster/restart', { node: 'n1' })).toMatchObject({ status: 202 })
+  await until(() => !node.isRunning)
+}
+
+test.each(['loaded', 'started', 'active', 'noted'])(
   'a node that is killed when its next version is being %s goes on with it',
-  async (trap, version) => {
-    await deploy(version, TELLING(version, trap))
-    expect(await ask('PUT', 'services/artifact-repo', { version })).toMatchObject({ status: 202 })
-    const node = site.arena.node('n1')
-    void node.ends()
-    expect(await ask('POST', 'cluster/restart', { node: 'n1' })).toMatchObject({ status: 202 })
-    await until(() => !node.isRunning)
+  async (trap) => {
+    await killWhileUpgrading(trap)
     await site.arena.start(['n1'])
-    expect(await running()).toEqual([version, '', ''])
+    expect(await running()).toEqual(['1.2.0', '', ''])
   },
 )
 
 test('whoever is killed at night runs what it ran', async () => {
+  await killWhileUpgrading('noted')
+  await site.arena.start(['n1'])
   for (const id of ['n1', 'n2']) await site.arena.node(id).kill()
   await site.arena.start()
-  expect(await running()).toEqual(['1.2.4', '', ''])
+  expect(await running()).toEqual(['1.2.0', '', ''])
 })
 
-test('the upgrade of the seed: deploy, then a rolling restart', async () => {
-  await deploy('2.0.0', TELLING('2.0.0'))
-  const restarted = await site.run(['cluster', 'rolling-restart'])
-  expect(restarted.exitCode, restarted.stderr).toBe(0)
-  expect(restarted.stdout).toContain('→ 2.0.0')
+/** Resolves with what the rolling restart has printed. */
+async function upgrade(version: string): Promise<string> {
+  await deploy(version, TELLING(version))
+  const { exitCode, stdout, stderr } = await site.run(['cluster', 'rolling-restart'])
+  expect(exitCode, stderr).toBe(0)
+  await until(async () => (await repository()).version === version)
+  return stdout
+}
+
+test('a deploy and a rolling restart upgrade all nodes, also after a change that was left', async () => {
+  await killWhileUpgrading('noted')
+  await site.arena.start(['n1'])
+  expect(await upgrade('2.0.0')).toContain('→ 2.0.0')
   expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
-  await until(async () => (await repository()).version === '2.0.0')
 })
 
 test('the whole cluster is switched off and on, and one node comes back with an empty disk', async () => {
+  await upgrade('2.0.0')
   await Promise.all(NODES.map((id) => site.arena.node(id).kill()))
   await site.arena.start()
   expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])

@@ -2,10 +2,11 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { missingMaven, run } from '../../clients/maven.ts'
 import { sendRequest } from '../../fixture/cluster.ts'
-import { NODES, Site, until } from './site.ts'
+import { sharedSite } from './shared-site.ts'
+import { NODES, until } from './site.ts'
 import { Traffic } from './traffic.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../../examples/shop', import.meta.url))
@@ -17,20 +18,27 @@ const missing = missingMaven()
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 if (missing !== undefined) console.log(`skipped: ${missing}, so the shop is not built`)
 
+const site = sharedSite()
+
 describe.skipIf(missing !== undefined && !isRequired)('the shop', () => {
-  let site: Site
   let shop: string
 
   beforeAll(async () => {
     expect(missing).toBeUndefined()
-    site = await Site.open()
     shop = join(site.directory, 'shop')
     cpSync(EXAMPLE, shop, { recursive: true, filter: (path) => !path.endsWith('target') })
     // Here all nodes, JVMs and clients share one machine.
     edit((text) => text.replaceAll('health =', 'start_timeout = "5m"\nhealth ='))
-  })
+    expect(await follow('mvn deploy -DskipTests')).toMatchObject({ exitCode: 0 })
+    expect(await follow('aether secret set shop-db', 'a password\n')).toMatchObject({ exitCode: 0 })
+    expect(await follow('aether blueprint apply shop.toml')).toMatchObject({ exitCode: 0 })
+  }, 900_000)
 
-  afterAll(() => site.close())
+  beforeEach(async () => {
+    await site.healthy('shop')
+    await site.routed('/shop/products')
+    await site.routed(STOCK_HEALTH)
+  })
 
   /** Runs a command that is on the page, on these nodes instead of one at the usual address. */
   async function follow(command: string, stdin?: string) {
@@ -59,27 +67,21 @@ describe.skipIf(missing !== undefined && !isRequired)('the shop', () => {
     return applied
   }
 
-  /** How many of a product were acknowledged. */
-  let stocked = 0
-
-  async function stock(): Promise<void> {
+  /** Adds one to the stock of a product, and resolves with the new amount. */
+  async function stock(): Promise<number> {
     const url = `${site.router('n2')}/stock/1`
-    const { status, body } = await sendRequest(url, { method: 'POST' })
-    expect([status, body]).toEqual([200, expect.any(String)])
-    stocked++
-    expect(JSON.parse(body)).toMatchObject({ AMOUNT: stocked })
+    const { status, body } = await sendRequest(url, { method: 'POST', timeoutMs: 60_000 })
+    expect(status, body).toBe(200)
+    return JSON.parse(body).AMOUNT
   }
 
   test('runs after the commands of its page', async () => {
-    expect(await follow('mvn deploy -DskipTests')).toMatchObject({ exitCode: 0 })
-    expect(await follow('aether secret set shop-db', 'a password\n')).toMatchObject({ exitCode: 0 })
-    expect(await follow('aether blueprint apply shop.toml')).toMatchObject({ exitCode: 0 })
-    await site.routed('/shop/products')
-    await site.routed(STOCK_HEALTH)
-    for (let count = 0; count < 3; count++) await stock()
+    const amount = await stock()
+    expect([await stock(), await stock()]).toEqual([amount + 1, amount + 2])
   })
 
   test('gets its next version without a failed request', async () => {
+    const amount = await stock()
     expect(await follow('mvn deploy -Drevision=1.1.0')).toMatchObject({ exitCode: 0 })
     edit((text) => text.replaceAll(':1.0.0', ':1.1.0'))
     expect(await applyUnderLoad()).toMatchObject({ exitCode: 0 })
@@ -89,18 +91,21 @@ describe.skipIf(missing !== undefined && !isRequired)('the shop', () => {
       'com.acme:shop-stock:1.1.0',
     ])
     await site.routed(STOCK_HEALTH)
-    await stock()
+    expect(await stock()).toBe(amount + 1)
   })
 
   test('keeps what it has when the next one does not start, and the command says why', async () => {
-    edit((text) => text.replace('env = {', 'env = { SPRING_FLYWAY_TARGET = "seven",'))
+    const fault = ' SPRING_FLYWAY_TARGET = "seven",'
+    edit((text) => text.replace('env = {', `env = {${fault}`))
+    onTestFinished(() => edit((text) => text.replace(fault, '')))
     const { exitCode, stderr } = await applyUnderLoad()
     expect(exitCode).toBe(1)
-    expect(stderr).toMatch(/shop revision 3 did not become healthy: shop\.shop-web\.\d+: ended/)
+    expect(stderr).toMatch(/shop revision \d+ did not become healthy: shop\.shop-web\.\d+: ended/)
     expect(stderr).toMatch(/ {2}\| .*seven/)
   })
 
   test('has its stock on one node, and waits for that when it is switched off', async () => {
+    const amount = await stock()
     const { instances } = await site.status('shop')
     const { node: home = '', id } = instances.find(({ slice }) => slice === 'shop-stock') ?? {}
     const at = NODES.find((node) => node !== home) ?? ''
@@ -118,6 +123,6 @@ describe.skipIf(missing !== undefined && !isRequired)('the shop', () => {
     await site.arena.start()
     await site.routed(STOCK_HEALTH)
     expect(await kept()).toMatchObject([{ id, node: home, state: 'healthy' }])
-    await stock()
+    expect(await stock()).toBe(amount + 1)
   })
 })

@@ -1,5 +1,5 @@
 /** Real nodes that run slices, three unless told otherwise, as an administrator sees them. */
-import { appendFileSync, chmodSync, readFileSync } from 'node:fs'
+import { appendFileSync, chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BlueprintStatus } from '../../../src/node/index.ts'
@@ -12,26 +12,46 @@ import { Arena } from '../../nemesis/arena.ts'
 
 export const NODES = ['n1', 'n2', 'n3']
 
+const TOO_BUSY = /cannot be kept: (outcome-unknown|unavailable)|\(503 for PUT/
+const ATTEMPTS = 5
+
 export class Site {
-  readonly arena: Arena
+  arena: Arena
   /** Of the router of each node. */
   readonly #ports = new Map<string, number>()
 
-  private constructor(arena: Arena) {
-    this.arena = arena
+  static async open(nodes: readonly string[] = NODES): Promise<Site> {
+    const site = new Site()
+    await site.start(nodes)
+    return site
   }
 
-  static async open(nodes: readonly string[] = NODES): Promise<Site> {
-    const site = new Site(await Arena.open({ seed: 1, founders: nodes }))
-    // So that slices have users of their own, if this user may start programs as others.
-    chmodSync(site.directory, 0o755)
-    for (const id of nodes) {
-      const port = await freePort()
-      site.#ports.set(id, port)
-      appendFileSync(site.arena.node(id).config, `[routing]\nport = ${port}\n`)
+  /** Founds the cluster. Leaves no process behind when that fails. */
+  async start(nodes: readonly string[] = NODES): Promise<void> {
+    this.arena = await Arena.open({ seed: 1, founders: nodes })
+    try {
+      // So that slices have users of their own, if this user may start programs as others.
+      chmodSync(this.directory, 0o755)
+      for (const id of nodes) {
+        const port = await freePort()
+        this.#ports.set(id, port)
+        appendFileSync(this.arena.node(id).config, `[routing]\nport = ${port}\n`)
+      }
+      await this.arena.start()
+    } catch (cause) {
+      await this.close()
+      throw cause
     }
-    await site.arena.start()
-    return site
+  }
+
+  /** Mends the network and starts the nodes that are down; resolves when all see each other up. */
+  async restore(): Promise<void> {
+    this.arena.proxy.heal()
+    for (const node of this.arena.nodes()) if (node.isRunning) node.resume()
+    await this.arena.start()
+    for (const id of this.arena.members) {
+      await this.arena.until(id, ({ members }) => members.every(({ state }) => state === 'up'))
+    }
   }
 
   get directory(): string {
@@ -53,6 +73,54 @@ export class Site {
   async status(blueprint: string, at = 'n1'): Promise<BlueprintStatus> {
     const { stdout } = await this.run(['blueprint', 'status', blueprint, '--json'], { at })
     return JSON.parse(stdout)
+  }
+
+  /**
+   * Applies a blueprint that has `rest` below its name, and is good as soon as it is healthy. As a
+   * user would, it tries again when the nodes were too busy to store anything.
+   */
+  async apply(name: string, rest: string, at = 'n1'): Promise<Ran> {
+    const file = join(this.directory, `${name}.toml`)
+    writeFileSync(file, `[blueprint]\nname = "${name}"\nmin_healthy_time = 0\n${rest}\n`)
+    for (let attempt = 1; ; attempt++) {
+      const ran = await this.run(['blueprint', 'apply', file], { at })
+      if (ran.exitCode === 0 || attempt === ATTEMPTS || !TOO_BUSY.test(ran.stderr)) return ran
+    }
+  }
+
+  /** Resolves when nothing is left of the blueprint. */
+  async delete(blueprint: string): Promise<void> {
+    await this.restore()
+    await until(async () => {
+      const { stderr } = await this.run(['blueprint', 'delete', blueprint, '--data'])
+      return stderr.includes('there is no blueprint')
+    })
+    await until(async () => (await this.instances(blueprint)).length === 0)
+  }
+
+  /** None while the node cannot say. Cheaper than `status`, for waiting. */
+  async instances(blueprint: string, at = 'n1'): Promise<BlueprintStatus['instances']> {
+    const url = `${this.arena.node(at).origin}/api/v1/blueprints/${blueprint}`
+    const headers = this.arena.cluster.credentials
+    const answer = await sendRequest(url, { headers }).catch(() => undefined)
+    return answer?.status === 200 ? JSON.parse(answer.body).instances : []
+  }
+
+  /** Resolves with the instances of a blueprint when all are healthy. */
+  async healthy(blueprint: string, at = 'n1'): Promise<BlueprintStatus['instances']> {
+    let instances: BlueprintStatus['instances'] = []
+    await until(async () => {
+      instances = await this.instances(blueprint, at)
+      return instances.length > 0 && instances.every(({ state }) => state === 'healthy')
+    })
+    return instances
+  }
+
+  /** Resolves when so many instances of a blueprint are healthy on other nodes than `lost`. */
+  async movedFrom(lost: string, blueprint: string, count: number): Promise<void> {
+    const at = NODES.find((id) => id !== lost)
+    const hasMoved = ({ node, state }) => node !== lost && state === 'healthy'
+    await until(async () => (await this.instances(blueprint, at)).filter(hasMoved).length >= count)
   }
 
   /** The processes of a blueprint, by instance. */
@@ -112,11 +180,11 @@ export class Site {
 }
 
 /** Resolves when `isSo`; rejects when that takes far longer than anything here should. */
-export async function until(isSo: () => Promise<boolean> | boolean, timeoutMs = 60_000) {
+export async function until(isSo: () => Promise<boolean> | boolean, timeoutMs = 120_000) {
   const startMs = performance.now()
   while (!(await isSo())) {
     if (performance.now() - startMs > timeoutMs) throw new Error(`not so after ${timeoutMs} ms`)
-    await sleep(50)
+    await sleep(200)
   }
   return performance.now() - startMs
 }

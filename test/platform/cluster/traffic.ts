@@ -1,6 +1,8 @@
 import { Agent } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { sendRequest } from '../../fixture/cluster.ts'
+import { rounds } from '../../fixture/seed.ts'
+import { until } from './site.ts'
 
 /** Two clients for each address, one request after the other. None is repeated: a failure is a failure. */
 export class Traffic {
@@ -11,11 +13,18 @@ export class Traffic {
   readonly #startMs = performance.now()
   readonly #left = new Set<string>()
   readonly #method: string
+  #ended = 0
   #isOver = false
 
   constructor(urls: readonly string[], method = 'GET') {
     this.#method = method
     this.#clients = urls.flatMap((url) => [this.#ask(url), this.#ask(url)])
+  }
+
+  /** Resolves when so many further requests have ended, well or not. */
+  async more(count = 30): Promise<void> {
+    const goal = this.#ended + count
+    await until(() => this.#ended >= goal)
   }
 
   /** Nobody asks there any more; resolves when the requests under way have ended, however they did. */
@@ -39,6 +48,7 @@ export class Traffic {
         ...{ agent, method: this.#method, timeoutMs: ANSWER_MS },
       }).catch(({ message }: Error) => ({ status: 0, body: message }))
       const { status, body } = answer
+      this.#ended++
       if (status === 200) this.answers.set(body, (this.answers.get(body) ?? 0) + 1)
       else if (!this.#left.has(url)) {
         const [from, to] = [sentMs, performance.now()].map((ms) => Math.round(ms - this.#startMs))
@@ -50,8 +60,8 @@ export class Traffic {
   }
 }
 
-/** Some hundred requests a second in all: enough to meet each moment, and little beside what is tested. */
-const PAUSE_MS = 15
+/** 60 or 400 requests a second in all: enough to meet each step of a change. */
+const PAUSE_MS = rounds(100, 15)
 
-/** A JVM that has just started, beside others that start, answers its first request after a second. */
-const ANSWER_MS = 15_000
+/** Only ends a request that hangs: on a busy machine a JVM takes seconds for its first one. */
+const ANSWER_MS = 60_000

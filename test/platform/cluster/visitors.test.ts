@@ -5,28 +5,28 @@
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { writeServiceJar } from '../../fixture/service-jar.ts'
 import { Browser } from './browser.ts'
 import { hello } from './hello.ts'
 import { Listeners } from './listeners.ts'
-import { NODES, Site, until } from './site.ts'
+import { sharedSite } from './shared-site.ts'
+import { NODES, until } from './site.ts'
 import { Traffic } from './traffic.ts'
 
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 const hasBrowser = spawnSync('chromium', ['--version']).status === 0
 if (!hasBrowser) console.log('skipped: there is no chromium, so nobody visits the nodes')
 
+const site = sharedSite()
+
 describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
-  let site: Site
   let browser: Browser
   let listeners: Listeners
 
   beforeAll(async () => {
-    site = await Site.open()
     browser = await Browser.start()
-    for (const word of ['one', 'two', 'three', 'four']) await site.store('hello', word, hello(word))
+    for (const word of ['one', 'two']) await site.store('hello', word, hello(word))
     expect(await apply('one')).toMatchObject({ exitCode: 0 })
     await site.routed('/hello/')
     listeners = new Listeners(NODES.map((id) => `${site.router(id)}/hello/`))
@@ -34,10 +34,17 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
     await until(() => browser.seen?.words.includes('one') === true)
   })
 
+  // Each test begins with the first version, and with connections that nothing has cut.
+  beforeEach(async () => {
+    expect(await apply('one')).toMatchObject({ exitCode: 0 })
+    await site.healthy('hello')
+    await untilAllListen()
+    listeners.cuts.length = 0
+  })
+
   afterAll(async () => {
     await listeners?.close()
     await browser?.close()
-    await site.close()
   })
 
   function apply(version: string, ...flags: string[]) {
@@ -60,8 +67,9 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
     const [reading, writing] = [new Traffic(urls), new Traffic(urls, 'POST')]
     listeners.refusals.length = 0
     try {
+      await reading.more()
       await work(reading)
-      await sleep(500)
+      await reading.more()
     } finally {
       const failures = [...(await reading.end()), ...(await writing.end())]
       if (failures.length > 0) console.log(failures.slice(0, 20).join('\n'), site.complaints())
@@ -71,6 +79,11 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
     if (!hasDeaths) expect(writing.failures).toEqual([])
     expect(browser.seen?.failures).toEqual([])
     return reading.answers
+  }
+
+  /** The answers that visitors get now. */
+  async function words(): Promise<readonly string[]> {
+    return [...(await visited(async () => {})).keys()].sort()
   }
 
   /** All connections are there again, and something comes over them. */
@@ -86,12 +99,10 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
   test('an instance is killed', async () => {
     await visited(
       async () => {
-        const { instances } = await site.status('hello')
-        process.kill(instances[0]?.pid ?? 0, 'SIGKILL')
+        const pid = listeners.latestPid
+        process.kill(pid, 'SIGKILL')
         await until(() => listeners.cuts.length > 0)
-        await until(async () =>
-          (await site.status('hello')).instances.every(({ state }) => state === 'healthy'),
-        )
+        await until(async () => (await site.healthy('hello')).every((it) => it.pid !== pid))
       },
       { hasDeaths: true },
     )
@@ -105,40 +116,37 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
     })
     expect([...answers.keys()]).toEqual(['one', 'two'])
     await untilAllListen()
+    expect(browser.seen?.words).toEqual(['one', 'two'])
     expect([listeners.unexplained, listeners.refusals]).toEqual([[], []])
   })
 
   test('a canary gets its share, and is promoted', async () => {
     await visited(async () => {
-      const { exitCode, stdout } = await apply('three', '--canary', '20%')
+      const { exitCode, stdout } = await apply('two', '--canary', '20%')
       expect([exitCode, stdout]).toEqual([0, expect.stringContaining('gets 20% of the requests')])
     })
-    const sum = ({ answers }: Traffic) => [...answers.values()].reduce((a, b) => a + b, 0)
-    const answers = await visited((reading) => until(() => sum(reading) >= 1_000))
-    const { two = 0, three = 0 } = Object.fromEntries(answers)
-    console.log(`${three} of ${two + three} requests`)
+    const answers = await visited((reading) => reading.more(1_000))
+    const { one = 0, two = 0 } = Object.fromEntries(answers)
     // Beyond it lies one run of ten thousand.
-    expect(Math.abs(three / (two + three) - 0.2)).toBeLessThan(0.05)
+    expect(Math.abs(two / (one + two) - 0.2)).toBeLessThan(0.05)
     const later = await visited(async () => {
       expect(await site.run(['blueprint', 'promote', 'hello'])).toMatchObject({ exitCode: 0 })
     })
-    expect(later.get('three')).toBeGreaterThan(0)
-    expect([...(await visited(() => sleep(500))).keys()]).toEqual(['three'])
+    expect(later.get('two')).toBeGreaterThan(0)
+    expect(await words()).toEqual(['two'])
   })
 
   test('a canary outlives the node that leads its change, and is rolled back', async () => {
     await visited(async () => {
-      expect(await apply('four', '--canary', '50%')).toMatchObject({ exitCode: 0 })
+      expect(await apply('two', '--canary', '50%')).toMatchObject({ exitCode: 0 })
       await site.arena.node('n1').kill()
-      await sleep(1_000)
-      await site.arena.start()
-      await sleep(3_000)
+      await site.restore()
     })
-    expect([...(await visited(() => sleep(1_000))).keys()].sort()).toEqual(['four', 'three'])
+    expect(await words()).toEqual(['one', 'two'])
     await visited(async () => {
       expect(await site.run(['blueprint', 'rollback', 'hello'])).toMatchObject({ exitCode: 0 })
     })
-    expect([...(await visited(() => sleep(500))).keys()]).toEqual(['three'])
+    expect(await words()).toEqual(['one'])
     await untilAllListen()
     expect([listeners.unexplained, listeners.refusals]).toEqual([[], []])
   })
@@ -159,8 +167,8 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
       async (reading) => {
         await reading.leave(`${site.router('n3')}/hello/`)
         await site.switchOff('n3')
-        await sleep(12_000)
-        await site.arena.start()
+        await site.movedFrom('n3', 'hello', 3)
+        await site.restore()
         await site.routed('/hello/')
       },
       { hasDeaths: true },
@@ -168,6 +176,5 @@ describe.skipIf(!hasBrowser && !isRequired)('visitors', () => {
     await untilAllListen()
     const others = listeners.refusals.filter((refusal) => !refusal.includes(site.router('n3')))
     expect(others).toEqual([])
-    expect(browser.seen?.words).toEqual(['one', 'two', 'three', 'four'])
   })
 })

@@ -1,0 +1,72 @@
+/**
+ * Real nodes that restart or are lost while requests go on: none may fail. When each step happens
+ * is proved in virtual time, in `../takeover.test.ts`.
+ */
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { applyHello, underLoad } from './hello.ts'
+import { sharedSite } from './shared-site.ts'
+import { NODES } from './site.ts'
+
+const site = sharedSite()
+
+beforeAll(async () => {
+  await site.store('hello', '1', "export default { fetch: () => new Response('one') }")
+})
+
+async function running(name: string, options = {}): Promise<void> {
+  onTestFinished(() => site.delete(name))
+  const { exitCode, stderr } = await applyHello(site, name, '1', options)
+  expect(exitCode, stderr).toBe(0)
+  await site.routed(`/${name}/`)
+}
+
+/** Instances with data wait for their node, which a busy machine starts later than a takeover. */
+const WAITING = { data: true }
+
+async function expectSameProcesses(name: string, before: object): Promise<void> {
+  for (const id of NODES) {
+    await site.healthy(name, id)
+    expect(await site.processes(name, id)).toEqual(before)
+  }
+}
+
+test('a node is killed and started again: every instance goes on', { tags: ['ci'] }, async () => {
+  await running('killed', WAITING)
+  const before = await site.processes('killed')
+  await underLoad(site, 'killed', async () => {
+    await site.arena.node('n1').kill()
+    await site.restore()
+  })
+  await expectSameProcesses('killed', before)
+})
+
+test('every instance goes on in a rolling restart of the cluster', async () => {
+  await running('restarted', WAITING)
+  const before = await site.processes('restarted')
+  await underLoad(site, 'restarted', async () => {
+    expect(await site.run(['cluster', 'rolling-restart'])).toMatchObject({ exitCode: 0 })
+  })
+  await expectSameProcesses('restarted', before)
+})
+
+test('what a lost node ran runs elsewhere', { tags: ['ci'] }, async () => {
+  await running('moved')
+  await underLoad(site, 'moved', async (traffic) => {
+    await traffic.leave(`${site.router('n3')}/moved/`)
+    await site.switchOff('n3')
+    await site.movedFrom('n3', 'moved', 3)
+  })
+  await site.restore()
+  await site.routed('/moved/')
+})
+
+test('the whole cluster is switched off and on: it runs what it ran, where it ran', async () => {
+  await running('kept')
+  const places = async () => (await site.instances('kept')).map(({ id, node }) => `${id} ${node}`)
+  const before = await places()
+  await Promise.all(NODES.map((id) => site.switchOff(id)))
+  await site.restore()
+  await site.routed('/kept/')
+  await site.healthy('kept')
+  expect(await places()).toEqual(before)
+})
