@@ -3,6 +3,7 @@ import { appendFileSync, chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BlueprintStatus } from '../../../src/node/index.ts'
+import { listProcesses } from '../../../src/runner/process-table.process.ts'
 import { readRecord } from '../../../src/runner/record.disk.ts'
 import { killRunner } from '../../../src/runner/start.process.ts'
 import { aether, type Ran, writeJar } from '../../cli/fixture.ts'
@@ -147,8 +148,12 @@ export class Site {
   /** As when its machine loses its power: nothing of it is left but what is on its disk. */
   async switchOff(id: string): Promise<void> {
     const node = this.arena.node(id)
+    // A node also starts JVMs of its own, which prepare class data.
+    const pid = node.isRunning ? node.pid : undefined
+    const children = (await listProcesses()).filter(({ parent }) => parent === pid)
     if (node.isRunning) await node.kill()
     await killRunner(node.data)
+    await endChildren(children)
   }
 
   runnerOf(id: string): number {
@@ -176,6 +181,17 @@ export class Site {
   async #get(id: string, path: string): Promise<number | undefined> {
     const answer = await sendRequest(this.router(id) + path).catch(() => undefined)
     return answer?.status
+  }
+}
+
+async function endChildren(children): Promise<void> {
+  for (const { pid, start } of await listProcesses()) {
+    if (!children.some((child) => child.pid === pid && child.start === start)) continue
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch {
+      // It has just ended.
+    }
   }
 }
 
