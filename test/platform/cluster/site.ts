@@ -9,7 +9,7 @@ import { killRunner } from '../../../src/runner/start.process.ts'
 import { aether, type Ran, writeJar } from '../../cli/fixture.ts'
 import { sendRequest } from '../../fixture/cluster.ts'
 import { freePort } from '../../fixture/port.ts'
-import { Arena } from '../../nemesis/arena.ts'
+import { Arena, type ArenaOptions } from '../../nemesis/arena.ts'
 
 export const NODES = ['n1', 'n2', 'n3']
 
@@ -28,8 +28,8 @@ export class Site {
   }
 
   /** Founds the cluster. Leaves no process behind when that fails. */
-  async start(nodes: readonly string[] = NODES): Promise<void> {
-    this.arena = await Arena.open({ seed: 1, founders: nodes })
+  async start(nodes: readonly string[] = NODES, launcher?: ArenaOptions['launcher']): Promise<void> {
+    this.arena = await Arena.open({ seed: 1, founders: nodes, launcher })
     try {
       // So that slices have users of their own, if this user may start programs as others.
       chmodSync(this.directory, 0o755)
