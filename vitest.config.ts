@@ -6,11 +6,14 @@ type Suite = NonNullable<TestProjectInlineConfiguration['test']>
 /** Where `.ci/run` wants the results as JSON, to count them. */
 const report = process.env['AETHER_TEST_REPORT']
 
-/** Each test file and each node is a new process: they share what was compiled. */
+/** Workers and nodes share what one of them has compiled. */
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled')
 
 /** Proofs that take many seconds: simulations, exhaustive models, and nodes as processes. */
 const LONG = 'test/**/*.long.test.ts'
+
+/** Tests that count the memory, timers or objects of their process, and so need their own. */
+const ISOLATED = 'test/**/*.isolated.test.ts'
 
 /** The folders of the suites that need real clients, several nodes or containers. */
 const CLIENTS = 'test/clients'
@@ -19,6 +22,9 @@ const PLATFORM = 'test/platform/cluster'
 const CONTAINERS = 'test/containers'
 
 const MINUTE = 60_000
+
+/** The suites of `npm test`. Many tests wait for a process or a disk, so workers exceed cores. */
+const QUICK: Suite = { testTimeout: MINUTE, maxWorkers: '200%', sequence: { groupOrder: 1 } }
 
 export default defineConfig({
   test: {
@@ -33,14 +39,14 @@ export default defineConfig({
     tags: [{ name: 'ci', description: 'A test outside of `npm test` that `.ci/run` runs too.' }],
     projects: [
       project({
+        ...QUICK,
         name: 'unit',
         include: ['test/**/*.test.ts'],
-        exclude: [LONG, ...[CLIENTS, CLUSTER, PLATFORM, CONTAINERS].map(testsIn)],
-        testTimeout: MINUTE,
-        // Many of these wait for a process or a disk, during which another one can have the core.
-        maxWorkers: '200%',
-        sequence: { groupOrder: 1 },
+        exclude: [LONG, ISOLATED, ...[CLIENTS, CLUSTER, PLATFORM, CONTAINERS].map(testsIn)],
+        // A new process for each file would take longer than most of these tests.
+        isolate: false,
       }),
+      project({ ...QUICK, name: 'isolated', include: [ISOLATED] }),
       project({ name: 'long', include: [LONG], testTimeout: 5 * MINUTE }),
       project({ name: 'clients', include: [testsIn(CLIENTS)], testTimeout: 10 * MINUTE }),
       project({ name: 'cluster', include: [testsIn(CLUSTER)], testTimeout: 5 * MINUTE }),

@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { afterEach } from 'vitest'
 import { ZipFile } from 'yazl'
 import { runCli } from '../../src/cli/program.ts'
 import type { Surroundings } from '../../src/cli/session.ts'
 import { renderListing } from '../../src/maven/listing.ts'
+import { afterEveryTest } from '../fixture/cleanup.ts'
 
 /** One request as it arrived. `bodyBytes` counts what came over the wire, refused or not. */
 type Recorded = {
@@ -38,7 +38,7 @@ export type TestServer = {
 
 const cleanups: (() => void)[] = []
 
-afterEach(() => {
+afterEveryTest.push(() => {
   for (const cleanup of cleanups.splice(0)) cleanup()
 })
 

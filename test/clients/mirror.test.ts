@@ -93,7 +93,9 @@ describe.skipIf(missing !== undefined && !isRequired)('A build in a closed netwo
     },
   )
 
-  it('works with what a recorded one has used, and can clean and install too', async () => {
+  it('works with what a recorded one has used, and can clean and install too', {
+    tags: ['ci'],
+  }, async () => {
     expect(JSON.parse(await mirror(open, ...build))).toMatchObject({ notes: [] })
     // What was fetched once is recorded without the upstream too.
     const switchTo = (flag: string) =>

@@ -82,7 +82,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
     expect(code, output).toBe(0)
   }
 
-  it('builds by the node alone, also when the other server is gone', async () => {
+  it('builds by the node alone, also when the other server is gone', { tags: ['ci'] }, async () => {
     const gone = await Upstream.start()
     onTestFinished(() => gone.close())
     gone.serve(PLUGIN_CACHE)

@@ -51,7 +51,9 @@ async function addEmpty(cluster: ClusterFixture, admin: Admin, id: string) {
   await admin.json('cluster', 'add', id)
 }
 
-test('one survivor of three goes on with all files, refuses the others, and grows', async () => {
+test('one survivor of three goes on with all files, refuses the others, and grows', {
+  tags: ['ci'],
+}, async () => {
   const { cluster, at, files } = await startCluster(3)
   const [n1, n2, n3] = [...cluster.nodes.values()] as [ClusterNode, ClusterNode, ClusterNode]
   expect((await recover(n2, '--others-are-off')).stderr).toContain('another process uses')

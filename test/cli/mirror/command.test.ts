@@ -185,7 +185,8 @@ test('a release that was deleted disappears, and an older part does not bring it
   const path = 'com/acme/bad/1.0/bad-1.0.jar'
   await from.put(`releases/${path}`, 'bad')
   await from.put(`releases/${path.replace('.jar', '.pom')}`, pomOf('com.acme', 'bad', '1.0'))
-  const old = await bundle('site-d', 'com.acme:bad:1.0')
+  // With another artifact of the group inside, no upstream is responsible for the missing one.
+  const old = await bundle('site-d', 'com.acme:bad:1.0', 'com.acme:app:1.0')
   await mirror(closed, 'import', ...old)
   expect((await to.get(`public/${path}`)).status).toBe(200)
   expect((await from.delete('releases/com/acme/bad/1.0')).status).toBe(204)

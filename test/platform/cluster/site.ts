@@ -28,7 +28,10 @@ export class Site {
   }
 
   /** Founds the cluster. Leaves no process behind when that fails. */
-  async start(nodes: readonly string[] = NODES, launcher?: ArenaOptions['launcher']): Promise<void> {
+  async start(
+    nodes: readonly string[] = NODES,
+    launcher?: ArenaOptions['launcher'],
+  ): Promise<void> {
     this.arena = await Arena.open({ seed: 1, founders: nodes, launcher })
     try {
       // So that slices have users of their own, if this user may start programs as others.

@@ -56,7 +56,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Spring Boot with caches',
     return `${answer.status} ${await answer.text()}`
   }
 
-  test('the second call is answered from the cache, whoever answers', async () => {
+  test('the second call is answered from the cache, whoever answers', {
+    tags: ['ci'],
+  }, async () => {
     // The other test ends an instance.
     const states = async () => (await site.status('prices')).instances.map(({ state }) => state)
     await expect.poll(states, { timeout: 300_000 }).toEqual(['healthy', 'healthy'])
