@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 
@@ -24,7 +25,11 @@ const CONTAINERS = 'test/containers'
 const MINUTE = 60_000
 
 /** The suites of `npm test`. Many tests wait for a process or a disk, so workers exceed cores. */
-const QUICK: Suite = { testTimeout: MINUTE, maxWorkers: '200%', sequence: { groupOrder: 1 } }
+const QUICK: Suite = {
+  testTimeout: MINUTE,
+  maxWorkers: 2 * availableParallelism(),
+  sequence: { groupOrder: 1 },
+}
 
 export default defineConfig({
   test: {

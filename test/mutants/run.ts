@@ -66,7 +66,7 @@ const OTHERS = [
   {
     mutants: BLOB_MUTANTS,
     program: undefined,
-    tests: ['blob/blob-replication', 'blob/chunk-intake', 'blob/blob-reader'],
+    tests: ['blob/blob-replication.long', 'blob/chunk-intake', 'blob/blob-reader'],
   },
   {
     mutants: REMOVAL_MUTANTS,

@@ -18,6 +18,8 @@ export type ArenaOptions = {
   readonly directory?: string
   /** Gives the last founder a small disk of its own, if this user may. */
   readonly withSmallDisk?: boolean
+  /** As `ClusterOptions.host`. */
+  readonly host?: string
   /** As `ClusterOptions.launcher`. */
   readonly launcher?: (node: string) => string
 }
@@ -47,7 +49,7 @@ export class Arena {
     const { seed, founders, directory = tmpdir(), withSmallDisk = false, launcher } = options
     const own = mkdtempSync(join(directory, 'aether-arena-'))
     let cluster: ClusterFixture | undefined
-    const host = await loopbackAddress()
+    const host = options.host ?? (await loopbackAddress())
     const proxy = new FaultProxy({
       seed,
       host,

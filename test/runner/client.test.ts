@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { Level } from 'level'
-import { expect, test } from 'vitest'
+import { aroundEach, expect, test } from 'vitest'
 import type { Identity } from '../../src/runner/family.ts'
 import type { InstanceSpec, LogLine } from '../../src/runner/index.ts'
 import { readLog } from '../../src/runner/log-file.disk.ts'
@@ -19,7 +19,10 @@ import {
   isRunning,
   SERVER,
   script,
+  withCleanups,
 } from './fixture.ts'
+
+aroundEach(withCleanups)
 
 test.concurrent('runs what is in the list on a port of its own, and ends it when it is gone from there', async () => {
   const { runner, until, seen } = await connectNode()

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { aroundEach, expect, vi } from 'vitest'
+import { expect, vi } from 'vitest'
 import { Runner, type RunnerOptions } from '../../src/runner/client.driver.ts'
 import type { InstanceSpec, InstanceStatus } from '../../src/runner/index.ts'
 import { readLog } from '../../src/runner/log-file.disk.ts'
@@ -23,14 +23,15 @@ export type TestNode = {
 /** What the current test has to undo. Vitest's own list is wrong for tests that run side by side. */
 const cleanups = new AsyncLocalStorage<(() => unknown)[]>()
 
-aroundEach(async (runTest) => {
+/** For `aroundEach` in each file that uses `afterThisTest`, `dataDirectory` or `connectNode`. */
+export async function withCleanups(runTest: () => Promise<void>): Promise<void> {
   const own: (() => unknown)[] = []
   try {
     await cleanups.run(own, runTest)
   } finally {
     for (const cleanup of own.toReversed()) await cleanup()
   }
-})
+}
 
 export function afterThisTest(cleanup: () => unknown): void {
   cleanups.getStore().push(cleanup)

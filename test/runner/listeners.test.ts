@@ -1,10 +1,12 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { expect, test } from 'vitest'
+import { aroundEach, expect, test } from 'vitest'
 import type { InstanceSpec } from '../../src/runner/index.ts'
 import { sendRequest } from '../fixture/cluster.ts'
 import { freePort } from '../fixture/port.ts'
-import { connectNode, script } from './fixture.ts'
+import { connectNode, script, withCleanups } from './fixture.ts'
+
+aroundEach(withCleanups)
 
 /** Answers with its name on the socket that it was given; whoever has come before it is told to end still gets an answer. */
 const PROGRAM = `

@@ -7,10 +7,12 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { aroundEach, expect, test } from 'vitest'
 import { withPorts } from '../../src/runner/placeholders.ts'
 import { PortDiagnosis } from '../../src/runner/port-diagnosis.ts'
-import { connectNode, SERVER, script } from './fixture.ts'
+import { connectNode, SERVER, script, withCleanups } from './fixture.ts'
+
+aroundEach(withCleanups)
 
 const PORTS = { port: 20_001, named: { admin: 20_002 } }
 

@@ -1,7 +1,9 @@
 /** When instances yield to their node, as the kernel has it. */
 import { existsSync, readFileSync } from 'node:fs'
-import { expect, test } from 'vitest'
-import { connectNode, SERVER, script } from './fixture.ts'
+import { aroundEach, expect, test } from 'vitest'
+import { connectNode, SERVER, script, withCleanups } from './fixture.ts'
+
+aroundEach(withCleanups)
 
 /** Keeps all cores busy between two signals. */
 const HOG = `const { Worker } = require('worker_threads')

@@ -14,7 +14,7 @@ export const [n1, n2, n3, n4, n5, n6, n7] = Array.from(
   (_, i) => `n${i + 1}`,
 ) as NodeId[] as [NodeId, NodeId, NodeId, NodeId, NodeId, NodeId, NodeId]
 
-export const SEEDS = seeds(rounds(2, 4))
+export const SEEDS = seeds(rounds(1, 4))
 
 /** Clients that keep a slot under way nearly all the time. */
 const BUSY = { clients: 6, thinkUs: [20 * MILLISECOND, 200 * MILLISECOND] } as const

@@ -14,6 +14,7 @@ import {
   n4,
   n5,
   onSeeds,
+  SEEDS,
 } from './fixture.ts'
 import { encodeCommand } from './register.ts'
 import type { Stage } from './stage.ts'
@@ -162,8 +163,8 @@ test('14: votes before states before proposals, and decisions of slots to come, 
     expect(play.cluster.network.counts.reordered).toBeGreaterThan(500)
     play.close()
   })
-  expect(overtaken).toBeGreaterThan(50)
-  expect(ahead).toBeGreaterThan(10)
+  expect(overtaken).toBeGreaterThan(25 * SEEDS.length)
+  expect(ahead).toBeGreaterThan(5 * SEEDS.length)
 })
 
 for (const loss of [0.1, 0.5])

@@ -22,7 +22,7 @@ export type Trial = {
 export async function trial(
   founders: readonly string[],
   scenario: (trial: Trial) => Promise<void>,
-  options: Pick<ArenaOptions, 'launcher'> = {},
+  options: Pick<ArenaOptions, 'launcher' | 'host'> = {},
 ): Promise<void> {
   const arena = await Arena.open({ ...options, seed: SEED, founders })
   const workload = new Workload({

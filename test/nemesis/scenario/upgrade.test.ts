@@ -86,5 +86,7 @@ test('a rolling restart into this version may stop half-way and go back, and los
     expect(faults).toEqual([])
     expect(files).toBeGreaterThan(100)
   }
-  await trial(NODES, scenario, { launcher: (id) => join(directory, id, 'bin/aether.mjs') })
+  const launcher = (id: string) => join(directory, id, 'bin/aether.mjs')
+  // The released version takes no other loopback address for its own.
+  await trial(NODES, scenario, { launcher, host: '127.0.0.1' })
 })

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 /** What clients are told when another server fails them, as the table in docs/remotes.md has it. */
 import { writeFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'

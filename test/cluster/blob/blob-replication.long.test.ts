@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Digest, NodeId } from '../../../src/base/ids.ts'
 import type { BlobReplication } from '../../../src/cluster/blob/blob-replication.driver.ts'

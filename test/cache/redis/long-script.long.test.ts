@@ -1,3 +1,4 @@
+/** @module-tag ci */
 /** A script runs to its end, or is stopped at a limit and undone. */
 import { Queue } from 'bullmq'
 import fc from 'fast-check'

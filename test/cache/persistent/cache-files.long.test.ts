@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +13,7 @@ import type { CacheJournal } from '../../../src/cache/persistent/journal.disk.ts
 import { replay } from '../../../src/cache/persistent/saved-cache.ts'
 import type { CacheSettings } from '../../../src/cache/settings.ts'
 import { cacheEngineConformance, span } from '../../conformance/cache-engine.ts'
-import { SEED } from '../../fixture/seed.ts'
+import { rounds, SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 
 const SETTINGS: CacheSettings = { eviction: 'lru', engine: 'persistent' }
@@ -167,8 +168,15 @@ test('a file stays in proportion to its cache, and is complete at every moment',
   const entry = () => cache.engine.peek(list)
   for (let at = 0; at < 2_000; at++)
     cache.putItem(list, entry(), span(`${at}`), span('x'.repeat(1_000)))
-  let largest = 0
-  for (let round = 0; largest < 2 || sizeOf().length > 1; round++) {
+  const expectComplete = async () => {
+    const expected = contentOf(cache)
+    const { cache: restored, files } = successorOf(directory)
+    expect(contentOf(restored)).toEqual(expected)
+    await files.close()
+  }
+  // The replacement ends with a sync, which takes as long as the disk likes: the rounds are counted.
+  let roundsWithTwoFiles = 0
+  for (let round = 0; roundsWithTwoFiles < rounds(3, 6); round++) {
     for (let at = 0; at < 200; at++) {
       cache.put(span(`new ${at}`), span(`${round} `.repeat(2_000)), 0, 0)
     }
@@ -178,13 +186,11 @@ test('a file stays in proportion to its cache, and is complete at every moment',
         cache.putItem(list, entry(), item, span(`${round}`))
     }
     await sleep(5)
-    largest = Math.max(largest, sizeOf().length)
-    if (round % 10 !== 0 && largest < 2) continue
-    const expected = contentOf(cache)
-    const { cache: restored, files } = successorOf(directory)
-    expect(contentOf(restored)).toEqual(expected)
-    await files.close()
+    if (roundsWithTwoFiles > 0 || sizeOf().length > 1) roundsWithTwoFiles++
+    if (round % 20 === 0 || roundsWithTwoFiles > 0) await expectComplete()
   }
+  await expect.poll(sizeOf).toHaveLength(1)
+  await expectComplete()
   expect(Math.max(...sizeOf())).toBeLessThan(16 * 1_024 ** 2)
 })
 

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, expect, test } from 'vitest'
 import { proofOf } from '../../../src/cache/redis/index.ts'

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { hash, randomBytes } from 'node:crypto'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
