@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'
 import { SEED } from '../../fixture/seed.ts'
+import { useVirtualTime } from '../../fixture/virtual-time.ts'
 import { Random } from '../../sim/random.ts'
 import { eventually, HostWorld } from './host-world.ts'
 
@@ -12,6 +13,7 @@ const CLIENTS = 6
 const PATIENCE_MS = 10_000
 
 test(`what is answered stays while nodes die, links are cut and frames are lost (SEED=${SEED})`, async () => {
+  useVirtualTime()
   const random = new Random(SEED)
   const world = await HostWorld.start(ROWS, { seed: SEED })
   world.network.delayMs = 3

@@ -11,7 +11,7 @@ const MIB = 1_024 * 1_024
 /** What is free on a disk that is full, on one that was and has hardly any room, and on one that has some. */
 const [FULL, HARDLY_ANY, ROOM] = [300 * MIB, 450 * MIB, 1_000 * MIB]
 
-/** So many histories a scenario; `SEED=n` runs that one. */
+/** So many histories a scenario, from `SEED` on. */
 const SEEDS = rounds(1, 3)
 
 /** What happens in a world, and to `victim`, any of its nodes. */
