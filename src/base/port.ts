@@ -203,6 +203,13 @@ export interface BlobStore {
     begun?: (blob: PartialBlob) => void,
   ): Promise<Result<StoredBlob, PutRefusal>>
   /**
+   * A further reference to a blob that exists, without its bytes: as durable as one from `put`,
+   * and released in the same way. `missing` once the last reference was released.
+   */
+  retain(
+    digest: Digest,
+  ): Promise<Result<StoredBlob, Missing | Unavailable | OutcomeUnknown | NoSpace>>
+  /**
    * Releases a reference. The blob is deleted with its last reference, and its space is freed a while later. May be repeated;
    * after a refusal the store retries by itself, for as long as it runs. A caller that stores references durably must delete its
    * copy durably before it releases one.

@@ -193,6 +193,24 @@ export function blobStoreConformance(open: () => Promise<BlobStore>): void {
     }
   })
 
+  test('retain gives a reference that keeps the blob by itself', async () => {
+    const store = await open()
+    for (const size of [1_000, 200_000]) {
+      const { bytes, digest, sha1 } = blobOf(size, size)
+      expect(await store.retain(digest)).toEqual({ ok: false, error: { kind: 'missing' } })
+      const first = (await store.put(inPieces(bytes, 90_000))).value
+      const retained = await Promise.all([store.retain(digest), store.retain(digest)])
+      const [second, third] = retained.map(({ value }) => value)
+      expect(second).toEqual({ digest, sha1, sizeBytes: size, reference: expect.any(String) })
+      expect(new Set([first, second, third].map(({ reference }) => reference)).size).toBe(3)
+      await store.release(digest, first.reference)
+      await store.release(digest, second.reference)
+      expect((await readAll(store, digest)).equals(bytes)).toBe(true)
+      await store.release(digest, third.reference)
+      expect(await store.retain(digest)).toEqual({ ok: false, error: { kind: 'missing' } })
+    }
+  })
+
   test('many reads at a time do not disturb each other', async () => {
     const store = await open()
     const blobs = [5 * MIB, 5 * MIB + 1, 200_000, 70_000].map((size) => blobOf(size, size))

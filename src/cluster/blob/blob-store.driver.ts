@@ -66,7 +66,7 @@ export interface BlobTransfer {
     bytes: AsyncIterable<Uint8Array>,
   ): Promise<Result<StoredBlob, PutRefusal>>
   /** Adds references if the blob exists, and resolves with whether it does. Idempotent. */
-  retain(
+  addReferences(
     digest: Digest,
     references: readonly BlobReference[],
   ): Promise<Result<boolean, ManifestRefusal>>
@@ -118,7 +118,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation = {},
     begun?: (blob: PartialBlob) => void,
-    reference = randomBytes(16).toString('hex') as BlobReference,
+    reference = newReference(),
   ): Promise<Result<StoredBlob, PutRefusal>> {
     if (this.#openUploads >= UPLOADS_OPEN_MAX) {
       return err({ kind: 'unavailable', reason: `${UPLOADS_OPEN_MAX} uploads are open` })
@@ -139,6 +139,15 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     } finally {
       this.#openUploads--
     }
+  }
+
+  async retain(digest: Digest): Promise<Result<StoredBlob, Missing | ManifestRefusal>> {
+    const blob = await this.stat(digest)
+    if (!blob.ok) return blob
+    const reference = newReference()
+    const exists = await this.#manifests.retain(digest, [reference])
+    if (!exists.ok) return exists
+    return exists.value ? ok({ ...blob.value, reference }) : err({ kind: 'missing' })
   }
 
   release(
@@ -204,7 +213,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     return this.put(bytes, { digest }, undefined, reference)
   }
 
-  retain(
+  addReferences(
     digest: Digest,
     references: readonly BlobReference[],
   ): Promise<Result<boolean, ManifestRefusal>> {
@@ -299,6 +308,10 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     memory.set(bytes)
     this.#cache.admit(digest, memory)
   }
+}
+
+function newReference(): BlobReference {
+  return randomBytes(16).toString('hex') as BlobReference
 }
 
 /** Copies as many bytes as `memory` takes, and closes the reader. */

@@ -63,7 +63,7 @@ export class ClusterTarget implements RestoreTarget {
     await this.#requireRunning(backup)
     const missing: Digest[] = []
     await concurrently(blobs, WRITES_AT_ONCE, async ({ digest, references }) => {
-      const exists = unwrap(await this.#parts.transfer.blobs.retain(digest, references))
+      const exists = unwrap(await this.#parts.transfer.blobs.addReferences(digest, references))
       if (!exists) missing.push(digest)
     })
     return missing
