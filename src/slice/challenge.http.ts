@@ -1,4 +1,4 @@
-import type { Principal } from './context.ts'
+import type { Principal } from './principal.ts'
 import type { Problem } from './problem.ts'
 
 /** RFC 7617; Maven sends its credentials only after it has been asked for them. */

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '../base/clock.ts'
 import type { RequestId } from '../base/ids.ts'
 import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
+import type { Principal } from './principal.ts'
 import type { Problem } from './problem.ts'
 import type { Remotes } from './remotes.ts'
 
@@ -79,20 +80,4 @@ export type Exchange = {
    * been sent before.
    */
   refuse(problem: Problem, headers?: Readonly<Record<string, string>>): void
-}
-
-export type Action = 'read' | 'deploy' | 'delete' | 'administer'
-
-/** The authenticated sender of a request. The handler decides with `may`. */
-export type Principal = {
-  /** A token's name, or `anonymous`. Never the token. */
-  readonly name: string
-  readonly isAnonymous: boolean
-  may(action: Action): boolean
-  /** The one blueprint that it may update; administrators may apply any. */
-  readonly releases?: string | undefined
-  /** The closed site for which the files that it asks for are noted, if any. */
-  readonly records?: string | undefined
-  /** The blueprint or service whose instance it is, if any. */
-  readonly instanceOf?: string | undefined
 }

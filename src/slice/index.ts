@@ -1,11 +1,9 @@
 export type {
-  Action,
   Exchange,
   HttpHandler,
   HttpMounts,
   Log,
   Metrics,
-  Principal,
   SliceContext,
 } from './context.ts'
 export {
@@ -25,6 +23,17 @@ export {
   SERVICE_GROUP,
   type SliceManifest,
 } from './manifest.ts'
+export {
+  ACTIONS,
+  type Action,
+  createPrincipal,
+  intersect,
+  maySomewhere,
+  type Permission,
+  PermissionIndex,
+  type Principal,
+  type Target,
+} from './principal.ts'
 export type { Problem } from './problem.ts'
 export type { Remote, RemoteAnswer, RemoteFailure, Remotes } from './remotes.ts'
 export { boolean, integer } from './setting-types.ts'

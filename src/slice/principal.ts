@@ -1,0 +1,108 @@
+/** Who sends a request, and the one rule that decides what they may do. */
+
+/** Each action includes those before it. */
+export const ACTIONS = ['read', 'deploy', 'delete', 'administer'] as const
+
+export type Action = (typeof ACTIONS)[number]
+
+/** A part of the stored artifacts. An absent field means all repositories, or all groups. */
+export type Target = {
+  /** A hosted or a proxy repository. A group repository is decided for each of its members. */
+  readonly repository?: string | undefined
+  /** With all groups below it. */
+  readonly groupId?: string | undefined
+}
+
+/** Permissions only add: there is no way to deny something. */
+export type Permission = Target & { readonly action: Action }
+
+/** The authenticated sender of a request. The handler decides with `may`. */
+export type Principal = {
+  /** A token's name, `user:<name>`, `trust:<rule>` or `anonymous`. Never the token. */
+  readonly name: string
+  readonly isAnonymous: boolean
+  /**
+   * Whether the action is allowed on all of `target`, which is everything by default. Code that
+   * knows nothing of targets therefore refuses a principal whose rights are limited.
+   */
+  may(action: Action, target?: Target): boolean
+  /** What `may` decides by. Absent on nodes of 0.2.0, where every right is on everything. */
+  readonly permissions?: readonly Permission[] | undefined
+  /** The one blueprint that it may update; administrators may apply any. */
+  readonly releases?: string | undefined
+  /** The closed site for which the files that it asks for are noted, if any. */
+  readonly records?: string | undefined
+  /** The blueprint or service whose instance it is, if any. */
+  readonly instanceOf?: string | undefined
+}
+
+/** Adds `may` to the plain data of a principal, which can be sent as JSON. */
+export function createPrincipal(data: Omit<Principal, 'may'>): Principal {
+  const index = new PermissionIndex(data.permissions ?? [])
+  return { ...data, may: (action, target) => index.find(action, target) !== undefined }
+}
+
+/** Whether the action is allowed on any part of `target`. Takes time for each permission. */
+export function maySomewhere(principal: Principal, action: Action, target: Target = {}): boolean {
+  const wanted = { ...target, action }
+  const isPart = (permission: Permission) => intersect(permission, wanted)?.action === action
+  return principal.may(action, target) || principal.permissions?.some(isPart) === true
+}
+
+/** What both permissions allow; undefined when they have nothing in common. */
+export function intersect(a: Permission, b: Permission): Permission | undefined {
+  const repository = a.repository ?? b.repository
+  if (b.repository !== undefined && b.repository !== repository) return undefined
+  const [outer, inner] = isWithin(b.groupId, a.groupId) ? [a, b] : [b, a]
+  if (!isWithin(inner.groupId, outer.groupId)) return undefined
+  const action = includes(a.action, b.action) ? b.action : a.action
+  return { action, repository, groupId: inner.groupId }
+}
+
+/** Finds the permission that allows an action, in a time that is independent of their number. */
+export class PermissionIndex<P extends Permission> {
+  /** The strongest permission by repository and groupId. The key undefined means all. */
+  readonly #strongest = new Map<string | undefined, Map<string | undefined, P>>()
+
+  constructor(permissions: readonly P[]) {
+    for (const permission of permissions) {
+      const { action, repository, groupId } = permission
+      const byGroup = this.#strongest.get(repository) ?? new Map<string | undefined, P>()
+      this.#strongest.set(repository, byGroup)
+      const known = byGroup.get(groupId)
+      if (known === undefined || !includes(known.action, action)) byGroup.set(groupId, permission)
+    }
+  }
+
+  /** A permission that allows the action on all of `target`; undefined when there is none. */
+  find(action: Action, target?: Target): P | undefined {
+    const everywhere = this.#findIn(undefined, action, target?.groupId)
+    if (everywhere !== undefined || target?.repository === undefined) return everywhere
+    return this.#findIn(target.repository, action, target.groupId)
+  }
+
+  #findIn(repository: string | undefined, action: Action, groupId?: string): P | undefined {
+    const byGroup = this.#strongest.get(repository)
+    if (byGroup === undefined) return undefined
+    for (let group = groupId; ; group = parentGroup(group)) {
+      const permission = byGroup.get(group)
+      if (permission !== undefined && includes(permission.action, action)) return permission
+      if (group === undefined) return undefined
+    }
+  }
+}
+
+function includes(held: Action, wanted: Action): boolean {
+  const rank = ACTIONS.indexOf(wanted)
+  return rank >= 0 && ACTIONS.indexOf(held) >= rank
+}
+
+/** By whole segments: `com.acmeevil` is not within `com.acme`. */
+function isWithin(groupId: string | undefined, outer: string | undefined): boolean {
+  return outer === undefined || groupId === outer || groupId?.startsWith(`${outer}.`) === true
+}
+
+function parentGroup(groupId: string): string | undefined {
+  const dot = groupId.lastIndexOf('.')
+  return dot < 0 ? undefined : groupId.slice(0, dot)
+}
