@@ -8,18 +8,22 @@ import { AetherError } from '../base/fault.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Slice } from './definition.ts'
 import { MANIFEST_PATH, parseManifest, type SliceManifest } from './manifest.ts'
+import { DESCRIPTOR_PATH, parseDescriptor, type ServiceDescriptor } from './service/index.ts'
 
 /** A slice jar: its manifest, the digest of the whole file, and the source of its module. */
 export type SliceJar = {
   readonly manifest: SliceManifest
   readonly digest: string
   readonly module: Uint8Array
+  /** Undefined when the jar has none. */
+  readonly descriptor: ServiceDescriptor | undefined
 }
 
 export type JarRefusal = { readonly kind: 'not-a-slice' | 'malformed'; readonly detail: string }
 
 /** A manifest is a few lines; a bundled service is some hundred kilobytes. Larger entries are bombs, not slices. */
 const MANIFEST_BYTES_MAX = 64 * 1_024
+const DESCRIPTOR_BYTES_MAX = 256 * 1_024
 const MODULE_BYTES_MAX = 16 * 1_024 * 1_024
 const ENTRIES_MAX = 10_000
 
@@ -40,8 +44,11 @@ export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRe
     if (module.length === 0) {
       return err({ kind: 'malformed', detail: `Slice-Main names ${main}, which the jar lacks` })
     }
+    const entry = entries.get(DESCRIPTOR_PATH)
+    const descriptor = entry && parseDescriptor(await readEntry(zip, entry, DESCRIPTOR_BYTES_MAX))
+    if (descriptor?.ok === false) return err({ kind: 'malformed', detail: descriptor.error.detail })
     const digest = createHash('sha256').update(bytes).digest('hex')
-    return ok({ manifest: manifest.value, digest, module })
+    return ok({ manifest: manifest.value, digest, module, descriptor: descriptor?.value })
   } catch (cause) {
     return err({ kind: 'malformed', detail: (cause as Error).message })
   }

@@ -1,0 +1,127 @@
+/** What a node and the process of a service tell each other while it runs. All of it is JSON. */
+import type { Placement } from './placement.ts'
+import type { SettingValues } from './settings.ts'
+
+/** What the process finds in the variable `AETHER_SERVICE`. It restarts when this changes. */
+export type ServiceEnvironment = {
+  /** The name of its node. */
+  readonly node: string
+  /** Whether the node serves only its own machine. */
+  readonly isLocal: boolean
+  /** The name or address under which other machines reach its public listeners. */
+  readonly host: string
+  readonly listeners: Readonly<Record<string, BoundListener>>
+}
+
+export type BoundListener = {
+  /** Each is an argument for `server.listen`. */
+  readonly bind: readonly (
+    | { readonly host: string; readonly port: number }
+    | { readonly fd: number }
+  )[]
+  /** Of a fixed listener. */
+  readonly port?: number | undefined
+  /** `host:port` of a fixed listener for the processes of other nodes, if there are any. */
+  readonly address?: string | undefined
+}
+
+/** The cluster as a service sees it. The node sends all of it again after each change. */
+export type ServiceView = {
+  /** The name of this node. */
+  readonly self: string
+  /** There never is another node. */
+  readonly isAlone: boolean
+  readonly members: readonly ServiceMember[]
+  /** Known to the processes of this service alone. */
+  readonly peerSecret: string
+  /** The settings with `reload`. Those of the type `certificates` are lists of `Certificate`. */
+  readonly settings: SettingValues
+  /** The blueprints that require the service, by name. */
+  readonly blueprints: Readonly<Record<string, ServiceClient>>
+  /** With `subscribe = ["tokens"]`. */
+  readonly tokens?: readonly ServiceToken[] | undefined
+  /** With `placement = true`, in a cluster, once it has been committed. */
+  readonly placement?: Placement | undefined
+  /** With `subscribe = ["routes"]`. */
+  readonly routes?: object | undefined
+  /** With `subscribe = ["tls"]`: what the node uses between nodes and for its own clients. */
+  readonly tls?: NodeTls | undefined
+}
+
+/** PEM texts. */
+export type NodeTls = {
+  readonly cluster?: (KeyPair & { readonly authority: string }) | undefined
+  readonly http?: KeyPair | undefined
+}
+
+export type KeyPair = { readonly certificate: string; readonly key: string }
+
+export type ServiceMember = {
+  readonly node: string
+  readonly zone?: string | undefined
+  readonly isUp: boolean
+  /** What the process on that node has reported last. */
+  readonly status?: ServiceStatus | undefined
+}
+
+/** A blueprint that requires the service. */
+export type ServiceClient = {
+  /** Of `{token}` in its variables, in hex. */
+  readonly tokenSha256: string
+  /** `{secret}` in its variables, for protocols that sign with a shared key. */
+  readonly secret: string
+  /** What the blueprint sets for this service. */
+  readonly settings: SettingValues
+}
+
+/** A token of an administrator, or one that releases a blueprint. */
+export type ServiceToken = {
+  /** In hex; the token itself is stored nowhere. */
+  readonly sha256: string
+  readonly name: string
+  /** The blueprint to which it is bound; undefined for an administrator's. */
+  readonly blueprint?: string | undefined
+}
+
+/** What a process tells the processes of other nodes, and the placement. */
+export type ServiceStatus = {
+  /** `host:port` at which they reach it. */
+  readonly address?: string | undefined
+  /** Random for each start. Only a process with one is placed. */
+  readonly boot?: string | undefined
+  /** The latest epoch for which all that it owns is complete on the other nodes of its rows. */
+  readonly settled?: number | undefined
+  /** The nodes whose processes it reaches. */
+  readonly reached?: readonly string[] | undefined
+  /** Abilities that older versions of the service lack; see `Placement.features`. */
+  readonly features?: readonly string[] | undefined
+}
+
+/** What a process tells its node. A part that is left out stays as it was. */
+export type ServiceReport = {
+  readonly status?: ServiceStatus | undefined
+  /** From a service that subscribes to the routes and serves them. */
+  readonly routing?: RoutingStatus | undefined
+}
+
+export type RoutingStatus = {
+  /** Where clients and the processes of other nodes reach it. */
+  readonly url: string
+  /** Of the routes that it uses. */
+  readonly version: string
+  /** The instances that have requests under way; one that leaves waits for them. */
+  readonly busy: readonly string[]
+}
+
+/** A certificate with its key, as the node has read them from their files. */
+export type Certificate = {
+  /** The hosts that it is for, in lower case; `*.shop.example` stands for one more label. */
+  readonly names: readonly string[]
+  /** Of its key: clients choose between certificates of different kinds. */
+  readonly kind: string
+  readonly untilMs: number
+  /** PEM: the certificate itself, then those that lead to its authority. */
+  readonly chain: string
+  /** PEM, without a passphrase. */
+  readonly key: string
+}

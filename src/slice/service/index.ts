@@ -1,0 +1,25 @@
+export {
+  DESCRIPTOR_PATH,
+  fillTemplate,
+  type Listener,
+  parseDescriptor,
+  type ServiceDescriptor,
+} from './descriptor.ts'
+export type {
+  BoundListener,
+  Certificate,
+  RoutingStatus,
+  ServiceEnvironment,
+  ServiceReport,
+  ServiceStatus,
+  ServiceToken,
+  ServiceView,
+} from './feed.ts'
+export { HOLDERS_MAX, type PlacedProcess, type Placement } from './placement.ts'
+export {
+  isGiven,
+  isReloaded,
+  PORT_MAX,
+  type SettingValues,
+  schemaOfSettings,
+} from './settings.ts'

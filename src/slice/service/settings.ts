@@ -1,0 +1,117 @@
+/** The settings that a service declares, and the schema that checks what operators give. */
+import * as z from 'zod/mini'
+import { parseBytes, parseDuration } from '../../base/quantity.ts'
+import { boolean, integer } from '../setting-types.ts'
+
+const Amount = z.union([z.number(), z.string()], { error: 'must be a number or an amount' })
+
+/** One setting, as a descriptor declares it. */
+export const Setting = z.strictObject({
+  type: z.enum([
+    'string',
+    'boolean',
+    'integer',
+    'bytes',
+    'duration',
+    'port',
+    'networks',
+    'certificates',
+  ]),
+  description: z.optional(z.string()),
+  default: z.optional(z.unknown()),
+  /** Bounds of an integer, of bytes or of a duration. */
+  min: z.optional(Amount),
+  max: z.optional(Amount),
+  /** It reaches the process through the feed, so a change restarts nothing. */
+  reload: z.optional(z.boolean()),
+})
+
+export type Setting = z.output<typeof Setting>
+
+/** By name in camelCase. */
+export type DeclaredSettings = Readonly<Record<string, Setting>>
+
+/** Checked values by name in camelCase: bytes and milliseconds as numbers, defaults filled in. */
+export type SettingValues = Readonly<Record<string, unknown>>
+
+/** The schema of a table of these settings. */
+export function schemaOfSettings(declared: DeclaredSettings) {
+  const shape = Object.entries(declared).map(([name, setting]) => {
+    const schema = schemaOfValue(setting)
+    const fallback = setting.default ?? (isList(setting) ? [] : undefined)
+    return [name, fallback === undefined ? z.optional(schema) : z.prefault(schema, fallback)]
+  })
+  return z.strictObject(Object.fromEntries(shape)) as z.ZodMiniType<SettingValues>
+}
+
+/** Whether the process gets the setting through the feed instead of at its start. */
+export function isReloaded({ type, reload = false }: Setting): boolean {
+  return reload || type === 'certificates'
+}
+
+/** Whether a checked value is there. An empty list is not. */
+export function isGiven(value: unknown): boolean {
+  return Array.isArray(value) ? value.length > 0 : value !== undefined
+}
+
+export function schemaOfValue(setting: Setting): z.ZodMiniType {
+  switch (setting.type) {
+    case 'string':
+      return z.string()
+    case 'boolean':
+      return boolean()
+    case 'integer':
+      return integer(Number(setting.min ?? 0), Number(setting.max ?? Number.MAX_SAFE_INTEGER))
+    case 'port':
+      return integer(1, PORT_MAX)
+    case 'bytes':
+      return quantity(setting, parseBytes, 'an amount of memory', '64MB')
+    case 'duration':
+      return quantity(setting, parseDuration, 'a duration', '10m')
+    case 'networks':
+      return oneOrMore(z.string().check(z.refine(isNetwork, NETWORK_RULE)))
+    case 'certificates':
+      return oneOrMore(z.string().check(z.minLength(1)))
+  }
+}
+
+function isList({ type }: Setting): boolean {
+  return type === 'networks' || type === 'certificates'
+}
+
+function quantity(
+  { min, max }: Setting,
+  parse: (given: string | number) => number | undefined,
+  what: string,
+  example: string,
+) {
+  const from = min === undefined ? '' : ` from ${JSON.stringify(min)}`
+  const to = max === undefined ? '' : `${from === '' ? ' up' : ''} to ${JSON.stringify(max)}`
+  const error = `must be ${what}${from + to || ` such as "${example}"`}`
+  const least = parse(min ?? '') ?? 0
+  const most = parse(max ?? '') ?? Number.POSITIVE_INFINITY
+  const isValid = (given: string | number) => {
+    const amount = parse(given)
+    return amount !== undefined && amount >= least && amount <= most
+  }
+  const given = z.union([z.string(), z.number()], { error }).check(z.refine(isValid, error))
+  return z.pipe(given, z.transform(parse))
+}
+
+/** A list of one needs no brackets. */
+function oneOrMore(each: z.ZodMiniType<string, string>) {
+  const single = z.pipe(
+    z.string(),
+    z.transform((one) => [one]),
+  )
+  return z.pipe(z.union([z.array(z.string()), single], { error: LIST_RULE }), z.array(each))
+}
+
+function isNetwork(text: string): boolean {
+  return [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((it) => z.safeParse(it, text).success)
+}
+
+export const PORT_MAX = 65_535
+
+const LIST_RULE = 'must be text in quotes, or a list like ["a", "b"]'
+const NETWORK_RULE = 'must be an address or a network such as 10.0.0.0/8'
