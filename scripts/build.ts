@@ -11,7 +11,7 @@ import { basename, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build } from 'esbuild'
 import { UNBUNDLED } from '../src/cli/own-package.ts'
-import { packJar } from '../src/cli/slice/jar.ts'
+import { packJar } from '../src/cli/commands/slice/jar.ts'
 import { formatManifest, MANIFEST_PATH, SERVICE_GROUP } from '../src/slice/index.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))

@@ -1,5 +1,5 @@
 import type { Fare, Instance, Wanted } from './instance.ts'
-import type { Room } from './room.ts'
+import type { Room } from './placer.ts'
 
 /** The state on which the next step of a slice is decided. */
 export type Situation = {

@@ -1,6 +1,6 @@
 import { type CacheReport, named, reportOf } from './administration.ts'
 import type { Caches } from './caches.ts'
-import type { Group } from './cluster/group.driver.ts'
+import type { Group } from './replication/group.driver.ts'
 
 /** The caches of all nodes for administrators. */
 export class Administration {

@@ -1,6 +1,6 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import type { Guard } from './script/index.ts'
+import type { Guard } from './lua/index.ts'
 
 export type ScriptLimits = {
   /** Time of the processor, so that a busy machine stops no script that a quiet one would finish. */

@@ -1,20 +1,20 @@
 import { Command, CommanderError } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { defineBackup } from './backup/command.ts'
-import { definePlatform } from './blueprint.ts'
-import { defineCache } from './cache.ts'
-import { defineCluster } from './cluster/command.ts'
-import type { DeployFlags } from './deploy.ts'
-import { badUsage, exitCodeOf, type Failure } from './failure.ts'
-import { keptToken } from './kept-tokens.ts'
-import { defineMirror } from './mirror/command.ts'
-import { numberFlag } from './number-flag.ts'
-import { defineRepo } from './repo.ts'
-import { defineRoute } from './route.ts'
-import type { Outcome, Report, Session, StartFlags, Surroundings } from './session.ts'
-import { defineSliceCommands } from './slice/command.ts'
-import { defineToken } from './token.ts'
+import { defineBackup } from './commands/backup/command.ts'
+import { definePlatform } from './commands/blueprint/blueprint.ts'
+import { defineCache } from './commands/cache/cache.ts'
+import { defineCluster } from './commands/cluster/command.ts'
+import type { DeployFlags } from './commands/deploy/deploy.ts'
+import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
+import { keptToken } from './client/kept-tokens.ts'
+import { defineMirror } from './commands/mirror/command.ts'
+import { numberFlag } from './input/number-flag.ts'
+import { defineRepo } from './commands/repo/repo.ts'
+import { defineRoute } from './commands/route/route.ts'
+import type { Outcome, Report, Session, StartFlags, Surroundings } from './client/session.ts'
+import { defineSliceCommands } from './commands/slice/command.ts'
+import { defineToken } from './commands/token/token.ts'
 
 /**
  * Runs one command line and returns its exit code. With `--json` stdout gets one JSON document with the result or the error.
@@ -80,7 +80,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
   }
   defineStartAndStop(program, surroundings, { exit, finish })
   defineCluster(program, run, async (flags) => {
-    const { clusterStart } = await import('./cluster/start.ts')
+    const { clusterStart } = await import('./commands/cluster/start.ts')
     const run = await clusterStart(flags, isJson(), surroundings)
     if (run.ok) exit(run.value)
     else finish(run)
@@ -128,7 +128,7 @@ function defineStartAndStop(
       'replace the lost token of the administrator and print the new one',
     )
     .action(async (flags: StartFlags) => {
-      const { start } = await import('./start.ts')
+      const { start } = await import('./commands/node/start.ts')
       exit(await start(flags, program.opts<GlobalFlags>().json === true, surroundings))
     })
   program
@@ -137,7 +137,7 @@ function defineStartAndStop(
     .option('--data <directory>', 'data directory of a node on this machine, running or not')
     .option('--config <file>', 'settings file with which it was started')
     .action(async (flags: Pick<StartFlags, 'data' | 'config'>) => {
-      const { stop } = await import('./stop.ts')
+      const { stop } = await import('./commands/node/stop.ts')
       const global = program.opts<GlobalFlags>()
       const named = { ...flags, server: global.server, token: global.token }
       finish(await stop(named, surroundings, () => openSession(global, surroundings)))
@@ -156,7 +156,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .option('--packaging <packaging>', 'of a generated POM; needed for one beside a classifier')
     .option('--pom <file>', 'use this POM')
     .action((jars: string[], flags: DeployFlags) =>
-      run(async (session) => (await import('./deploy-all.ts')).deployAll(jars, flags, session)),
+      run(async (session) => (await import('./commands/deploy/deploy-all.ts')).deployAll(jars, flags, session)),
     )
   program
     .command('import <directory>')
@@ -167,26 +167,26 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .option('--as-cached', 'take files that an upstream has too as cached, not as deployed')
     .action((from: string, flags: { dryRun?: boolean; asCached?: boolean }) =>
       run(async (session) =>
-        (await import('./import/command.ts')).importFrom(from, flags, session),
+        (await import('./commands/import/command.ts')).importFrom(from, flags, session),
       ),
     )
   program
     .command('versions <group:artifact>')
     .description('list the versions of an artifact, ascending')
     .action((artifact: string) =>
-      run(async (session) => (await import('./versions.ts')).versions(artifact, session)),
+      run(async (session) => (await import('./commands/resolve/versions.ts')).versions(artifact, session)),
     )
   program
     .command('why <group:artifact:version>')
     .description('say where a version comes from, and why other servers are not asked for it')
     .action((artifact: string) =>
-      run(async (session) => (await import('./source.ts')).why(artifact, session)),
+      run(async (session) => (await import('./commands/repo/why.ts')).why(artifact, session)),
     )
   program
     .command('refresh <group:artifact>')
     .description('ask other servers again for its versions and for files that they did not have')
     .action((artifact: string) =>
-      run(async (session) => (await import('./source.ts')).refresh(artifact, session)),
+      run(async (session) => (await import('./commands/repo/why.ts')).refresh(artifact, session)),
     )
   program
     .command('resolve <coordinates>')
@@ -195,7 +195,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     )
     .option('-o, --output <file>', 'file to write; - is stdout')
     .action((text: string, { output }: { output?: string }) =>
-      run(async (session) => (await import('./resolve.ts')).resolve(text, output, session)),
+      run(async (session) => (await import('./commands/resolve/resolve.ts')).resolve(text, output, session)),
     )
 }
 
@@ -216,7 +216,7 @@ async function openSession(
   if (repository !== undefined && !/^[a-z0-9][a-z0-9_-]*$/.test(repository)) {
     return err(badUsage(`"${repository}" is not a valid name of a repository`))
   }
-  const { Server } = await import('./server.ts')
+  const { Server } = await import('./client/server.ts')
   const notice = (text: string) => void stderr.write(`aether: ${text}\n`)
   let server = new Server(url.value, token, notice)
   if (given === undefined && token !== undefined) {

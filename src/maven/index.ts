@@ -4,18 +4,18 @@ export {
   type ChecksumAlgorithm,
   checksumExtension,
   parseChecksumFile,
-} from './checksum.ts'
+} from './model/checksum.ts'
 export {
   artifactPath,
   type Coordinates,
   formatCoordinates,
   parseCoordinates,
-} from './coordinates.ts'
-export { METADATA_FILE, parseLayout } from './layout.ts'
-export { parseMetadataHint } from './metadata-hint.ts'
-export { renderMetadata } from './metadata-xml.ts'
-export { checkPath, encodePath } from './path.ts'
-export { escapeXml, type PomFacts, parsePom, synthesizePom } from './pom.ts'
-export { baseVersionOf, isSnapshot, sortVersions } from './version.ts'
-export { parseVersionRange, type VersionRange } from './version-range.ts'
-export { childrenOf, decodeXml, parseXml, textOf, textsOf, type XmlElement } from './xml.ts'
+} from './model/coordinates.ts'
+export { METADATA_FILE, parseLayout } from './model/layout.ts'
+export { parseMetadataHint } from './metadata/metadata-hint.ts'
+export { renderMetadata } from './metadata/metadata-xml.ts'
+export { checkPath, encodePath } from './model/path.ts'
+export { escapeXml, type PomFacts, parsePom, synthesizePom } from './model/pom.ts'
+export { baseVersionOf, isSnapshot, sortVersions } from './model/version.ts'
+export { parseVersionRange, type VersionRange } from './model/version-range.ts'
+export { childrenOf, decodeXml, parseXml, textOf, textsOf, type XmlElement } from './model/xml.ts'

@@ -2,8 +2,8 @@ import * as z from 'zod/mini'
 import { concat } from '../base/bytes.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Action, Principal } from '../slice/index.ts'
-import { forbidden, type Refusal, refusal } from './refusal.ts'
-import type { Repositories } from './repository.ts'
+import { forbidden, type Refusal, refusal } from './model/refusal.ts'
+import type { Repositories } from './repositories/repository.ts'
 import type { ArtifactService } from './service.ts'
 
 /** With what is around them in JSON, a call has at most 4 MiB. */

@@ -1,14 +1,14 @@
 import type { Digest } from '../base/ids.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { pieces } from './content.ts'
-import { artifactPath, type Coordinates, parseCoordinates } from './coordinates.ts'
-import type { Deployer, Stored } from './deployer.ts'
-import { type ArtifactPath, parseLayout } from './layout.ts'
-import type { Reader } from './reader.ts'
-import { type Refusal, refusal } from './refusal.ts'
-import type { Repositories } from './repository.ts'
-import type { ArtifactStore } from './store.ts'
-import type { Tree } from './tree.ts'
+import { pieces } from './store/content.ts'
+import { artifactPath, type Coordinates, parseCoordinates } from './model/coordinates.ts'
+import type { Deployer, Stored } from './deploy/deployer.ts'
+import { type ArtifactPath, parseLayout } from './model/layout.ts'
+import type { Reader } from './read/reader.ts'
+import { type Refusal, refusal } from './model/refusal.ts'
+import type { Repositories } from './repositories/repository.ts'
+import type { ArtifactStore } from './store/store.ts'
+import type { Tree } from './store/tree.ts'
 
 export type ServiceParts = {
   readonly repositories: Repositories

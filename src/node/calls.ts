@@ -3,7 +3,7 @@ import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { CallFailure } from '../calls/index.ts'
 import { type Outcome, unsent } from '../calls/link.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import { PlatformCalls } from '../platform/calls.driver.ts'
+import { PlatformCalls } from '../platform/calls/calls.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { Principal } from '../slice/index.ts'
 

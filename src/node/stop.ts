@@ -7,7 +7,7 @@ import {
   type ProcessIdentity,
   readNode,
   stopRunner,
-} from '../platform/shutdown.process.ts'
+} from '../platform/agent/shutdown.process.ts'
 import { readConfig } from './config/config.ts'
 import type { ConfigRefusal, Flags, Variables } from './config/given.ts'
 

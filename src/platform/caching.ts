@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import { bytesOfHex } from '../base/bytes.ts'
 import type { CachingTable, ClusterView, KnownToken } from '../cache/index.ts'
-import type { Read } from './coordination.ts'
-import { makeInstanceToken, serviceOwner } from './instance-token.ts'
-import type { BlueprintRecord } from './records.ts'
+import type { Read } from './scheduler/scheduler.ts'
+import { makeInstanceToken, serviceOwner } from './agent/instance-token.ts'
+import type { BlueprintRecord } from './state/records.ts'
 
 type Records = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>

@@ -1,6 +1,6 @@
 import type { NodeId } from '../base/ids.ts'
 import type { ClusterAdmin } from '../cluster/membership/index.ts'
-import type { PlatformPeers } from './peers.driver.ts'
+import type { PlatformPeers } from './state/peers.driver.ts'
 
 export type RemoteReportsOptions = {
   readonly members: Pick<ClusterAdmin, 'status'>

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { askNode } from '../slice/ask-node.http.ts'
-import type { RouteTable } from './route-table.ts'
-import { HttpRouter } from './router.http.ts'
+import type { RouteTable } from './table/route-table.ts'
+import { HttpRouter } from './proxy/router.http.ts'
 
 /** The context from the module host. */
 type Context = {

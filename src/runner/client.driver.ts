@@ -4,7 +4,7 @@ import { systemClock } from '../base/system-clock.driver.ts'
 import { HealthyTimes } from './healthy-times.ts'
 import { LeaseRenewal, type NodeLease } from './lease-renewal.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
-import { socketPath } from './place.disk.ts'
+import { socketPath } from './paths.disk.ts'
 import { ALIVE_MS, type InstanceSpec, type InstanceStatus, type RunnerMessage } from './protocol.ts'
 import { killRunner, startRunner } from './start.process.ts'
 

@@ -1,4 +1,4 @@
-import { listeningPorts } from './listening-ports.disk.ts'
+import { listeningPorts } from './system/listening-ports.disk.ts'
 import type { Ports } from './placeholders.ts'
 import { PortDiagnosis } from './port-diagnosis.ts'
 import { probe } from './probe.tcp.ts'

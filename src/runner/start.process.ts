@@ -4,7 +4,7 @@ import { extname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { endFamily } from './instance.process.ts'
-import { runnerDirectory } from './place.disk.ts'
+import { runnerDirectory } from './paths.disk.ts'
 import { readRecord } from './record.disk.ts'
 
 /**

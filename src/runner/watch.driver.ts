@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os'
-import type { ProcessEntry } from './family.ts'
+import type { ProcessEntry } from './system/family.ts'
 import type { InstanceProcess } from './instance.process.ts'
-import { Pressure } from './pressure.ts'
-import { listProcesses } from './process-table.process.ts'
+import { Pressure } from './system/pressure.ts'
+import { listProcesses } from './system/process-table.process.ts'
 import type { Usage } from './supervisor.ts'
 
 export type WatchEvents = {

@@ -1,5 +1,5 @@
 /** The router of applications by itself: at the port in its second argument, before a program at the port in its first one. */
-import { HttpRouter } from '../../src/routing/router.http.ts'
+import { HttpRouter } from '../../src/routing/proxy/router.http.ts'
 
 const router = new HttpRouter()
 const target = { instance: 'web.1', port: Number(process.argv[2]), isLeaving: false }

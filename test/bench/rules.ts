@@ -4,12 +4,12 @@
  * exceeds them. Exit code 1 when one is exceeded.
  */
 import { utf8 } from '../../src/base/bytes.ts'
-import { parseChecksumFile } from '../../src/maven/checksum.ts'
-import { renderMetadata } from '../../src/maven/metadata-xml.ts'
-import { parseRequestUrl } from '../../src/maven/path.ts'
-import { parsePom } from '../../src/maven/pom.ts'
-import { sortVersions } from '../../src/maven/version.ts'
-import { parseXml } from '../../src/maven/xml.ts'
+import { parseChecksumFile } from '../../src/maven/model/checksum.ts'
+import { renderMetadata } from '../../src/maven/metadata/metadata-xml.ts'
+import { parseRequestUrl } from '../../src/maven/model/path.ts'
+import { parsePom } from '../../src/maven/model/pom.ts'
+import { sortVersions } from '../../src/maven/model/version.ts'
+import { parseXml } from '../../src/maven/model/xml.ts'
 import * as large from '../maven/large-inputs.ts'
 
 const PLUGIN = '/repository/releases/org/apache/maven/plugins/maven-compiler-plugin'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { parseBlueprint } from '../../src/blueprint/index.ts'
 import { tablesOf } from '../../src/blueprint/understood.ts'
-import { isSame } from '../../src/platform/canary.ts'
-import { overreachOf } from '../../src/platform/checks.ts'
+import { isSame } from '../../src/platform/deployments/canary.ts'
+import { overreachOf } from '../../src/platform/deployments/checks.ts'
 
 function parse(caches: string, requires = '"caching"') {
   const head = `[blueprint]\nname = "shop"\nrequires = [${requires}]\n[slices]\n`

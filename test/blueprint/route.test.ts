@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { parseBlueprint } from '../../src/blueprint/index.ts'
 import { tablesOf } from '../../src/blueprint/understood.ts'
-import { routeFeaturesOf } from '../../src/platform/owned-routes.ts'
+import { routeFeaturesOf } from '../../src/platform/routes/owned-routes.ts'
 
 function parse(routing: string, settings = '') {
   const head = `[blueprint]\nname = "shop"\n[slices."com.acme:web:1"]\n${settings}\n`

@@ -9,8 +9,8 @@ import { Readable, Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ZipFile } from 'yazl'
 import { runCli } from '../../src/cli/program.ts'
-import type { Surroundings } from '../../src/cli/session.ts'
-import { renderListing } from '../../src/maven/listing.ts'
+import type { Surroundings } from '../../src/cli/client/session.ts'
+import { renderListing } from '../../src/maven/read/listing.ts'
 import { afterEveryTest } from '../fixture/cleanup.ts'
 
 /** One request as it arrived. `bodyBytes` counts what came over the wire, refused or not. */

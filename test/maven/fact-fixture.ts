@@ -1,8 +1,8 @@
 import fc from 'fast-check'
-import { artifactPath } from '../../src/maven/coordinates.ts'
-import { parseLayout } from '../../src/maven/layout.ts'
-import type { FileFact } from '../../src/maven/metadata.ts'
-import { baseVersionOf } from '../../src/maven/version.ts'
+import { artifactPath } from '../../src/maven/model/coordinates.ts'
+import { parseLayout } from '../../src/maven/model/layout.ts'
+import type { FileFact } from '../../src/maven/metadata/metadata.ts'
+import { baseVersionOf } from '../../src/maven/model/version.ts'
 
 export const APP = { groupId: 'g', artifactId: 'a' }
 export const T0 = Date.UTC(2024, 0, 2, 3, 4, 5, 678)

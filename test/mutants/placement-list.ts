@@ -1,8 +1,8 @@
 import { type Mutant, mutant } from './mutant.ts'
 
 const ROLLOUT = 'src/blueprint/rollout.ts'
-const COORDINATION = 'src/platform/coordination.ts'
-const TASKS = 'src/platform/tasks.ts'
+const COORDINATION = 'src/platform/scheduler/scheduler.ts'
+const TASKS = 'src/platform/agent/tasks.ts'
 
 /** Bugs in where instances run, and in how one version replaces another. */
 export const PLACEMENT_MUTANTS: readonly Mutant[] = [
@@ -62,7 +62,7 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'fall silent too late for singletons',
-    'src/platform/mandate.driver.ts',
+    'src/platform/agent/node-lease.driver.ts',
     'FRESH_MS = 1_000',
     'FRESH_MS = 5_000',
   ),

@@ -1,13 +1,13 @@
 import type { BlobReference, Digest, NodeId } from '../../src/base/ids.ts'
 import type { Fare, Instance } from '../../src/blueprint/index.ts'
-import { withoutCanary, withVersion } from '../../src/platform/canary.ts'
-import { decide, nextRecord, type Read, type World } from '../../src/platform/coordination.ts'
+import { withoutCanary, withVersion } from '../../src/platform/deployments/canary.ts'
+import { decide, nextRecord, type Read, type World } from '../../src/platform/scheduler/scheduler.ts'
 import {
   type Assignment,
   type BlueprintRecord,
   type DeployedSlice,
   versionsIn,
-} from '../../src/platform/records.ts'
+} from '../../src/platform/state/records.ts'
 
 /** Half a second: as often as the coordinator looks. */
 const TICK_MS = 500

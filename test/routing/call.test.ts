@@ -3,7 +3,7 @@ import { createServer, request as send } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { HttpRouter } from '../../src/routing/router.http.ts'
+import { HttpRouter } from '../../src/routing/proxy/router.http.ts'
 import { Place } from './place.ts'
 
 const place = new Place()

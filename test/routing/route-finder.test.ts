@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { type Route, RouteFinder } from '../../src/routing/route-table.ts'
+import { type Route, RouteFinder } from '../../src/routing/table/route-table.ts'
 
 type Pattern = Pick<Route, 'method' | 'host' | 'path' | 'source'>
 

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { afterAll, beforeEach, expect, test } from 'vitest'
 import type { Certificate, Edge } from '../../src/routing/index.ts'
-import type { HttpRouter } from '../../src/routing/router.http.ts'
+import type { HttpRouter } from '../../src/routing/proxy/router.http.ts'
 import { freePort } from '../fixture/port.ts'
 import { Place } from './place.ts'
 

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { expect, vi } from 'vitest'
 import { Runner, type RunnerOptions } from '../../src/runner/client.driver.ts'
 import type { InstanceSpec, InstanceStatus } from '../../src/runner/index.ts'
-import { readLog } from '../../src/runner/log-file.disk.ts'
-import { logDirectory } from '../../src/runner/place.disk.ts'
+import { readLog } from '../../src/runner/logs/log-file.disk.ts'
+import { logDirectory } from '../../src/runner/paths.disk.ts'
 import { killRunner } from '../../src/runner/start.process.ts'
 
 export type TestNode = {

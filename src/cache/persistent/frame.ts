@@ -3,7 +3,7 @@
  * all.
  */
 import { crc32 } from '../../base/hash.ts'
-import type { History } from '../cluster/index.ts'
+import type { History } from '../replication/index.ts'
 import type { Kind, Span } from '../engine.ts'
 
 /** Takes what a file says, in order. */

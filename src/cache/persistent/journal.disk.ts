@@ -1,6 +1,6 @@
 import type { Kind, Span } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
-import { Tour } from '../tour.ts'
+import { Tour } from '../snapshot-cursor.ts'
 import { FRAME_BYTES, Frame } from './frame.ts'
 import { FrameFile } from './frame-file.disk.ts'
 import type { Journal } from './journaled-cache.ts'

@@ -1,6 +1,6 @@
 import type { Span } from '../engine.ts'
 import type { Command } from './command.ts'
-import { integerIn, textOf } from './number.ts'
+import { integerIn, textOf } from './protocol/number.ts'
 
 /** The keys in a request, which begins with the name of the command. */
 export function keysIn(args: readonly Span[], command: Command): readonly Span[] {

@@ -1,5 +1,5 @@
 import type { Span } from '../engine.ts'
-import type { Client } from './client.ts'
+import type { Client } from './server/client.ts'
 
 export type Command = {
   /** How many arguments it takes with its name; negative: at least so many. */

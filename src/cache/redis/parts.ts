@@ -1,5 +1,5 @@
 import { ownValue } from '../../base/own-value.ts'
-import type { Client } from './client.ts'
+import type { Client } from './server/client.ts'
 import { textIn } from './command.ts'
 
 /** What a command does after its second word. */

@@ -1,6 +1,6 @@
 import { bytesOfText } from '../byte-text.ts'
-import { type Run, Table, type Value } from '../script/index.ts'
-import type { Reply } from './reply.ts'
+import { type Run, Table, type Value } from '../lua/index.ts'
+import type { Reply } from './protocol/reply.ts'
 
 /** Answers with what a script has returned, converted as Redis 7 does. */
 export function replyWith(run: Run, reply: Reply, value: Value): undefined {

@@ -1,5 +1,5 @@
 import type { Span } from '../engine.ts'
-import { decimalIn } from './number.ts'
+import { decimalIn } from './protocol/number.ts'
 
 /** How long a request waits, from seconds as clients give them; 0 for ever. Or why these are none. */
 export function timeoutIn(span: Span): number | string {

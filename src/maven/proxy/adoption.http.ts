@@ -1,8 +1,8 @@
 import type { Exchange } from '../../slice/index.ts'
-import { announcedSums } from '../announced-sums.ts'
-import { bodyOf } from '../body.http.ts'
-import type { RequestPath } from '../path.ts'
-import { forbidden, type Refusal, refusal } from '../refusal.ts'
+import { announcedSums } from '../deploy/announced-sums.ts'
+import { bodyOf } from '../http/body.http.ts'
+import type { RequestPath } from '../model/path.ts'
+import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import type { Adoption } from './adoption.ts'
 
 /** Marks the upload of a file that another server has published; its value is the address of the repository there. */

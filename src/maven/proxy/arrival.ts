@@ -1,7 +1,7 @@
 /** Checks of a file that came from another server: by its checksums, and by its format. */
 import { text } from '../../base/bytes.ts'
-import { parseChecksumFile } from '../checksum.ts'
-import type { Sums } from '../record.ts'
+import { parseChecksumFile } from '../model/checksum.ts'
+import type { Sums } from '../store/record.ts'
 import { isErrorPage, START_BYTES, textOf } from './error-page.ts'
 
 /** What a server says of a file; empty when it says nothing. */

@@ -1,4 +1,4 @@
-import type { FileRecord, Sums } from '../record.ts'
+import type { FileRecord, Sums } from '../store/record.ts'
 import type { SharedBody } from './shared-body.ts'
 
 /** A file that clients can read while it is fetched from another server. */

@@ -1,11 +1,11 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import { artifactPath, parseCoordinates } from '../coordinates.ts'
-import type { ArtifactFacts, FactSource } from '../facts.ts'
-import { type ArtifactPath, METADATA_FILE, parseLayout } from '../layout.ts'
-import { type Refusal, refusal } from '../refusal.ts'
-import { membersOf, proxiesOf, type Repositories } from '../repository.ts'
-import type { ArtifactStore } from '../store.ts'
-import type { Tree } from '../tree.ts'
+import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
+import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
+import { type ArtifactPath, METADATA_FILE, parseLayout } from '../model/layout.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { membersOf, proxiesOf, type Repositories } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
 import type { Ownership } from './ownership.ts'
 
 type ArtifactSourcesParts = {

@@ -1,6 +1,6 @@
 import type { Condition, Version } from '../../base/port.ts'
 import { isSameVersion } from '../../base/write-version.ts'
-import type { ArtifactStore, Place } from '../store.ts'
+import type { ArtifactStore, Place } from '../store/store.ts'
 
 /** A fetch that takes longer tells other nodes. Most are over by then. */
 const TELL_AFTER_MS = 250

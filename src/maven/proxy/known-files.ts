@@ -1,8 +1,8 @@
-import { encodePath } from '../path.ts'
-import { isFileKey } from '../record.ts'
-import type { ProxyRepository } from '../repository.ts'
-import type { ArtifactStore } from '../store.ts'
-import type { Tree } from '../tree.ts'
+import { encodePath } from '../model/path.ts'
+import { isFileKey } from '../store/record.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
 
 export type KnownFilesParts = { readonly store: ArtifactStore; readonly tree: Tree }
 

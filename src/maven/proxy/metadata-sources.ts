@@ -1,8 +1,8 @@
 /** Collects the `maven-metadata.xml` of several upstreams, of which some may fail. */
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Metadata } from '../metadata.ts'
-import { type Refusal, refusal } from '../refusal.ts'
-import type { ProxyRepository } from '../repository.ts'
+import type { Metadata } from '../metadata/metadata.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
 import type { Verdict } from './ownership.ts'
 
 /** Undefined when the upstream has no such file. */

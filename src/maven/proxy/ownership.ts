@@ -1,9 +1,9 @@
 import { ok, type Result } from '../../base/result.ts'
-import type { FactSource } from '../facts.ts'
-import type { ArtifactPath, MetadataPath, OtherPath } from '../layout.ts'
-import type { Refusal } from '../refusal.ts'
-import type { ProxyRepository, Repositories } from '../repository.ts'
-import type { Tree } from '../tree.ts'
+import type { FactSource } from '../metadata/facts.ts'
+import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import type { Tree } from '../store/tree.ts'
 import { isBelow, reasonNotToAsk } from './remote-policy.ts'
 
 type OwnershipParts = {

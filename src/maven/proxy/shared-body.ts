@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore, ByteRange, PartialBlob } from '../../base/port.ts'
 import { giveBack } from '../../base/transient.ts'
-import { pieces } from '../content.ts'
-import type { Sums } from '../record.ts'
+import { pieces } from '../store/content.ts'
+import type { Sums } from '../store/record.ts'
 
 /** The end of a file that no client gets before the whole file is verified. Without it no build uses the file. */
 const HELD_BACK_BYTES = 16 * 1_024

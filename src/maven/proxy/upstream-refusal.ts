@@ -1,6 +1,6 @@
 /** What a client is told when an upstream fails, with the command that mends it. */
-import { type Refusal, refusal } from '../refusal.ts'
-import type { ProxyRepository } from '../repository.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
 import { DENIED } from './upstream-status.ts'
 
 /** The `Retry-After` for clients. With a long one they would fail at once. */

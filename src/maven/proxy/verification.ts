@@ -2,13 +2,13 @@
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
-import { CHECKSUM_FILE_BYTES_MAX } from '../checksum.ts'
-import { bytesOf } from '../content.ts'
-import type { Content } from '../intake.ts'
-import type { ArtifactPath, MetadataPath, OtherPath } from '../layout.ts'
-import { parseMetadataHint } from '../metadata-hint.ts'
-import type { Refusal } from '../refusal.ts'
-import type { ProxyRepository } from '../repository.ts'
+import { CHECKSUM_FILE_BYTES_MAX } from '../model/checksum.ts'
+import { bytesOf } from '../store/content.ts'
+import type { Content } from '../deploy/intake.ts'
+import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
+import { parseMetadataHint } from '../metadata/metadata-hint.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
 import {
   algorithmsOf,
   announcedSums,

@@ -6,7 +6,7 @@ import {
   problemOf,
   waitMsOf,
 } from '../../calls/index.ts'
-import type { PlatformCalls } from '../../platform/calls.driver.ts'
+import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { RETRY_SOON } from '../http/refusal.ts'

@@ -15,11 +15,11 @@ import {
   SITE_NAME,
   signersOf,
   signManifest,
-} from '../../mirror/index.ts'
+} from '../../bundle-format/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Action, Exchange } from '../../slice/index.ts'
-import type { TokenBook } from '../access/token-book.ts'
+import type { TokenBook } from '../access/token-store.ts'
 import { sendJson } from '../http/json.ts'
 import { readJson } from '../http/request-body.ts'
 import {

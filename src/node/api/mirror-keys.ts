@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { readSigningKey, type SigningKey } from '../../mirror/index.ts'
+import { readSigningKey, type SigningKey } from '../../bundle-format/index.ts'
 import { type ApiRefusal, conflict, notFound, unanswered } from './api-refusal.ts'
 
 /** `[mirror]` of aether.toml, and whether the cluster may keep keys itself. */

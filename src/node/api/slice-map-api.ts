@@ -1,7 +1,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import { VALUE_BYTES_MAX, type Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { SliceMaps } from '../../platform/slice-maps.driver.ts'
+import type { SliceMaps } from '../../platform/calls/slice-maps.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { type Answered, type ApiRefusal, badRequest, methodNotAllowed } from './api-refusal.ts'

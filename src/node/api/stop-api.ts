@@ -1,4 +1,4 @@
-import { ownIdentity } from '../../platform/shutdown.process.ts'
+import { ownIdentity } from '../../platform/agent/shutdown.process.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { sendJson } from '../http/json.ts'

@@ -2,7 +2,7 @@ import * as z from 'zod'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { Role, TokenName } from '../access/token.ts'
-import type { TokenBook } from '../access/token-book.ts'
+import type { TokenBook } from '../access/token-store.ts'
 import { sendJson } from '../http/json.ts'
 import { readJson } from '../http/request-body.ts'
 import {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { Circle } from '../cluster/circle.ts'
+import { Circle } from '../replication/circle.ts'
 import { Place, type RawClient, requestOf } from './place.ts'
 
 const MB = 1_024 ** 2

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Adoption } from '../../../src/maven/proxy/adoption.ts'
-import { proxySettings, Repositories } from '../../../src/maven/repository.ts'
+import { proxySettings, Repositories } from '../../../src/maven/repositories/repository.ts'
 import { metadataOf, openProxy } from './proxy-fixture.ts'
 
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'

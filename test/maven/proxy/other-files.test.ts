@@ -1,6 +1,6 @@
 /** Files outside Maven's layout: catalogs, and the distributions that wrappers download. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { proxySettings } from '../../../src/maven/repository.ts'
+import { proxySettings } from '../../../src/maven/repositories/repository.ts'
 import { file, openProxy } from './proxy-fixture.ts'
 
 const CENTRAL = 'https://upstream.example/maven2'

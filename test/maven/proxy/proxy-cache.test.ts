@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
-import { proxySettings } from '../../../src/maven/repository.ts'
+import { proxySettings } from '../../../src/maven/repositories/repository.ts'
 import { file, metadataOf, openProxy } from './proxy-fixture.ts'
 
 const LIB = 'org/lib/lib'

@@ -1,16 +1,16 @@
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
-import { bytesOf } from '../../../src/maven/content.ts'
-import { parseLayout, partitionKeyOf } from '../../../src/maven/layout.ts'
+import { bytesOf } from '../../../src/maven/store/content.ts'
+import { parseLayout, partitionKeyOf } from '../../../src/maven/model/layout.ts'
 import { decompress } from '../../../src/maven/proxy/decompress.driver.ts'
 import { ProxyCache } from '../../../src/maven/proxy/proxy-cache.ts'
 import { RemoteStorage } from '../../../src/maven/proxy/remote-storage.ts'
-import { Reader } from '../../../src/maven/reader.ts'
+import { Reader } from '../../../src/maven/read/reader.ts'
 import {
   proxySettings,
   Repositories,
   type RepositorySettings,
-} from '../../../src/maven/repository.ts'
+} from '../../../src/maven/repositories/repository.ts'
 import { RemotesTwin, type Reply } from '../../twin/remotes.ts'
 import { openRepository } from '../fixture.ts'
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { proxySettings } from '../../../src/maven/repository.ts'
+import { proxySettings } from '../../../src/maven/repositories/repository.ts'
 import { file, openProxy } from './proxy-fixture.ts'
 
 const KIB = 1_024

@@ -1,6 +1,6 @@
 /** One bad upstream or file fails nothing else, and no failure becomes "not found". */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { proxySettings } from '../../../src/maven/repository.ts'
+import { proxySettings } from '../../../src/maven/repositories/repository.ts'
 import type { Reply } from '../../twin/remotes.ts'
 import { file, metadataOf, openProxy } from './proxy-fixture.ts'
 

@@ -8,7 +8,7 @@ import {
   isInstanceToken,
   makeInstanceToken,
   ownerOfToken,
-} from '../../../src/platform/instance-token.ts'
+} from '../../../src/platform/agent/instance-token.ts'
 
 function stored(name: string, token: string): StoredToken {
   return { digest: digestOf(token), principal: { name, isAnonymous: false, may: () => true } }

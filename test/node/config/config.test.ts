@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { ok } from '../../../src/base/result.ts'
-import { settings } from '../../../src/maven/settings.ts'
+import { settings } from '../../../src/maven/repositories/settings.ts'
 import { configureSlices, readConfig } from '../../../src/node/config/config.ts'
 import type { Flags, Variables } from '../../../src/node/config/given.ts'
 

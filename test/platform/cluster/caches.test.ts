@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { LEASE_MS } from '../../../src/platform/tasks.ts'
+import { LEASE_MS } from '../../../src/platform/agent/tasks.ts'
 import { RawClient } from '../../cache/redis/place.ts'
 import { NODES, Site, until } from './site.ts'
 

@@ -2,8 +2,8 @@
  * Three nodes in virtual time, with the real consensus, failure detector, scheduler, leases and
  * supervisor. Only the network, the disks and the processes of instances are simulated.
  */
-import { withVersion } from '../../../src/platform/canary.ts'
-import { BLUEPRINTS, encodeRecord } from '../../../src/platform/records.ts'
+import { withVersion } from '../../../src/platform/deployments/canary.ts'
+import { BLUEPRINTS, encodeRecord } from '../../../src/platform/state/records.ts'
 import { ProcessClock, VirtualClock } from '../../twin/clock.ts'
 import { type SliceOptions, slice } from '../world.ts'
 import { NODES, VirtualMember } from './member.ts'

@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../client.ts'
+import type { Client } from '../server/client.ts'
 import { type Commands, NO_INTEGER, SET, SORTED_SET, SYNTAX } from '../command.ts'
-import { decimalIn, integerIn, textOf } from '../number.ts'
+import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
 import {
   type Aggregate,
   differenceOf,

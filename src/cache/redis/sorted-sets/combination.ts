@@ -1,7 +1,7 @@
 import { compareBytes } from '../../../base/bytes.ts'
 import type { Span } from '../../engine.ts'
-import type { Collection } from '../collection.ts'
-import { textOf } from '../number.ts'
+import type { Collection } from '../collections/collection.ts'
+import { textOf } from '../protocol/number.ts'
 import type { Scored } from './sorted-set.ts'
 
 /** Members with scores: a sorted set, or a set. */

@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
-import { decimalIn, textOf } from '../number.ts'
-import type { Reply } from '../reply.ts'
+import { decimalIn, textOf } from '../protocol/number.ts'
+import type { Reply } from '../protocol/reply.ts'
 import { LATITUDE_MAX, LONGITUDE_MAX, type Position } from './geo-position.ts'
 
 /** Or why these are no coordinates. */

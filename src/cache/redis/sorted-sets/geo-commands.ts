@@ -1,6 +1,6 @@
-import type { Client } from '../client.ts'
+import type { Client } from '../server/client.ts'
 import { type Commands, SORTED_SET, SYNTAX } from '../command.ts'
-import { textOf } from '../number.ts'
+import { textOf } from '../protocol/number.ts'
 import { NO_UNIT, positionIn, tellPosition, unitIn } from './geo-argument.ts'
 import { cellOf, distanceM, geohashOf, type Position, positionOf } from './geo-position.ts'
 import { GEO_SEARCH_COMMANDS } from './geo-search-commands.ts'

@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
 import { NO_INTEGER } from '../command.ts'
-import { decimalIn, integerIn } from '../number.ts'
+import { decimalIn, integerIn } from '../protocol/number.ts'
 import type { Scored, SortedSet } from './sorted-set.ts'
 
 /** What the bounds of a range are. */

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import { type Collection, EMPTY } from '../collection.ts'
+import { type Collection, EMPTY } from '../collections/collection.ts'
 import { spanOf } from '../command.ts'
 
 export type Scored = { readonly member: Span; readonly score: number }

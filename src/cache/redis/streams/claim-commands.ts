@@ -1,6 +1,6 @@
-import type { Client } from '../client.ts'
+import type { Client } from '../server/client.ts'
 import { type Commands, copyOf, NO_INTEGER, STREAM, SYNTAX } from '../command.ts'
-import { integerIn, textOf } from '../number.ts'
+import { integerIn, textOf } from '../protocol/number.ts'
 import { type StreamEntry, tellEntries } from './entry.ts'
 import type { Consumer } from './group.ts'
 import { ID_MAX, INVALID_ID, idIn, idText, lowestIn, type StreamId } from './id.ts'

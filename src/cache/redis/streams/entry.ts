@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../client.ts'
-import type { Reply } from '../reply.ts'
+import type { Client } from '../server/client.ts'
+import type { Reply } from '../protocol/reply.ts'
 import { ID_MAX, idText, type StreamId } from './id.ts'
 import type { Section } from './section.ts'
 import type { Stream } from './stream.ts'

@@ -1,4 +1,4 @@
-import { EMPTY } from '../collection.ts'
+import { EMPTY } from '../collections/collection.ts'
 import { spanOf } from '../command.ts'
 import { ID, type StreamId } from './id.ts'
 import { RecordReader, recordOf } from './record.ts'

@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../client.ts'
+import type { Client } from '../server/client.ts'
 import { copyOf, NO_INTEGER, SYNTAX } from '../command.ts'
-import { integerIn, textOf } from '../number.ts'
+import { integerIn, textOf } from '../protocol/number.ts'
 import { type StreamEntry, tellEntries } from './entry.ts'
 
 /** What XREAD or XREADGROUP asks for. */

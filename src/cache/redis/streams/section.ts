@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import type { Collection } from '../collection.ts'
+import type { Collection } from '../collections/collection.ts'
 import { spanOf } from '../command.ts'
 
 /** How keys of one type are written, so that the order of the bytes is theirs. */

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import type { Collection } from '../collection.ts'
+import type { Collection } from '../collections/collection.ts'
 import { ID, type StreamId } from './id.ts'
 import { RecordReader, recordOf } from './record.ts'
 import { headOf, NAME, Section } from './section.ts'

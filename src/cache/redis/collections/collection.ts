@@ -1,0 +1,96 @@
+import type { Entry, Kind, Span } from '../../engine.ts'
+import type { NamedCache } from '../../named-cache.ts'
+import { spanOf } from '../command.ts'
+
+/** The items under one key, in the order of their bytes. The entry comes with its first item and goes with the last one. */
+export class Collection {
+  readonly #cache: NamedCache
+  readonly #key: Span
+  readonly #kind: Kind
+  readonly #nowMs: number
+  #entry: Entry
+  #generation: number
+  /** The full cache has given it up at once, or had no room for an item. */
+  #isLost = false
+  /** Those who watch the key know that it changes. */
+  #isTouched = false
+
+  constructor(cache: NamedCache, key: Span, kind: Kind, nowMs: number) {
+    this.#cache = cache
+    this.#key = key
+    this.#kind = kind
+    this.#nowMs = nowMs
+    this.#entry = cache.engine.peek(key)
+    this.#generation = cache.engine.generation
+  }
+
+  get count(): number {
+    return this.#cache.engine.itemCountOf(this.#look())
+  }
+
+  has(item: Span): boolean {
+    return this.#cache.engine.findItem(this.#look(), item) !== 0
+  }
+
+  /** A copy of the value. */
+  get(item: Span): Uint8Array | undefined {
+    const { engine } = this.#cache
+    const found = engine.findItem(this.#look(), item)
+    return found === 0 ? undefined : engine.itemValueOf(found)
+  }
+
+  /** A copy of the key of the item after so many others. */
+  keyAt(place: number): Uint8Array | undefined {
+    const { engine } = this.#cache
+    const found = engine.itemAt(this.#look(), place)
+    return found === 0 ? undefined : engine.itemKeyOf(found)
+  }
+
+  valueAt(place: number): Uint8Array | undefined {
+    const { engine } = this.#cache
+    const found = engine.itemAt(this.#look(), place)
+    return found === 0 ? undefined : engine.itemValueOf(found)
+  }
+
+  /** How many items have smaller keys, whether there is one under this key or not. */
+  placeOf(item: Span): number {
+    return this.#cache.engine.placeOf(this.#look(), item)
+  }
+
+  set(item: Span, value: Span): void {
+    if (this.#isLost) return
+    if (this.#look() === 0) {
+      const expiryMs = this.#cache.expiryFrom(this.#nowMs)
+      if (!this.#cache.put(this.#key, EMPTY, this.#kind, expiryMs)) this.#cache.failForMemory()
+    }
+    const entry = this.#look()
+    this.#touch()
+    this.#isLost = entry === 0 || !this.#cache.putItem(this.#key, entry, item, value)
+  }
+
+  /** Whether it was there. */
+  delete(item: Span): boolean {
+    const entry = this.#look()
+    if (entry === 0 || !this.#cache.deleteItem(this.#key, entry, item)) return false
+    this.#touch()
+    if (this.count === 0) this.#cache.delete(this.#key, entry)
+    return true
+  }
+
+  #touch(): void {
+    if (!this.#isTouched) this.#cache.touch(this.#key)
+    this.#isTouched = true
+  }
+
+  #look(): Entry {
+    const { engine } = this.#cache
+    if (this.#generation !== engine.generation) {
+      this.#entry = engine.peek(this.#key)
+      this.#generation = engine.generation
+    }
+    return this.#entry
+  }
+}
+
+/** The value of an item whose key says everything, and of an entry with items. */
+export const EMPTY = spanOf(new Uint8Array(0))

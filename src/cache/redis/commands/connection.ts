@@ -1,0 +1,154 @@
+import { utf8 } from '../../../base/bytes.ts'
+import type { Client } from '../server/client.ts'
+import { setName } from './client.ts'
+import { type Commands, SYNTAX, spanOf, textIn } from '../command.ts'
+import { textOf } from '../protocol/number.ts'
+import { OK } from '../protocol/reply.ts'
+
+/** For the client itself. Those that need no user say so. */
+export const CONNECTION_COMMANDS: Commands = {
+  hello: { arity: -1, isLocal: true, isOpen: true, run: hello },
+  auth: {
+    arity: -2,
+    isLocal: true,
+    isOpen: true,
+    run: (client) => {
+      if (client.count > 3) return client.reply.error(SYNTAX)
+      const name = client.count === 3 ? textIn(client.arg(1)) : DEFAULT_USER
+      if (authenticate(client, name, textIn(client.arg(client.count - 1)))) client.reply.ready(OK)
+    },
+  },
+  quit: {
+    arity: -1,
+    isLocal: true,
+    isOpen: true,
+    isImmediate: true,
+    run: (client) => {
+      client.isLeaving = true
+      client.reply.ready(OK)
+    },
+  },
+  reset: {
+    arity: 1,
+    isLocal: true,
+    isOpen: true,
+    isImmediate: true,
+    run: (client) => {
+      client.reset()
+      client.reply.status('RESET')
+    },
+  },
+  ping: { arity: -1, isForScripts: true, isLocal: true, run: ping },
+  echo: {
+    arity: 2,
+    isForScripts: true,
+    isLocal: true,
+    run: (client) => client.reply.span(client.arg(1)),
+  },
+  select: {
+    arity: 2,
+    isForScripts: true,
+    isLocal: true,
+    run: (client) => {
+      const database = textIn(client.arg(1))
+      if (!client.mayChoose(database)) {
+        const isNumber = /^\d+$/.test(database)
+        const fault = isNumber
+          ? 'ERR DB index is out of range'
+          : 'ERR invalid DB index: there is no cache of that name'
+        return client.reply.error(fault)
+      }
+      if (!client.mayWait && client.cacheOf(database) === undefined) {
+        return client.reply.error(`ERR another node leads the cache '${database}'`)
+      }
+      client.select(database)
+      client.reply.ready(OK)
+    },
+  },
+  'aether.too-large': {
+    arity: 1,
+    isLocal: true,
+    isOpen: true,
+    isImmediate: true,
+    run: (client) => {
+      const most = `${Math.floor(client.service.valueBytesMax / 1_024 ** 2)} MB`
+      client.refuse(`ERR a value may have ${most} at most, and a request twice as much`)
+    },
+  },
+}
+
+/** Stands for a request that was too large to read. So the refusal comes in its turn, and fails a transaction on whichever node has it. */
+export const TOO_LARGE_REQUEST = { args: [spanOf(utf8('aether.too-large'))], count: 1 }
+
+const DEFAULT_USER = 'default'
+
+/** False, and answered, when the credentials are wrong. */
+function authenticate(client: Client, name: string, password: string): boolean {
+  const user = client.service.userOf(name, password)
+  if (typeof user !== 'object') {
+    // Some clients look for the words of Redis.
+    const fault = 'WRONGPASS invalid username-password pair or user is disabled.'
+    client.reply.error(user === undefined ? fault : `${fault} ${user}`)
+    return false
+  }
+  client.become(user)
+  return true
+}
+
+function hello(client: Client): undefined {
+  const version = client.count > 1 ? textOf(client.arg(1)) : `${client.reply.version}`
+  if (version !== '2' && version !== '3') {
+    return client.reply.error('NOPROTO unsupported protocol version')
+  }
+  let name: string | undefined
+  for (let at = 2; at < client.count; at++) {
+    const option = textOf(client.arg(at)).toLowerCase()
+    if (option === 'auth' && at + 2 < client.count) {
+      const [user, password] = [textIn(client.arg(at + 1)), textIn(client.arg(at + 2))]
+      if (!authenticate(client, user, password)) return
+      at += 2
+    } else if (option === 'setname' && at + 1 < client.count) {
+      name = textIn(client.arg(++at))
+    } else {
+      return client.reply.error(`ERR Syntax error in HELLO option '${option}'`)
+    }
+  }
+  if (client.user === undefined) {
+    const next =
+      'HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time'
+    return client.reply.error(`NOAUTH ${next}`)
+  }
+  if (name !== undefined && !setName(client, name)) return
+  client.reply.version = version === '3' ? 3 : 2
+  client.reply.map(7)
+  const facts = { server: 'redis', version: client.service.redisVersion }
+  for (const [fact, value] of Object.entries(facts)) {
+    client.reply.text(fact)
+    client.reply.text(value)
+  }
+  client.reply.text('proto')
+  client.reply.integer(client.reply.version)
+  client.reply.text('id')
+  client.reply.integer(client.id)
+  for (const [fact, value] of Object.entries({ mode: 'standalone', role: 'master' })) {
+    client.reply.text(fact)
+    client.reply.text(value)
+  }
+  client.reply.text('modules')
+  client.reply.array(0)
+}
+
+function ping(client: Client): undefined {
+  const { reply } = client
+  if (client.count > 2) return reply.error("ERR wrong number of arguments for 'ping' command")
+  if (client.isSubscribed && reply.version === 2) {
+    reply.array(2)
+    reply.text('pong')
+    if (client.count === 2) reply.span(client.arg(1))
+    else reply.text('')
+  } else if (client.count === 2) {
+    reply.span(client.arg(1))
+  } else {
+    reply.status('PONG')
+  }
+}

@@ -1,0 +1,188 @@
+import type { Counts } from '../../engine.ts'
+import { type CacheSettings, DATABASES } from '../../settings.ts'
+import type { Client } from '../server/client.ts'
+import { type Commands, textIn } from '../command.ts'
+import { textOf } from '../protocol/number.ts'
+import type { Service } from '../server/service.ts'
+
+/** INFO, which describes a blueprint's databases and clients on all nodes as one server. */
+export const INFO_COMMANDS: Commands = {
+  info: {
+    arity: -1,
+    isForScripts: true,
+    isLocal: true,
+    // Health checks ask for `server` alone, and should not wait for another node.
+    peerRequest: (client) =>
+      sectionsOf(client).join() === 'Server' ? undefined : ['aether.status', client.space],
+    run: info,
+  },
+  'aether.status': {
+    arity: 2,
+    isLocal: true,
+    isPeerOnly: true,
+    run: (client) => {
+      client.reply.text(JSON.stringify(statusOf(client.service, textIn(client.arg(1)))))
+    },
+  },
+}
+
+/** The connections that a process takes, as many as Redis does. */
+export const CONNECTIONS_MAX = 10_000
+
+/** What one process contributes. */
+type Status = {
+  readonly connected: number
+  readonly blocked: number
+  readonly channels: number
+  readonly patterns: number
+  readonly connections: number
+  readonly commands: number
+  readonly memory: { readonly used: number; readonly peak: number; readonly max: number }
+  /** Those that it leads. */
+  readonly databases: readonly Database[]
+}
+
+type Database = Counts & {
+  readonly number: number
+  readonly keys: number
+  readonly expires: number
+  readonly averageTtlMs: number
+}
+
+function statusOf(service: Service, space: string): Status {
+  const { caches, channels, counts, places } = service
+  const clients = service.clientsOf(space)
+  const databases = DATABASES.flatMap((number) => {
+    const cache = caches.find(`${space}/${number}`)
+    if (cache === undefined || (places?.placeOf(cache.name) ?? 'here') !== 'here') return []
+    const { count: expires, averageMs } = cache.engine.expiries
+    const averageTtlMs = Math.max(0, Math.round(averageMs - caches.nowMs))
+    const keys = cache.engine.count
+    return { ...cache.engine.counts, number: Number(number), keys, expires, averageTtlMs }
+  })
+  return {
+    connected: clients.filter(({ hops }) => hops === 0).length,
+    blocked: clients.filter(({ unblock }) => unblock !== undefined).length,
+    channels: channels.names(space, undefined, 'channels').length,
+    patterns: channels.patternCount(space),
+    ...counts,
+    memory: { used: caches.sizeBytes, peak: caches.peakBytes, max: caches.bytesMax },
+    databases,
+  }
+}
+
+/** The statuses of all processes, this one first. */
+type All = readonly [Status, ...Status[]]
+
+type Fields = Readonly<Record<string, string | number | undefined>>
+
+const SECTIONS: Readonly<Record<string, (client: Client, all: All) => Fields>> = {
+  Server: ({ service, nowMs }) => ({
+    redis_version: service.redisVersion,
+    redis_mode: 'standalone',
+    // Redisson reads numbers in messages of scripts as this system writes them.
+    os: 'Linux',
+    arch_bits: 64,
+    process_id: service.process?.id,
+    run_id: service.runId,
+    tcp_port: service.process?.port,
+    server_time_usec: `${nowMs}000`,
+    uptime_in_seconds: Math.floor((nowMs - service.startMs) / 1_000),
+    uptime_in_days: Math.floor((nowMs - service.startMs) / 86_400_000),
+  }),
+  Clients: (_, all) => ({
+    connected_clients: sumOf(all, 'connected'),
+    maxclients: CONNECTIONS_MAX,
+    blocked_clients: sumOf(all, 'blocked'),
+  }),
+  Memory: (client, all) => {
+    const { memory } = all.find(({ databases }) => databases.length > 0) ?? all[0]
+    return {
+      ...sizeFields('used_memory', memory.used),
+      ...sizeFields('used_memory_rss', client.service.process?.usage().rssBytes),
+      ...sizeFields('used_memory_peak', memory.peak),
+      ...sizeFields('maxmemory', Math.min(memory.max, settingsOf(client).bytesMax ?? memory.max)),
+      maxmemory_policy: policyOf(settingsOf(client)),
+    }
+  },
+  Persistence: (client) => ({
+    loading: 0,
+    rdb_bgsave_in_progress: 0,
+    aof_enabled: settingsOf(client).engine === 'persistent' ? 1 : 0,
+  }),
+  Stats: (_, all) => {
+    const databases = all.flatMap((status) => status.databases)
+    return {
+      total_connections_received: sumOf(all, 'connections'),
+      total_commands_processed: sumOf(all, 'commands'),
+      expired_keys: sumOf(databases, 'expirations'),
+      evicted_keys: sumOf(databases, 'evictions'),
+      keyspace_hits: sumOf(databases, 'hits'),
+      keyspace_misses: sumOf(databases, 'misses'),
+      pubsub_channels: sumOf(all, 'channels'),
+      pubsub_patterns: sumOf(all, 'patterns'),
+    }
+  },
+  // Our replicas are none that a client could connect to or read from.
+  Replication: () => ({ role: 'master', connected_slaves: 0 }),
+  CPU: ({ service }) => {
+    const usage = service.process?.usage()
+    return {
+      used_cpu_sys: usage && (usage.systemMs / 1_000).toFixed(6),
+      used_cpu_user: usage && (usage.userMs / 1_000).toFixed(6),
+    }
+  },
+  Cluster: () => ({ cluster_enabled: 0 }),
+  Keyspace: (_, all) => {
+    const used = all.flatMap(({ databases }) => databases.filter(({ keys }) => keys > 0))
+    const lines = used
+      .sort((a, b) => a.number - b.number)
+      .map((it) => [
+        `db${it.number}`,
+        `keys=${it.keys},expires=${it.expires},avg_ttl=${it.averageTtlMs}`,
+      ])
+    return Object.fromEntries(lines)
+  },
+}
+
+/** Those that the request asks for. */
+function sectionsOf({ args, count }: Client): readonly string[] {
+  const wanted = args.slice(1, count).map((arg) => textOf(arg).toLowerCase())
+  const isAll = count === 1 || wanted.some((name) => /^(all|everything|default)$/.test(name))
+  return Object.keys(SECTIONS).filter((name) => isAll || wanted.includes(name.toLowerCase()))
+}
+
+function info(client: Client): undefined {
+  const others = (client.peerAnswers ?? []).map((text): Status => JSON.parse(text))
+  const all: All = [statusOf(client.service, client.space), ...others]
+  const texts = sectionsOf(client).map((name) => {
+    const fields = Object.entries(SECTIONS[name]?.(client, all) ?? {})
+    const lines = fields.flatMap(([field, value]) =>
+      value === undefined ? [] : `${field}:${value}`,
+    )
+    return [`# ${name}`, ...lines, ''].join('\r\n')
+  })
+  client.reply.text(texts.join('\r\n'))
+}
+
+function sumOf<Key extends string>(all: readonly Record<Key, number>[], key: Key): number {
+  return all.reduce((sum, it) => sum + it[key], 0)
+}
+
+/** In bytes, and as Redis writes it for people: `1.50M`. */
+function sizeFields(name: string, bytes: number | undefined): Fields {
+  if (bytes === undefined) return {}
+  const power = Math.min(3, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
+  const amount = power === 0 ? bytes : (bytes / 1_024 ** power).toFixed(2)
+  return { [name]: bytes, [`${name}_human`]: `${amount}${'BKMG'[power]}` }
+}
+
+/** Of the chosen database, whichever node leads it. */
+export function settingsOf({ service, space, database }: Client): CacheSettings {
+  return service.caches.registry.settingsOf(`${space}/${database}`)
+}
+
+/** What a database gives up when memory is full, in Redis' words. Queues look at it. */
+export function policyOf({ eviction }: CacheSettings): string {
+  return eviction === 'none' ? 'noeviction' : `allkeys-${eviction}`
+}

@@ -1,0 +1,344 @@
+import { copyEntry } from '../../copy-entry.ts'
+import { type Entry, NEVER, type Span } from '../../engine.ts'
+import type { NamedCache } from '../../named-cache.ts'
+import type { Client } from '../server/client.ts'
+import {
+  type Commands,
+  HASH,
+  LIST,
+  NO_INTEGER,
+  NO_KEY,
+  SET,
+  SORTED_SET,
+  STREAM,
+  STRING,
+  SYNTAX,
+} from '../command.ts'
+import { globOf } from '../glob.ts'
+import { integerIn, textOf } from '../protocol/number.ts'
+import { OK } from '../protocol/reply.ts'
+
+const KEY = [1, 1, 1] as const
+const KEYS = [1, -1, 1] as const
+const TWO_KEYS = [1, 2, 1] as const
+
+export const KEY_COMMANDS: Commands = {
+  del: { arity: -2, keys: KEYS, isWrite: true, run: del },
+  unlink: { arity: -2, keys: KEYS, isWrite: true, run: del },
+  exists: { arity: -2, keys: KEYS, run: (client) => countFound(client, () => {}) },
+  touch: {
+    arity: -2,
+    keys: KEYS,
+    run: (client) => countFound(client, (key) => client.cache.engine.find(key)),
+  },
+  type: {
+    arity: 2,
+    keys: KEY,
+    run: (client) => {
+      const { engine } = client.cache
+      const entry = engine.peek(client.arg(1))
+      client.reply.status(entry === 0 ? 'none' : (TYPES[engine.kindOf(entry)] as string))
+    },
+  },
+  expire: { arity: -3, keys: KEY, isWrite: true, run: (it) => expire(it, 'expire', 1_000, false) },
+  pexpire: { arity: -3, keys: KEY, isWrite: true, run: (it) => expire(it, 'pexpire', 1, false) },
+  expireat: {
+    arity: -3,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => expire(client, 'expireat', 1_000, true),
+  },
+  pexpireat: { arity: -3, keys: KEY, isWrite: true, run: (it) => expire(it, 'pexpireat', 1, true) },
+  persist: {
+    arity: 2,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => {
+      const { engine } = client.cache
+      const entry = engine.peek(client.arg(1))
+      const isDone = entry !== 0 && engine.expiryOf(entry) !== NEVER
+      if (isDone) client.cache.expire(client.arg(1), entry, NEVER)
+      client.reply.isTrue(isDone)
+    },
+  },
+  ttl: { arity: 2, keys: KEY, run: (client) => tellExpiry(client, 1_000, client.nowMs) },
+  pttl: { arity: 2, keys: KEY, run: (client) => tellExpiry(client, 1, client.nowMs) },
+  expiretime: { arity: 2, keys: KEY, run: (client) => tellExpiry(client, 1_000, 0) },
+  pexpiretime: { arity: 2, keys: KEY, run: (client) => tellExpiry(client, 1, 0) },
+  rename: {
+    arity: 3,
+    keys: TWO_KEYS,
+    isWrite: true,
+    run: (client) => {
+      if (rename(client)) client.reply.ready(OK)
+    },
+  },
+  renamenx: {
+    arity: 3,
+    keys: TWO_KEYS,
+    isWrite: true,
+    run: (client) => {
+      const { engine } = client.cache
+      const isFree = engine.peek(client.arg(2)) === 0
+      if (!isFree && engine.peek(client.arg(1)) !== 0) client.reply.isTrue(false)
+      else if (rename(client)) client.reply.isTrue(true)
+    },
+  },
+  move: { arity: 3, keys: KEY, isWrite: true, run: move },
+  copy: { arity: -3, keys: TWO_KEYS, isWrite: true, run: copyTo },
+  keys: { arity: 2, isForScripts: true, run: keys },
+  scan: { arity: -2, isForScripts: true, run: scan },
+  randomkey: { arity: 1, isForScripts: true, run: randomKey },
+  dbsize: {
+    arity: 1,
+    isForScripts: true,
+    run: ({ reply, cache }) => reply.integer(cache.engine.count),
+  },
+  flushdb: { arity: -1, isForScripts: true, isWrite: true, run: flush },
+  flushall: { arity: -1, isForScripts: true, isWrite: true, isForAll: true, run: flushAll },
+}
+
+const TYPES: Readonly<Record<number, string>> = {
+  ...{ [STRING]: 'string', [HASH]: 'hash', [LIST]: 'list', [SET]: 'set' },
+  ...{ [SORTED_SET]: 'zset', [STREAM]: 'stream' },
+}
+
+function countFound(client: Client, found: (key: Span, entry: Entry) => unknown): undefined {
+  let count = 0
+  for (let at = 1; at < client.count; at++) {
+    const key = client.arg(at)
+    const entry = client.cache.engine.peek(key)
+    if (entry === 0) continue
+    found(key, entry)
+    count++
+  }
+  client.reply.integer(count)
+}
+
+function del(client: Client): undefined {
+  countFound(client, (key, entry) => client.cache.delete(key, entry))
+}
+
+function expire(client: Client, name: string, unitMs: number, isAbsolute: boolean): undefined {
+  const given = integerIn(client.arg(2))
+  if (given === undefined) return client.reply.error(NO_INTEGER)
+  const givenMs = Number(given) * unitMs
+  const timeMs = givenMs + (isAbsolute ? 0 : client.nowMs)
+  if (Math.abs(givenMs) >= 2 ** 63 || timeMs >= 2 ** 63) {
+    return client.reply.error(`ERR invalid expire time in '${name}' command`)
+  }
+  const options = new Set<string>()
+  for (let at = 3; at < client.count; at++) {
+    const option = textOf(client.arg(at))
+    if (!EXPIRE_OPTIONS.has(option.toLowerCase())) {
+      return client.reply.error(`ERR Unsupported option ${option}`)
+    }
+    options.add(option.toLowerCase())
+  }
+  if (options.has('nx') && options.size > 1) {
+    const fault = 'ERR NX and XX, GT or LT options at the same time are not compatible'
+    return client.reply.error(fault)
+  }
+  if (options.has('gt') && options.has('lt')) {
+    return client.reply.error('ERR GT and LT options at the same time are not compatible')
+  }
+  const key = client.arg(1)
+  const entry = client.cache.engine.peek(key)
+  const isWanted = entry !== 0 && mayExpire(client.cache.engine.expiryOf(entry), timeMs, options)
+  if (isWanted) {
+    if (timeMs <= client.nowMs) client.cache.delete(key, entry)
+    else client.cache.expire(key, entry, timeMs)
+  }
+  client.reply.isTrue(isWanted)
+}
+
+const EXPIRE_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt'])
+
+/** An entry without an expiry lives longest. */
+function mayExpire(current: number, next: number, options: ReadonlySet<string>): boolean {
+  if (options.has('nx') && current !== NEVER) return false
+  if (options.has('xx') && current === NEVER) return false
+  if (options.has('gt') && (current === NEVER || next <= current)) return false
+  return !options.has('lt') || current === NEVER || next < current
+}
+
+/** Until it expires, after `sinceMs`. */
+function tellExpiry(client: Client, unitMs: number, sinceMs: number): undefined {
+  const { engine } = client.cache
+  const entry = engine.peek(client.arg(1))
+  const expiryMs = entry === 0 ? NEVER : engine.expiryOf(entry)
+  if (entry === 0) client.reply.integer(-2)
+  else if (expiryMs === NEVER) client.reply.integer(-1)
+  else client.reply.integer(Math.floor((expiryMs - sinceMs + unitMs / 2) / unitMs))
+}
+
+/** False, and answered, when that fails. */
+function rename(client: Client): boolean {
+  const { cache } = client
+  const entry = cache.engine.peek(client.arg(1))
+  if (entry === 0) client.reply.error(NO_KEY)
+  else if (cache.rename(client.arg(1), entry, client.arg(2))) return true
+  else client.reply.error(`ERR the cache '${cache.name}' has no room for such a key`)
+  return false
+}
+
+/** False, and answered, when there is no room for the copy. */
+function copy(client: Client, key: Span, target: NamedCache, next: Span): boolean {
+  // The copy may find no room after it has replaced an entry.
+  if (target.engine.peek(next) !== 0) client.service.beginUndoable()
+  if (copyEntry(client.cache, key, target, next)) return true
+  target.failForMemory()
+  client.reply.error(`OOM there is no room for a copy in the cache '${target.name}'`)
+  return false
+}
+
+function copyTo(client: Client): undefined {
+  let database: Span | undefined
+  let isReplacing = false
+  for (let at = 3; at < client.count; at++) {
+    const option = textOf(client.arg(at)).toLowerCase()
+    if (option === 'replace') isReplacing = true
+    else if (option === 'db' && at + 1 < client.count) database = client.arg(++at)
+    else return client.reply.error(SYNTAX)
+  }
+  const target = targetIn(client, database)
+  if (target === undefined) return
+  const [from, to] = [client.arg(1), client.arg(2)]
+  if (target === client.cache && textOf(from) === textOf(to)) {
+    return client.reply.error(SAME)
+  }
+  const isPossible = client.cache.engine.peek(from) !== 0
+  const isFree = isReplacing || target.engine.peek(to) === 0
+  if (!isPossible || !isFree) return client.reply.isTrue(false)
+  if (!copy(client, from, target, to)) return
+  target.notify('copy_to', to)
+  client.reply.isTrue(true)
+}
+
+function move(client: Client): undefined {
+  const target = targetIn(client, client.arg(2))
+  if (target === undefined) return
+  if (target === client.cache) return client.reply.error(SAME)
+  const key = client.arg(1)
+  const { cache } = client
+  const entry = cache.engine.peek(key)
+  if (entry === 0 || target.engine.peek(key) !== 0) return client.reply.isTrue(false)
+  if (!copy(client, key, target, key)) return
+  // Making room for it may have moved or evicted the old one.
+  const old = cache.engine.peek(key)
+  if (old !== 0) cache.remove(key, old)
+  cache.notify('move_from', key)
+  target.notify('move_to', key)
+  client.reply.isTrue(true)
+}
+
+/** Where an entry goes: the chosen database if none is given. Undefined, and answered, when it cannot go there. */
+function targetIn(client: Client, number: Span | undefined): NamedCache | undefined {
+  if (number === undefined) return client.cache
+  const database = textOf(number)
+  const target = client.cacheOf(database)
+  if (integerIn(number) === undefined) client.reply.error(NO_INTEGER)
+  else if (!client.mayChoose(database)) client.reply.error('ERR DB index is out of range')
+  else if (target === undefined) {
+    client.reply.error(
+      `ERR database ${database} is on another node: read the entry and write it there`,
+    )
+  } else return target
+  return undefined
+}
+
+const SAME = 'ERR source and destination objects are the same'
+
+function keys(client: Client): undefined {
+  const { engine } = client.cache
+  const matches = globOf(client.arg(1))
+  const found: Uint8Array[] = []
+  let cursor = 0
+  do {
+    cursor = engine.scan(cursor, (entry) => {
+      const key = engine.keyOf(entry)
+      if (matches(key)) found.push(key)
+    })
+  } while (cursor !== 0)
+  client.reply.array(found.length)
+  for (const key of found) client.reply.bulk(key)
+}
+
+function scan(client: Client): undefined {
+  const start = integerIn(client.arg(1))
+  if (start === undefined || start < 0) return client.reply.error('ERR invalid cursor')
+  let count = SCAN_COUNT
+  let matches = (_key: Uint8Array) => true
+  let type: string | undefined
+  for (let at = 2; at < client.count; at += 2) {
+    const option = textOf(client.arg(at)).toLowerCase()
+    if (at + 1 === client.count) return client.reply.error(SYNTAX)
+    const value = client.arg(at + 1)
+    if (option === 'count') {
+      const given = integerIn(value)
+      if (given === undefined) return client.reply.error(NO_INTEGER)
+      if (given < 1) return client.reply.error(SYNTAX)
+      count = Number(given)
+    } else if (option === 'match') matches = globOf(value)
+    else if (option === 'type') type = textOf(value).toLowerCase()
+    else return client.reply.error(SYNTAX)
+  }
+  const { engine } = client.cache
+  const found: Uint8Array[] = []
+  let cursor = Number(start) % 2 ** 32
+  let seen = 0
+  let steps = 0
+  do {
+    cursor = engine.scan(cursor, (entry) => {
+      seen++
+      const key = engine.keyOf(entry)
+      const isWanted = type === undefined || TYPES[engine.kindOf(entry)] === type
+      if (isWanted && matches(key)) found.push(key)
+    })
+  } while (cursor !== 0 && seen < count && steps++ < SCAN_STEPS_MAX)
+  client.reply.array(2)
+  client.reply.text(`${cursor}`)
+  client.reply.array(found.length)
+  for (const key of found) client.reply.bulk(key)
+}
+
+const SCAN_COUNT = 10
+/** Some 100 µs: between the entries of this cache there may be many of others. */
+const SCAN_STEPS_MAX = 10_000
+
+function randomKey(client: Client): undefined {
+  const { engine } = client.cache
+  if (engine.count === 0) return client.reply.null()
+  let cursor = client.service.random()
+  let found: Uint8Array | undefined
+  // Twice, since it may begin behind the last one.
+  for (let rounds = 0; found === undefined && rounds < 2; ) {
+    cursor = engine.scan(cursor, (entry) => {
+      found ??= engine.keyOf(entry)
+    })
+    if (cursor === 0) rounds++
+  }
+  if (found === undefined) client.reply.null()
+  else client.reply.bulk(found)
+}
+
+function flush(client: Client): undefined {
+  if (!isFlushOption(client)) return client.reply.error(SYNTAX)
+  client.cache.clear()
+  client.reply.ready(OK)
+}
+
+function flushAll(client: Client): undefined {
+  if (!isFlushOption(client)) return client.reply.error(SYNTAX)
+  const caches = client.allDatabases()
+  if (caches === undefined) {
+    return client.reply.error('TRYAGAIN this node does not lead all databases at the moment')
+  }
+  for (const cache of caches) cache.clear()
+  client.reply.ready(OK)
+}
+
+function isFlushOption(client: Client): boolean {
+  if (client.count === 1) return true
+  return client.count === 2 && /^(a?sync)$/i.test(textOf(client.arg(1)))
+}

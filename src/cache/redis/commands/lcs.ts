@@ -1,0 +1,91 @@
+import type { Client } from '../server/client.ts'
+import { type Commands, NO_INTEGER, STRING, SYNTAX } from '../command.ts'
+import { integerIn, textOf } from '../protocol/number.ts'
+import { type Match, matchesOf } from '../collections/sequence-matches.ts'
+
+export const LCS_COMMANDS: Commands = {
+  lcs: { arity: -3, keys: [1, 2, 1], run: lcs },
+}
+
+type Options = {
+  isLength: boolean
+  hasPlaces: boolean
+  hasLengths: boolean
+  shortest: number
+}
+
+function lcs(client: Client): undefined {
+  const { reply } = client
+  const options = optionsIn(client)
+  if (typeof options === 'string') return reply.error(options)
+  const [a, b] = [stringAt(client, 1), stringAt(client, 2)]
+  if (a === undefined || b === undefined) {
+    return reply.error('ERR The specified keys must contain string values')
+  }
+  if (a.length * b.length > PAIRS_MAX) {
+    return reply.error('ERR the strings are too long: their sizes may be 11 KB each, or 1 and 128')
+  }
+  const matches = matchesOf(a, b)
+  const length = matches.reduce((sum, { size }) => sum + size, 0)
+  if (options.isLength) return reply.integer(length)
+  if (options.hasPlaces) return tellPlaces(client, matches, length, options)
+  const common = new Uint8Array(length)
+  let end = length
+  for (const { a: start, size } of matches) {
+    end -= size
+    common.set(a.subarray(start, start + size), end)
+  }
+  reply.bulk(common)
+}
+
+/** As many pairs of bytes as Redis compares. */
+const PAIRS_MAX = 2 ** 27
+
+/** Undefined when it is something else. */
+function stringAt(client: Client, arg: number): Uint8Array | undefined {
+  const { engine } = client.cache
+  const entry = engine.find(client.arg(arg))
+  if (entry === 0) return new Uint8Array(0)
+  return engine.kindOf(entry) === STRING ? client.valueOf(entry) : undefined
+}
+
+/** The options, or why they are none. */
+function optionsIn(client: Client): Options | string {
+  const options = { isLength: false, hasPlaces: false, hasLengths: false, shortest: 0 }
+  for (let at = 3; at < client.count; at++) {
+    const word = textOf(client.arg(at)).toLowerCase()
+    if (word === 'len') options.isLength = true
+    else if (word === 'idx') options.hasPlaces = true
+    else if (word === 'withmatchlen') options.hasLengths = true
+    else if (word === 'minmatchlen' && at + 1 < client.count) {
+      const shortest = integerIn(client.arg(++at))
+      if (shortest === undefined) return NO_INTEGER
+      options.shortest = Number(shortest)
+    } else return SYNTAX
+  }
+  if (!options.isLength || !options.hasPlaces) return options
+  return 'ERR If you want both the length and indexes, please just use IDX.'
+}
+
+function tellPlaces(
+  { reply }: Client,
+  matches: readonly Match[],
+  length: number,
+  { shortest, hasLengths }: Options,
+): undefined {
+  const shown = matches.filter(({ size }) => size >= shortest)
+  reply.map(2)
+  reply.text('matches')
+  reply.array(shown.length)
+  for (const { a, b, size } of shown) {
+    reply.array(hasLengths ? 3 : 2)
+    for (const start of [a, b]) {
+      reply.array(2)
+      reply.integer(start)
+      reply.integer(start + size - 1)
+    }
+    if (hasLengths) reply.integer(size)
+  }
+  reply.text('len')
+  reply.integer(length)
+}

@@ -1,0 +1,158 @@
+import { parseBytes, parseDuration } from '../../../base/quantity.ts'
+import {
+  areSameSettings,
+  CACHE_NAME,
+  type CacheSettings,
+  type CacheUse,
+  describeSettings,
+  PLAIN,
+} from '../../settings.ts'
+import type { Client } from '../server/client.ts'
+import { type Commands, textIn } from '../command.ts'
+import { OK } from '../protocol/reply.ts'
+
+/** For slices, which name their caches and say how they should be. */
+export const OPEN_COMMANDS: Commands = {
+  /** `aether.open prices {"eviction":"lfu","defaultTtl":"5m"} com.acme:shop <digest>`, after which `select prices` chooses it. */
+  'aether.open': {
+    arity: 5,
+    run: (client) => {
+      const [name, given, slice, digest] = [1, 2, 3, 4].map((at) => textIn(client.arg(at)))
+      if (!CACHE_NAME.test(name ?? '')) {
+        return client.reply.error('ERR a cache has a name like prices or page-parts')
+      }
+      const wanted = settingsIn(given ?? '')
+      if (typeof wanted === 'string') return client.reply.error(`ERR ${wanted}`)
+      const cache = `${client.space}/${name}`
+      const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...wanted } }
+      const refusal = contradiction(client, cache, wanted) ?? useCache(client, cache, use)
+      if (refusal !== undefined) return client.reply.error(`ERR ${refusal}`)
+      const { caches } = client.service
+      caches.applySettings(caches.open(cache))
+      return client.reply.ready(OK)
+    },
+  },
+  /** What a cache was opened with, from another process. */
+  'aether.opened': {
+    arity: 3,
+    isLocal: true,
+    isPeerOnly: true,
+    run: (client) => {
+      client.service.caches.learn(textIn(client.arg(1)), JSON.parse(textIn(client.arg(2))))
+      client.reply.ready(OK)
+    },
+  },
+  'aether.stats': {
+    arity: 1,
+    run: ({ reply, cache: { engine } }) => {
+      const { count, sizeBytes, counts } = engine
+      reply.text(JSON.stringify({ entries: count, sizeBytes, ...counts }))
+    },
+  },
+}
+
+/** Why the settings cannot be given: the blueprint sets others. */
+function contradiction(
+  { service }: Client,
+  cache: string,
+  wanted: Partial<CacheSettings>,
+): string | undefined {
+  const declared = service.caches.registry.declaredFor(cache)
+  const names = Object.keys(wanted) as (keyof CacheSettings)[]
+  if (names.every((name) => (declared[name] ?? wanted[name]) === wanted[name])) return undefined
+  const [own, theirs] = [wanted, declared].map(describeSettings)
+  return `the cache '${cache}' is opened with ${own}, but [caches] of its blueprint sets ${theirs}`
+}
+
+/**
+ * Returns why the cache cannot be used like that: something else uses it with other settings. Only a newer version of the one slice that
+ * uses it may change them; the older one may go on for a while.
+ */
+function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): string | undefined {
+  const { caches, places } = service
+  const { settings = PLAIN, uses = [], version = 0 } = caches.registry.opened.get(cache) ?? {}
+  const before = uses.find(({ digest }) => digest === use.digest)
+  if (before !== undefined && areSameSettings(before.settings, use.settings)) return undefined
+  const effective = (opened: CacheSettings) => caches.registry.settingsOf(cache, opened)
+  const other = before ?? uses.find(({ slice }) => slice !== use.slice)
+  if (other !== undefined && !areSameSettings(effective(settings), effective(use.settings))) {
+    const [own, theirs] = [use, other].map((it) => describeSettings(it.settings))
+    const next = '[caches] in the blueprint sets them for all'
+    return `${use.slice} wants the cache '${cache}' with ${own}, but ${other.slice} uses it with ${theirs}; ${next}`
+  }
+  const opened = {
+    settings: use.settings,
+    uses: [...uses.slice(-USES_KEPT), use],
+    // By the clock too, in case this process has missed a change.
+    version: Math.max(version + 1, nowMs),
+  }
+  caches.learn(cache, opened)
+  places?.broadcast('aether.opened', cache, JSON.stringify(opened))
+  return undefined
+}
+
+const USES_KEPT = 20
+
+/** A text says what is wrong with them. */
+function settingsIn(text: string): Partial<CacheSettings> | string {
+  const given = objectIn(text)
+  if (given === undefined) return `settings are JSON, such as '{"defaultTtl":"5m"}', not ${text}`
+  const unknown = Object.keys(given).find((name) => !Object.hasOwn(SETTINGS, name))
+  if (unknown !== undefined) {
+    return `a cache has no setting '${unknown}'; there are ${Object.keys(SETTINGS).join(', ')}`
+  }
+  const settings: Record<string, unknown> = {}
+  for (const [name, value] of Object.entries(given)) {
+    const [target, read, expected] = SETTINGS[name] as Setting
+    const taken = read(value)
+    if (taken === undefined)
+      return `'${name}' of a cache is ${expected}, not ${JSON.stringify(value)}`
+    settings[target] = taken
+  }
+  const { replicas = 2, writeQuorum = 1 } = settings as Partial<CacheSettings>
+  if (writeQuorum > replicas) {
+    return `'writeQuorum' is ${writeQuorum}, but the cache has only ${replicas} replicas`
+  }
+  return settings
+}
+
+function objectIn(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const value: unknown = JSON.parse(text)
+    return typeof value === 'object' && value !== null ? { ...value } : undefined
+  } catch {
+    return undefined
+  }
+}
+
+type Setting = readonly [name: string, read: (value: unknown) => unknown, expected: string]
+
+const isText = (value: unknown): value is string => typeof value === 'string'
+const isCount = (value: unknown, most: number) =>
+  Number.isInteger(value) && (value as number) > 0 && (value as number) <= most ? value : undefined
+
+const SETTINGS: Readonly<Record<string, Setting>> = {
+  replicas: ['replicas', (value) => isCount(value, 5), 'a number from 1 to 5'],
+  writeQuorum: ['writeQuorum', (value) => isCount(value, 5), 'a number from 1 to 5'],
+  defaultTtl: [
+    'defaultTtlMs',
+    (value) => (isText(value) ? parseDuration(value) : isCount(value, 2 ** 45)),
+    "a time such as '5m', or a number of milliseconds",
+  ],
+  eviction: [
+    'eviction',
+    (value) => (value === 'lru' || value === 'lfu' || value === 'none' ? value : undefined),
+    "'lru', 'lfu' or 'none'",
+  ],
+  engine: [
+    'engine',
+    (value) => (value === 'memory' || value === 'persistent' ? value : undefined),
+    "'memory' or 'persistent'",
+  ],
+  maxBytes: [
+    'bytesMax',
+    (value) => (isText(value) ? parseBytes(value) : isCount(value, 2 ** 45)),
+    "a size such as '64MB', or a number of bytes",
+  ],
+  maxEntries: ['entriesMax', (value) => isCount(value, 2 ** 31), 'a number of entries'],
+}

@@ -1,0 +1,106 @@
+import { databaseOf, type Kind } from '../server/channels.ts'
+import type { Client } from '../server/client.ts'
+import { type Commands, copyOf, SYNTAX, textIn } from '../command.ts'
+import { answerPart, type Parts } from '../parts.ts'
+
+/** Messages to whoever listens now. What SPUBLISH sends is for SSUBSCRIBE alone. */
+export const CHANNEL_COMMANDS: Commands = {
+  subscribe: { arity: -2, isForAll: true, run: (client) => subscribe(client, 'subscribe') },
+  psubscribe: { arity: -2, isForAll: true, run: (client) => subscribe(client, 'psubscribe') },
+  ssubscribe: { arity: -2, isForAll: true, run: (client) => subscribe(client, 'ssubscribe') },
+  unsubscribe: { arity: -1, isForAll: true, run: (client) => unsubscribe(client, 'unsubscribe') },
+  punsubscribe: { arity: -1, isForAll: true, run: (client) => unsubscribe(client, 'punsubscribe') },
+  sunsubscribe: { arity: -1, isForAll: true, run: (client) => unsubscribe(client, 'sunsubscribe') },
+  publish: { arity: 3, isForAll: true, isForScripts: true, run: (it) => publish(it, 'publish') },
+  spublish: { arity: 3, isForAll: true, isForScripts: true, run: (it) => publish(it, 'spublish') },
+  pubsub: { arity: -2, isForAll: true, run: (client) => answerPart(client, 'pubsub', PUBSUB) },
+}
+
+/** A script or transaction may run where nobody listens. How many get its message is not known then. */
+function publish(client: Client, command: 'publish' | 'spublish'): undefined {
+  const { service, space, reply } = client
+  const { places, channels } = service
+  const channel = textIn(client.arg(1))
+  const home = `${space}/${databaseOf(channel)}`
+  if (places !== undefined && places.placeOf(home) !== 'here') {
+    places.publish(home, command, channel, copyOf(client.arg(2)))
+    return reply.integer(0)
+  }
+  reply.integer(channels.send(space, channel, client.arg(2), command === 'spublish'))
+}
+
+/** What a command adds to, or takes from. */
+function chosenBy(client: Client, command: string): Set<string> {
+  if (command.startsWith('p')) return client.patterns
+  return /^s(un)?sub/.test(command) ? client.shardChannels : client.channels
+}
+
+function subscribe(client: Client, command: string): undefined {
+  const own = chosenBy(client, command)
+  for (let at = 1; at < client.count; at++) {
+    own.add(textIn(client.arg(at)))
+    client.service.channels.update(client)
+    confirm(client, command, textIn(client.arg(at)))
+  }
+}
+
+function unsubscribe(client: Client, command: string): undefined {
+  const own = chosenBy(client, command)
+  const given: string[] = []
+  for (let at = 1; at < client.count; at++) given.push(textIn(client.arg(at)))
+  const names = given.length > 0 ? given : [...own]
+  if (names.length === 0) confirm(client, command, undefined)
+  for (const name of names) {
+    own.delete(name)
+    confirm(client, command, name)
+  }
+  client.service.channels.update(client)
+}
+
+function confirm(client: Client, command: string, name: string | undefined): undefined {
+  const { channels, patterns, shardChannels } = client
+  client.reply.push(3)
+  client.reply.text(command)
+  if (name === undefined) client.reply.null()
+  else client.reply.text(name)
+  const isSharded = chosenBy(client, command) === shardChannels
+  client.reply.integer(isSharded ? shardChannels.size : channels.size + patterns.size)
+}
+
+const PUBSUB: Parts = {
+  channels: { arity: -2, usage: 'CHANNELS [<pattern>]', run: (it) => listNames(it, 'channels') },
+  numsub: { arity: -2, usage: 'NUMSUB [<channel> ...]', run: (it) => listCounts(it, 'channels') },
+  numpat: {
+    arity: 2,
+    usage: 'NUMPAT',
+    run: ({ reply, service, space }) => reply.integer(service.channels.patternCount(space)),
+  },
+  shardchannels: {
+    arity: -2,
+    usage: 'SHARDCHANNELS [<pattern>]',
+    run: (client) => listNames(client, 'shardChannels'),
+  },
+  shardnumsub: {
+    arity: -2,
+    usage: 'SHARDNUMSUB [<channel> ...]',
+    run: (client) => listCounts(client, 'shardChannels'),
+  },
+}
+
+function listNames(client: Client, kind: Kind): undefined {
+  if (client.count > 3) return client.reply.error(SYNTAX)
+  const pattern = client.count === 3 ? client.arg(2) : undefined
+  const names = client.service.channels.names(client.space, pattern, kind)
+  client.reply.array(names.length)
+  for (const name of names) client.reply.text(name)
+}
+
+/** No map, also in RESP3. */
+function listCounts(client: Client, kind: Kind): undefined {
+  const { reply, service, space } = client
+  reply.array(2 * (client.count - 2))
+  for (let at = 2; at < client.count; at++) {
+    reply.span(client.arg(at))
+    reply.integer(service.channels.countOf(space, textIn(client.arg(at)), kind))
+  }
+}

@@ -1,0 +1,189 @@
+import type { Span } from '../../engine.ts'
+import type { Client } from '../server/client.ts'
+import { type Collection, EMPTY } from '../collections/collection.ts'
+import { type Commands, NO_INTEGER, SET, SYNTAX, spanOf } from '../command.ts'
+import { scanItems } from '../collections/item-scan.ts'
+import { integerIn, textOf } from '../protocol/number.ts'
+import { tellRandom } from '../collections/random-items.ts'
+import { randomPlaces } from '../collections/random-indexes.ts'
+import { replacementFor } from '../replacement.ts'
+import { type Combination, difference, intersection, membersOf, union } from '../collections/set-algebra.ts'
+
+const KEY = [1, 1, 1] as const
+const KEYS = [1, -1, 1] as const
+
+/** Sets: an item without a value for each member. */
+export const SET_COMMANDS: Commands = {
+  sadd: { arity: -3, keys: KEY, isWrite: true, run: sadd },
+  srem: {
+    arity: -3,
+    keys: KEY,
+    isWrite: true,
+    run: (client) =>
+      read(client, (set) => {
+        let count = 0
+        for (let at = 2; at < client.count; at++) if (set.delete(client.arg(at))) count++
+        client.reply.integer(count)
+      }),
+  },
+  sismember: {
+    arity: 3,
+    keys: KEY,
+    run: (it) => read(it, (set) => it.reply.isTrue(set.has(it.arg(2)))),
+  },
+  smismember: {
+    arity: -3,
+    keys: KEY,
+    run: (client) =>
+      read(client, (set) => {
+        client.reply.array(client.count - 2)
+        for (let at = 2; at < client.count; at++) client.reply.isTrue(set.has(client.arg(at)))
+      }),
+  },
+  scard: { arity: 2, keys: KEY, run: (it) => read(it, (set) => it.reply.integer(set.count)) },
+  smembers: {
+    arity: 2,
+    keys: KEY,
+    run: (client) =>
+      read(client, (set) => {
+        client.reply.set(set.count)
+        for (const member of membersOf(set)) client.reply.bulk(member)
+      }),
+  },
+  spop: { arity: -2, keys: KEY, isWrite: true, run: spop },
+  srandmember: { arity: -2, keys: KEY, run: srandmember },
+  smove: { arity: 4, keys: [1, 2, 1], isWrite: true, run: smove },
+  sscan: {
+    arity: -3,
+    keys: KEY,
+    run: (client) =>
+      read(client, (set) =>
+        scanItems(client, set, {
+          ...{ start: 0, end: set.count, width: 1 },
+          nameOf: (member) => member,
+          tell: (member) => client.reply.bulk(member),
+        }),
+      ),
+  },
+  sinter: { arity: -2, keys: KEYS, run: (client) => tell(client, intersection) },
+  sunion: { arity: -2, keys: KEYS, run: (client) => tell(client, union) },
+  sdiff: { arity: -2, keys: KEYS, run: (client) => tell(client, difference) },
+  sinterstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, intersection) },
+  sunionstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, union) },
+  sdiffstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, difference) },
+  // Where its keys end only its second argument says.
+  sintercard: { arity: -3, keys: [0, 0, 0], run: sintercard },
+}
+
+function read(client: Client, answer: (set: Collection) => undefined): undefined {
+  const set = client.collection(client.arg(1), SET)
+  if (set !== undefined) answer(set)
+}
+
+function sadd(client: Client): undefined {
+  const set = client.growing(client.arg(1), SET)
+  if (set === undefined) return
+  const before = set.count
+  for (let at = 2; at < client.count; at++) add(set, client.arg(at))
+  client.reply.integer(Math.max(0, set.count - before))
+}
+
+/** Whoever watches the set does not hear of a member that it has. */
+function add(set: Collection, member: Span): void {
+  if (!set.has(member)) set.set(member, EMPTY)
+}
+
+function spop(client: Client): undefined {
+  const { reply, service } = client
+  if (client.count > 3) return reply.error(SYNTAX)
+  const wanted = client.count === 2 ? 1 : integerIn(client.arg(2))
+  if (wanted === undefined) return reply.error(NO_INTEGER)
+  if (wanted < 0) return reply.error('ERR value is out of range, must be positive')
+  read(client, (set) => {
+    if (client.count === 2 && set.count === 0) return reply.null()
+    const places = randomPlaces(set.count, Number(wanted), service.random)
+    const members = places.flatMap((place) => set.keyAt(place) ?? [])
+    if (client.count === 3) reply.set(members.length)
+    for (const member of members) {
+      reply.bulk(member)
+      set.delete(spanOf(member))
+    }
+  })
+}
+
+function srandmember(client: Client): undefined {
+  if (client.count > 3) return client.reply.error(SYNTAX)
+  read(client, (set) => {
+    const member = (place: number) => set.keyAt(place) ?? EMPTY.bytes
+    tellRandom(client, {
+      ...{ count: set.count, width: 1 },
+      tell: (place) => client.reply.bulk(member(place)),
+    })
+  })
+}
+
+function smove(client: Client): undefined {
+  const [key, next, member] = [client.arg(1), client.arg(2), client.arg(3)]
+  const from = client.collection(key, SET)
+  if (from === undefined) return
+  if (from.count === 0) return client.reply.isTrue(false)
+  const to = client.growing(next, SET, 1, member.end - member.start)
+  if (to === undefined) return
+  const isThere = from.has(member)
+  if (isThere && textOf(key) !== textOf(next)) {
+    from.delete(member)
+    add(to, member)
+  }
+  client.reply.isTrue(isThere)
+}
+
+/** The sets under the keys that are given from `first` to before `end`. Undefined, and answered, when one is something else. */
+function setsIn(client: Client, first: number, end: number): Collection[] | undefined {
+  const sets: Collection[] = []
+  for (let at = first; at < end; at++) {
+    const set = client.collection(client.arg(at), SET)
+    if (set === undefined) return undefined
+    sets.push(set)
+  }
+  return sets
+}
+
+function tell(client: Client, combine: Combination): undefined {
+  const sets = setsIn(client, 1, client.count)
+  if (sets === undefined) return
+  const members = combine(sets)
+  client.reply.set(members.length)
+  for (const member of members) client.reply.bulk(member)
+}
+
+/** Puts the members in place of whatever is under the first key. */
+function store(client: Client, combine: Combination): undefined {
+  const sets = setsIn(client, 2, client.count)
+  if (sets === undefined) return
+  const members = combine(sets)
+  const set = replacementFor(client, client.arg(1), SET, members)
+  if (set === undefined) return
+  for (const member of members) set.set(spanOf(member), EMPTY)
+  client.reply.integer(set.count)
+}
+
+function sintercard(client: Client): undefined {
+  const { reply } = client
+  const given = integerIn(client.arg(1))
+  if (given === undefined || given < 1) {
+    return reply.error('ERR numkeys should be greater than 0')
+  }
+  const end = 2 + Number(given)
+  if (end > client.count) {
+    return reply.error("ERR Number of keys can't be greater than number of args")
+  }
+  let limit: number | bigint | undefined = 0
+  for (let at = end; at < client.count; at += 2) {
+    const isLimit = textOf(client.arg(at)).toLowerCase() === 'limit'
+    if (!isLimit || at + 1 === client.count) return reply.error(SYNTAX)
+    limit = integerIn(client.arg(at + 1))
+    if (limit === undefined || limit < 0) return reply.error("ERR LIMIT can't be negative")
+  }
+  const sets = setsIn(client, 2, end)
+  if (sets !== undefined) reply.integer(intersection(sets, Number(limit) || undefined).length)
+}

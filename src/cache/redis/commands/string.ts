@@ -1,0 +1,317 @@
+import { NEVER, type Span } from '../../engine.ts'
+import type { Client } from '../server/client.ts'
+import { type Commands, NO_INTEGER, STRING, SYNTAX, spanOf } from '../command.ts'
+import { expiryIn } from '../expiry-option.ts'
+import { decimalIn, decimalText, integerIn, sumOf, textOf } from '../protocol/number.ts'
+import { OK } from '../protocol/reply.ts'
+
+const KEY = [1, 1, 1] as const
+const KEYS = [1, -1, 1] as const
+const PAIRS = [1, -1, 2] as const
+
+export const STRING_COMMANDS: Commands = {
+  get: { arity: 2, keys: KEY, run: get },
+  set: { arity: -3, keys: KEY, isWrite: true, run: set },
+  setnx: {
+    arity: 3,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => {
+      const isNew = client.cache.engine.peek(client.arg(1)) === 0
+      if (!isNew || store(client, client.arg(1), client.arg(2))) client.reply.isTrue(isNew)
+    },
+  },
+  setex: { arity: 4, keys: KEY, isWrite: true, run: (client) => setFor(client, 'ex') },
+  psetex: { arity: 4, keys: KEY, isWrite: true, run: (client) => setFor(client, 'px') },
+  getset: {
+    arity: 3,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => {
+      const before = client.reply.size
+      if (tell(client) === undefined) return
+      const told = client.reply.size
+      if (!store(client, client.arg(1), client.arg(2))) client.reply.remove(before, told)
+    },
+  },
+  getdel: {
+    arity: 2,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => {
+      const entry = tell(client)
+      if (entry) client.cache.delete(client.arg(1), entry)
+    },
+  },
+  getex: { arity: -2, keys: KEY, isWrite: true, run: getex },
+  mget: {
+    arity: -2,
+    keys: KEYS,
+    run: (client) => {
+      const { engine } = client.cache
+      client.reply.array(client.count - 1)
+      for (let at = 1; at < client.count; at++) {
+        const entry = engine.find(client.arg(at))
+        if (entry === 0 || engine.kindOf(entry) !== STRING) client.reply.null()
+        else client.reply.value(engine, entry)
+      }
+    },
+  },
+  mset: { arity: -3, keys: PAIRS, isWrite: true, run: mset },
+  msetnx: {
+    arity: -3,
+    keys: PAIRS,
+    isWrite: true,
+    run: (client) => {
+      if (client.count % 2 === 0) return client.reply.error(wrongNumber('msetnx'))
+      for (let at = 1; at < client.count; at += 2) {
+        if (client.cache.engine.peek(client.arg(at)) !== 0) return client.reply.isTrue(false)
+      }
+      if (storeAll(client)) client.reply.isTrue(true)
+    },
+  },
+  strlen: {
+    arity: 2,
+    keys: KEY,
+    run: (client) => {
+      const entry = client.find(client.arg(1))
+      if (entry === undefined) return
+      client.reply.integer(entry === 0 ? 0 : client.cache.engine.valueSizeOf(entry))
+    },
+  },
+  append: {
+    arity: 3,
+    keys: KEY,
+    isWrite: true,
+    run: (client) => {
+      const { bytes, start, end } = client.arg(2)
+      change(client, (value) => {
+        const longer = new Uint8Array(value.length + end - start)
+        longer.set(value)
+        longer.set(bytes.subarray(start, end), value.length)
+        return longer
+      })
+    },
+  },
+  setrange: { arity: 4, keys: KEY, isWrite: true, run: setrange },
+  getrange: { arity: 4, keys: KEY, run: getrange },
+  substr: { arity: 4, keys: KEY, run: getrange },
+  incr: { arity: 2, keys: KEY, isWrite: true, run: (client) => add(client, 1) },
+  decr: { arity: 2, keys: KEY, isWrite: true, run: (client) => add(client, -1) },
+  incrby: { arity: 3, keys: KEY, isWrite: true, run: (client) => addGiven(client, 1) },
+  decrby: { arity: 3, keys: KEY, isWrite: true, run: (client) => addGiven(client, -1) },
+  incrbyfloat: { arity: 3, keys: KEY, isWrite: true, run: addDecimal },
+}
+
+function get(client: Client): undefined {
+  tell(client)
+}
+
+/** Answers with the value under the first key, or null. Returns its entry, 0 without one, and undefined after an error. */
+function tell(client: Client): number | undefined {
+  const entry = client.find(client.arg(1))
+  if (entry === undefined) return undefined
+  if (entry === 0) client.reply.null()
+  else client.reply.value(client.cache.engine, entry)
+  return entry
+}
+
+/** False, and answered, when it is too large. */
+function store(client: Client, key: Span, value: Span): boolean {
+  return client.put(key, value, STRING, client.cache.expiryFrom(client.nowMs))
+}
+
+function set(client: Client): undefined {
+  const key = client.arg(1)
+  if (client.count === 3) {
+    if (store(client, key, client.arg(2))) client.reply.ready(OK)
+    return
+  }
+  const options = setOptions(client)
+  if (typeof options === 'string') return client.reply.error(options)
+  const { engine } = client.cache
+  const found = engine.peek(key)
+  const isWanted = options.only === undefined || (options.only === 'xx') === (found !== 0)
+  const start = client.reply.size
+  if (options.isTelling && tell(client) === undefined) return
+  const told = client.reply.size
+  if (isWanted) {
+    const kept = found === 0 ? client.cache.expiryFrom(client.nowMs) : engine.expiryOf(found)
+    const expiryMs = options.isKeeping
+      ? kept
+      : (options.expiryMs ?? client.cache.expiryFrom(client.nowMs))
+    if (!client.put(key, client.arg(2), STRING, expiryMs)) {
+      client.reply.remove(start, told)
+      return
+    }
+    if (options.expiryMs !== undefined) client.cache.notify('expire', key)
+  }
+  if (options.isTelling) return
+  if (isWanted) client.reply.ready(OK)
+  else client.reply.null()
+}
+
+type SetOptions = {
+  only: 'nx' | 'xx' | undefined
+  isTelling: boolean
+  isKeeping: boolean
+  expiryMs: number | undefined
+}
+
+/** The options of SET, or why they are none. */
+function setOptions(client: Client): SetOptions | string {
+  const options: SetOptions = {
+    only: undefined,
+    isTelling: false,
+    isKeeping: false,
+    expiryMs: undefined,
+  }
+  for (let at = 3; at < client.count; at++) {
+    const word = textOf(client.arg(at)).toLowerCase()
+    const hasExpiry = options.isKeeping || options.expiryMs !== undefined
+    if (word === 'get') {
+      options.isTelling = true
+    } else if ((word === 'nx' || word === 'xx') && (options.only ?? word) === word) {
+      options.only = word
+    } else if (word === 'keepttl' && !hasExpiry) {
+      options.isKeeping = true
+    } else if (!hasExpiry && at + 1 < client.count) {
+      const expiry = expiryIn(word, client.arg(++at), client.nowMs, 'set')
+      if (typeof expiry === 'string') return expiry
+      options.expiryMs = expiry
+    } else {
+      return SYNTAX
+    }
+  }
+  return options
+}
+
+function setFor(client: Client, unit: 'ex' | 'px'): undefined {
+  const name = unit === 'ex' ? 'setex' : 'psetex'
+  const expiry = expiryIn(unit, client.arg(2), client.nowMs, name)
+  if (typeof expiry === 'string') return client.reply.error(expiry)
+  if (!client.put(client.arg(1), client.arg(3), STRING, expiry)) return
+  client.cache.notify('expire', client.arg(1))
+  client.reply.ready(OK)
+}
+
+function getex(client: Client): undefined {
+  const { count, nowMs } = client
+  let expiry: number | string | undefined
+  if (count > 2) {
+    const word = textOf(client.arg(2)).toLowerCase()
+    if (word === 'persist' && count === 3) expiry = NEVER
+    else expiry = count === 4 ? expiryIn(word, client.arg(3), nowMs, 'getex') : SYNTAX
+  }
+  if (typeof expiry === 'string') return client.reply.error(expiry)
+  const entry = tell(client)
+  if (entry && expiry !== undefined) client.cache.expire(client.arg(1), entry, expiry)
+}
+
+function mset(client: Client): undefined {
+  if (client.count % 2 === 0) return client.reply.error(wrongNumber('mset'))
+  if (storeAll(client)) client.reply.ready(OK)
+}
+
+/** False, and answered, when one of the values is too large. None is stored then. */
+function storeAll(client: Client): boolean {
+  for (let at = 1; at < client.count; at += 2) {
+    const [key, value] = [client.arg(at), client.arg(at + 1)]
+    const isPossible = client.cache.engine.canHold(key.end - key.start, value.end - value.start)
+    if (!isPossible) return store(client, key, value)
+  }
+  for (let at = 1; at < client.count; at += 2) {
+    if (!store(client, client.arg(at), client.arg(at + 1))) return false
+  }
+  return true
+}
+
+function wrongNumber(name: string): string {
+  return `ERR wrong number of arguments for '${name}' command`
+}
+
+/** Replaces the value under the first key, and answers with its new size. The expiry stays. */
+function change(client: Client, make: (value: Uint8Array) => Uint8Array): undefined {
+  const key = client.arg(1)
+  const entry = client.find(key)
+  if (entry === undefined) return
+  const value = make(entry === 0 ? new Uint8Array(0) : client.valueOf(entry))
+  if (replace(client, key, value)) client.reply.integer(value.length)
+}
+
+/** Stores a changed value, which expires when the one before would have. */
+export function replace(client: Client, key: Span, value: Uint8Array): boolean {
+  const { cache, nowMs } = client
+  const entry = cache.engine.peek(key)
+  const expiryMs = entry === 0 ? cache.expiryFrom(nowMs) : cache.engine.expiryOf(entry)
+  return client.put(key, spanOf(value), STRING, expiryMs)
+}
+
+function setrange(client: Client): undefined {
+  const offset = integerIn(client.arg(2))
+  if (offset === undefined) return client.reply.error(NO_INTEGER)
+  if (offset < 0) return client.reply.error('ERR offset is out of range')
+  const { bytes, start, end } = client.arg(3)
+  const needed = Number(offset) + end - start
+  if (needed > client.service.valueBytesMax && end > start) {
+    return client.reply.error('ERR string exceeds maximum allowed size (proto-max-bulk-len)')
+  }
+  if (end === start) return STRING_COMMANDS['strlen']?.run(client)
+  change(client, (value) => {
+    const changed = new Uint8Array(Math.max(value.length, needed))
+    changed.set(value)
+    changed.set(bytes.subarray(start, end), Number(offset))
+    return changed
+  })
+}
+
+function getrange(client: Client): undefined {
+  const from = integerIn(client.arg(2))
+  const to = integerIn(client.arg(3))
+  if (from === undefined || to === undefined) return client.reply.error(NO_INTEGER)
+  const entry = client.find(client.arg(1))
+  if (entry === undefined) return
+  const value = entry === 0 ? new Uint8Array(0) : client.valueOf(entry)
+  const place = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at)
+  const isBackwards = from < 0 && to < 0 && from > to
+  const end = to < 0 && Number(to) + value.length < 0 ? 0 : place(Number(to)) + 1
+  client.reply.bulk(isBackwards ? value.subarray(0, 0) : value.subarray(place(Number(from)), end))
+}
+
+function addGiven(client: Client, sign: 1 | -1): undefined {
+  const given = integerIn(client.arg(2))
+  if (given === undefined) return client.reply.error(NO_INTEGER)
+  if (sign === -1 && given === -(2n ** 63n))
+    return client.reply.error('ERR decrement would overflow')
+  add(client, sign === 1 ? given : -given)
+}
+
+function add(client: Client, difference: number | bigint): undefined {
+  const key = client.arg(1)
+  const entry = client.find(key)
+  if (entry === undefined) return
+  const value = entry === 0 ? 0 : integerIn(spanOf(client.valueOf(entry)))
+  if (value === undefined) return client.reply.error(NO_INTEGER)
+  const sum = sumOf(value, difference)
+  if (sum === undefined) return client.reply.error('ERR increment or decrement would overflow')
+  if (replace(client, key, encoder.encode(`${sum}`))) client.reply.integer(sum)
+}
+
+function addDecimal(client: Client): undefined {
+  const key = client.arg(1)
+  const entry = client.find(key)
+  if (entry === undefined) return
+  const value = entry === 0 ? 0 : decimalIn(spanOf(client.valueOf(entry)))
+  const difference = decimalIn(client.arg(2))
+  if (value === undefined || difference === undefined) {
+    return client.reply.error('ERR value is not a valid float')
+  }
+  const sum = value + difference
+  if (!Number.isFinite(sum)) {
+    return client.reply.error('ERR increment would produce NaN or Infinity')
+  }
+  const text = encoder.encode(decimalText(sum))
+  if (replace(client, key, text)) client.reply.bulk(text)
+}
+
+const encoder = new TextEncoder()

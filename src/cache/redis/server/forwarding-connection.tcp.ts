@@ -1,0 +1,180 @@
+import { ownValue } from '../../../base/own-value.ts'
+import type { Span } from '../../engine.ts'
+import type { Client } from './client.ts'
+import { identityOf } from '../commands/client.ts'
+import { copyOf, spanOf } from '../command.ts'
+import { RedisConnection } from '../protocol/connection.tcp.ts'
+import { textOf } from '../protocol/number.ts'
+import { proofOf } from '../commands/peer.ts'
+import type { Place } from './locations.ts'
+import { ReplyCounter } from '../protocol/reply-counter.ts'
+import { ReplyError } from '../protocol/reply-reader.ts'
+import { RequestWriter } from '../protocol/request-writer.ts'
+
+export type PassageOptions = {
+  readonly place: Exclude<Place, string>
+  readonly secret: string
+  readonly client: Client
+  /** Takes replies and messages. */
+  readonly take: (bytes: Buffer) => void
+  /** Requests can be sent. */
+  readonly opened: () => void
+  /** The other process has taken the requests that waited. */
+  readonly drained: () => void
+  /** All requests are answered. */
+  readonly answered: () => void
+  /** The connection is gone, with so many requests unanswered. `isWhole`: no reply was cut off. */
+  readonly lost: (unanswered: number, isWhole: boolean) => void
+}
+
+/** Passes the requests of one client on to the process that leads its cache, and the replies back as they are. */
+export class Passage {
+  /** Whom and what it was made for: a client that changes needs another one. */
+  readonly key: string
+  readonly #options: PassageOptions
+  readonly #connection: RedisConnection
+  readonly #writer = new RequestWriter()
+  readonly #counter = new ReplyCounter()
+  readonly #startMs = performance.now()
+  isOpen = false
+  #isFlushing = false
+  /** Requests without a reply yet. */
+  waiting = 0
+  /** The request without a reply, if there is one alone, and it can be sent again: it only reads, or waits for something to come. */
+  repeatable: readonly Span[] | undefined
+  #isListening = false
+  #isWatching = false
+  #hasBegun = false
+  /** The client's database, user or mode of replies is known there alone. */
+  #hasState = false
+
+  constructor(options: PassageOptions) {
+    this.#options = options
+    const { place, client, lost, drained } = options
+    this.key = keyOf(place, client)
+    this.#connection = new RedisConnection({
+      ...place,
+      drained,
+      closed: () => lost(this.waiting, this.#counter.isBetween),
+    })
+    void this.#open()
+  }
+
+  /** The other process knows something of the client that counts for its next requests: a transaction, or what it listens to. */
+  get isBound(): boolean {
+    return this.#hasState || this.#isListening || this.#isWatching || this.#hasBegun
+  }
+
+  /** Whether the last reply that was passed back is whole. */
+  get isBetween(): boolean {
+    return this.#counter.isBetween
+  }
+
+  /** The other process has yet to take what was sent; `drained` is called when it has. */
+  get isBehind(): boolean {
+    return this.#connection.isBehind
+  }
+
+  get heldBytes(): number {
+    return this.#writer.size + this.#connection.waitingBytes
+  }
+
+  /** The other process should have taken the connection long ago. */
+  get isLate(): boolean {
+    return !this.isOpen && performance.now() - this.#startMs > OPEN_MS
+  }
+
+  /** Sends the client's request; only while it is open. */
+  send(client: Client): void {
+    if (client.replyMode !== 'on') {
+      this.#writer.add(['client', 'reply', client.replyMode])
+      this.#hasState = true
+      client.replyMode = 'on'
+    }
+    client.isForwarding = true
+    this.#writer.add(client.args.slice(0, client.count))
+    const name = textOf(client.arg(0)).toLowerCase()
+    const command = ownValue(client.service.commands, name)
+    const isReading = command?.keys !== undefined && command.isWrite !== true
+    this.repeatable =
+      this.waiting === 0 && (isReading || WAITING.has(name))
+        ? client.args.slice(0, client.count).map((arg) => spanOf(copyOf(arg)))
+        : undefined
+    this.waiting++
+    this.#notice(name)
+    if (this.#isFlushing) return
+    this.#isFlushing = true
+    setImmediate(() => this.#flush())
+  }
+
+  /** Passes no replies back until `resume`. */
+  pause(): void {
+    this.#connection.pause()
+  }
+
+  resume(): void {
+    this.#connection.resume()
+  }
+
+  close(): void {
+    this.#connection.close()
+  }
+
+  async #open(): Promise<void> {
+    const { secret, client } = this.#options
+    const question = await this.#connection.ask('aether.peer')
+    const proof = question instanceof Uint8Array ? proofOf(secret, `${Buffer.from(question)}`) : ''
+    const { space, user, database, reply, hops } = client
+    const about = [space, user?.name ?? '', database, reply.version, hops + 1]
+    const proven = this.#connection.ask('aether.peer', proof)
+    // An older process refuses this, and gives the client an id of its own.
+    void this.#connection.ask('aether.client', JSON.stringify(identityOf(client)))
+    const answers = [proven, this.#connection.ask('aether.as', ...about)]
+    const isRefused = (await Promise.all(answers)).some((it) => it instanceof ReplyError)
+    if (isRefused) {
+      this.close()
+      return
+    }
+    this.#connection.passOn((bytes) => this.#take(bytes))
+    this.isOpen = true
+    this.#options.opened()
+  }
+
+  #notice(name: string): void {
+    if (LISTENING.has(name)) this.#isListening = true
+    else if (CHANGING.has(name)) this.#hasState = true
+    else if (name === 'watch') this.#isWatching = true
+    else if (name === 'multi') this.#hasBegun = true
+    else if (name === 'exec' || name === 'discard') this.#hasBegun = this.#isWatching = false
+    else if (name === 'unwatch' && !this.#hasBegun) this.#isWatching = false
+  }
+
+  #flush(): void {
+    this.#isFlushing = false
+    if (this.#connection.isOpen) this.#connection.send(this.#writer.take())
+  }
+
+  #take(bytes: Buffer): void {
+    // Who listens gets messages too, which are no replies.
+    this.waiting = Math.max(0, this.waiting - this.#counter.push(bytes))
+    this.#options.take(bytes)
+    if (this.waiting === 0) this.#options.answered()
+  }
+}
+
+export function keyOf({ host, port }: Exclude<Place, string>, client: Client): string {
+  const { space, user, database, reply, name } = client
+  return `${host} ${port} ${space} ${user?.name} ${database} ${reply.version} ${name}`
+}
+
+/** A process that is there needs some milliseconds. */
+const OPEN_MS = 2_000
+
+/** What they took before the other process was lost is lost too, as when a client's own connection is. */
+const WAITING = new Set([
+  ...['blpop', 'brpop', 'blmpop', 'blmove', 'brpoplpush', 'bzpopmin', 'bzpopmax', 'bzmpop'],
+  ...['xread', 'xreadgroup'],
+])
+/** Passed on only within a transaction or subscription, where they may change the connection. */
+const CHANGING = new Set(['select', 'auth', 'hello', 'reset', 'client'])
+const LISTENING = new Set(['subscribe', 'psubscribe', 'ssubscribe'])

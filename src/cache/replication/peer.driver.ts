@@ -1,0 +1,116 @@
+import type { CacheTable } from '../cache-table.ts'
+import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
+import { proofOf, ReplyError, type ReplyValue } from '../redis/index.ts'
+import { LEASE_MS } from './leadership.ts'
+
+export type PeerOptions = {
+  readonly self: string
+  readonly node: string
+  /** `host:port` */
+  readonly address: string
+  readonly secret: string
+  /** Of the table that this process uses. */
+  readonly epoch: () => number
+  /** It has answered a question of that time, and uses the table of this epoch. */
+  readonly heard: (epoch: number, askedMs: number) => void
+  /** It has a newer table. */
+  readonly table: (table: CacheTable) => void
+  /** It can be asked, for the first time or again. */
+  readonly met: (link: RedisConnection) => void
+}
+
+/** The connection to the process of another node: connects again when it is lost, and asks regularly whether it is there. */
+export class Peer {
+  readonly address: string
+  readonly #options: PeerOptions
+  readonly #timer: NodeJS.Timeout
+  #connection: RedisConnection | undefined
+  #isAccepted = false
+  #boot = ''
+  #heardMs = Number.NEGATIVE_INFINITY
+  #isRefused = false
+
+  constructor(options: PeerOptions) {
+    this.#options = options
+    this.address = options.address
+    this.#timer = setInterval(() => this.#look(), BEAT_MS).unref()
+    this.#look()
+  }
+
+  /** Undefined while it is not reached. A new object after each loss. */
+  get link(): RedisConnection | undefined {
+    return this.#isAccepted ? this.#connection : undefined
+  }
+
+  get isReached(): boolean {
+    return performance.now() - this.#heardMs < LEASE_MS
+  }
+
+  /** Whether the process with this name is certainly gone: nobody listens in its place, or another one does. */
+  hasEnded(boot: string): boolean {
+    return this.#isRefused || (this.#boot !== '' && this.#boot !== boot)
+  }
+
+  /** Tells which table this process uses, after everything that was sent before. */
+  beat(): void {
+    const { self, epoch, heard } = this.#options
+    const askedMs = performance.now()
+    this.link?.request(['aether.beat', self, epoch()], (reply) => {
+      if (typeof reply !== 'number') return
+      this.#heardMs = askedMs
+      heard(reply, askedMs)
+      if (reply > epoch()) void this.fetchTable()
+    })
+  }
+
+  async fetchTable(): Promise<void> {
+    const reply = await this.link?.ask('aether.table')
+    if (reply instanceof Uint8Array) this.#options.table(JSON.parse(`${Buffer.from(reply)}`))
+  }
+
+  close(): void {
+    clearInterval(this.#timer)
+    this.#connection?.close()
+  }
+
+  #look(): void {
+    if (this.#connection === undefined) void this.#connect()
+    else this.beat()
+  }
+
+  async #connect(): Promise<void> {
+    const cut = this.address.lastIndexOf(':')
+    const connection = new RedisConnection({
+      host: this.address.slice(0, cut),
+      port: Number(this.address.slice(cut + 1)),
+      closed: (reason) => {
+        this.#connection = undefined
+        this.#isAccepted = false
+        this.#isRefused = reason.includes('ECONNREFUSED')
+      },
+    })
+    this.#connection = connection
+    const question = textIn(await connection.ask('aether.peer'))
+    if (question === undefined) return
+    const boot = textIn(
+      await connection.ask('aether.peer', proofOf(this.#options.secret, question)),
+    )
+    if (boot === undefined) {
+      connection.close()
+      return
+    }
+    this.#isRefused = false
+    this.#boot = boot
+    this.#isAccepted = true
+    this.#options.met(connection)
+    this.beat()
+  }
+}
+
+function textIn(reply: ReplyValue): string | undefined {
+  return reply instanceof Uint8Array && !(reply instanceof ReplyError)
+    ? `${Buffer.from(reply)}`
+    : undefined
+}
+
+const BEAT_MS = LEASE_MS / 4

@@ -1,0 +1,36 @@
+import type { Readable, Writable } from 'node:stream'
+import type { Result } from '../../base/result.ts'
+import type { StartOptions, startNode } from '../../node/index.ts'
+import type { Failure } from '../output/failure.ts'
+import type { Server } from './server.ts'
+
+export type Session = {
+  readonly server: Server
+  /** `--repository`, when given. */
+  readonly repository: string | undefined
+  readonly surroundings: Surroundings
+  /** `--json` was given: stdout is for one document. */
+  readonly json: boolean
+}
+
+/** The process's own streams and settings, handed in so that a command can run inside another process. */
+export type Surroundings = {
+  readonly stdin: Readable & { readonly isTTY?: boolean }
+  readonly stdout: Writable
+  readonly stderr: Writable & { readonly isTTY?: boolean }
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly cwd: string
+  readonly startNode: typeof startNode
+}
+
+export type StartFlags = StartOptions['flags'] & Pick<StartOptions, 'newAdminToken'>
+
+/** The result of a command: `data` for `--json`, `text` for people. Without data the command has printed everything itself. */
+export type Report = {
+  readonly data: object | undefined
+  readonly text: string
+  /** That of a program which the command has run; otherwise 0. */
+  readonly exitCode?: number
+}
+
+export type Outcome = Promise<Result<Report, Failure>>

@@ -1,0 +1,61 @@
+import { resolve } from 'node:path'
+import { type Created, createBackup } from '../../../backup/create.driver.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { err, ok } from '../../../base/result.ts'
+import { badUsage, refused } from '../../output/failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { sourceOf } from './client.ts'
+import { keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
+
+export type CreateFlags = { readonly key?: string; readonly keep?: number }
+
+/** While some objects are synced, others are fetched and hashed. */
+const CONCURRENCY = 4
+
+/** `aether backup create`: fails if the backup lacks files that are damaged on the server. */
+export async function create(given: string, flags: CreateFlags, session: Session): Outcome {
+  const directory = resolve(session.surroundings.cwd, given)
+  const keyFile = keyFileOf(flags.key, session)
+  if (keyFile === undefined) {
+    return err(badUsage('this user has no home for the key', 'Name a file with --key <file>.'))
+  }
+  return runBackupCommand(directory, session, async (onProgress) => {
+    const created = await createBackup({
+      source: sourceOf(session.server),
+      directory,
+      keyFile,
+      keep: flags.keep,
+      concurrency: CONCURRENCY,
+      onProgress,
+    })
+    const { id, createdMs, sizeBytes, keyId, unreadableBlobs } = created.backup
+    const { addedBytes, removed, isNewKey } = created
+    const key = { id: keyId, file: keyFile, isNew: isNewKey }
+    const data = { id, directory, createdMs, sizeBytes, addedBytes, key, removed, unreadableBlobs }
+    const lines = describe(created, directory, keyFile)
+    if (unreadableBlobs.length === 0) return ok({ data, text: lines.join('\n') })
+    const failure = refused(
+      'the backup was made, but lacks files that are damaged on the server:',
+      'Deploy the same files again or delete them, and take another backup.',
+    )
+    return err({ ...failure, lines: [...unreadableLines(unreadableBlobs), ...lines], data })
+  })
+}
+
+function describe(created: Created, directory: string, keyFile: string): string[] {
+  const { backup, addedBytes, removed, damage, isNewKey } = created
+  const size = `${showBytes(backup.sizeBytes)}, of which ${showBytes(addedBytes)} were copied`
+  const lines = [
+    `Backup ${backup.id} is in ${directory}: ${size}.`,
+    `Its secrets are encrypted with the ${isNewKey ? 'new ' : ''}key ${backup.keyId} in ${keyFile}.`,
+    'Keep a copy of that file apart from the backup: they cannot be restored without it.',
+  ]
+  if (removed.length > 0) lines.push(`Removed: ${removed.join(', ')}.`)
+  if (damage !== undefined) {
+    lines.push(
+      `No space was freed, since ${damage.file} of an older backup is ${damage.problem}.`,
+      `See which: aether backup verify ${directory}`,
+    )
+  }
+  return lines
+}

@@ -1,0 +1,61 @@
+import http, { type IncomingMessage } from 'node:http'
+import https from 'node:https'
+import { ok, type Result } from '../../../base/result.ts'
+import { giveBack } from '../../../base/transient.ts'
+import type { Failure } from '../../output/failure.ts'
+import type { Server } from '../../client/server.ts'
+
+/** As long as the general client waits for a byte. */
+const IDLE_MS = 120_000
+
+/** Larger than any page or chunk. */
+const BODY_BYTES_MAX = 16 * 1_024 * 1_024
+
+/**
+ * The body of a GET, in `into` if that is given and fits; undefined for 404. A backup makes
+ * thousands of these, so the first attempt bypasses the general client, whose buffers cost more
+ * processor time than the hashing. If it fails, that client retries and explains the failure.
+ */
+export async function download(
+  server: Server,
+  url: string,
+  into?: Uint8Array,
+): Promise<Result<Uint8Array | undefined, Failure>> {
+  const body = await getDirectly(url, server.headers, into)
+  return body === undefined ? server.read(url) : ok(body)
+}
+
+function getDirectly(
+  url: string,
+  headers: Readonly<Record<string, string>>,
+  into: Uint8Array | undefined,
+): Promise<Uint8Array | undefined> {
+  const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>()
+  const receive = (response: IncomingMessage) => {
+    const sizeBytes = Number(response.headers['content-length'])
+    if (response.statusCode !== 200 || !(sizeBytes <= BODY_BYTES_MAX)) {
+      request.destroy()
+      return resolve(undefined)
+    }
+    const body = into?.length === sizeBytes ? into : new Uint8Array(sizeBytes)
+    let filled = 0
+    response.on('data', (piece: Uint8Array) => {
+      body.set(piece, filled)
+      filled += piece.length
+      giveBack(piece)
+    })
+    response.on('close', () =>
+      resolve(response.complete && filled === sizeBytes ? body : undefined),
+    )
+  }
+  const client = url.startsWith('https:') ? https : http
+  const request = client.get(url, { headers, timeout: IDLE_MS }, receive)
+  // The parser has copied what it needs by then. Left to the collector, these reads take 90 MB.
+  request.on('socket', (socket) => {
+    socket.on('data', giveBack)
+    request.on('close', () => socket.off('data', giveBack))
+  })
+  request.on('timeout', () => request.destroy())
+  request.on('error', () => resolve(undefined))
+  return promise
+}

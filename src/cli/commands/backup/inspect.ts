@@ -1,0 +1,78 @@
+/** `aether backup list` and `verify`, which only read the directory. */
+import { resolve } from 'node:path'
+import { BackupDirectory } from '../../../backup/directory.disk.ts'
+import { BackupKey } from '../../../backup/key.disk.ts'
+import { BackupVerifier, type Verified } from '../../../backup/verify.driver.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { err, ok } from '../../../base/result.ts'
+import { refused } from '../../output/failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+import { chooseBackups, damageLines, keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
+
+/** `aether backup list`, oldest first. Reads only the tables of contents. */
+export function list(given: string, session: Session): Outcome {
+  const directory = new BackupDirectory(resolve(session.surroundings.cwd, given))
+  return runBackupCommand(directory.path, session, async () => {
+    const backups: object[] = []
+    const rows: string[][] = []
+    for (const id of await chooseBackups(directory, undefined)) {
+      const read = await directory.readBackup(id)
+      if (!read.ok) {
+        backups.push({ id, isDamaged: true })
+        rows.push([id, '', '', '', '', 'its table of contents is damaged'])
+        continue
+      }
+      const { createdMs, sizeBytes, aetherVersion, keyId, unreadableBlobs } = read.value
+      backups.push({ id, createdMs, sizeBytes, aetherVersion, keyId, unreadableBlobs })
+      const time = new Date(createdMs).toISOString().slice(0, 19).replace('T', ' ')
+      const note = unreadableBlobs.length > 0 ? `lacks files: ${unreadableBlobs.length}` : ''
+      rows.push([id, time, showBytes(sizeBytes), aetherVersion, keyId, note])
+    }
+    const text = plainTable(['id', 'created (UTC)', 'size', 'version', 'key', ''], rows)
+    return ok({ data: { backups }, text })
+  })
+}
+
+/** `aether backup verify`: fails if a backup cannot be restored whole. */
+export function verify(
+  given: string,
+  id: string | undefined,
+  keyFlag: string | undefined,
+  session: Session,
+): Outcome {
+  const directory = new BackupDirectory(resolve(session.surroundings.cwd, given))
+  return runBackupCommand(directory.path, session, async (onProgress) => {
+    const ids = await chooseBackups(directory, id)
+    const keyFile = keyFileOf(keyFlag, session)
+    const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
+    const verifier = new BackupVerifier(directory, key, onProgress)
+    const backups: Verified[] = []
+    for (const each of ids) backups.push(await verifier.verify(each))
+    const data = { backups, checkedBytes: verifier.checkedBytes }
+    const lines = backups.flatMap(describe)
+    if (backups.some(({ damage, unreadableBlobs }) => damage.length + unreadableBlobs.length > 0)) {
+      const next = backups.some(({ damage }) => damage.length > 0)
+        ? `Replace the damaged files from a copy. Or delete them: aether backup create ${directory.path} then fetches again what the server still has.`
+        : 'Deploy the same files again or delete them, and take another backup.'
+      const failure = refused(`not all backups in ${directory.path} are whole`, next)
+      return err({ ...failure, lines, data })
+    }
+    if (keyFlag !== undefined && backups.some(({ isKeyChecked }) => !isKeyChecked)) {
+      const problem = key === undefined ? 'does not exist' : 'is not the key of these backups'
+      const next = `See which key they need: aether backup list ${directory.path}`
+      return err({ ...refused(`${keyFile} ${problem}`, next), lines, data })
+    }
+    return ok({ data, text: [...lines, `${showBytes(data.checkedBytes)} checked.`].join('\n') })
+  })
+}
+
+function describe({ id, damage, unreadableBlobs, isKeyChecked }: Verified): string[] {
+  const lines = damage.length > 0 ? [`${id} is damaged:`, ...damageLines(damage)] : []
+  if (unreadableBlobs.length > 0) {
+    lines.push(`${id} lacks what was damaged on the server:`, ...unreadableLines(unreadableBlobs))
+  }
+  if (lines.length > 0) return lines
+  const unchecked = '; its secrets were not decrypted, which needs its key: --key <file>'
+  return [`${id} is intact${isKeyChecked ? '' : unchecked}`]
+}

@@ -1,0 +1,92 @@
+import { resolve } from 'node:path'
+import { BackupDirectory } from '../../../backup/directory.disk.ts'
+import { type Backup, backupFailure, type ControlRecord } from '../../../backup/index.ts'
+import { BackupKey } from '../../../backup/key.disk.ts'
+import { BackupRestore } from '../../../backup/restore.driver.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { err, ok } from '../../../base/result.ts'
+import { badUsage, refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { targetOf } from './client.ts'
+import { chooseBackups, damageLines, keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
+
+export type RestoreFlags = {
+  readonly key?: string
+  readonly withoutKey?: boolean
+  readonly skipDamaged?: boolean
+}
+
+/** `aether backup restore`: checks the key before it changes anything on the server. */
+export async function restore(
+  given: string,
+  wanted: string | undefined,
+  flags: RestoreFlags,
+  session: Session,
+): Outcome {
+  if (flags.withoutKey && flags.key !== undefined) {
+    return err(badUsage('--key and --without-key exclude each other'))
+  }
+  const directory = new BackupDirectory(resolve(session.surroundings.cwd, given))
+  return runBackupCommand(directory.path, session, async (onProgress) => {
+    const backup = await chooseBackup(directory, wanted)
+    const { id, createdMs, sizeBytes, unreadableBlobs } = backup
+    const { damage, end } = await new BackupRestore({
+      directory,
+      backup,
+      control: flags.withoutKey ? [] : await decrypt(backup, keyFileOf(flags.key, session)),
+      target: targetOf(session.server),
+      skipsDamaged: flags.skipDamaged === true,
+      onProgress,
+    }).run()
+    const data = { id, createdMs, sizeBytes, damage, unreadableBlobs, ...end }
+    if (end === undefined) {
+      const failure = refused(
+        `the restore is unfinished, since files of the backup ${id} cannot be read:`,
+        'Replace them from a copy and run this again, or finish without their content: --skip-damaged.',
+      )
+      return err({ ...failure, lines: damageLines(damage), data })
+    }
+    const lines = [`Restored ${id} (${showBytes(sizeBytes)}) into ${session.server.url}.`]
+    for (const { from, to } of end.renamedTokens) {
+      lines.push(plain(`This server's own token ${from} stays valid under the name ${to}.`))
+    }
+    if (flags.withoutKey) lines.push(WITHOUT_KEY)
+    if (damage.length > 0) lines.push('Left out:', ...damageLines(damage))
+    if (unreadableBlobs.length > 0) {
+      lines.push('Damaged before the backup was made:', ...unreadableLines(unreadableBlobs))
+    }
+    return ok({ data, text: lines.join('\n') })
+  })
+}
+
+async function chooseBackup(directory: BackupDirectory, id: string | undefined): Promise<Backup> {
+  const ids = await chooseBackups(directory, id)
+  const backup = await directory.readBackup(ids.at(-1) ?? '')
+  if (backup.ok) return backup.value
+  throw backupFailure(
+    `${backup.error.file} in ${directory.path} is ${backup.error.problem}`,
+    `Name another backup of aether backup list ${directory.path}`,
+  )
+}
+
+async function decrypt(backup: Backup, keyFile: string | undefined): Promise<ControlRecord[]> {
+  const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
+  if (key?.id !== backup.keyId) {
+    const has = key === undefined ? 'does not exist' : `has the key ${key.id}`
+    const found = keyFile === undefined ? '' : `, but ${keyFile} ${has}`
+    throw backupFailure(
+      `the backup ${backup.id} needs the key ${backup.keyId}${found}`,
+      'Name its file with --key <file>. If it is lost, --without-key restores the artifacts.',
+    )
+  }
+  const control = key.decrypt(backup)
+  if (control !== undefined) return control
+  throw backupFailure(
+    `the backup ${backup.id} was altered after it was made`,
+    'Restore another backup, or another copy of this one.',
+  )
+}
+
+const WITHOUT_KEY =
+  'Repositories, tokens, blueprints and secrets were not restored. The artifacts of a repository show again when it is added under its old name.'

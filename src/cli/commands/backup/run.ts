@@ -1,0 +1,78 @@
+/** What the backup commands share: their files, their progress line and their failures. */
+import { resolve } from 'node:path'
+import type { BackupDirectory, Damage } from '../../../backup/directory.disk.ts'
+import { backupFailure, type OnProgress } from '../../../backup/index.ts'
+import { AetherError } from '../../../base/fault.ts'
+import { err } from '../../../base/result.ts'
+import { fileFailure, refused } from '../../output/failure.ts'
+import { userFile } from '../../client/kept-tokens.ts'
+import { plain } from '../../output/plain.ts'
+import { Progress } from '../../output/progress.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { RequestFailed } from './client.ts'
+
+/** More lines would push the advice off the screen; `--json` has all. */
+const LINES_MAX = 20
+
+/** Runs a command with a progress line, and turns what it throws into a failure. */
+export async function runBackupCommand(
+  directory: string,
+  session: Session,
+  work: (onProgress: OnProgress) => Outcome,
+): Outcome {
+  let shown: { readonly step: string; readonly progress: Progress } | undefined
+  const onProgress: OnProgress = (step, doneBytes, totalBytes) => {
+    if (shown?.step !== step) shown = { step, progress: new Progress(session, step, totalBytes) }
+    shown.progress.show(doneBytes)
+  }
+  try {
+    return await work(onProgress)
+  } catch (error) {
+    if (error instanceof RequestFailed) return err(error.failure)
+    if (error instanceof AetherError) return err(refused(plain(error.message), plain(error.next)))
+    const { syscall, path = directory } = error as NodeJS.ErrnoException
+    if (syscall === undefined) throw error
+    return err(fileFailure(path, error))
+  } finally {
+    shown?.progress.end()
+  }
+}
+
+/** The absolute path of the key: `--key`, or the file among the user's settings. */
+export function keyFileOf(flag: string | undefined, { surroundings }: Session): string | undefined {
+  const file = flag ?? userFile('backup.key', surroundings.env)
+  return file === undefined ? undefined : resolve(surroundings.cwd, file)
+}
+
+/** The ids of all backups, oldest first, or only `id`. Rejects when there is none. */
+export async function chooseBackups(
+  directory: BackupDirectory,
+  id: string | undefined,
+): Promise<string[]> {
+  const ids = await directory.ids()
+  if (ids.length === 0) {
+    throw backupFailure(
+      `there is no complete backup in ${directory.path}`,
+      `Make one, or finish one that was interrupted: aether backup create ${directory.path}`,
+    )
+  }
+  if (id === undefined) return ids
+  if (ids.includes(id)) return [id]
+  throw backupFailure(
+    `there is no backup ${id} in ${directory.path}; the newest is ${ids.at(-1)}`,
+    `See all: aether backup list ${directory.path}`,
+  )
+}
+
+export function damageLines(damage: readonly Damage[]): string[] {
+  return shortened(damage.map(({ file, problem }) => `  ${file} is ${problem}`))
+}
+
+export function unreadableLines(blobs: readonly string[]): string[] {
+  return shortened(blobs.map((digest) => `  the file with the SHA-256 ${digest}`))
+}
+
+function shortened(lines: readonly string[]): string[] {
+  const more = lines.length - LINES_MAX
+  return more > 0 ? [...lines.slice(0, LINES_MAX), `  and ${more} more`] : [...lines]
+}

@@ -1,0 +1,241 @@
+import { readFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { stringify } from 'smol-toml'
+import { err, ok } from '../../../base/result.ts'
+import type { BlueprintStatus, SliceChange } from '../../../node/index.ts'
+import { quoted } from './blueprint-wait.ts'
+import { askBlueprint, BLUEPRINTS, untilHealthy } from './blueprint-watch.ts'
+import { badUsage, fileFailure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+
+type Applied = {
+  readonly name: string
+  readonly revision: number
+  readonly appliedMs: number
+  readonly by: string
+  /** Warnings for the administrator. */
+  readonly notes?: readonly string[]
+  readonly changes?: readonly SliceChange[]
+  /** An earlier node does not say it. */
+  readonly superfluous?: readonly string[]
+  /** The tables of the file as they were understood. An earlier node does not say it. */
+  readonly settings?: object
+  readonly slices: readonly {
+    readonly name: string
+    readonly artifact: string
+    readonly instances: number
+  }[]
+}
+
+/** `aether blueprint apply shop.toml`: checks the file, applies it, and waits until all instances are healthy. */
+export async function apply(
+  file: string,
+  { dryRun = false, wait = true, canary }: Partial<ApplyOptions>,
+  session: Session,
+): Outcome {
+  let text: Uint8Array
+  try {
+    text = await readFile(resolve(session.surroundings.cwd, file))
+  } catch (error) {
+    return err(fileFailure(file, error))
+  }
+  if (text.length === 0) return err(badUsage(`${file} is empty`))
+  return applyText(text, { dryRun, wait, canary }, session)
+}
+
+type ApplyOptions = {
+  readonly dryRun: boolean
+  readonly wait: boolean
+  /** The share of the requests, in percent, that it gets beside the current version. */
+  readonly canary?: number | undefined
+}
+
+/** The same with the text of a blueprint. */
+export async function applyText(
+  text: Uint8Array,
+  { dryRun, wait, canary }: ApplyOptions,
+  session: Session,
+): Outcome {
+  const query = new URLSearchParams()
+  if (dryRun) query.set('dry-run', 'true')
+  if (canary !== undefined) query.set('canary', String(canary))
+  const path = `${BLUEPRINTS}${query.size > 0 ? `?${query}` : ''}`
+  const applied = await session.server.askFor('POST', path, isApplied, text)
+  if (!applied.ok) return applied
+  const { name, revision, slices, notes = [], changes = [], superfluous } = applied.value
+  if (!session.json) {
+    for (const note of notes) session.surroundings.stderr.write(`note: ${plain(note)}\n`)
+  }
+  const what = plain(
+    slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
+  )
+  if (dryRun) {
+    const how =
+      canary === undefined
+        ? 'can be applied:'
+        : `can get ${canary}% of the requests as a canary. Promoted, it changes:`
+    const lines = [`${name} ${how}`, ...changes.map(changeText), ...settingsText(applied.value)]
+    return ok({ data: applied.value, text: [...lines, ...superfluousText(superfluous)].join('\n') })
+  }
+  if (!wait) {
+    const lines = [`${name} revision ${revision}: ${what}`, ...superfluousText(superfluous)]
+    return ok({ data: applied.value, text: lines.join('\n') })
+  }
+  const status = await untilHealthy(name, revision, session)
+  return status.ok ? ok({ data: status.value, text: describe(status.value) }) : status
+}
+
+export async function list({ server }: Session): Outcome {
+  const answer = await server.askFor('GET', BLUEPRINTS, isList)
+  if (!answer.ok) return answer
+  const rows = answer.value.blueprints.map(({ name, revision, state, slices, canary }) => {
+    const healthy = slices.reduce((sum, slice) => sum + slice.healthy, 0)
+    const wanted = slices.reduce((sum, slice) => sum + slice.wanted, 0)
+    const tried = canary ? `, revision ${canary.revision} gets ${canary.percent}%` : ''
+    return [name, String(revision), `${state}${tried}`, `${healthy} of ${wanted}`]
+  })
+  const none = 'There is no blueprint yet: aether run app.jar, or aether blueprint apply <file>.'
+  const text = plainTable(['blueprint', 'revision', 'state', 'healthy'], rows)
+  return ok({ data: answer.value, text: rows.length === 0 ? none : text })
+}
+
+export async function status(name: string, session: Session): Outcome {
+  const found = await askBlueprint(name, session)
+  return found.ok ? ok({ data: found.value, text: describe(found.value) }) : found
+}
+
+export async function history(name: string, { server }: Session): Outcome {
+  const path = `${BLUEPRINTS}/${encodeURIComponent(name)}/history`
+  const answer = await server.askFor('GET', path, isHistory)
+  if (!answer.ok) return answer
+  const rows = answer.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
+    `${revision}${hasFailed ? ' (failed)' : ''}`,
+    new Date(appliedMs).toISOString().slice(0, 16).replace('T', ' '),
+    by,
+    slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
+  ])
+  const text = plainTable(['revision', 'applied (UTC)', 'by', 'slices'], rows)
+  return ok({ data: answer.value, text })
+}
+
+export function promote(name: string, session: Session): Outcome {
+  return replace(name, 'promote', {}, session)
+}
+
+export function rollback(name: string, revision: number | undefined, session: Session): Outcome {
+  return replace(name, 'rollback', revision === undefined ? {} : { revision }, session)
+}
+
+/** Has another version run, and waits until it does. */
+async function replace(
+  name: string,
+  how: 'promote' | 'rollback',
+  body: object,
+  session: Session,
+): Outcome {
+  const path = `${BLUEPRINTS}/${encodeURIComponent(name)}/${how}`
+  const applied = await session.server.askFor('POST', path, isApplied, body)
+  if (!applied.ok) return applied
+  const reached = await untilHealthy(name, applied.value.revision, session)
+  return reached.ok ? ok({ data: reached.value, text: describe(reached.value) }) : reached
+}
+
+export async function remove(name: string, withData: boolean, { server }: Session): Outcome {
+  const path = `${BLUEPRINTS}/${encodeURIComponent(name)}${withData ? '?data=true' : ''}`
+  const removed = await server.askFor('DELETE', path, isApplied)
+  if (!removed.ok) return removed
+  const text = `${name} is deleted; its instances finish their requests and stop.`
+  return ok({ data: removed.value, text })
+}
+
+function settingsText({ settings }: Applied): readonly string[] {
+  if (settings === undefined) return []
+  const lines = stringify(settings).trimEnd().split('\n')
+  return [
+    '',
+    'Its settings, as understood:',
+    '',
+    ...lines.map((line) => plain(`  ${line}`).trimEnd()),
+  ]
+}
+
+function changeText({ slice, kind, instances, from, to }: SliceChange): string {
+  const times = `${instances} ${instances === 1 ? 'instance' : 'instances'}`
+  const versions = kind === 'replaced' && from !== to ? `${from} → ${to}` : (to ?? from ?? '')
+  return plain(`  ${kind.padEnd(9)} ${slice}: ${versions}${kind === 'removed' ? '' : `, ${times}`}`)
+}
+
+/** The state in the first line, then the instances, then the URLs. */
+function describe(status: BlueprintStatus): string {
+  const { name, revision, state, slices, instances, urls, failure, canary } = status
+  const rows = instances.map((instance) => [
+    instance.id,
+    ...(canary ? comparisonOf(instance, instance.isCanary ? canary.revision : revision) : []),
+    instance.node,
+    instance.lifecycle ?? instance.state,
+    String(instance.restarts),
+    `${Math.round(instance.memoryBytes / 1_048_576)} MB`,
+    instance.reason ?? '',
+  ])
+  const lines = [`${name} revision ${revision} is ${state}: ${countsOf(slices)}`]
+  if (canary !== undefined) {
+    const share = `revision ${canary.revision} gets ${canary.percent}% of the requests`
+    lines.push(`${share}: ${countsOf(canary.slices)}`)
+  }
+  if (failure !== undefined) {
+    const { revision: tried, slice, reason, log } = failure
+    lines.push(plain(`revision ${tried} failed: ${slice}: ${reason}`), ...log.map(quoted))
+  }
+  const compared = canary ? ['revision', 'requests', 'failed'] : []
+  const columns = ['instance', ...compared, 'node', 'state', 'restarts', 'memory', 'reason']
+  if (rows.length > 0) lines.push('', plainTable(columns, rows))
+  for (const { id, ports = {} } of instances) {
+    const named = Object.entries(ports).map(([port, number]) => `${port} ${number}`)
+    if (named.length > 0) lines.push(plain(`ports of ${id}: ${named.join(', ')}`))
+  }
+  for (const { id, log = [] } of instances) {
+    if (log.length > 0) lines.push('', `${id}:`, ...log.map(quoted))
+  }
+  if (urls.length > 0) lines.push('', ...urls.map(plain))
+  lines.push(...superfluousText(status.superfluous))
+  if (canary !== undefined) {
+    lines.push('', `Next: aether blueprint promote ${name}, or aether blueprint rollback ${name}.`)
+  }
+  return lines.join('\n')
+}
+
+/** What tells whether the canary does better or worse. */
+function comparisonOf(
+  { requests = 0, failures = 0 }: BlueprintStatus['instances'][number],
+  revision: number,
+): readonly string[] {
+  return [revision, requests, failures].map(String)
+}
+
+/** Lines that can be removed from the file. */
+function superfluousText(routes: readonly string[] = []): readonly string[] {
+  if (routes.length === 0) return []
+  const lines = routes.map((route) => plain(`  "${route}"`))
+  return ['', 'Superfluous in [routing], since slices register these routes themselves:', ...lines]
+}
+
+function countsOf(slices: BlueprintStatus['slices']): string {
+  const counts = slices.map(({ name, healthy, wanted }) => `${name} ${healthy} of ${wanted}`)
+  return counts.join(', ') || 'it has no slices'
+}
+
+function isApplied(value: unknown): value is Applied {
+  return typeof value === 'object' && value !== null && 'revision' in value && 'slices' in value
+}
+
+function isList(value: unknown): value is { readonly blueprints: readonly BlueprintStatus[] } {
+  return typeof value === 'object' && value !== null && 'blueprints' in value
+}
+
+type Version = Applied & { readonly hasFailed: boolean }
+
+function isHistory(value: unknown): value is { readonly versions: readonly Version[] } {
+  return typeof value === 'object' && value !== null && 'versions' in value
+}

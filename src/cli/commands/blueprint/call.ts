@@ -1,0 +1,44 @@
+import { text } from 'node:stream/consumers'
+import { err, ok } from '../../../base/result.ts'
+import { badUsage } from '../../output/failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** `aether call place-order placeOrder '{"item":"book"}'`: calls a method of a slice or service, and prints its result as JSON. */
+export async function call(
+  service: string,
+  method: string,
+  given: string | undefined,
+  { server, surroundings }: Session,
+): Outcome {
+  const input = given === '-' ? await text(surroundings.stdin) : given
+  if (input !== undefined && !isJson(input)) {
+    const example = `An example: aether call ${service} ${method} '{"item":"book"}'`
+    return err(badUsage(`the input is not JSON: ${input.slice(0, SHOWN_MAX)}`, example))
+  }
+  const path = [...service.split('/'), method].map(encodeURIComponent).join('/')
+  const answer = await server.ask('POST', `/api/v1/call/${path}`, Buffer.from(input ?? ''))
+  if (!answer.ok) {
+    const { error } = answer
+    // The address of the request says nothing to people who have typed names.
+    const message = error.message.replace(/ \(\d+ for POST [^ ]+\)$/, '')
+    return err(
+      error.kind === 'refused' ? { ...error, message: `${service}.${method}: ${message}` } : error,
+    )
+  }
+  return ok({ data: undefined, text: printed(answer.value) })
+}
+
+function printed(value: unknown): string {
+  return value === undefined ? '' : JSON.stringify(value, null, 2)
+}
+
+function isJson(input: string): boolean {
+  try {
+    JSON.parse(input)
+    return true
+  } catch {
+    return false
+  }
+}
+
+const SHOWN_MAX = 100

@@ -1,0 +1,67 @@
+import type { Readable } from 'node:stream'
+import type { RequestError } from 'got'
+import { err, ok } from '../../../base/result.ts'
+import { refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { connectionFailure } from '../../client/server-failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+
+export type Line = {
+  readonly instance: string
+  readonly timeMs: number
+  readonly stream: string
+  readonly text: string
+}
+
+/** `aether logs shop --follow`: prints the output of all instances on all nodes. */
+export async function logs(
+  blueprint: string,
+  slice: string | undefined,
+  { follow = false, lines }: { readonly follow?: boolean; readonly lines: number },
+  { server, surroundings, json }: Session,
+): Outcome {
+  const query = new URLSearchParams({ lines: String(lines) })
+  if (slice !== undefined) query.set('slice', slice)
+  const path = `/api/v1/blueprints/${encodeURIComponent(blueprint)}/log?${query}`
+  const download = await server.open(`${server.url}${path}${follow ? '&follow=true' : ''}`)
+  if (!download.ok) return download
+  if (download.value === undefined) {
+    const refusal = await server.ask('GET', path)
+    return refusal.ok ? err(refused(`${server.url} has no logs of ${blueprint}`)) : refusal
+  }
+  const { stdout } = surroundings
+  let count = 0
+  try {
+    for await (const text of linesOf(download.value.stream)) {
+      count++
+      stdout.write(json ? `${text}\n` : `${format(JSON.parse(text) as Line)}\n`)
+    }
+  } catch (error) {
+    return err(connectionFailure(server.url, error as RequestError))
+  }
+  if (follow) {
+    const next = 'Go on with another one, which knows the same logs: --server <url>.'
+    return err({ kind: 'no-connection', message: `${server.url} is stopping`, next })
+  }
+  const nothing = count === 0 && !json ? `${blueprint} has no output yet.` : ''
+  // The lines were printed as they came.
+  return ok({ data: undefined, text: nothing })
+}
+
+/** The lines of a log, as JSON. */
+export async function* linesOf(stream: Readable): AsyncGenerator<string> {
+  let rest = ''
+  for await (const chunk of stream.setEncoding('utf8') as AsyncIterable<string>) {
+    const lines = (rest + chunk).split('\n')
+    rest = lines.pop() ?? ''
+    // An empty one only keeps the connection open.
+    yield* lines.filter((line) => line !== '')
+  }
+}
+
+/** Without colours and control characters. */
+function format({ instance, timeMs, stream, text }: Line): string {
+  const time = new Date(timeMs).toISOString().slice(11, 23)
+  const mark = stream === 'aether' ? ' --' : ''
+  return `${time} ${instance}${mark} ${plain(text)}`
+}

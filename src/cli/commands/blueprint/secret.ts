@@ -1,0 +1,82 @@
+import { isUtf8 } from 'node:buffer'
+import { createInterface } from 'node:readline/promises'
+import { Writable } from 'node:stream'
+import { buffer, text } from 'node:stream/consumers'
+import { err, ok } from '../../../base/result.ts'
+import { badUsage } from '../../output/failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+
+type Secret = { readonly name: string; readonly changedMs: number }
+
+const SECRETS = '/api/v1/secrets'
+
+/** `aether secret set shop-db`: asks for the value on a terminal, and reads standard input otherwise. */
+export async function setSecret(name: string, { server, surroundings }: Session): Outcome {
+  const { stdin } = surroundings
+  const value =
+    stdin.isTTY === true
+      ? Buffer.from(await readSecret(name, surroundings))
+      : secretIn(await buffer(stdin))
+  if (value.length === 0) {
+    return err(
+      badUsage('there was no value', `Type it, or hand it in: aether secret set ${name} < file`),
+    )
+  }
+  const path = `${SECRETS}/${encodeURIComponent(name)}`
+  const set = await server.askFor('PUT', path, isSecret, value)
+  if (!set.ok) return set
+  return ok({
+    data: set.value,
+    text: `${name} is stored. Blueprints use it as env = { PASSWORD = "secret:${name}" }, and get a new value when they are applied.`,
+  })
+}
+
+/** A single line loses the line break that `echo` and editors add. A file stays as it is. */
+function secretIn(input: Buffer): Buffer {
+  const isText = isUtf8(input) && !input.includes(0)
+  const line = new TextDecoder().decode(input).replace(/\r?\n$/, '')
+  return isText && !line.includes('\n') ? Buffer.from(line) : input
+}
+
+export async function listSecrets({ server }: Session): Outcome {
+  const listed = await server.askFor('GET', SECRETS, isList)
+  if (!listed.ok) return listed
+  const rows = listed.value.secrets.map((secret) => [
+    secret.name,
+    new Date(secret.changedMs).toISOString().slice(0, 10),
+  ])
+  const none = 'There is no secret yet: aether secret set <name>.'
+  const text = rows.length === 0 ? none : plainTable(['secret', 'changed'], rows)
+  return ok({ data: listed.value, text })
+}
+
+export async function deleteSecret(name: string, { server }: Session): Outcome {
+  const removed = await server.askFor('DELETE', `${SECRETS}/${encodeURIComponent(name)}`, isSecret)
+  return removed.ok ? ok({ data: removed.value, text: `${name} is deleted.` }) : removed
+}
+
+/** Typed text is not shown. One line break at the end, as `echo` and editors leave it, is not part of the value. */
+export async function readSecret(
+  name: string,
+  { stdin, stderr }: Session['surroundings'],
+): Promise<string> {
+  if (stdin.isTTY !== true) return (await text(stdin)).replace(/\r?\n$/, '')
+  stderr.write(`Value of ${name} (it is not shown): `)
+  const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
+  const lines = createInterface({ input: stdin, output: silent, terminal: true })
+  try {
+    return await lines.question('')
+  } finally {
+    lines.close()
+    stderr.write('\n')
+  }
+}
+
+function isSecret(value: unknown): value is Secret {
+  return typeof value === 'object' && value !== null && 'name' in value && 'changedMs' in value
+}
+
+function isList(value: unknown): value is { readonly secrets: readonly Secret[] } {
+  return typeof value === 'object' && value !== null && 'secrets' in value
+}

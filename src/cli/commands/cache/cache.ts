@@ -1,0 +1,26 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** Adds `aether cache …`. `run` executes the commands that call a server. */
+export function defineCache(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  const cache = program.command('cache').description('look after caches (administrators only)')
+  cache
+    .command('list')
+    .description('show all caches')
+    .action(() => run(async (session) => (await admin()).cacheList(session)))
+  cache
+    .command('stats <name>')
+    .description('show how a cache is used; name it prices or shop/prices')
+    .action((name: string) => run(async (session) => (await admin()).cacheStats(name, session)))
+  cache
+    .command('clear <name>')
+    .description('remove all entries of a cache')
+    .action((name: string) => run(async (session) => (await admin()).cacheClear(name, session)))
+}
+
+function admin(): Promise<typeof import('./cache-admin.ts')> {
+  return import('./cache-admin.ts')
+}

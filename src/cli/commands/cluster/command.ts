@@ -1,0 +1,66 @@
+import type { Command } from 'commander'
+import { numberFlag } from '../../input/number-flag.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import type { RecoverFlags } from './recover.ts'
+import type { RollingRestartFlags } from './restart.ts'
+import type { ClusterStartFlags } from './start.ts'
+
+/** Adds `aether cluster …`. `run` runs commands that ask a server, `startTrial` the one that runs nodes. */
+export function defineCluster(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+  startTrial: (flags: ClusterStartFlags) => Promise<void>,
+): void {
+  const cluster = program
+    .command('cluster')
+    .description('run several nodes as one, show and change its members')
+  cluster
+    .command('start')
+    .description('run a cluster on this machine to try it out, until Ctrl-C')
+    .option('--nodes <number>', 'number of nodes (3)', numberFlag(1, NODES_MAX))
+    .option('--data <directory>', 'data directory (data)')
+    .option('--port <number>', 'HTTP port of the first node (8080)', numberFlag(1, 65_535))
+    .action(startTrial)
+  cluster
+    .command('status')
+    .description('show the members and waiting nodes')
+    .action(() => run(async (session) => (await admin()).clusterStatus(session)))
+  cluster
+    .command('rolling-restart')
+    .description('restart one node after the other without an interruption')
+    .option('--timeout <seconds>', 'how long to wait for a node (300)', numberFlag(1, 86_400))
+    .action((flags: RollingRestartFlags) =>
+      run(async (session) => {
+        const { clusterRollingRestart } = await import('./restart.ts')
+        return clusterRollingRestart(flags, session)
+      }),
+    )
+  cluster
+    .command('add <node>')
+    .description('add a node that waits to join')
+    .action((id: string) => run(async (session) => (await admin()).clusterAdd(id, session)))
+  cluster
+    .command('remove <node>')
+    .description('remove a member for good')
+    .action((id: string) => run(async (session) => (await admin()).clusterRemove(id, session)))
+  cluster
+    .command('recover')
+    .description('the majority is gone for good: make this stopped node the only member')
+    .option('--config <file>', 'the settings of the node, instead of aether.toml')
+    .option('--data <directory>', 'its data directory')
+    .option('--others-are-off', 'confirm that, and recover; otherwise only say what may be missing')
+    .action((flags: RecoverFlags) =>
+      run(async (session) => (await import('./recover.ts')).clusterRecover(flags, session)),
+    )
+  cluster
+    .command('accept-loss')
+    .description('after a recovery: let partitions without a copy go on without their data')
+    .action(() => run(async (session) => (await admin()).clusterAcceptLoss(session)))
+}
+
+/** The most voters; a trial has no use for more. */
+const NODES_MAX = 5
+
+function admin(): Promise<typeof import('./admin.ts')> {
+  return import('./admin.ts')
+}

@@ -1,0 +1,59 @@
+import { AetherError } from '../../../base/fault.ts'
+import { err, ok } from '../../../base/result.ts'
+import type { RecoveryPlan } from '../../../node/index.ts'
+import { recoverNode } from '../../../node/recover.ts'
+import { badUsage, fileFailure, refused } from '../../output/failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+
+export type RecoverFlags = {
+  readonly config?: string
+  readonly data?: string
+  readonly othersAreOff?: boolean
+}
+
+/** `aether cluster recover`: says what may be missing, and changes nothing unless confirmed. */
+export async function clusterRecover(given: RecoverFlags, session: Session): Outcome {
+  const { othersAreOff: areOthersOff = false, ...flags } = given
+  const { env, stdout } = session.surroundings
+  let plan: RecoveryPlan | undefined
+  const onPlan = (found: RecoveryPlan) => {
+    plan = found
+    if (!session.json) stdout.write(`${describe(found).join('\n')}\n\n`)
+  }
+  try {
+    const isRecovered = await recoverNode({ flags, env, areOthersOff, onPlan })
+    const data = { ...plan, isRecovered }
+    if (isRecovered) return ok({ data, text: RECOVERED })
+    const next = 'If the other members are off and will stay off, add --others-are-off.'
+    return err({ ...refused('nothing was changed', next), data })
+  } catch (error) {
+    if (error instanceof AetherError) {
+      const failure = error.code === 'settings-refused' ? badUsage : refused
+      return err(failure(error.message, error.next || undefined))
+    }
+    const { path } = error as NodeJS.ErrnoException
+    if (path === undefined) throw error
+    return err(fileFailure(path, error))
+  }
+}
+
+function describe(plan: RecoveryPlan): string[] {
+  const { cluster, self, others, partitions, lostPartitions, missingChunks } = plan
+  const lost =
+    lostPartitions === 0
+      ? `${self} has a copy of all ${partitions} partitions.`
+      : `${self} has no complete copy of ${lostPartitions} of ${partitions} partitions. They answer 503 until: aether cluster accept-loss`
+  const chunks = `${self} lacks ${missingChunks} chunks of large files, which cannot be read.`
+  return [
+    `${self} becomes the only member of the cluster ${cluster}.`,
+    `Refused from then on: ${others.map(({ id }) => id).join(', ')}. What only they have is lost.`,
+    '',
+    `  ${lost}`,
+    ...(missingChunks > 0 ? [`  ${chunks}`] : []),
+    `  It cannot know what the others acknowledged without it, while it was down or in their last`,
+    '  moments. Such deploys are missing; such deletions and revocations of tokens are undone.',
+  ]
+}
+
+const RECOVERED =
+  'Recovered. Start the node as before. Then add nodes with empty data directories: aether cluster add <node>'

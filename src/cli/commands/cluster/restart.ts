@@ -1,0 +1,194 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { ClusterStatus } from '../../../node/index.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+import { askServices, changeVersion, findChange, type VersionChange } from '../infra/service-versions.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { askStatus } from './admin.ts'
+import { memberWeakness, weakness } from './strength.ts'
+
+export type RollingRestartFlags = {
+  /** How long to wait for anything, in seconds. */
+  readonly timeout?: number
+}
+
+/**
+ * `aether cluster rolling-restart`: restarts one node after the other, each only at full strength. If the command is stopped, at
+ * most one node goes on restarting. Services take the version that was deployed last.
+ */
+export async function clusterRollingRestart(flags: RollingRestartFlags, session: Session): Outcome {
+  const first = await askStatus(session)
+  if (!first.ok) return first
+  const run = new RollingRestart(session, flags)
+  const changes = await run.takeDeployed()
+  if (!changes.ok) return changes
+  const restarted = await run.all(first.value, changes.value)
+  if (!restarted.ok) return restarted
+  const nodes = restarted.value
+  const text = `${nodes.length} nodes restarted; all are healthy, and every partition has all its replicas`
+  const services = changes.value.length === 0 ? {} : { services: changes.value }
+  return ok({
+    data: { restarted: nodes, ...services },
+    text: nodes.length === 1 ? `${nodes[0]?.node} restarted` : text,
+  })
+}
+
+type Restarted = { readonly node: string; readonly seconds: number }
+
+/** Restarts nodes and reports on it. */
+export class RollingRestart {
+  readonly #session: Session
+  readonly #timeoutMs: number
+  /** The last printed reason to wait, if nothing was printed since. */
+  #waitsFor = ''
+
+  constructor(session: Session, { timeout = TIMEOUT_SECONDS }: RollingRestartFlags = {}) {
+    this.#session = session
+    this.#timeoutMs = timeout * 1_000
+  }
+
+  /** Has services take what was deployed to the repository `infra`. Those inside the nodes do so with the restarts that follow. */
+  async takeDeployed(): Promise<Result<readonly VersionChange[], Failure>> {
+    const services = await askServices(this.#session)
+    // A node of an earlier release has none that can change.
+    if (!services.ok) return ok([])
+    const changes: VersionChange[] = []
+    for (const service of services.value) {
+      if (service.deployed === undefined) continue
+      this.say(`${service.name}: ${service.version} → ${service.deployed}`)
+      const changed = await changeVersion(service, service.deployed, this.#session)
+      if (!changed.ok) return changed
+      changes.push(changed.value)
+    }
+    return ok(changes)
+  }
+
+  /** Restarts all nodes. Stops at the first one that does not take one of the `changes`. */
+  async all(
+    status: ClusterStatus,
+    changes: readonly VersionChange[],
+  ): Promise<Result<readonly Restarted[], Failure>> {
+    const restarted: Restarted[] = []
+    const nodes = status.members.map(({ id }) => id)
+    if (nodes.length === 0) return err(refused(`${weakness(status)}`, NEXT))
+    if (nodes.length === 1) this.say('there is only one node: nothing is served while it restarts')
+    for (const node of nodes) {
+      const done = await this.restart(node)
+      if (!done.ok) return err(withDone(done.error, restarted))
+      restarted.push(done.value)
+      for (const change of changes.filter(({ isInside }) => isInside)) {
+        const taken = await findChange(change, this.#session)
+        if (!taken.ok) return err(withDone(taken.error, restarted))
+      }
+    }
+    const whole = await this.untilStrong()
+    return whole.ok ? ok(restarted) : err(withDone(whole.error, restarted))
+  }
+
+  /** Prints a line. */
+  say(text: string): void {
+    const { json, surroundings } = this.#session
+    const line = text.replace(/\p{Cc}/gu, ' ')
+    ;(json ? surroundings.stderr : surroundings.stdout).write(`${line}\n`)
+    this.#waitsFor = ''
+  }
+
+  async restart(node: string): Promise<Result<Restarted, Failure>> {
+    const before = await this.untilStrong()
+    if (!before.ok) return before
+    const boot = bootOf(before.value, node)
+    if (boot === undefined) return err(refused(`${node} is no member any more`, NEXT))
+    const asked = await this.#ask(node, boot)
+    if (!asked.ok) return asked
+    this.say(`${node} restarts`)
+    const back = await this.#until((status) => {
+      if (bootOf(status, node) === boot) return `${node} has yet to restart`
+      return memberWeakness(status, node)
+    })
+    if (!back.ok) return err(refused(`${node} did not come back: ${back.error}`, BACK_NEXT(node)))
+    const seconds = Math.round((performance.now() - asked.value) / 100) / 10
+    this.say(`${node} is back after ${seconds} s`)
+    return ok({ node, seconds })
+  }
+
+  /** Waits until any node may be away for a moment. */
+  async untilStrong(): Promise<Result<ClusterStatus, Failure>> {
+    const strong = await this.#until((status) => {
+      const reason = weakness(status)
+      if (reason !== undefined) this.#sayWaiting(reason)
+      return reason
+    })
+    if (strong.ok) return strong
+    return err(refused(`the cluster is not at full strength: ${strong.error}`, NEXT))
+  }
+
+  #sayWaiting(reason: string): void {
+    // A countdown is printed once.
+    const kind = reason.replace(/\b\d+\b/g, '')
+    if (kind === this.#waitsFor) return
+    this.say(`${reason.replace(/\.$/, '')}; waiting`)
+    this.#waitsFor = kind
+  }
+
+  /** Waits until `reasonIn` finds no obstacle; the error is the last one. The server may be away for a while. */
+  async #until(
+    obstacle: (status: ClusterStatus) => string | undefined,
+  ): Promise<Result<ClusterStatus, string>> {
+    const deadlineMs = performance.now() + this.#timeoutMs
+    for (;;) {
+      const status = await askStatus(this.#session)
+      const reason = status.ok ? obstacle(status.value) : status.error.message
+      if (status.ok && reason === undefined) return status
+      if (performance.now() > deadlineMs) {
+        return err(`${reason} (after ${Math.round(this.#timeoutMs / 1_000)} s)`)
+      }
+      await sleep(POLL_MS)
+    }
+  }
+
+  /**
+   * Returns when the node was last asked. Before it is asked again all nodes have to be healthy: another one may have restarted
+   * meanwhile, or this one, if only the answer was lost.
+   */
+  async #ask(node: string, boot: string): Promise<Result<number, Failure>> {
+    const deadlineMs = performance.now() + this.#timeoutMs
+    for (;;) {
+      const askedMs = performance.now()
+      const asked = await this.#session.server.ask('POST', '/api/v1/cluster/restart', {
+        node,
+        boot,
+      })
+      if (asked.ok) return ok(askedMs)
+      if (!mayPass(asked.error) || askedMs > deadlineMs) return asked
+      this.#sayWaiting(asked.error.message)
+      await sleep(POLL_MS)
+      const strong = await this.untilStrong()
+      if (!strong.ok) return strong
+      if (bootOf(strong.value, node) !== boot) return ok(askedMs)
+    }
+  }
+}
+
+/** A conflict may pass too: another node restarts, or this one is down. */
+function mayPass({ kind, statusCode = 0 }: Failure): boolean {
+  return kind === 'no-connection' || statusCode === 409 || statusCode >= 500
+}
+
+function bootOf({ members }: ClusterStatus, node: string): string | undefined {
+  return members.find(({ id }) => id === node)?.vitals?.boot
+}
+
+function withDone(failure: Failure, restarted: readonly Restarted[]): Failure {
+  const done = restarted.map(({ node }) => node).join(', ') || 'none'
+  return { ...failure, message: `${failure.message}; restarted before: ${done}` }
+}
+
+/** A node replays its log and fetches what it has missed, which can take minutes. */
+const TIMEOUT_SECONDS = 300
+
+const POLL_MS = 250
+
+const NEXT = 'See what is missing: aether cluster status. Then run this again.'
+
+const BACK_NEXT = (node: string) =>
+  `Its log says why. Once ${node} is up in aether cluster status, run this again.`

@@ -1,0 +1,31 @@
+import { err, ok } from '../../../base/result.ts'
+import { type DeployFlags, deploy } from './deploy.ts'
+import { badUsage } from '../../output/failure.ts'
+import type { Outcome, Report, Session } from '../../client/session.ts'
+
+/** `aether deploy *.jar`: stores one file after the other, until one is refused. */
+export async function deployAll(
+  files: readonly string[],
+  flags: DeployFlags,
+  session: Session,
+): Outcome {
+  const [first = ''] = files
+  if (files.length === 1) return deploy(first, flags, session)
+  const single = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
+  if (single !== undefined) {
+    return err(badUsage(`--${single} is for one file, and there are ${files.length}`))
+  }
+  const reports: Report[] = []
+  for (const file of files) {
+    const deployed = await deploy(file, flags, session)
+    if (!deployed.ok) {
+      const message = `${file}: ${deployed.error.message}`
+      const done = `Stored before it: ${files.slice(0, reports.length).join(', ') || 'none'}.`
+      return err({ ...deployed.error, message, lines: [...(deployed.error.lines ?? []), done] })
+    }
+    reports.push(deployed.value)
+  }
+  // How to depend on each would fill the terminal.
+  const text = reports.map((report) => report.text.split('\n', 1)[0]).join('\n')
+  return ok({ data: { artifacts: reports.map(({ data }) => data) }, text })
+}

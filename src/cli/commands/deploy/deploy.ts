@@ -1,0 +1,309 @@
+import { readFile } from 'node:fs/promises'
+import { basename, resolve as resolvePath } from 'node:path'
+import { utf8 } from '../../../base/bytes.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import {
+  artifactPath,
+  baseVersionOf,
+  type Coordinates,
+  formatCoordinates,
+  isSnapshot,
+  parsePom,
+  renderMetadata,
+  synthesizePom,
+} from '../../../maven/index.ts'
+import { SERVICE_GROUP, type SliceManifest } from '../../../slice/index.ts'
+import {
+  type CoordinateFlags,
+  checkProject,
+  chooseCoordinates,
+  type Target,
+} from './coordinates.ts'
+import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { type EmbeddedProject, readEmbeddedProjects } from './jar.ts'
+import { type Part, partOfBytes, partOfFile } from '../../client/part.ts'
+import { gradleSnippet, mavenSnippet } from './pom.ts'
+import { Progress } from '../../output/progress.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { readSliceManifest } from '../slice/manifest.ts'
+
+export type DeployFlags = CoordinateFlags & {
+  /**
+   * The packaging of a generated POM; the file's extension if absent. A file with a classifier gets a generated POM only with
+   * this.
+   */
+  readonly packaging?: string
+  /** A file to use instead of the POM in the jar. */
+  readonly pom?: string
+}
+
+/**
+ * `aether deploy <jar>`: stores a file with its POM and checksums, and prints how to depend on it. An infrastructure service goes to
+ * the repository `infra`.
+ */
+export async function deploy(file: string, given: DeployFlags, session: Session): Outcome {
+  const isNamed = Object.values(given).some((flag) => flag !== undefined)
+  const path = resolvePath(session.surroundings.cwd, file)
+  const slice = isNamed || !file.endsWith('.jar') ? undefined : await readSliceManifest(path)
+  if (slice === undefined) return store(file, given, session)
+  if (slice.groupId === SERVICE_GROUP) return deployService(file, slice, session)
+  const { groupId: group, artifactId: artifact, version } = slice
+  return store(file, { group, artifact, version }, session)
+}
+
+/** The manifest has its coordinates: there need not be a POM. */
+export async function deployService(
+  file: string,
+  { groupId: group, artifactId: artifact, version }: SliceManifest,
+  session: Session,
+): Outcome {
+  const repository = session.repository ?? 'infra'
+  const stored = await store(file, { group, artifact, version }, { ...session, repository })
+  if (!stored.ok) return stored
+  const text = [
+    `${artifact} ${version} is stored in ${repository} of ${session.server.url}`,
+    `What runs stays as it is until: aether infra upgrade ${artifact}, or aether cluster rolling-restart`,
+  ]
+  return ok({ ...stored.value, text: text.join('\n') })
+}
+
+async function store(file: string, given: DeployFlags, session: Session): Outcome {
+  // A POM contains its own coordinates.
+  const flags = POM.test(file) && given.pom === undefined ? { ...given, pom: file } : given
+  const path = resolvePath(session.surroundings.cwd, file)
+  const projects = await findProjects(path, flags, session)
+  if (!projects.ok) return projects
+  const target = chooseCoordinates(basename(file), projects.value, flags)
+  if (!target.ok) return target
+  const checked = checkProject(target.value, flags)
+  if (!checked.ok) return checked
+  const { coordinates } = target.value
+  const parts = await collectParts(path, target.value, flags)
+  if (!parts.ok) return parts
+  const repository =
+    session.repository ?? (isSnapshot(coordinates.version) ? 'snapshots' : 'releases')
+  const usable = await checkMainFile(file, target.value, repository, session)
+  if (!usable.ok) return usable
+  const hasOwnPom = target.value.project?.pom !== undefined
+  const stored = await storeParts(parts.value, { coordinates, hasOwnPom }, repository, session)
+  if (!stored.ok) return stored
+  const hasPom = await findPom(parts.value, coordinates, repository, session)
+  if (!hasPom.ok) return hasPom
+  if (hasPom.value) {
+    const completed = await completeVersion(coordinates, repository, session)
+    if (!completed.ok) return completed
+  }
+  return ok(report(coordinates, repository, session, { files: stored.value, hasPom: hasPom.value }))
+}
+
+/** A part, and whether it was uploaded; the server may have had it already. */
+type Stored = Part & { readonly uploaded: boolean }
+
+const POM = /(?:^|[/\\])pom\.xml$|\.pom$/
+
+/** The archives in which a build tool leaves a project descriptor. */
+const ARCHIVE = /\.(jar|war|ear|rar|zip|aar|nar|hpi)$/
+
+async function findProjects(
+  path: string,
+  flags: DeployFlags,
+  session: Session,
+): Promise<Result<readonly EmbeddedProject[], Failure>> {
+  if (flags.pom === undefined) return ARCHIVE.test(path) ? readEmbeddedProjects(path) : ok([])
+  let pom: Uint8Array
+  try {
+    pom = await readFile(resolvePath(session.surroundings.cwd, flags.pom))
+  } catch (error) {
+    return err(fileFailure(flags.pom, error))
+  }
+  const facts = parsePom(pom)
+  if (!facts.ok) return err(refused(`${flags.pom} is not a POM: ${facts.error.detail}`))
+  // Coordinates made of properties are unknown; then the flags are needed.
+  const { groupId = flags.group, artifactId = flags.artifact, version } = facts.value
+  if (groupId === undefined || artifactId === undefined) {
+    return err(
+      badUsage(`${flags.pom} contains no complete coordinates`, 'Add --group and --artifact.'),
+    )
+  }
+  return ok([{ groupId, artifactId, version, pom }])
+}
+
+async function collectParts(
+  path: string,
+  { coordinates, project }: Target,
+  flags: DeployFlags,
+): Promise<Result<readonly Part[], Failure>> {
+  const main = await partOfFile(artifactPath(coordinates), path)
+  if (!main.ok || coordinates.extension === 'pom') return main.ok ? ok([main.value]) : main
+  const { classifier, extension } = coordinates
+  // The version's POM comes with its main file. A generated one would keep the real one out of a release for good.
+  const isBeside = classifier !== undefined || extension.endsWith('.asc')
+  const isJoining = isBeside && flags.packaging === undefined
+  if (project?.pom === undefined && isJoining) return ok([main.value])
+  const pom = project?.pom ?? utf8(synthesizePom(coordinates, flags.packaging ?? extension))
+  return ok([main.value, partOfBytes(pomPathOf(coordinates), pom)])
+}
+
+/** Refuses a single POM when the file that it describes is missing: the version would be listed but unusable. */
+async function checkMainFile(
+  file: string,
+  { coordinates, project }: Target,
+  repository: string,
+  { server }: Session,
+): Promise<Result<void, Failure>> {
+  const { classifier, extension } = coordinates
+  const isPom = extension === 'pom' && classifier === undefined
+  if (!isPom || project?.pom === undefined) return ok(undefined)
+  const facts = parsePom(project.pom)
+  if (!facts.ok || facts.value.relocation !== undefined) return ok(undefined)
+  // The files of other packagings depend on their plugins.
+  const { packaging } = facts.value
+  if (!ARCHIVE.test(`.${packaging}`)) return ok(undefined)
+  const path = artifactPath({ ...coordinates, extension: packaging })
+  const stat = await server.stat(server.urlOf(repository, path))
+  if (!stat.ok) return stat
+  if (stat.value !== undefined) return ok(undefined)
+  return err(
+    refused(
+      `${file} describes a ${packaging}, and ${repository} has none for it`,
+      `Deploy both: aether deploy ${basename(path)} --pom ${file}. If there is no ${packaging}, the packaging has to be pom.`,
+    ),
+  )
+}
+
+function pomPathOf({ groupId, artifactId, version }: Coordinates): string {
+  return artifactPath({ groupId, artifactId, version, extension: 'pom' })
+}
+
+/** Stores the parts in the order in which Maven does it. */
+async function storeParts(
+  parts: readonly Part[],
+  origin: Origin,
+  repository: string,
+  session: Session,
+): Promise<Result<readonly Stored[], Failure>> {
+  const missing = await findMissing(parts, origin, repository, session)
+  if (!missing.ok) return missing
+  for (const part of missing.value) {
+    const stored = await storePart(part, repository, session)
+    if (!stored.ok) return stored
+  }
+  return ok(parts.map((part) => ({ ...part, uploaded: missing.value.includes(part) })))
+}
+
+/** `hasOwnPom`: the POM comes with the artifact and was not generated here. */
+type Origin = { readonly coordinates: Coordinates; readonly hasOwnPom: boolean }
+
+/** Whether the version has a POM: one of the stored parts, or one that came before. */
+async function findPom(
+  parts: readonly Part[],
+  coordinates: Coordinates,
+  repository: string,
+  { server }: Session,
+): Promise<Result<boolean, Failure>> {
+  const pomPath = pomPathOf(coordinates)
+  if (parts.some(({ path }) => path === pomPath)) return ok(true)
+  const stat = await server.stat(server.urlOf(repository, pomPath))
+  return stat.ok ? ok(stat.value !== undefined) : stat
+}
+
+/**
+ * Uploads the artifact's metadata last: it tells the server that the version is complete, so that it is listed. Not for a version
+ * without a POM.
+ */
+async function completeVersion(
+  { groupId, artifactId, version }: Coordinates,
+  repository: string,
+  { server }: Session,
+): Promise<Result<void, Failure>> {
+  const metadata = renderMetadata({
+    groupId,
+    artifactId,
+    versions: [baseVersionOf(version)],
+    lastUpdated: new Date().toISOString().replace(/\D/g, '').slice(0, 14),
+    snapshotVersions: [],
+    plugins: [],
+  })
+  const directory = `${groupId.replaceAll('.', '/')}/${artifactId}`
+  return server.put(server.urlOf(repository, `${directory}/maven-metadata.xml`), metadata)
+}
+
+/** The parts to send: those that the server does not have with the same bytes. */
+async function findMissing(
+  parts: readonly Part[],
+  { coordinates: { version, classifier }, hasOwnPom }: Origin,
+  repository: string,
+  session: Session,
+): Promise<Result<readonly Part[], Failure>> {
+  const missing: Part[] = []
+  const standing = new Set<Part>()
+  for (const part of parts) {
+    const stat = await session.server.stat(session.server.urlOf(repository, part.path))
+    if (!stat.ok) return stat
+    if (stat.value !== undefined && stat.value.sha256 === undefined) {
+      return err(refused(`${session.server.url} is not an Aether server: it sends no checksum`))
+    }
+    // The version may have its POM already, which wins over a generated one and over one that comes with an additional file.
+    const isSpare = part !== parts[0] && (classifier !== undefined || !hasOwnPom)
+    if (isSpare && stat.value !== undefined) standing.add(part)
+    else if (stat.value?.sha256 !== part.sha256) missing.push(part)
+  }
+  // The files of one snapshot build belong together, so a changed one brings the others along.
+  const isWhole = isSnapshot(version) && missing.length > 0
+  return ok(isWhole ? parts.filter((part) => !standing.has(part)) : missing)
+}
+
+async function storePart(
+  part: Part,
+  repository: string,
+  session: Session,
+): Promise<Result<void, Failure>> {
+  const url = session.server.urlOf(repository, part.path)
+  const progress = new Progress(session, basename(part.path), part.sizeBytes)
+  const uploaded = await session.server.upload(url, {
+    file: part.path,
+    sizeBytes: part.sizeBytes,
+    open: part.open,
+    onProgress: (sentBytes) => progress.show(sentBytes),
+  })
+  progress.end()
+  if (!uploaded.ok) return uploaded
+  for (const algorithm of ['sha1', 'sha256'] as const) {
+    const checksum = await session.server.put(`${url}.${algorithm}`, part[algorithm])
+    if (!checksum.ok) return checksum
+  }
+  return ok(undefined)
+}
+
+function report(
+  coordinates: Coordinates,
+  repository: string,
+  { server }: Session,
+  stored: { readonly files: readonly Stored[]; readonly hasPom: boolean },
+) {
+  const name = formatCoordinates(coordinates)
+  const isNew = stored.files.some(({ uploaded }) => uploaded)
+  const files = stored.files.map(({ path, sizeBytes, sha1, sha256, uploaded }) => {
+    return { path, sizeBytes, sha1, sha256, uploaded }
+  })
+  const text = [
+    `${name} ${isNew ? 'is deployed to' : 'is already in'} ${repository} of ${server.url}`,
+    ...(stored.hasPom ? [] : [`\n${pomMissing(coordinates)}`]),
+    `\npom.xml:\n${indent(mavenSnippet(coordinates))}`,
+    `\nbuild.gradle:\n${indent(gradleSnippet(coordinates))}`,
+  ]
+  const data = { coordinates, name, repository, server: server.url, files }
+  return { data, text: text.join('\n') }
+}
+
+/** Without a POM, Maven warns and takes the file; Gradle does not look for it. */
+function pomMissing({ groupId, artifactId, version }: Coordinates): string {
+  return [
+    `${groupId}:${artifactId}:${version} is not complete: it has no POM yet, and Gradle needs one.`,
+    'Deploy its main file, or, if there is none, this one again with --packaging jar.',
+  ].join('\n')
+}
+
+function indent(text: string): string {
+  return text.replace(/^/gm, '  ')
+}

@@ -1,0 +1,167 @@
+import { createHash } from 'node:crypto'
+import { ok, type Result } from '../../../base/result.ts'
+import { artifactPath, type Coordinates, encodePath, parseLayout } from '../../../maven/index.ts'
+import type { Failure } from '../../output/failure.ts'
+import type { Server } from '../../client/server.ts'
+import type { SourceFile } from './source.ts'
+import type { Targets } from './target.ts'
+import { UpstreamChecksums } from './upstream-checksums.ts'
+
+type CopiesParts = {
+  readonly server: Server
+  readonly targets: Targets
+  /** The names of the server's `proxy` repositories. */
+  readonly proxies: readonly string[]
+  /** `--repository` was given. */
+  readonly isNamed: boolean
+  /** `--as-cached` was given. */
+  readonly asCached: boolean
+}
+
+/** A file with what was found out of its origin. */
+export type Sorted = {
+  readonly file: SourceFile
+  /** For a copy: the hosted repository in which an earlier import would have put it. */
+  readonly earlier?: { readonly repository: string; readonly sha1: string }
+}
+
+/** Artifacts that an import deploys, and for which upstreams are no longer asked. */
+export type Hidden = {
+  /** Those that an upstream has too, as `group:name`, with its repository. */
+  readonly artifacts: readonly { readonly artifact: string; readonly repository: string }[]
+  /** Repositories whose upstreams did not answer, and the groups that may be theirs. */
+  readonly unchecked: {
+    readonly repositories: readonly string[]
+    readonly groups: readonly string[]
+  }
+}
+
+/** For a warning a few versions tell whether an upstream knows an artifact. */
+const SAMPLES_MAX = 3
+
+/**
+ * Tells copies of other servers' files from own artifacts where the source does not: Reposilite
+ * keeps both in one directory, and Gradle's cache does not name origins. A copy that is deployed
+ * makes its artifact our own, and so hides all other versions.
+ */
+export class Copies {
+  readonly #parts: CopiesParts
+  readonly #checksums: UpstreamChecksums
+  /** By `group:name` and version, the repository whose upstream has its POM. */
+  readonly #sources = new Map<string, Map<string, Promise<string | undefined>>>()
+  readonly #published = new Map<string, string>()
+  readonly #deployed = new Set<string>()
+  readonly #ownGroups = new Map<string, Promise<boolean>>()
+
+  constructor(parts: CopiesParts) {
+    this.#parts = parts
+    this.#checksums = new UpstreamChecksums(parts.server)
+  }
+
+  async sort(given: SourceFile): Promise<Sorted> {
+    const layout = parseLayout(given.path)
+    if (layout.kind !== 'artifact') return { file: given }
+    const { coordinates } = layout
+    const file = given.origin === 'fetched' ? await this.#withOrigin(given, coordinates) : given
+    const target = this.#parts.targets.of(file)
+    if ('missing' in target || target.origin !== undefined) return { file }
+    const { asCached } = this.#parts
+    const remote = await this.#sourceOf(coordinates, asCached ? Infinity : SAMPLES_MAX)
+    const sha1 = asCached && remote && (await this.#checksums.of(remote, file.path))
+    if (remote && sha1 && sha1 === (await sha1Of(file))) {
+      const earlier = { repository: target.repository, sha1 }
+      const sum = { algorithm: 'sha1', value: sha1 } as const
+      const open = async () => ({ ...(await file.open()), sum })
+      return { file: { ...file, origin: { remote }, open }, earlier }
+    }
+    this.#deployed.add(nameOf(coordinates))
+    return { file }
+  }
+
+  /** Deletes the deployed twin of a copy that is in its `proxy` repository now. */
+  async removeEarlier({ file, earlier }: Sorted): Promise<Result<unknown, Failure>> {
+    if (earlier === undefined) return ok(undefined)
+    const { server } = this.#parts
+    const found = await server.stat(server.urlOf(earlier.repository, file.path))
+    if (!found.ok || found.value?.sha1 !== earlier.sha1) return found
+    return server.ask('DELETE', `/repository/${earlier.repository}/${encodePath(file.path)}`)
+  }
+
+  hidden(): Hidden {
+    const deployed = [...this.#deployed].sort()
+    const artifacts = deployed.flatMap((artifact) => {
+      const repository = this.#published.get(artifact)
+      return repository === undefined ? [] : [{ artifact, repository }]
+    })
+    const repositories = [...this.#checksums.unanswered].sort()
+    const unknown =
+      repositories.length === 0 ? [] : deployed.filter((it) => !this.#published.has(it))
+    const groups = [...new Set(unknown.map((artifact) => artifact.replace(/:.*/, '')))]
+    return { artifacts, unchecked: { repositories, groups } }
+  }
+
+  /** Chooses the repository for a file that a build has fetched from somewhere. */
+  async #withOrigin(file: SourceFile, coordinates: Coordinates): Promise<SourceFile> {
+    const { proxies, isNamed } = this.#parts
+    if (isNamed) return { ...file, origin: undefined }
+    const [only] = proxies
+    if (only === undefined || (await this.#isOwn(coordinates.groupId))) {
+      return { ...file, origin: 'deployed' }
+    }
+    const remote = proxies.length === 1 ? only : await this.#sourceOf(coordinates, Infinity)
+    return { ...file, origin: { remote: remote ?? 'central' } }
+  }
+
+  /** A cached file in a group that was only deployed to would open that group to upstreams. */
+  #isOwn(groupId: string): Promise<boolean> {
+    const { server, targets, proxies } = this.#parts
+    const has = async (repositories: readonly string[]) => {
+      const directory = `${groupId.replaceAll('.', '/')}/`
+      const found = repositories.map((name) => server.stat(server.urlOf(name, directory)))
+      return (await Promise.all(found)).some((each) => each.ok && each.value !== undefined)
+    }
+    const isOwn = async () => (await has(targets.hosted())) && !(await has(proxies))
+    const known = this.#ownGroups.get(groupId) ?? isOwn()
+    this.#ownGroups.set(groupId, known)
+    return known
+  }
+
+  /** The repository whose upstream has this version, asking for `versionsMax` of an artifact. */
+  async #sourceOf(coordinates: Coordinates, versionsMax: number): Promise<string | undefined> {
+    const { version } = coordinates
+    const name = nameOf(coordinates)
+    const versions = this.#sources.get(name) ?? new Map<string, Promise<string | undefined>>()
+    this.#sources.set(name, versions)
+    if (!versions.has(version) && versions.size < versionsMax) {
+      versions.set(version, this.#ask(coordinates))
+    }
+    return versions.get(version)
+  }
+
+  async #ask({ groupId, artifactId, version }: Coordinates): Promise<string | undefined> {
+    const pom = { groupId, artifactId, version, extension: 'pom' }
+    for (const repository of this.#parts.proxies) {
+      if ((await this.#checksums.of(repository, artifactPath(pom))) === undefined) continue
+      this.#published.set(nameOf(pom), repository)
+      return repository
+    }
+    return undefined
+  }
+}
+
+function nameOf({ groupId, artifactId }: Coordinates): string {
+  return `${groupId}:${artifactId}`
+}
+
+/** Undefined when the file cannot be read, which its upload then reports. */
+async function sha1Of(file: SourceFile): Promise<string | undefined> {
+  try {
+    const { sum, bytes } = await file.open()
+    if (sum?.algorithm === 'sha1') return sum.value.toLowerCase()
+    const hash = createHash('sha1')
+    for await (const piece of bytes()) hash.update(piece)
+    return hash.digest('hex')
+  } catch {
+    return undefined
+  }
+}

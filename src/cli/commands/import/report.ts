@@ -1,0 +1,161 @@
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Failure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { megabytes, Progress } from '../../output/progress.ts'
+import type { Report, Session } from '../../client/session.ts'
+import { table } from '../../output/table.ts'
+import type { Hidden } from './copies.ts'
+import type { Skipped, Source } from './source.ts'
+import type { Taken } from './upload.ts'
+
+/** The JSON document lists no more; all are on stderr. */
+const LISTED_MAX = 10_000
+
+export type ImportFlags = { readonly dryRun?: boolean; readonly asCached?: boolean }
+
+type Count = { files: number; newFiles: number; bytes: number }
+
+/** Files that are missing for one reason, which one command mends. */
+type Group = { files: number; readonly next: string }
+
+/** Counts what becomes of the files of an import, and lists those that the server does not have after it. */
+export class ImportReport {
+  readonly #from: string
+  readonly #source: Source
+  readonly #session: Session
+  readonly #progress: Progress
+  readonly #counts = new Map<string, Count>()
+  readonly #groups = new Map<string, Group>()
+  readonly #missing: { readonly file: string; readonly why: string }[] = []
+  readonly #skipped = new Map<string, number>()
+  readonly #warnings: string[] = []
+  #files = 0
+  #missingFiles = 0
+  #bytes = 0
+
+  constructor(from: string, source: Source, session: Session) {
+    this.#from = from
+    this.#source = source
+    this.#session = session
+    this.#progress = new Progress(session, '', undefined)
+  }
+
+  add({ place }: { readonly place: string }, taken: Taken): void {
+    this.#files += 1
+    if ('missing' in taken) this.#miss(place, taken)
+    else {
+      const { repository, isNew, sizeBytes } = taken
+      const count = this.#counts.get(repository) ?? { files: 0, newFiles: 0, bytes: 0 }
+      count.files += 1
+      if (isNew) count.newFiles += 1
+      count.bytes += sizeBytes
+      this.#bytes += sizeBytes
+      this.#counts.set(repository, count)
+    }
+    this.#progress.show(this.#bytes, `${this.#files} files`)
+  }
+
+  warn(text: string): void {
+    this.#warnings.push(text)
+  }
+
+  skip({ skipped: why }: Skipped): void {
+    this.#skipped.set(why, (this.#skipped.get(why) ?? 0) + 1)
+  }
+
+  /** `failure` is what ended it early. */
+  end(failure: Failure | undefined, hidden: Hidden, flags: ImportFlags): Result<Report, Failure> {
+    this.#progress.end()
+    const data = {
+      from: this.#from,
+      kind: this.#source.kind,
+      repositories: Object.fromEntries(this.#counts),
+      missingFiles: this.#missingFiles,
+      missing: this.#missing,
+      leftOut: [...this.#groups].map(([why, { files, next }]) => ({ why, files, next })),
+      others: this.#source.others ?? [],
+      skipped: [...this.#skipped].map(([why, files]) => ({ why, files })),
+      warnings: this.#warnings,
+      hidden: hidden.artifacts,
+      unchecked: hidden.unchecked,
+    }
+    const counts = this.#lines(flags.dryRun ? 'are to come' : 'are new')
+    const lines = [...counts, ...warningsOf(hidden, this.#command(), flags).map(plain)]
+    if (failure !== undefined) {
+      const message = `the import ended early: ${failure.message}`
+      return err({ ...failure, message, lines, next: failure.next ?? REPEAT, data })
+    }
+    if (this.#missingFiles === 0) return ok({ data, text: lines.join('\n') })
+    const message = `${this.#missingFiles} of ${this.#files} files are missing on the server`
+    return err({ kind: 'refused', message, lines, next: REPEAT, data })
+  }
+
+  /** This import as it is typed. */
+  #command(): string {
+    const from = this.#from
+    const quoted = /^[\w./:-]+$/.test(from) ? from : `'${from.replaceAll("'", "'\\''")}'`
+    const { repository } = this.#session
+    return `aether import ${quoted}${repository === undefined ? '' : ` --repository ${repository}`}`
+  }
+
+  #miss(place: string, { missing: why, next }: Extract<Taken, { missing: string }>): void {
+    this.#missingFiles += 1
+    if (next !== undefined) {
+      const group = this.#groups.get(why) ?? { files: 0, next }
+      group.files += 1
+      this.#groups.set(why, group)
+      return
+    }
+    this.#progress.end()
+    this.#session.surroundings.stderr.write(`${plain(place)}: ${plain(why)}\n`)
+    if (this.#missing.length < LISTED_MAX) this.#missing.push({ file: place, why })
+  }
+
+  #lines(newText: string): string[] {
+    const { kind, others = [] } = this.#source
+    const rows = [...this.#counts].map(([name, { files, newFiles, bytes }]) => [
+      name,
+      `${files} files`,
+      `${newFiles} ${newText}`,
+      `${megabytes(bytes)} MB`,
+    ])
+    const groups = [...this.#groups].flatMap(([why, { files, next }]) => [
+      `${files} files are left out: ${why}`,
+      `  ${next}`,
+    ])
+    return [
+      `${this.#from} has ${kind}.`,
+      ...table(rows.toSorted()).map((row) => `  ${row}`),
+      ...(others.length === 0 ? [] : [`Left alone, since no repository: ${others.join(', ')}`]),
+      ...[...this.#skipped].map(([why, files]) => `${files} files are skipped: ${why}`),
+      ...groups,
+      ...this.#warnings.map((text) => `Warning: ${text}`),
+    ].map(plain)
+  }
+}
+
+/** As many names as one reads; the JSON document has all. */
+const NAMES_MAX = 10
+
+function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
+  const some = (names: readonly string[]) => [
+    ...names.slice(0, NAMES_MAX).map((name) => `  ${name}`),
+    ...(names.length > NAMES_MAX ? [`  and ${names.length - NAMES_MAX} more`] : []),
+  ]
+  const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
+  const lines = [...byUpstream].flatMap(([name, artifacts]) => [
+    `Warning: ${name} has these artifacts too. Deployed here, they hide its other versions of them:`,
+    ...some(artifacts.map(({ artifact }) => artifact)),
+  ])
+  if (asCached && lines.length > 0) lines.push('They have files that are no copies.')
+  const { repositories, groups } = hidden.unchecked
+  if (groups.length > 0) {
+    const names = repositories.join(' and ')
+    const risk = 'Copies in these groups would hide its other versions:'
+    lines.push(`Warning: ${names} could not be asked what it has. ${risk}`, ...some(groups))
+  }
+  if (lines.length === 0 || (asCached && groups.length === 0)) return lines
+  return [...lines, `To take copies as cached files instead: ${command} --as-cached`]
+}
+
+const REPEAT = 'Repeat the command when the causes are mended: it goes on where it ended.'

@@ -1,0 +1,50 @@
+import type { ChecksumAlgorithm } from '../../../maven/index.ts'
+
+/** What a place from which files are imported has, in an order in which a version's metadata follows its files. */
+export type Source = {
+  /** What it was recognised as, such as `a blob store of Nexus`. */
+  readonly kind: string
+  /** It is one repository, of which the name may mean nothing. */
+  readonly isSingle: boolean
+  readonly findings: AsyncIterable<Finding>
+  /** What lies beside the repositories and belongs to none. */
+  readonly others?: readonly string[]
+}
+
+export type Finding = SourceFile | LeftOut | Skipped
+
+/** A file of a repository elsewhere. */
+export type SourceFile = {
+  /** The name that the repository has there, as far as it is known. */
+  readonly repository: string | undefined
+  /** Its path in the repository. */
+  readonly path: string
+  readonly origin: Origin
+  /** How people find it. */
+  readonly place: string
+  open(): Promise<Opened>
+}
+
+/**
+ * How a file came to where it is: deployed or installed there, fetched from the remote repository
+ * of that name or from one that is not named, or not known.
+ */
+export type Origin = 'deployed' | Remote | 'fetched' | undefined
+
+export type Remote = { readonly remote: string; readonly url?: string }
+
+export type Opened = {
+  readonly sizeBytes: number
+  /** A checksum that was kept beside the file, in hex. */
+  readonly sum: KnownSum | undefined
+  /** Can be called again. */
+  readonly bytes: () => AsyncIterable<Uint8Array>
+}
+
+export type KnownSum = { readonly algorithm: ChecksumAlgorithm; readonly value: string }
+
+/** A file that is of no use in a repository. `skipped` is a clause about all of its kind. */
+export type Skipped = { readonly place: string; readonly skipped: string }
+
+/** A file or directory that cannot be imported. */
+export type LeftOut = { readonly place: string; readonly why: string }

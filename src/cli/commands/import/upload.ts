@@ -1,0 +1,157 @@
+import { createHash } from 'node:crypto'
+import { ok, type Result } from '../../../base/result.ts'
+import { Semaphore } from '../../../base/semaphore.ts'
+import { checkPath, isSnapshot, METADATA_FILE, parseMetadataHint } from '../../../maven/index.ts'
+import type { Failure } from '../../output/failure.ts'
+import type { Server } from '../../client/server.ts'
+import type { SmallUploads } from '../../client/small-uploads.ts'
+import { reasonOf } from './directory.ts'
+import type { KnownSum, Opened, SourceFile } from './source.ts'
+import type { Target, Targets } from './target.ts'
+
+/** Larger files are streamed, and sent only when the server lacks them. */
+const SMALL_BYTES_MAX = 256 * 1_024
+
+/** More large files at once are not faster, and make the server's disk seek. */
+const LARGE_MAX = 6
+
+/** A larger one is no metadata. */
+const METADATA_BYTES_MAX = 64 * 1_024 * 1_024
+
+export type Taken =
+  | { readonly repository: string; readonly isNew: boolean; readonly sizeBytes: number }
+  /** The server does not have it now. */
+  | { readonly missing: string; readonly next?: string | undefined }
+
+/** Brings files to the server, each to the repository in which it belongs. */
+export class ImportUpload {
+  readonly #server: Server
+  readonly #small: SmallUploads
+  readonly #targets: Targets
+  readonly #large = new Semaphore(LARGE_MAX, Number.POSITIVE_INFINITY)
+
+  constructor(server: Server, small: SmallUploads, targets: Targets) {
+    this.#server = server
+    this.#small = small
+    this.#targets = targets
+  }
+
+  /** An error means that others will not fare better. */
+  async take(file: SourceFile): Promise<Result<Taken, Failure>> {
+    const named = checkPath(file.path)
+    if (!named.ok) return ok({ missing: named.error.detail })
+    try {
+      if (file.path.endsWith(METADATA_FILE)) return await this.#takeMetadata(file)
+      const target = this.#targets.of(file)
+      if ('missing' in target) return ok(target)
+      return await this.#send(file.path, await file.open(), target)
+    } catch (error) {
+      return ok({ missing: reasonOf(error) })
+    }
+  }
+
+  /** The metadata of an artifact may name releases and SNAPSHOTs, which are in two repositories here. */
+  async #takeMetadata(file: SourceFile): Promise<Result<Taken, Failure>> {
+    const opened = await file.open()
+    if (opened.sizeBytes > METADATA_BYTES_MAX) return ok({ missing: 'it is too large' })
+    const bytes = await wholeOf(opened)
+    const hint = parseMetadataHint(bytes)
+    const versions = hint.ok ? hint.value.versions : []
+    const isMixed = versions.some(isSnapshot) && !versions.every(isSnapshot)
+    const named = isMixed ? [versions.filter(isSnapshot), []] : [versions]
+    let taken: Taken = { missing: 'it has no repository' }
+    for (const some of named) {
+      const target = this.#targets.of(file, some)
+      if ('missing' in target) return ok(target)
+      const sent = await this.#send(file.path, { ...opened, bytes: () => once(bytes) }, target)
+      if (!sent.ok) return sent
+      taken = sent.value
+    }
+    return ok(taken)
+  }
+
+  async #send(
+    path: string,
+    opened: Opened,
+    { repository, origin }: Extract<Target, { repository: string }>,
+  ): Promise<Result<Taken, Failure>> {
+    const { sizeBytes, sum } = opened
+    if (sizeBytes === 0 && sum === undefined) return ok({ missing: 'it is empty' })
+    const url = this.#server.urlOf(repository, path)
+    const headers = {
+      ...headersOf(sum),
+      ...(origin === undefined ? {} : { 'aether-origin': origin }),
+    }
+    const isLarge = sizeBytes > SMALL_BYTES_MAX
+    // Asking a copy of another server for a file would make it fetch the file.
+    const mayAsk = origin === undefined && (isLarge || isLiteral(path))
+    if (mayAsk) {
+      const known = await this.#has(url, opened)
+      if (!known.ok) return known
+      if (known.value) return ok({ repository, isNew: false, sizeBytes })
+    }
+    const sent = isLarge
+      ? await this.#large.take(() => this.#stream(url, path, opened, headers))
+      : await this.#small.put(url, await wholeOf(opened), headers)
+    if (sent === undefined || sent.ok)
+      return ok({ repository, isNew: sent?.value ?? true, sizeBytes })
+    return isOfFile(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
+  }
+
+  async #stream(
+    url: string,
+    path: string,
+    { sizeBytes, bytes }: Opened,
+    headers: Readonly<Record<string, string>>,
+  ): Promise<Result<boolean, Failure>> {
+    let isWanted = false
+    const open = () => {
+      isWanted = true
+      return bytes()
+    }
+    const upload = { file: path, sizeBytes, open, onProgress: () => {}, headers }
+    const sent = await this.#server.upload(url, upload)
+    return sent.ok ? ok(isWanted) : sent
+  }
+
+  /** Whether the server has the same bytes under this name already. */
+  async #has(url: string, { sum, bytes }: Opened): Promise<Result<boolean, Failure>> {
+    const stat = await this.#server.stat(url)
+    if (!stat.ok || stat.value === undefined) return stat.ok ? ok(false) : stat
+    const { sha1, sha256 } = stat.value
+    if (sum?.algorithm === 'sha1' && sha1 !== undefined) return ok(sum.value === sha1)
+    const hash = createHash('sha256')
+    for await (const piece of bytes()) hash.update(piece)
+    return ok(hash.digest('hex') === sha256)
+  }
+}
+
+/** These refusals are about the file; others would meet all that follow. */
+function isOfFile({ statusCode = 0 }: Failure): boolean {
+  return [400, 409, 412, 413].includes(statusCode)
+}
+
+/** Without the request, which is the same for all. */
+function reasonIn({ message }: Failure): string {
+  return message.replace(/ \(\d{3} for PUT .*\)$/, '')
+}
+
+/** An upload under a literal SNAPSHOT name makes a new build each time. */
+function isLiteral(path: string): boolean {
+  return /-SNAPSHOT[^/]*$/.test(path)
+}
+
+function headersOf(sum: KnownSum | undefined): Readonly<Record<string, string>> {
+  return sum === undefined ? {} : { [`x-checksum-${sum.algorithm}`]: sum.value }
+}
+
+async function wholeOf({ bytes }: Opened): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = []
+  for await (const piece of bytes()) pieces.push(piece)
+  const [only] = pieces
+  return pieces.length === 1 && only !== undefined ? only : Buffer.concat(pieces)
+}
+
+async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes
+}

@@ -1,0 +1,110 @@
+import { resolve } from 'node:path'
+import { err, ok } from '../../../base/result.ts'
+import type { Service } from '../../../node/index.ts'
+import { SERVICE_GROUP } from '../../../slice/index.ts'
+import { readSliceJar } from '../../../slice/jar.disk.ts'
+import { askStatus } from '../cluster/admin.ts'
+import { RollingRestart } from '../cluster/restart.ts'
+import { deployService } from '../deploy/deploy.ts'
+import { refused } from '../../output/failure.ts'
+import {
+  askList,
+  askServices,
+  changeVersion,
+  isService,
+  SERVICES,
+  type VersionChange,
+} from './service-versions.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+
+/** `aether infra list`: the services that a blueprint can require. */
+export async function listServices(session: Session): Outcome {
+  const answer = await askList(session)
+  if (!answer.ok) return answer
+  const { services, installable = [] } = answer.value
+  const rows = services.map(({ name, version, state, lifecycle = state, newer = '' }) => {
+    return [name, version, lifecycle, newer]
+  })
+  const notes = services.flatMap(noteOn)
+  if (services.some(({ newer }) => newer !== undefined)) {
+    notes.push('Newer versions run after: aether infra upgrade [name]')
+  }
+  for (const name of installable) notes.push(`There is also ${name}: aether infra install ${name}`)
+  const table = plainTable(['service', 'version', 'state', 'newer'], rows)
+  const text = [table, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n')
+  return ok({ data: answer.value, text })
+}
+
+/** `aether infra install caching`, or your own jar, which is stored in the repository `infra`. */
+export async function install(nameOrJar: string, session: Session): Outcome {
+  if (nameOrJar.endsWith('.jar')) return installJar(nameOrJar, session)
+  const answer = await session.server.askFor('POST', SERVICES, isService, { name: nameOrJar })
+  if (!answer.ok) return answer
+  const { name, version, newer } = answer.value
+  const text =
+    newer === undefined
+      ? `${name} ${version} is installed. Blueprints can require it.`
+      : `${name} ${newer} is installed, and ${version} runs until: aether infra upgrade ${name}`
+  return ok({ data: answer.value, text })
+}
+
+/** `aether infra upgrade [name] [version]`: has nodes take the newest version, or the given one, one after the other. */
+export async function upgrade(
+  name: string | undefined,
+  version: string | undefined,
+  session: Session,
+): Outcome {
+  const services = await askServices(session)
+  if (!services.ok) return services
+  const named = services.value.filter((service) => name === undefined || service.name === name)
+  if (named.length === 0) {
+    const names = services.value.map((service) => service.name).join(', ')
+    return err(refused(`there is no service ${name}; there are ${names}`))
+  }
+  const restart = new RollingRestart(session)
+  const changes: VersionChange[] = []
+  for (const service of named) {
+    const to = version ?? service.newer
+    if (to === undefined || to === service.version) continue
+    restart.say(`${service.name}: ${service.version} → ${to}`)
+    const changed = await changeVersion(service, to, session)
+    if (!changed.ok) return changed
+    changes.push(changed.value)
+  }
+  const inside = changes.filter(({ isInside }) => isInside)
+  if (inside.length > 0) {
+    const status = await askStatus(session)
+    if (!status.ok) return status
+    const restarted = await restart.all(status.value, inside)
+    if (!restarted.ok) return restarted
+  }
+  const done = changes.map(({ name, to }) => `${name} ${to} runs on all nodes`)
+  const none = named.map(({ name, version }) => `${name} ${version} is the newest that there is`)
+  return ok({ data: { upgraded: changes }, text: (done.length > 0 ? done : none).join('\n') })
+}
+
+/** The manifest of a slice names it: there need not be a POM. */
+async function installJar(jar: string, session: Session): Outcome {
+  const slice = await readSliceJar(resolve(session.surroundings.cwd, jar))
+  if (!slice.ok) return err(refused(`${jar} is no service: ${slice.error.detail}`))
+  const { groupId, artifactId, version } = slice.value.manifest
+  if (groupId !== SERVICE_GROUP) {
+    const detail = `${jar} is no service: its Slice-Artifact is ${groupId}:${artifactId}:${version}`
+    return err(refused(detail, `Services have the group ${SERVICE_GROUP}.`))
+  }
+  return deployService(jar, slice.value.manifest, session)
+}
+
+function noteOn({ name, next, failure }: Service): string[] {
+  const notes: string[] = []
+  if (next !== undefined) {
+    const where = next.nodes.length === 0 ? 'no node yet' : next.nodes.join(', ')
+    notes.push(`${name} ${next.version} runs on ${where}`)
+  }
+  if (failure !== undefined) {
+    const { version, node, reason } = failure
+    notes.push(`${name} ${version} did not start on ${node}: ${reason}`)
+  }
+  return notes
+}

@@ -1,0 +1,86 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Service } from '../../../node/index.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+import type { Session } from '../../client/session.ts'
+
+export const SERVICES = '/api/v1/services'
+
+/** A service that changes its version. */
+export type VersionChange = {
+  readonly name: string
+  readonly from: string
+  readonly to: string
+  /** Each node takes it when it restarts. */
+  readonly isInside: boolean
+}
+
+export type ServiceList = {
+  readonly services: readonly Service[]
+  /** Names of others that came with the asked node. */
+  readonly installable?: readonly string[]
+}
+
+export function askList({ server }: Session): Promise<Result<ServiceList, Failure>> {
+  return server.askFor('GET', SERVICES, isList)
+}
+
+export async function askServices(session: Session): Promise<Result<readonly Service[], Failure>> {
+  const answer = await askList(session)
+  return answer.ok ? ok(answer.value.services) : answer
+}
+
+/** Has the cluster take the version `to` of a service. Resolves when its processes run it, or when nodes may restart into it. */
+export async function changeVersion(
+  { name, version: from, isInside }: Service,
+  to: string,
+  session: Session,
+): Promise<Result<VersionChange, Failure>> {
+  const path = `${SERVICES}/${encodeURIComponent(name)}`
+  const wished = await session.server.askFor('PUT', path, isService, { version: to })
+  if (!wished.ok) return wished
+  const change = { name, from, to, isInside }
+  const startMs = performance.now()
+  for (;;) {
+    const found = await findChange(change, session)
+    if (!found.ok) return found
+    const { next } = found.value
+    if (isInside || next === undefined) return ok(change)
+    if (performance.now() - startMs > (next.nodes.length + 1) * NODE_TIMEOUT_MS) {
+      const done = next.nodes.join(', ') || 'no node'
+      const message = `gave up waiting for ${name} ${to}, which runs on ${done} so far`
+      return err(refused(message, `The upgrade goes on: aether infra list, aether logs ${name}`))
+    }
+    await sleep(POLL_MS)
+  }
+}
+
+/** Refused when the change has stopped, with the reason and what to do. */
+export async function findChange(
+  { name, to, from, isInside }: VersionChange,
+  session: Session,
+): Promise<Result<Service, Failure>> {
+  const services = await askServices(session)
+  if (!services.ok) return services
+  const found = services.value.find((it) => it.name === name)
+  if (found === undefined) return err(refused(`there is no service ${name} any more`))
+  const { failure } = found
+  if (failure?.version !== to) return ok(found)
+  const { node, reason } = failure
+  const log = isInside ? `the log of ${node}` : `aether logs ${name}`
+  const next = `${node} runs ${from} again; ${log} says more. When it is mended: aether infra upgrade ${name}`
+  return err(refused(`${name} ${to} does not start on ${node}: ${reason}`, next))
+}
+
+export function isService(value: unknown): value is Service {
+  return typeof value === 'object' && value !== null && 'name' in value && 'version' in value
+}
+
+function isList(value: unknown): value is ServiceList {
+  return typeof value === 'object' && value !== null && 'services' in value
+}
+
+const POLL_MS = 250
+
+/** For each node: longer than the old process takes to drain and the new one to time out twice. */
+const NODE_TIMEOUT_MS = 3 * 60_000

@@ -1,0 +1,234 @@
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { utf8 } from '../../../base/bytes.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import {
+  Frame,
+  frameHead,
+  MANIFEST,
+  type Manifest,
+  nameOf,
+  parseManifest,
+  SBOM,
+  SET,
+  SIGNATURE,
+} from '../../../bundle-format/index.ts'
+import { type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { Progress } from '../../output/progress.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+import { PartWriter } from './part-writer.ts'
+
+type ExportFlags = { readonly for: string; readonly output: string; readonly again?: boolean }
+
+/** `aether mirror export --for site-a -o /media/usb`: one part after the other, each noted as sent once it is on the medium. */
+export async function exportParts(flags: ExportFlags, session: Session): Outcome {
+  const { server } = session
+  const site = await knownSite(flags.for, session)
+  if (!site.ok) return site
+  if (flags.again) {
+    const again = await server.ask('POST', `${MIRROR}/sites/${site.value}/again`)
+    if (!again.ok) return again
+  }
+  const parts: Written[] = []
+  const gone = new Set<string>()
+  for (;;) {
+    const written = await writeNext(site.value, flags.output, session)
+    if (!written.ok) return err(withParts(written.error, parts))
+    if (written.value === undefined) break
+    parts.push(written.value)
+    for (const name of written.value.gone) gone.add(name)
+  }
+  const files = parts.reduce((sum, part) => sum + part.files, 0)
+  const data = {
+    site: site.value,
+    parts: parts.map(({ gone: _, ...part }) => part),
+    gone: [...gone],
+  }
+  return ok({ data, text: reportOf(flags, parts, files, gone) })
+}
+
+/** `aether mirror list` */
+export async function list(session: Session): Outcome {
+  const known = await sitesOf(session)
+  if (!known.ok) return known
+  const sites = known.value
+  if (sites.length === 0) {
+    const text = 'No build was recorded yet: aether mirror record <site> -- mvn verify'
+    return ok({ data: { sites }, text })
+  }
+  const rows = sites.map(({ name, files, sent }) => [name, String(files), String(sent)])
+  return ok({ data: { sites }, text: plainTable(['site', 'files', 'sent'], rows) })
+}
+
+export const MIRROR = '/api/v1/mirror'
+
+type Written = {
+  readonly path: string
+  readonly files: number
+  readonly withdrawn: number
+  readonly sizeBytes: number
+  readonly isSigned: boolean
+  /** The public key; older servers do not name it. */
+  readonly signer: string | undefined
+  readonly gone: readonly string[]
+}
+
+/** What the server says of a part before its files. */
+type Head = {
+  readonly manifest: string
+  readonly signature?: string
+  readonly signer?: string
+  readonly sbom: string
+  readonly set: string
+  readonly sizeBytes: number
+  readonly gone: readonly string[]
+}
+
+/** Undefined when the site has everything. */
+async function writeNext(
+  site: string,
+  directory: string,
+  session: Session,
+): Promise<Result<Written | undefined, Failure>> {
+  const { server } = session
+  const opened = await server.open(`${server.url}${MIRROR}/sites/${site}/next`)
+  if (!opened.ok) return opened
+  if (opened.value === undefined) return err(refused(`${server.url} does not know ${site}`))
+  const frame = new Frame(opened.value.stream as AsyncIterable<Uint8Array>)
+  let writer: PartWriter | undefined
+  let path = directory
+  try {
+    const read = await frame.head()
+    const head = read.ok ? (read.value as Head & { readonly isComplete?: true }) : undefined
+    if (head?.isComplete) return ok(undefined)
+    const manifest = head && parseManifest(utf8(head.manifest))
+    if (head === undefined || !manifest?.ok) {
+      return err(refused(`${server.url} sends something else than a part`))
+    }
+    await mkdir(directory, { recursive: true })
+    path = join(directory, `${site}-${stampOf(manifest.value.createdMs)}.zip`)
+    writer = await PartWriter.create(path)
+    await fill(writer, head, manifest.value, frame, session)
+    await writer.finish()
+    const { files, withdrawn } = manifest.value
+    const body = frameHead({ manifest: head.manifest })
+    const noted = await server.ask('PUT', `${MIRROR}/sent`, body)
+    if (!noted.ok) return noted
+    const { sizeBytes, gone, signature, signer } = head
+    const counts = { files: files.length, withdrawn: withdrawn.length, sizeBytes }
+    return ok({ path, ...counts, isSigned: signature !== undefined, signer, gone })
+  } catch (cause) {
+    await writer?.discard()
+    return err(mediumFailure(path, cause))
+  } finally {
+    await frame.close()
+  }
+}
+
+async function fill(
+  writer: PartWriter,
+  head: Head,
+  { files }: Manifest,
+  frame: Frame,
+  session: Session,
+): Promise<void> {
+  await writer.add(MANIFEST, utf8(head.manifest))
+  await writer.add(SBOM, utf8(head.sbom))
+  await writer.add(SET, utf8(head.set))
+  const progress = new Progress(session, 'part', head.sizeBytes)
+  let doneBytes = 0
+  for (const file of files) {
+    const name = nameOf(file)
+    const sha256 = await writer.addFrom(name, file.sizeBytes, frame.file(file.sizeBytes))
+    if (sha256 !== file.sha256) throw new Error(`${name} has arrived damaged`)
+    doneBytes += file.sizeBytes
+    progress.show(doneBytes)
+  }
+  // Last, so that a further signature can be added behind it.
+  if (head.signature !== undefined) await writer.add(SIGNATURE, utf8(head.signature))
+  progress.end()
+}
+
+export async function sitesOf({ server }: Session): Promise<Result<readonly Site[], Failure>> {
+  const listed = await server.askFor('GET', `${MIRROR}/sites`, isSiteList)
+  return listed.ok ? ok(listed.value.sites) : listed
+}
+
+async function knownSite(name: string, session: Session): Promise<Result<string, Failure>> {
+  const sites = await sitesOf(session)
+  if (!sites.ok) return sites
+  const names = sites.value.map((site) => site.name)
+  if (names.includes(name)) return ok(name)
+  const known = names.length === 0 ? '' : `; there are ${names.join(', ')}`
+  const next = `Record a build for it: aether mirror record ${name} -- mvn verify`
+  return err(refused(`there is no site ${name}${known}`, next))
+}
+
+function reportOf(
+  { output, for: site }: ExportFlags,
+  parts: readonly Written[],
+  files: number,
+  gone: ReadonlySet<string>,
+): string {
+  if (parts.length === 0) {
+    return `${site} was sent all that is noted for it. To send it again: aether mirror export --for ${site} --again -o ${output}`
+  }
+  const lines = parts.map(({ path, sizeBytes, ...part }) => {
+    const withdrawn = part.withdrawn === 0 ? '' : `, ${part.withdrawn} withdrawn`
+    return `${path}  ${part.files} files, ${(sizeBytes / 1e6).toFixed(1)} MB${withdrawn}`
+  })
+  const signer = parts.at(-1)?.signer
+  const trust =
+    signer === undefined ? [] : [`Before the first import: aether mirror trust ${signer}`]
+  const zips = join(output, '*.zip')
+  const unsigned = [
+    'The parts are not signed, since the server has no key yet. Sign them with one of your own:',
+    `  aether mirror key mirror.key && aether mirror approve ${zips} --key mirror.key`,
+  ]
+  const missing = [...gone].map((name) => `  ${name}`)
+  return [
+    ...lines,
+    `${files} files for ${site}. There: aether mirror import ${zips}`,
+    ...(parts.every(({ isSigned }) => isSigned) ? trust : unsigned),
+    ...(missing.length === 0 ? [] : ['Nobody has these any more:', ...missing]),
+  ].join('\n')
+}
+
+function withParts(failure: Failure, parts: readonly Written[]): Failure {
+  if (parts.length === 0) return failure
+  const written = parts.map(({ path }) => `  ${path} is complete.`)
+  const next = failure.next ?? 'Run the command again for the rest.'
+  return { ...failure, lines: [...written, ...(failure.lines ?? [])], next }
+}
+
+/** Media are often full, and often formatted with FAT32. */
+function mediumFailure(path: string, cause: unknown): Failure {
+  const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
+  if (code === 'ENOSPC') {
+    return refused(
+      `${path}: the medium is full`,
+      'Run the command again with another one: it goes on with what is missing.',
+    )
+  }
+  if (code === 'EFBIG') {
+    return refused(
+      `${path}: the medium takes no files of 4 GiB and more, as with FAT32`,
+      'Format it with exFAT, or write to another one.',
+    )
+  }
+  return fileFailure(path, cause)
+}
+
+/** `20240102-030405.678`, UTC. */
+function stampOf(timeMs: number): string {
+  return new Date(timeMs).toISOString().replace(/[-:Z]/g, '').replace('T', '-')
+}
+
+type Site = { readonly name: string; readonly files: number; readonly sent: number }
+
+function isSiteList(value: unknown): value is { readonly sites: readonly Site[] } {
+  return (
+    typeof value === 'object' && value !== null && 'sites' in value && Array.isArray(value.sites)
+  )
+}

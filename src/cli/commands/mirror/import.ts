@@ -1,0 +1,189 @@
+import { err, ok, type Result } from '../../../base/result.ts'
+import { frameHead, inBlocks, type Listed, nameOf, SET } from '../../../bundle-format/index.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { Progress } from '../../output/progress.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { MIRROR } from './export.ts'
+import { type Part, withPart } from './part.ts'
+
+/** What the server says of a part. */
+type Examined = {
+  /** Places of files in the manifest. */
+  readonly lacking: readonly number[]
+  readonly wantsSet: boolean
+  readonly refused: readonly { readonly name: string; readonly why: string }[]
+  readonly withdrawn: readonly string[]
+  readonly repositories: readonly { readonly name: string; readonly url: string }[]
+  /** Older servers name none of the following. */
+  readonly hosted?: readonly string[]
+  readonly forSnapshots?: readonly string[]
+  readonly online?: readonly string[]
+}
+
+type Imported = {
+  readonly path: string
+  readonly site: string
+  readonly files: number
+  /** How many of them were not here before. */
+  readonly taken: number
+  readonly refused: Examined['refused']
+  readonly withdrawn: readonly string[]
+  /** `proxy` repositories of its files that still ask their upstreams. */
+  readonly online: readonly string[]
+}
+
+type Flags = { readonly allowUntrusted?: boolean }
+
+/** `aether mirror import /media/usb/*.zip`: sends only what the server lacks, so an interrupted one goes on. */
+export async function importParts(
+  paths: readonly string[],
+  flags: Flags,
+  session: Session,
+): Outcome {
+  const parts: Imported[] = []
+  const failures: Failure[] = []
+  for (const path of paths) {
+    const imported = await withPart(path, (part) => importPart(part, flags, session))
+    if (imported.ok) parts.push(imported.value)
+    else failures.push(imported.error)
+    // The other parts would fail for the same reason.
+    if (!imported.ok && imported.error.kind !== 'refused') break
+  }
+  const refusedFiles = parts.flatMap((part) => part.refused)
+  const lines = parts.map(
+    ({ path, files, taken }) => `${path}  ${files} files, ${taken} of them new`,
+  )
+  const withdrawn = parts.flatMap((part) => part.withdrawn)
+  const lacking = await stillMissing(session)
+  const [first] = failures
+  if (first !== undefined || refusedFiles.length > 0) {
+    const more = failures.slice(1).map(({ message }) => message)
+    const why = refusedFiles.map((file) => `  ${plain(file.name)}: ${plain(file.why)}`)
+    const message =
+      first?.message ?? `${refusedFiles.length} files were refused, all others taken in`
+    return err({ ...(first ?? refused(message)), lines: [...more, ...why, ...lines] })
+  }
+  if (withdrawn.length > 0)
+    lines.push(`${withdrawn.length} files were withdrawn since and left out.`)
+  if (lacking !== undefined) lines.push(lacking)
+  for (const name of new Set(parts.flatMap((part) => part.online))) {
+    const remedy = `aether repo set ${name} --offline`
+    lines.push(`${name} still asks its upstream. If that cannot be reached from here: ${remedy}`)
+  }
+  lines.push(`Builds resolve through ${session.server.url}/repository/public`)
+  return ok({ data: { parts }, text: lines.join('\n') })
+}
+
+/** `aether mirror missing` */
+export async function missing(session: Session): Outcome {
+  const read = await session.server.askFor('GET', `${MIRROR}/missing`, isMissingList)
+  if (!read.ok) return read
+  const lines = read.value.sites.flatMap(({ site, files, missing }) => [
+    `${site}: ${missing.length} of ${files} files are missing`,
+    ...missing.map((file) => `  ${plain(nameOf(file))}`),
+  ])
+  const text = lines.length === 0 ? 'No part has arrived yet.' : lines.join('\n')
+  return ok({ data: read.value, text })
+}
+
+async function importPart(
+  part: Part,
+  flags: Flags,
+  session: Session,
+): Promise<Result<Imported, Failure>> {
+  const { server } = session
+  const { path, manifest, texts } = part
+  const head = { ...texts, allowUntrusted: flags.allowUntrusted === true }
+  const examine = () => server.askFor('POST', `${MIRROR}/parts`, isExamined, frameHead(head))
+  const before = await examine()
+  if (!before.ok) return err({ ...before.error, message: `${path}: ${before.error.message}` })
+  const { lacking, wantsSet, online = [] } = before.value
+  const prepared = await prepareRepositories(before.value, session)
+  if (!prepared.ok) return prepared
+  const sent = await send(part, { ...head, files: lacking, hasSet: wantsSet }, session)
+  if (!sent.ok) return sent
+  const after = await examine()
+  if (!after.ok) return after
+  if (after.value.lacking.length > 0) {
+    const names = after.value.lacking.flatMap((at) => manifest.files[at] ?? []).map(nameOf)
+    const why = `${names.length} files are damaged, the first is ${names[0]}`
+    return err(refused(`${path}: ${why}`, 'Copy the part again, and repeat the command.'))
+  }
+  const { withdrawn, refused: refusedFiles } = after.value
+  const counts = { files: manifest.files.length, taken: lacking.length }
+  return ok({ path, site: manifest.site, ...counts, withdrawn, refused: refusedFiles, online })
+}
+
+/** Adds the repositories that the files of a part belong to. */
+async function prepareRepositories(
+  { repositories, hosted = [], forSnapshots = [] }: Examined,
+  { server }: Session,
+): Promise<Result<void, Failure>> {
+  const additions = [
+    // Who may deploy to it outside is not known here.
+    ...hosted.map((name) => ({ name, type: 'hosted', adminOnly: true })),
+    ...repositories.map(({ name, url }) => ({ name, url, offline: true })),
+  ]
+  for (const settings of additions) {
+    const added = await server.ask('POST', REPOSITORIES, settings)
+    if (!added.ok) return added
+  }
+  for (const name of forSnapshots) {
+    const changed = await server.ask('PATCH', `${REPOSITORIES}/${name}`, { versions: 'any' })
+    if (!changed.ok) return changed
+  }
+  return ok(undefined)
+}
+
+const REPOSITORIES = '/api/v1/repositories'
+
+type Sending = { readonly files: readonly number[]; readonly hasSet: boolean }
+
+/** Sends the list of the set if it is wanted, and these files. */
+async function send(part: Part, head: Sending, session: Session): Promise<Result<void, Failure>> {
+  const { zip, manifest, path } = part
+  const files = head.files.flatMap((at) => manifest.files[at] ?? [])
+  const names = [...(head.hasSet ? [SET] : []), ...files.map(nameOf)]
+  const line = frameHead(head)
+  const setBytes = head.hasSet ? manifest.set.sizeBytes : 0
+  const sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, line.length + setBytes)
+  async function* pieces(): AsyncGenerator<Uint8Array, undefined> {
+    yield line
+    for (const name of names) yield* zip.bytesOf(name)
+  }
+  const progress = new Progress(session, path, sizeBytes)
+  const uploaded = await session.server.upload(`${session.server.url}${MIRROR}/parts`, {
+    ...{ file: path, sizeBytes },
+    open: () => inBlocks(pieces(), BLOCK_BYTES),
+    onProgress: (doneBytes) => progress.show(doneBytes),
+  })
+  progress.end()
+  return uploaded
+}
+
+const BLOCK_BYTES = 256 * 1_024
+
+/** What of the whole set has not arrived; undefined when nothing is missing. */
+async function stillMissing({ server }: Session): Promise<string | undefined> {
+  const read = await server.askFor('GET', `${MIRROR}/missing`, isMissingList)
+  const count = read.ok ? read.value.sites.reduce((sum, { missing }) => sum + missing.length, 0) : 0
+  if (count === 0) return undefined
+  return `${count} files of other parts are still missing: aether mirror missing`
+}
+
+function isExamined(value: unknown): value is Examined {
+  return typeof value === 'object' && value !== null && 'lacking' in value && 'refused' in value
+}
+
+type Missing = {
+  readonly site: string
+  readonly files: number
+  readonly missing: readonly Listed[]
+}
+
+function isMissingList(value: unknown): value is { readonly sites: readonly Missing[] } {
+  return (
+    typeof value === 'object' && value !== null && 'sites' in value && Array.isArray(value.sites)
+  )
+}

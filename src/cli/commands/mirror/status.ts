@@ -1,0 +1,76 @@
+import { showBytes } from '../../../base/quantity.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import type { RemoteSummaries, RemoteSummary } from '../../../node/index.ts'
+import type { Failure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import type { Server } from '../../client/server.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+import { MIRROR } from './export.ts'
+
+/** `aether mirror status`: a line for each repository of another server; below them what is wrong, and what mends it. */
+export async function status({ server }: Session): Outcome {
+  const read = await server.askFor('GET', `${MIRROR}/remotes`, isSummaries)
+  if (!read.ok) return read
+  const { remotes, silent } = read.value
+  const lines =
+    remotes.length === 0
+      ? ['No repository of another server is known here: aether repo add central']
+      : [plainTable(HEADINGS, remotes.map(rowOf)), ...remotes.flatMap(troubleOf)]
+  if (silent.length > 0) {
+    const names = silent.map(plain).join(', ')
+    lines.push('', `Without the figures of ${names}, which did not answer: aether cluster status`)
+  }
+  return ok({ data: read.value, text: lines.join('\n') })
+}
+
+/** The `proxy` repositories, which anyone who may read is told. */
+export async function upstreamsOf(
+  server: Server,
+): Promise<Result<readonly RemoteSummary[], Failure>> {
+  const read = await server.askFor('GET', `${MIRROR}/remotes`, isSummaries)
+  return read.ok ? ok(read.value.remotes) : read
+}
+
+const HEADINGS = ['repository', 'state', 'hit ratio', 'files', 'size', 'requests', 'url']
+
+function rowOf(remote: RemoteSummary): readonly string[] {
+  const { name, url, hitRatio, stored, requests } = remote
+  return [
+    name,
+    stateOf(remote),
+    hitRatio === undefined ? '-' : `${Math.floor(hitRatio * 100)} %`,
+    `${stored.files}`,
+    showBytes(stored.bytes),
+    `${Object.values(requests).reduce((sum, each) => sum + each, 0)}`,
+    url,
+  ]
+}
+
+function stateOf({ state, waitMs, on }: RemoteSummary): string {
+  const pause = waitMs === undefined ? '' : ` for ${Math.ceil(waitMs / 1_000)} s`
+  const where = on === undefined || state === 'ok' ? '' : ` on ${on.join(', ')}`
+  return `${state === 'blocked' ? 'BLOCKED' : state}${pause}${where}`
+}
+
+/** Older errors are in `--json`. */
+const ERRORS_SHOWN = 3
+
+function troubleOf({ name, state, errors, advice }: RemoteSummary): readonly string[] {
+  if (state === 'ok' && advice === undefined) return []
+  const shown = state === 'offline' ? [] : errors.slice(0, ERRORS_SHOWN)
+  const last = shown.map(({ timeMs, node, reason }) => {
+    return `  ${new Date(timeMs).toISOString().slice(0, 19)}Z  ${node}  ${reason}`
+  })
+  return ['', `${name}:`, ...last, ...(advice === undefined ? [] : [`  ${advice}`])].map(plain)
+}
+
+function isSummaries(value: unknown): value is RemoteSummaries {
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    'silent' in value &&
+    'remotes' in value &&
+    Array.isArray(value.remotes)
+  )
+}

@@ -1,0 +1,71 @@
+import { readFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { readPublicKey } from '../../../bundle-format/index.ts'
+import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { decodeUserText } from '../../input/user-text.ts'
+import { MIRROR } from './export.ts'
+
+/** `aether mirror key`: prints the public key with which the server signs parts. */
+export async function serverKey({ server, json, surroundings }: Session): Outcome {
+  const read = await server.askFor('GET', `${MIRROR}/key`, isKey)
+  if (!read.ok) return read
+  const { publicKey } = read.value
+  if (!json) {
+    const next = `Inside: aether mirror trust ${publicKey}`
+    surroundings.stderr.write(`The public key of ${server.url}. ${next}\n`)
+  }
+  return ok({ data: read.value, text: publicKey })
+}
+
+/** `aether mirror trust [key] [--remove]`: lists the trusted keys, or changes them. */
+export async function trust(
+  given: string | undefined,
+  { remove = false }: { readonly remove?: boolean },
+  session: Session,
+): Outcome {
+  const { server } = session
+  if (given === undefined) {
+    if (remove) return err(badUsage('--remove needs a key', 'List them: aether mirror trust'))
+    const listed = await server.askFor('GET', TRUSTED, isKeyList)
+    if (!listed.ok) return listed
+    const none = 'No key is trusted yet: aether mirror trust <key>'
+    return ok({ data: listed.value, text: listed.value.keys.join('\n') || none })
+  }
+  const key = await publicKeyIn(given, session)
+  if (!key.ok) return key
+  const change = { key: key.value, isTrusted: !remove }
+  const changed = await server.askFor('PATCH', TRUSTED, isKeyList, change)
+  if (!changed.ok) return changed
+  const text = remove
+    ? `${key.value} is no longer trusted. What was taken in stays.`
+    : `Parts signed by ${key.value} are taken in from now on.\n${COMPARE}`
+  return ok({ data: changed.value, text })
+}
+
+/** A public key, given as such or as the name of a file that has it. */
+export async function publicKeyIn(
+  given: string,
+  { surroundings }: Session,
+): Promise<Result<string, Failure>> {
+  const direct = readPublicKey(given)
+  if (direct !== undefined) return ok(direct)
+  const next = 'Give a public key as aether mirror key prints it, or a file that has it.'
+  const bytes = await readFile(resolve(surroundings.cwd, given)).catch((cause: Error) => cause)
+  if (bytes instanceof Error) return err(badUsage(fileFailure(given, bytes).message, next))
+  const key = readPublicKey(decodeUserText(bytes))
+  return key === undefined ? err(badUsage(`${given} has no public key`, next)) : ok(key)
+}
+
+const TRUSTED = `${MIRROR}/trusted`
+
+const COMPARE = 'If the key came with the parts, compare it with aether mirror key outside.'
+
+function isKey(value: unknown): value is { readonly publicKey: string } {
+  return typeof value === 'object' && value !== null && 'publicKey' in value
+}
+
+function isKeyList(value: unknown): value is { readonly keys: readonly string[] } {
+  return typeof value === 'object' && value !== null && 'keys' in value && Array.isArray(value.keys)
+}

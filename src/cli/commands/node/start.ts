@@ -1,0 +1,20 @@
+import { keepToken } from '../../client/kept-tokens.ts'
+import { ownCommand } from '../../output/own-command.ts'
+import type { StartFlags, Surroundings } from '../../client/session.ts'
+
+/**
+ * `aether start`: runs a node in this process until it stops, and returns its exit code. With `json` it prints its address as
+ * JSON.
+ */
+export async function start(
+  { newAdminToken, ...flags }: StartFlags,
+  json: boolean,
+  { startNode, env, stdout, stderr }: Surroundings,
+): Promise<number> {
+  const node = await startNode({
+    ...{ flags, newAdminToken, env, stdout, stderr, json },
+    command: ownCommand(),
+    keepToken: (url, token) => keepToken(url, token, env),
+  })
+  return node.stopped
+}

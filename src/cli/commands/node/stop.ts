@@ -1,0 +1,125 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { err, ok, type Result } from '../../../base/result.ts'
+import {
+  type ProcessIdentity,
+  STOP_TIMEOUT_MS,
+  type StopFailure,
+  type Stopped,
+  type StopTarget,
+  stopLocalNode,
+  untilEnded,
+} from '../../../node/stop.ts'
+import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
+import type { Server } from '../../client/server.ts'
+import type { Outcome, Report, Session, Surroundings } from '../../client/session.ts'
+
+export type StopFlags = StopTarget['flags'] & {
+  readonly server: string | undefined
+  readonly token: string | undefined
+}
+
+/**
+ * `aether stop`: ends a node and all that it runs. `--data` and `--config` name one of this machine;
+ * a server or a token make it a request over HTTP. With neither it is the node that `aether start`
+ * runs in this directory, or else the default server.
+ */
+export async function stop(
+  { server, token, ...flags }: StopFlags,
+  surroundings: Surroundings,
+  openSession: () => Promise<Result<Session, Failure>>,
+): Outcome {
+  const { env, stderr } = surroundings
+  const onWait = () => void stderr.write('aether: stopping; requests in flight can finish\n')
+  const stopLocal = (url?: string) => stopLocalNode({ flags, env, url }, onWait)
+  if (flags.data !== undefined || flags.config !== undefined) {
+    if (server !== undefined) return err(badUsage('--server goes without --data and --config'))
+    const stopped = await stopLocal()
+    return stopped.ok ? ok(reportOf(stopped.value)) : err(explain(stopped.error))
+  }
+  const isServerNamed = Boolean(server ?? env['AETHER_SERVER'])
+  if (!isServerNamed && !(token ?? env['AETHER_TOKEN'])) {
+    const outcome = outcomeIfFound(await stopLocal())
+    if (outcome !== undefined) return outcome
+  }
+  const session = await openSession()
+  if (!session.ok) return session
+  const outcome = await stopServer(session.value.server, onWait)
+  if (outcome.ok || outcome.error.kind !== 'no-connection') return outcome
+  // A node that was killed, or stopped as a service, has left its instances running.
+  const local = await stopLocal(isServerNamed ? session.value.server.url : undefined)
+  return outcomeIfFound(local) ?? err({ ...outcome.error, next: BY_DIRECTORY })
+}
+
+async function stopServer(server: Server, onWait: () => void): Outcome {
+  const accepted = await server.askFor('POST', '/api/v1/stop', isAccepted)
+  if (!accepted.ok) {
+    const { statusCode = 0 } = accepted.error
+    const next = { 404: OLDER_RELEASE, 503: BY_DIRECTORY }[statusCode] ?? accepted.error.next
+    return err({ ...accepted.error, next })
+  }
+  onWait()
+  const { process } = accepted.value
+  const end = await untilEnded(process)
+  if (end === 'still-running') return err(explain({ kind: end, pid: process.pid }))
+  const { url } = server
+  if (end === 'ended') return ok({ data: { url, stopped: true }, text: `${url} ${HAS_STOPPED}` })
+  if (!(await untilSilent(server))) return err(explain({ kind: 'still-running', pid: process.pid }))
+  const text = `${url} no longer answers; what it runs ends within ten seconds`
+  return ok({ data: { url, stopped: true }, text })
+}
+
+/** All that can be seen of the end of a node on another machine. */
+async function untilSilent(server: Server): Promise<boolean> {
+  const deadlineMs = performance.now() + STOP_TIMEOUT_MS
+  while ((await server.ask('GET', '/health/live')).ok) {
+    if (performance.now() > deadlineMs) return false
+    await sleep(POLL_MS)
+  }
+  return true
+}
+
+function isAccepted(value: unknown): value is { readonly process: ProcessIdentity } {
+  return typeof (value as { process?: ProcessIdentity } | undefined)?.process?.pid === 'number'
+}
+
+/** Undefined when the working directory has nothing to stop. */
+function outcomeIfFound(
+  stopped: Result<Stopped, StopFailure>,
+): Result<Report, Failure> | undefined {
+  if (!stopped.ok) return 'pid' in stopped.error ? err(explain(stopped.error)) : undefined
+  return stopped.value.ended === 'nothing' ? undefined : ok(reportOf(stopped.value))
+}
+
+function reportOf({ data, ended, isNodeUnknown }: Stopped): Report {
+  const texts = {
+    node: `the node of ${data} ${HAS_STOPPED}`,
+    instances: `no node runs on ${data}; the instances that it had left running have stopped`,
+    nothing: `nothing runs on ${data}`,
+  }
+  const text = isNodeUnknown ? `${texts[ended]}\n${OLDER_RELEASE}` : texts[ended]
+  return { data: { data, stopped: ended !== 'nothing' }, text }
+}
+
+function explain(failure: StopFailure): Failure {
+  switch (failure.kind) {
+    case 'bad-config':
+      return badUsage(failure.detail)
+    case 'unreadable':
+      return { ...fileFailure(failure.data, failure.cause), next: AS_ITS_USER }
+    case 'not-permitted':
+      return refused(`the node, process ${failure.pid}, belongs to another user`, AS_ITS_USER)
+    case 'still-running':
+      return refused(
+        `the node has not stopped after ${STOP_TIMEOUT_MS / 1_000} s`,
+        `On its machine: kill -KILL ${failure.pid}, then aether stop --data <directory>.`,
+      )
+  }
+}
+
+const POLL_MS = 250
+
+const HAS_STOPPED = 'has stopped, with all that it ran'
+const AS_ITS_USER = 'Name the data directory of a node, as the user who runs that node.'
+const BY_DIRECTORY =
+  'On its machine, aether stop --data <directory> ends a node and what it has left running.'
+const OLDER_RELEASE = 'A node of 0.2.0 or before does not know aether stop: end it with kill -INT.'

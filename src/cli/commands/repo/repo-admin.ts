@@ -1,0 +1,242 @@
+import { showBytes } from '../../../base/quantity.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { badUsage, type Failure } from '../../output/failure.ts'
+import { findCentral } from '../../local-tools/maven-central.ts'
+import { plain } from '../../output/plain.ts'
+import { type RepoFlags, settingsOf } from './repo-settings.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+
+/** `aether repo add central`: at the address that Maven on this machine uses, or at `--url`. */
+export async function repoAdd(name: string, flags: RepoFlags, session: Session): Outcome {
+  if (!isName(name)) return err(notAName(name))
+  const { server, surroundings } = session
+  const type = flags.type ?? (flags.members === undefined ? 'proxy' : 'group')
+  const url = await addressOf(name, type, flags, session)
+  if (!url.ok) return url
+  const settings = await settingsOf({ ...flags, ...url.value }, name, surroundings)
+  if (!settings.ok) return settings
+  const given = Object.entries(settings.value).filter(([, value]) => value !== null)
+  const kind = type === 'proxy' ? {} : { type }
+  const body = { name, ...Object.fromEntries(given), ...kind }
+  const added = await server.askFor('POST', REPOSITORIES, isRepository, body)
+  if (!added.ok) return added
+  return ok({ data: added.value, text: textOfAdded(added.value, server.url) })
+}
+
+/** `aether repo set central --offline`, or `--all --offline` for all remotes. */
+export async function repoSet(
+  name: string | undefined,
+  flags: RepoFlags,
+  session: Session,
+): Outcome {
+  const { server, surroundings } = session
+  if (flags.all) return switchAll(name, flags, session)
+  if (name === undefined) {
+    return err(badUsage('the name of the repository is missing', 'Or use --all --offline.'))
+  }
+  if (!isName(name)) return err(notAName(name))
+  const settings = await settingsOf(flags, name, surroundings)
+  if (!settings.ok) return settings
+  if (Object.keys(settings.value).length === 0) {
+    return err(badUsage('there is nothing to change', 'See aether repo set --help.'))
+  }
+  const overrides = await withEarlierOverrides(name, flags, session)
+  if (!overrides.ok) return overrides
+  const path = `${REPOSITORIES}/${name}`
+  const changes = { ...settings.value, ...overrides.value }
+  const changed = await server.askFor('PATCH', path, isRepository, changes)
+  if (!changed.ok) return changed
+  return ok({ data: changed.value, text: tableOf([changed.value]) })
+}
+
+/** `aether repo list` */
+export async function repoList(session: Session): Outcome {
+  const listed = await session.server.askFor('GET', REPOSITORIES, isRepositoryList)
+  if (!listed.ok) return listed
+  return ok({ data: listed.value, text: tableOf(listed.value.repositories) })
+}
+
+/** `aether repo remove central` */
+export async function repoRemove(name: string, session: Session): Outcome {
+  if (!isName(name)) return err(notAName(name))
+  const removed = await session.server.askFor('DELETE', `${REPOSITORIES}/${name}`, isNamed)
+  if (!removed.ok) return removed
+  const kept =
+    'If it fetched files from another server, they are served again when you add it again.'
+  return ok({ data: removed.value, text: `Removed ${name}. ${kept}` })
+}
+
+/** Adds a checksum override to those of other files: the command in an error removes none. */
+async function withEarlierOverrides(
+  name: string,
+  { checksumOverrides: added }: RepoFlags,
+  { server }: Session,
+): Promise<Result<Pick<Repository, 'checksumOverrides'>, Failure>> {
+  if (!added) return ok({})
+  const listed = await server.askFor('GET', REPOSITORIES, isRepositoryList)
+  if (!listed.ok) return listed
+  const earlier = listed.value.repositories.find((each) => each.name === name)?.checksumOverrides
+  const pathOf = (override: string) => override.slice(0, override.lastIndexOf('='))
+  const others = (earlier ?? []).filter((each) => pathOf(each) !== pathOf(added))
+  return ok({ checksumOverrides: [...others, added] })
+}
+
+async function switchAll(
+  name: string | undefined,
+  { all: _, offline, ...others }: RepoFlags,
+  { server }: Session,
+): Outcome {
+  if (name !== undefined || offline === undefined || Object.keys(others).length > 0) {
+    return err(badUsage('--all goes with --offline or --no-offline only'))
+  }
+  const switched = await server.askFor('PATCH', REPOSITORIES, isObject, { offline })
+  if (!switched.ok) return switched
+  const text = offline
+    ? 'All remote repositories are offline: what was fetched before is served, and nobody is asked.'
+    : 'Remote repositories are asked again, except for those that are offline themselves.'
+  return ok({ data: switched.value, text })
+}
+
+async function addressOf(
+  name: string,
+  type: string,
+  { url }: RepoFlags,
+  { server, surroundings }: Session,
+): Promise<Result<{ readonly url?: string }, Failure>> {
+  if (url !== undefined || type !== 'proxy') return ok({})
+  if (name !== 'central') {
+    const next = `aether repo add ${name} --url <address of the Maven repository>, or --type hosted for one of your own`
+    return err(badUsage(`the address of ${name} is missing`, next))
+  }
+  const found = await findCentral(surroundings.env, server.url)
+  return found.ok ? ok({ url: found.value }) : found
+}
+
+function textOfAdded({ name, type, url = '', deployed }: Repository, server: string): string {
+  const builds = `${server}/repository`
+  if (type === 'group') return `Added ${name}. Builds resolve from ${builds}/${name}.`
+  if (type === 'proxy') {
+    const text = `Added ${name} (${plain(url)}). Builds use it through ${builds}/public.`
+    return [text, ...(deployed === undefined ? [] : textOfDeployed(name, deployed))].join('\n')
+  }
+  return `Added ${name}. Deploy to ${builds}/${name}; builds find it in ${builds}/public too.`
+}
+
+/** As many lines as one reads. */
+const GROUPS_MAX = 10
+
+function textOfDeployed(name: string, { artifacts, isComplete }: Deployed): readonly string[] {
+  const groups = Map.groupBy(artifacts, (artifact) => artifact.replace(/:.*/, ''))
+  if (groups.size === 0) return []
+  const lines = [...groups].map(([group, own]) =>
+    own.length === 1 ? `  ${own[0]}` : `  ${group} (${own.length} artifacts)`,
+  )
+  const hidden = groups.size - GROUPS_MAX
+  if (hidden > 0) lines.splice(GROUPS_MAX, hidden, `  and ${hidden} more groups`)
+  if (!isComplete) lines.push('  and others')
+  const head = `${name} is not asked for what was deployed here, nor for newer versions of it:`
+  return [head, ...lines.map(plain)]
+}
+
+function tableOf(repositories: readonly Repository[]): string {
+  const rows = repositories.map((each) => {
+    const { name, type, url, members } = each
+    return [name, type, url ?? members?.join(', ') ?? '', notesOn(each)]
+  })
+  return plainTable(['name', 'type', 'from', 'settings'], rows)
+}
+
+/** What differs from the usual. */
+function notesOn(repository: Repository): string {
+  const { type, versions, offline, allow = [], deny = [], username, isDeclared } = repository
+  const { storageBytesMax = 0, metadataMaxAgeMinutes, snapshotBuildsMax, adminOnly } = repository
+  const { bearer, header, notFoundStatuses = [], checksumOverrides = [] } = repository
+  const usualMinutes = versions === 'snapshot' ? 5 : 60
+  const usual = type === 'proxy' ? 'release' : 'any'
+  return [
+    offline && 'offline',
+    versions !== undefined && versions !== usual && `versions ${versions}`,
+    allow.length > 0 && `allow ${allow.join(',')}`,
+    deny.length > 0 && `deny ${deny.join(',')}`,
+    username !== undefined && `as ${username}`,
+    bearer && 'bearer',
+    header !== undefined && `header ${header}`,
+    notFoundStatuses.length > 0 && `not-found-statuses ${notFoundStatuses.join(',')}`,
+    checksumOverrides.length > 0 && `checksum-overrides (${checksumOverrides.length})`,
+    storageBytesMax > 0 && `storage-bytes-max ${showBytes(storageBytesMax)}`,
+    metadataMaxAgeMinutes !== undefined &&
+      metadataMaxAgeMinutes !== usualMinutes &&
+      `metadata-max-age-minutes ${metadataMaxAgeMinutes}`,
+    snapshotBuildsMax !== undefined && `snapshot-builds-max ${snapshotBuildsMax}`,
+    adminOnly && 'admin-only',
+    isDeclared && 'in aether.toml',
+  ]
+    .filter((note) => typeof note === 'string')
+    .join('; ')
+}
+
+const REPOSITORIES = '/api/v1/repositories'
+
+type Named = { readonly name: string }
+
+type Repository = Named & {
+  readonly type: string
+  readonly url?: string
+  readonly members?: readonly string[]
+  readonly versions?: string
+  readonly offline?: boolean
+  readonly allow?: readonly string[]
+  readonly deny?: readonly string[]
+  readonly username?: string
+  readonly bearer?: boolean
+  readonly header?: string
+  readonly notFoundStatuses?: readonly number[]
+  readonly checksumOverrides?: readonly string[]
+  readonly storageBytesMax?: number
+  readonly metadataMaxAgeMinutes?: number
+  readonly snapshotBuildsMax?: number
+  readonly adminOnly?: boolean
+  readonly isDeclared?: boolean
+  /** What was deployed here before a remote repository was added. */
+  readonly deployed?: Deployed
+}
+
+type Deployed = { readonly artifacts: readonly string[]; readonly isComplete: boolean }
+
+function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null
+}
+
+function isNamed(value: unknown): value is Named {
+  return isObject(value) && 'name' in value && isText(value.name)
+}
+
+function isRepository(value: unknown): value is Repository {
+  if (!isNamed(value)) return false
+  const { type, url = '', members = [], allow = [], deny = [] } = value as Partial<Repository>
+  const lists = [members, allow, deny]
+  return isText(type) && isText(url) && lists.every((it) => Array.isArray(it) && it.every(isText))
+}
+
+function isRepositoryList(
+  value: unknown,
+): value is { readonly repositories: readonly Repository[] } {
+  if (!isObject(value) || !('repositories' in value)) return false
+  return Array.isArray(value.repositories) && value.repositories.every(isRepository)
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === 'string'
+}
+
+function isName(name: string): boolean {
+  return /^[a-z0-9][a-z0-9_-]{0,62}$/.test(name)
+}
+
+function notAName(name: string): Failure {
+  return badUsage(
+    `"${name}" is not a valid repository name`,
+    'Use at most 63 lowercase letters, digits, - and _.',
+  )
+}

@@ -1,0 +1,88 @@
+import { readFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { readSecret } from '../blueprint/secret.ts'
+import type { Surroundings } from '../../client/session.ts'
+
+/** The flags of `aether repo add` and `set`: settings by their names, of which the server knows the types. */
+export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> & {
+  readonly all?: true
+  readonly type?: string
+  readonly url?: string
+  readonly offline?: boolean
+  readonly members?: string
+  readonly password?: true
+  readonly header?: string
+  readonly checksumOverrides?: string
+  readonly certificateAuthority?: string
+}
+
+/** What the server is to set. An empty value is null, which restores the default. */
+export async function settingsOf(
+  { all: _, password, certificateAuthority, ...flags }: RepoFlags,
+  name: string,
+  surroundings: Surroundings,
+): Promise<Result<Readonly<Record<string, unknown>>, Failure>> {
+  if (flags.header?.includes(':')) {
+    const next = 'Give only its name, such as --header Private-Token. The value is asked for.'
+    return err(badUsage('--header takes no value of the header', next))
+  }
+  const settings: Record<string, unknown> = {}
+  for (const [key, value] of Object.entries(flags)) {
+    if (value === '' || (key === 'bearer' && !value)) settings[key] = null
+    else if (key === 'checksumOverrides') settings[key] = [value]
+    else settings[key] = LISTS.has(key) ? String(value).split(',').map(trimmed) : value
+  }
+  if (certificateAuthority !== undefined) {
+    const text = await certificatesIn(certificateAuthority, surroundings.cwd)
+    if (!text.ok) return text
+    settings['certificateAuthority'] = text.value
+  }
+  const isToken = Boolean(settings['bearer'] || settings['header'])
+  if (password === true || (isToken && !PASSWORDS.some((key) => settings[key]))) {
+    const value = await readSecret(
+      `the ${isToken ? 'token' : 'password'} for ${name}`,
+      surroundings,
+    )
+    if (value === '')
+      return err(
+        badUsage(
+          `there was no ${isToken ? 'token' : 'password'}`,
+          'Type it, or hand it in: < file',
+        ),
+      )
+    settings['password'] = value
+  }
+  // One source of the password replaces the others, and so does one way to send it.
+  if (PASSWORDS.some((key) => key in settings)) for (const key of PASSWORDS) settings[key] ??= null
+  if (LOGINS.some((key) => settings[key])) for (const key of LOGINS) settings[key] ??= null
+  else if (LOGINS.some((key) => key in settings)) for (const key of PASSWORDS) settings[key] = null
+  return ok(settings)
+}
+
+const LISTS: ReadonlySet<string> = new Set(['allow', 'deny', 'members'])
+const LOGINS = ['username', 'bearer', 'header']
+const PASSWORDS = ['password', 'passwordFile', 'passwordVariable']
+
+function trimmed(text: string): string {
+  return text.trim()
+}
+
+/** The nodes get the certificates themselves, since the file is on this machine. */
+async function certificatesIn(file: string, cwd: string): Promise<Result<string | null, Failure>> {
+  if (file === '') return ok(null)
+  try {
+    const text = await readFile(resolve(cwd, file), 'utf8')
+    const certificates = text.match(CERTIFICATE)
+    if (certificates !== null) return ok(`${certificates.join('\n')}\n`)
+    return err(
+      refused(`${file} has no certificate in PEM`, 'It begins with -----BEGIN CERTIFICATE-----.'),
+    )
+  } catch (error) {
+    return err(fileFailure(file, error))
+  }
+}
+
+/** A key beside it, and the comments that tools write, stay here. */
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g

@@ -1,0 +1,47 @@
+import { err, ok, type Result } from '../../../base/result.ts'
+import { isSnapshot, parseVersionRange, type VersionRange } from '../../../maven/index.ts'
+import { availableVersions } from './available.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+import { missing } from './missing.ts'
+import type { Session } from '../../client/session.ts'
+
+/**
+ * Replaces `LATEST`, `RELEASE` or a range such as `[1.0,2.0)` by the highest matching version, as Maven does. Other coordinates
+ * stay the same.
+ */
+export async function chooseVersion(
+  text: string,
+  repository: string,
+  session: Session,
+): Promise<Result<string, Failure>> {
+  const [notation = '', ...extension] = text.split('@')
+  const parts = notation.split(':')
+  // The version is the last part in Maven's form, and the third in Gradle's.
+  const places = parts.length === 4 ? [3, 2] : [parts.length - 1]
+  for (const place of places) {
+    const wanted = parts[place] ?? ''
+    const fits = place < 2 ? undefined : criterionOf(wanted)
+    if (fits === undefined) continue
+    const [groupId = '', artifactId = ''] = parts
+    const versions = await availableVersions(groupId, artifactId, repository, session)
+    if (!versions.ok) return versions
+    const version = versions.value.findLast(fits)
+    if (version === undefined) {
+      const failure = refused(
+        `${groupId}:${artifactId} has no version for ${wanted} in the repository ${repository} of ${session.server.url}`,
+        `List the versions: aether versions ${groupId}:${artifactId}`,
+      )
+      return err(await missing(repository, session, failure))
+    }
+    const isBeforeClassifier = place === 2 && parts.length === 4 && extension.length === 0
+    const ending = isBeforeClassifier ? ['jar'] : extension
+    return ok([parts.with(place, version).join(':'), ...ending].join('@'))
+  }
+  return ok(text)
+}
+
+function criterionOf(wanted: string): VersionRange | undefined {
+  if (wanted === 'LATEST') return () => true
+  if (wanted === 'RELEASE') return (version) => !isSnapshot(version)
+  return parseVersionRange(wanted)
+}

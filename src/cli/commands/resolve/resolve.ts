@@ -1,0 +1,182 @@
+import { createHash, randomBytes } from 'node:crypto'
+import { createWriteStream, rmSync } from 'node:fs'
+import { realpath, rename, rm, stat } from 'node:fs/promises'
+import { basename, dirname, join, resolve as resolvePath } from 'node:path'
+import { Transform, type Writable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { RequestError } from 'got'
+import { err, ok, type Result } from '../../../base/result.ts'
+import {
+  artifactPath,
+  formatCoordinates,
+  parseChecksumFile,
+  parseCoordinates,
+} from '../../../maven/index.ts'
+import { chooseVersion } from './choice.ts'
+import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { missing } from './missing.ts'
+import { Progress } from '../../output/progress.ts'
+import type { Download } from '../../client/server.ts'
+import { connectionFailure } from '../../client/server-failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** `aether resolve g:a:v`: downloads one file of an artifact and verifies its checksum. */
+export async function resolve(
+  wanted: string,
+  output: string | undefined,
+  session: Session,
+): Outcome {
+  if (output === '-' && session.json) {
+    return err(badUsage('--json and -o - both want stdout', 'Name a file with -o.'))
+  }
+  const repository = session.repository ?? 'public'
+  const chosen = await chooseVersion(wanted, repository, session)
+  if (!chosen.ok) return chosen
+  const text = chosen.value
+  const coordinates = parseCoordinates(withExtension(text))
+  if (!coordinates.ok) {
+    return err(
+      badUsage(
+        `"${text}": ${coordinates.error.detail}`,
+        'Examples: org.slf4j:slf4j-api:2.0.16, g:a:1.0:sources, g:a:1.0@pom, g:a:war:1.0, g:a:RELEASE, "g:a:[1.0,2.0)".',
+      ),
+    )
+  }
+  const path = artifactPath(coordinates.value)
+  const url = session.server.urlOf(repository, path)
+  const download = await session.server.open(url)
+  if (!download.ok) return download
+  if (download.value === undefined) {
+    const { groupId, artifactId } = coordinates.value
+    const failure = refused(
+      `${text} is not in the repository ${repository} of ${session.server.url}`,
+      `See what there is: aether versions ${groupId}:${artifactId}`,
+    )
+    return err(await missing(repository, session, failure))
+  }
+  const target = output ?? basename(path)
+  const received = await receive(download.value, url, target, session)
+  if (!received.ok) return received
+  const data = {
+    coordinates: formatCoordinates(coordinates.value),
+    url,
+    file: target === '-' ? undefined : resolvePath(session.surroundings.cwd, target),
+    ...received.value,
+  }
+  if (target === '-') return ok({ data, text: '' })
+  return ok({ data, text: `${data.coordinates} is in ${data.file} (${data.sizeBytes} bytes)` })
+}
+
+/** `g:a:1.0:sources` is Gradle's, `g:a:war:1.0` Maven's form; a version begins with a digit, an extension never does. */
+function withExtension(text: string): string {
+  return /^[^:@]+:[^:@]+:\d[^:@]*:[^:@]+$/.test(text) ? `${text}@jar` : text
+}
+
+type Received = { readonly sizeBytes: number; readonly sha256: string; readonly sha1: string }
+
+async function receive(
+  download: Download,
+  url: string,
+  target: string,
+  session: Session,
+): Promise<Result<Received, Failure>> {
+  const { cwd, stdout } = session.surroundings
+  if (target === '-') return transfer(download, url, session, stdout, 'stdout')
+  const named = resolvePath(cwd, target)
+  // Replaces the target of a link and not the link, which may be /dev/stdout.
+  const path = await realpath(named).catch(() => named)
+  if (await isSpecial(path)) {
+    return transfer(download, url, session, createWriteStream(path), target)
+  }
+  const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(4).toString('hex')}.part`)
+  const forget = removeOnSignal(temporary)
+  try {
+    const file = createWriteStream(temporary, { flags: 'wx' })
+    const received = await transfer(download, url, session, file, target)
+    if (received.ok) await rename(temporary, path)
+    return received
+  } catch (error) {
+    return err(fileFailure(target, error))
+  } finally {
+    // After the renaming there is none.
+    await rm(temporary, { force: true })
+    forget()
+  }
+}
+
+/** Removes the file if a signal ends the process, until the returned function is called. */
+function removeOnSignal(path: string): () => void {
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+  const forget = () => {
+    for (const name of signals) process.off(name, end)
+  }
+  const end = (signal: NodeJS.Signals) => {
+    rmSync(path, { force: true })
+    // Without a listener the signal has its usual effect.
+    forget()
+    process.kill(process.pid, signal)
+  }
+  for (const name of signals) process.on(name, end)
+  return forget
+}
+
+/** Whether the path is something other than a file, such as a device or a pipe, which is written to and never replaced. */
+async function isSpecial(path: string): Promise<boolean> {
+  const found = await stat(path).catch(() => undefined)
+  return found !== undefined && !found.isFile()
+}
+
+/** Copies the bytes into `sink` and verifies the server's checksum. */
+async function transfer(
+  download: Download,
+  url: string,
+  session: Session,
+  sink: Writable,
+  sinkName: string,
+): Promise<Result<Received, Failure>> {
+  const [sha256, sha1] = [createHash('sha256'), createHash('sha1')]
+  let sizeBytes = 0
+  const progress = new Progress(session, sinkName, download.sizeBytes)
+  const measure = new Transform({
+    transform(chunk: Buffer, _encoding, done) {
+      sha256.update(chunk)
+      sha1.update(chunk)
+      sizeBytes += chunk.length
+      progress.show(sizeBytes)
+      done(null, chunk)
+    },
+  })
+  try {
+    await pipeline(download.stream, measure, sink, { end: sink !== session.surroundings.stdout })
+  } catch (error) {
+    // Download errors come from `got`; all others from the target.
+    if (error instanceof RequestError) return err(connectionFailure(session.server.url, error))
+    return err(fileFailure(sinkName, error))
+  } finally {
+    progress.end()
+  }
+  const received = { sizeBytes, sha256: sha256.digest('hex'), sha1: sha1.digest('hex') }
+  return verify(received, download, url, session)
+}
+
+async function verify(
+  received: Received,
+  download: Download,
+  url: string,
+  session: Session,
+): Promise<Result<Received, Failure>> {
+  const damaged = (expected: string, actual: string) =>
+    err(refused(`${url} arrived damaged: its checksum is ${actual}, the server says ${expected}`))
+  if (download.sha256 !== undefined) {
+    if (download.sha256 === received.sha256) return ok(received)
+    return damaged(download.sha256, received.sha256)
+  }
+  const file = await session.server.read(`${url}.sha1`)
+  if (!file.ok) return file
+  if (file.value === undefined) {
+    return err(refused(`the server has no checksum for ${url}, so it cannot be verified`))
+  }
+  const sha1 = parseChecksumFile(new TextDecoder().decode(file.value), 'sha1')
+  if (!sha1.ok) return err(refused(`${url}.sha1 is no checksum: ${sha1.error.detail}`))
+  return sha1.value === received.sha1 ? ok(received) : damaged(sha1.value, received.sha1)
+}

@@ -1,0 +1,33 @@
+import { err, ok } from '../../../base/result.ts'
+import { isSnapshot } from '../../../maven/index.ts'
+import { availableVersions } from './available.ts'
+import { badUsage, refused } from '../../output/failure.ts'
+import { missing } from './missing.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** `aether versions g:a`: its versions, ascending. */
+export async function versions(artifact: string, session: Session): Outcome {
+  const [groupId = '', artifactId = '', ...more] = artifact.split(':')
+  if (groupId === '' || artifactId === '' || more.length > 0) {
+    return err(badUsage(`"${artifact}" is not groupId:artifactId, such as org.slf4j:slf4j-api`))
+  }
+  const repository = session.repository ?? 'public'
+  const found = await availableVersions(groupId, artifactId, repository, session)
+  if (!found.ok) return found
+  const ascending = found.value
+  if (ascending.length === 0) {
+    const failure = refused(
+      `${artifact} has no versions in the repository ${repository} of ${session.server.url}`,
+      'Check the spelling, name another --repository, or deploy it: aether deploy <jar>.',
+    )
+    return err(await missing(repository, session, failure))
+  }
+  const latest = ascending.at(-1)
+  const release = ascending.findLast((version) => !isSnapshot(version))
+  const lines = ascending.map((version) => {
+    const marks = [version === release && 'release', version === latest && 'latest'].filter(Boolean)
+    return marks.length === 0 ? version : `${version}  (${marks.join(', ')})`
+  })
+  const data = { groupId, artifactId, repository, versions: ascending, release, latest }
+  return ok({ data, text: lines.join('\n') })
+}

@@ -1,0 +1,111 @@
+import { err, ok } from '../../../base/result.ts'
+import { routeText } from '../../../blueprint/index.ts'
+import type { ListedRoute, RouteTest } from '../../../node/index.ts'
+import { badUsage, refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+
+const ROUTES = '/api/v1/routes'
+
+/** The routes of all blueprints. */
+export function listRoutes({ server }: Session) {
+  return server.askFor('GET', ROUTES, isList)
+}
+
+/** `aether route list shop` */
+export async function list(blueprint: string | undefined, session: Session): Outcome {
+  const listed = await listRoutes(session)
+  if (!listed.ok) return listed
+  const all = listed.value.routes
+  const routes = all.filter((route) => blueprint === undefined || route.blueprint === blueprint)
+  if (routes.length === 0 && blueprint !== undefined) {
+    const names = [...new Set(all.map((route) => route.blueprint))]
+    const others =
+      names.length === 0 ? 'nor has any other' : `there are those of ${names.join(', ')}`
+    return err(refused(`${blueprint} has no routes; ${others}`))
+  }
+  const rows = routes.map((route) => [
+    routeText(route),
+    calleeOf(route),
+    countOf(route),
+    originOf(route),
+  ])
+  const none = 'There is no route yet: docs/routing.md says how to make one.'
+  const text = plainTable(['route', 'goes to', 'instances', 'from'], rows)
+  return ok({ data: { routes }, text: routes.length === 0 ? none : text })
+}
+
+/** `aether route test GET /api/orders/7 --host shop.example` */
+export async function test(
+  method: string,
+  path: string,
+  host: string | undefined,
+  { server }: Session,
+): Outcome {
+  if (!/^(?:\/|https?:\/\/)/i.test(path)) {
+    const example = 'An example: aether route test GET /api/orders/7'
+    return err(badUsage(`"${path}" is neither a path nor a URL`, example))
+  }
+  const query = new URLSearchParams({ method, path, ...(host !== undefined && { host }) })
+  const tested = await server.askFor('GET', `${ROUTES}/test?${query}`, isTest)
+  if (!tested.ok) return tested
+  const { others, refusal } = tested.value
+  const rows = others.map((route) => [routeText(route), calleeOf(route), REASONS[route.why]])
+  const lines = describe(tested.value).map(plain)
+  if (rows.length > 0) lines.push('', plainTable(['other routes', 'go to', 'why not'], rows))
+  return ok({ data: tested.value, text: lines.join('\n'), exitCode: refusal === undefined ? 0 : 1 })
+}
+
+const REASONS: Readonly<Record<RouteTest['others'][0]['why'], string>> = {
+  'less-specific': 'less specific',
+  'other-method': 'another method',
+  superseded: 'superseded by a route for the same requests',
+}
+
+function describe({ method, path, host = '', route, refusal }: RouteTest): readonly string[] {
+  const request = `${method} ${host}${path}`
+  if (route === undefined) {
+    const reason = refusal === 405 ? 'only other methods have a route' : 'no route takes it'
+    return [`${request} is answered with ${refusal === 405 ? 405 : 404}: ${reason}`]
+  }
+  const by = `by ${routeText(route)}, ${originOf(route)}`
+  if (refusal !== undefined) {
+    return [
+      `${request} is answered with 503: it goes to ${calleeOf(route)} ${by}, which has no healthy instance`,
+    ]
+  }
+  const { instances, canary } = route
+  const others = canary ? `, and ${canary.percent}% by ${canary.instances.join(', ')}` : ''
+  return [
+    `${request} goes to ${calleeOf(route)} ${by}`,
+    `answered by ${instances.join(', ')}${others}`,
+  ]
+}
+
+function countOf({ instances, canary }: ListedRoute): string {
+  const others = canary ? ` and ${canary.instances.length} for ${canary.percent}%` : ''
+  return `${instances.length}${others}`
+}
+
+function calleeOf({ blueprint, slice, call }: ListedRoute): string {
+  const method = call === undefined ? '' : `:${call.method}(${call.parameters.join(', ')})`
+  return `${blueprint}/${slice}${method}`
+}
+
+function originOf(route: ListedRoute): string {
+  const parts = [route.source === 'registered' ? 'registered' : '[routing]']
+  if (route.keepsPrefix) parts.push('keeps its prefix')
+  if (route.skipsRewrite) parts.push('no rewriting')
+  if (route.isSticky) parts.push('sticky')
+  if (route.isSuperseded) parts.push('superseded')
+  return parts.join(', ')
+}
+
+function isList(value: unknown): value is { readonly routes: readonly ListedRoute[] } {
+  return typeof value === 'object' && value !== null && 'routes' in value
+}
+
+function isTest(value: unknown): value is RouteTest {
+  return typeof value === 'object' && value !== null && 'others' in value
+}

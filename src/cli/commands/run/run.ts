@@ -1,0 +1,169 @@
+import { basename } from 'node:path'
+import { stringify } from 'smol-toml'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { parseBlueprint, parseSliceArtifact, sliceNameOf } from '../../../blueprint/index.ts'
+import { applyText } from '../blueprint/blueprint-admin.ts'
+import { askBlueprint } from '../blueprint/blueprint-watch.ts'
+import { deploy } from '../deploy/deploy.ts'
+import { badUsage, type Failure, refused } from '../../output/failure.ts'
+import { applyWithWorkingRoute } from './run-route.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+
+export type RunFlags = {
+  readonly name?: string
+  readonly memory?: string
+  readonly health?: string
+  readonly route?: readonly string[]
+  readonly keepPrefix?: boolean
+  /** False with `--no-port`. */
+  readonly port?: boolean
+  readonly startTimeout?: string
+  readonly minHealthyTime?: string
+  readonly env?: readonly string[]
+}
+
+/**
+ * `aether run shop.jar`: stores the jar as a snapshot and applies a blueprint of one slice, to
+ * which everything below `/shop/` is routed. After the next build the same command replaces the
+ * running version. With coordinates it runs what a repository has already.
+ */
+export async function run(
+  given: string,
+  args: readonly string[],
+  flags: RunFlags,
+  session: Session,
+): Outcome {
+  const program = programOf(given, flags.name ?? (await nameWithoutClassifier(given, session)))
+  if (!program.ok) return program
+  const text = blueprintText(program.value, args, flags)
+  if (!text.ok) return text
+  // Before a large jar is uploaded.
+  const parsed = parseBlueprint(text.value)
+  if (!parsed.ok) {
+    const lines = parsed.error.map(({ detail }) => `  ${detail.replace(SETTING_PATH, optionOf)}`)
+    return err({ ...refused(`${given} cannot run with these options`), lines })
+  }
+  const { name, isFile } = program.value
+  if (isFile) {
+    const coordinates = { group: GROUP, artifact: name, version: VERSION, classifier: '' }
+    const stored = await deploy(given, coordinates, { ...session, repository: 'snapshots' })
+    if (!stored.ok) return stored
+  }
+  const apply = async (contextPath?: string) => {
+    const routed = contextPath ? { ...flags, route: [contextPath], keepPrefix: true } : flags
+    const file = blueprintText(program.value, args, routed)
+    return file.ok ? applyText(file.value, { dryRun: false, wait: true }, session) : file
+  }
+  const isChosen = flags.route !== undefined || flags.keepPrefix || flags.port === false
+  const settings = [...(flags.env ?? []), ...args]
+  const applied = await (isChosen
+    ? apply()
+    : applyWithWorkingRoute({ name, settings, apply }, session))
+  if (applied.ok) return applied
+  // Nobody has seen the file that the lines are of.
+  const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
+  const isElsewhere = !isFile && lines?.some((line) => line.includes('no repository has'))
+  const download = `Only what was deployed here runs. For a program of another server: aether resolve ${given} -o ${name}.jar && aether run ${name}.jar`
+  return err({ ...applied.error, lines, ...(isElsewhere && { next: download }) })
+}
+
+type Program = {
+  /** Of the blueprint. */
+  readonly name: string
+  readonly artifact: string
+  readonly slice: string
+  readonly isFile: boolean
+}
+
+function programOf(given: string, chosen: string | undefined): Result<Program, Failure> {
+  const [, stem, extension] = ARCHIVE.exec(basename(given)) ?? []
+  if (stem !== undefined) {
+    const name = chosen ?? nameOf(stem)
+    if (name === '') return err(badUsage(`${given} has no usable name`, 'Choose one with --name.'))
+    const artifact = [GROUP, name, ...(extension === 'jar' ? [] : [extension]), VERSION].join(':')
+    return ok({ name, artifact, slice: name, isFile: true })
+  }
+  const slice = sliceNameOf(parseSliceArtifact(given)?.artifactId ?? '')
+  if (slice !== '') return ok({ name: chosen ?? slice, artifact: given, slice, isFile: false })
+  const next = 'A JavaScript module is packed into a jar whose manifest has Slice-Main.'
+  return err(badUsage(`${given} is no jar, no war, and not group:artifact:version`, next))
+}
+
+const ARCHIVE = /^(.*)\.([jw]ar)$/is
+
+function nameOf(stem: string): string {
+  return sliceNameOf(stem.replace(VERSION_SUFFIX, '').replace(/[^a-z0-9]+/gi, '-'))
+}
+
+/**
+ * `shop-1.0-all.jar` is `shop`, so that the next version replaces it. An earlier release called it
+ * `shop-1-0-all`; a blueprint of that name is kept.
+ */
+async function nameWithoutClassifier(file: string, session: Session): Promise<string | undefined> {
+  const [, stem = ''] = ARCHIVE.exec(basename(file)) ?? []
+  const [, artifactId] = /^(.+?)-\d+(?:\.\d+)+[-.].*[a-z]/i.exec(stem) ?? []
+  if (artifactId === undefined) return undefined
+  const name = sliceNameOf(artifactId.replace(/[^a-z0-9]+/gi, '-'))
+  if (name === nameOf(stem) || (await askBlueprint(nameOf(stem), session)).ok) return undefined
+  return name
+}
+
+/** The coordinates of jars that were started with `aether run`. */
+const GROUP = 'run'
+const VERSION = '1-SNAPSHOT'
+
+/** `My_Shop-1.0.jar` is the shop `my-shop`. */
+const VERSION_SUFFIX = /[-_.]?\d+(?:\.\d+)*(?:[-.]?SNAPSHOT)?$/i
+
+function blueprintText(
+  { name, artifact, slice }: Program,
+  args: readonly string[],
+  flags: RunFlags,
+): Result<Uint8Array, Failure> {
+  const env: Record<string, string> = {}
+  for (const setting of flags.env ?? []) {
+    const equals = setting.indexOf('=')
+    if (equals <= 0) return err(badUsage(`--env ${setting} has no name=value`))
+    env[setting.slice(0, equals)] = setting.slice(equals + 1)
+  }
+  const { memory, health, port = true, keepPrefix = false } = flags
+  const routes = (flags.route ?? (port ? [`/${name}/`] : [])).map(asPrefix)
+  const settings = {
+    instances: 1,
+    memory: memory || undefined,
+    health: health || undefined,
+    start_timeout: secondsIfNumber(flags.startTimeout),
+    port: port ? undefined : false,
+    args: args.length > 0 ? args : undefined,
+    env,
+  }
+  const target = keepPrefix ? { slice, keep_prefix: true } : slice
+  const text = stringify({
+    blueprint: {
+      name,
+      requires: routes.length > 0 ? ['http-routing'] : [],
+      min_healthy_time: secondsIfNumber(flags.minHealthyTime),
+    },
+    slices: { [artifact]: settings },
+    routing: Object.fromEntries(routes.map((route) => [route, target])),
+  })
+  return ok(Buffer.from(text))
+}
+
+/** A program gets all that lies below its route: `/shop` and `/shop/` are `/shop/*`. */
+function asPrefix(route: string): string {
+  if (!route.includes('/')) return route.includes('.') ? `${route}/*` : `/${route}/*`
+  return /\*$|\{/.test(route) ? route : `${route.replace(/\/$/, '')}/*`
+}
+
+/** As a number means in a blueprint. */
+function secondsIfNumber(duration: string | undefined): string | undefined {
+  return duration?.replace(/^[\d.]+$/, '$&s')
+}
+
+/** How a fault names its setting, such as `slices.run:shop:1-SNAPSHOT.memory`. */
+const SETTING_PATH = /^(?:blueprint|slices\.\S*?)\.(name|memory|health|env|\w+_time(?:out)?)\b/
+
+function optionOf(_path: string, setting: string): string {
+  return `--${setting.replaceAll('_', '-')}`
+}

@@ -1,0 +1,143 @@
+import { execFile } from 'node:child_process'
+import { existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join, posix, relative, resolve, sep } from 'node:path'
+import { build } from 'esbuild'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { formatManifest, MANIFEST_PATH } from '../../../slice/index.ts'
+import { type Failure, fileFailure, refused } from '../../output/failure.ts'
+import type { Outcome, Surroundings } from '../../client/session.ts'
+import { bundleOptions, describeMessages, mainOf, nativePackagesIn } from './bundle.ts'
+import { type JarEntry, packJar } from './jar.ts'
+import { findSlices, type SliceProject } from './project.ts'
+
+/** `aether slice build`: makes a jar in the working directory of the slice in `folder`, or of each of those below it. */
+export async function buildSlices(
+  folder: string,
+  { surroundings, json }: { readonly surroundings: Surroundings; readonly json: boolean },
+): Outcome {
+  const { cwd, stderr } = surroundings
+  const found = findSlices(resolve(cwd, folder), folder)
+  if (!found.ok) return found
+  const jars: object[] = []
+  const lines: string[] = []
+  const checked = await checkTypes(found.value, surroundings)
+  if (!checked.ok) return checked
+  for (const project of found.value) {
+    const built = await buildSlice(project, isColoured(surroundings))
+    if (!built.ok) return built
+    const { jar, warnings } = built.value
+    const { groupId, artifactId, version } = project
+    const file = `${artifactId}-${version}.jar`
+    try {
+      writeFileSync(join(cwd, file), jar)
+    } catch (error) {
+      return err(fileFailure(file, error))
+    }
+    if (!json) for (const warning of warnings) stderr.write(`warning: ${warning}\n`)
+    const artifact = `${groupId}:${artifactId}:${version}`
+    jars.push({ file, artifact, sizeBytes: jar.length, warnings })
+    lines.push(`${file}  ${Math.ceil(jar.length / 1_000)} KB  ${artifact}`)
+  }
+  return ok({ data: { jars }, text: lines.join('\n') })
+}
+
+export function isColoured({ stderr, env }: Surroundings): boolean {
+  return stderr.isTTY === true && !env['NO_COLOR']
+}
+
+export type BuiltSlice = { readonly jar: Buffer; readonly warnings: readonly string[] }
+
+/** Equal sources and packages give equal bytes. */
+export async function buildSlice(
+  project: SliceProject,
+  color: boolean,
+): Promise<Result<BuiltSlice, Failure>> {
+  const { folder, artifactId } = project
+  const bundled = await build(bundleOptions(project)).catch((failure) => failure)
+  if (bundled.errors.length > 0) {
+    const lines = await describeMessages('error', bundled.errors, { folder, color })
+    return err({ ...refused(`${artifactId} cannot be built:`), lines })
+  }
+  const native = nativePackagesIn(bundled, folder)
+  const warnings = native.map(
+    (name) => `${name} has native code, which is not in the jar: what needs that will fail`,
+  )
+  warnings.push(...(await describeMessages('warning', bundled.warnings, { folder, color })))
+  const module = bundled.outputFiles[0].contents
+  const extra = filesOf(project)
+  return extra.ok ? ok({ jar: await jarOf(project, module, extra.value), warnings }) : extra
+}
+
+/** The coordinates are there twice: for this platform, and where Maven leaves them. */
+export function jarOf(
+  project: SliceProject,
+  module: Uint8Array,
+  extra: readonly JarEntry[],
+): Promise<Buffer> {
+  const { groupId, artifactId, version } = project
+  const main = mainOf(project)
+  const properties = `artifactId=${artifactId}\ngroupId=${groupId}\nversion=${version}\n`
+  const manifest = formatManifest({ groupId, artifactId, version, main, isolation: 'process' })
+  return packJar([
+    { name: MANIFEST_PATH, contents: Buffer.from(manifest) },
+    {
+      name: `META-INF/maven/${groupId}/${artifactId}/pom.properties`,
+      contents: Buffer.from(properties),
+    },
+    { name: main, contents: module },
+    ...extra.filter(({ name }) => name !== main),
+  ])
+}
+
+/** What `files` in the manifest names, folders with all that is in them. */
+export function filesOf({ folder, files }: SliceProject): Result<readonly JarEntry[], Failure> {
+  const names = new Set<string>()
+  for (const pattern of files) {
+    const found = globSync([pattern, join(pattern, '**')], { cwd: folder })
+    if (found.length === 0) {
+      const path = relative('', join(folder, 'package.json'))
+      return err(refused(`"files" in ${path} names ${pattern}, which does not exist`))
+    }
+    for (const name of found) if (statSync(join(folder, name)).isFile()) names.add(name)
+  }
+  return ok(
+    [...names].sort().map((name) => ({
+      name: posix.join(...name.split(sep)),
+      contents: readFileSync(join(folder, name)),
+    })),
+  )
+}
+
+/** Runs the compiler that the projects have, if any: once where several have the settings of the folder above them. */
+export async function checkTypes(
+  projects: readonly SliceProject[],
+  surroundings: Surroundings,
+): Promise<Result<void, Failure>> {
+  const known = new Map(projects.map((project) => [settingsOf(project), project]))
+  for (const [settings, { folder }] of known) {
+    const compiler = findUp(folder, 'node_modules/typescript/bin/tsc')
+    if (compiler === undefined || settings === undefined) continue
+    const pretty = String(isColoured(surroundings))
+    const args = [compiler, '--noEmit', '--pretty', pretty, '--project', settings]
+    const output = await new Promise<string | undefined>((settle) => {
+      execFile(process.execPath, args, { cwd: surroundings.cwd }, (error, stdout) =>
+        settle(error === null ? undefined : stdout || error.message),
+      )
+    })
+    if (output === undefined) continue
+    return err({ ...refused('the compiler finds errors:'), lines: output.trimEnd().split('\n') })
+  }
+  return ok(undefined)
+}
+
+function settingsOf({ folder }: SliceProject): string | undefined {
+  const places = [folder, dirname(folder)].map((place) => join(place, 'tsconfig.json'))
+  return places.find((path) => existsSync(path))
+}
+
+function findUp(folder: string, path: string): string | undefined {
+  const found = join(folder, path)
+  if (existsSync(found)) return found
+  const parent = resolve(folder, '..')
+  return parent === folder ? undefined : findUp(parent, path)
+}

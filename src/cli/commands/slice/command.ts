@@ -1,0 +1,54 @@
+import type { Command } from 'commander'
+import { err } from '../../../base/result.ts'
+import { refused } from '../../output/failure.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** Adds `aether slice …`, the commands for those who write slices. */
+export function defineSliceCommands(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+  runHere: (work: (place: Omit<Session, 'server' | 'repository'>) => Outcome) => Promise<void>,
+): void {
+  const slice = program.command('slice').description('write slices in TypeScript or JavaScript')
+  slice
+    .command('new <name>')
+    .description('make a project with a slice and its test')
+    .action((name: string) =>
+      runHere(async ({ surroundings }) => (await import('./new.ts')).newSlice(name, surroundings)),
+    )
+  slice
+    .command('update [folder]')
+    .description('have a project depend on this version of Aether')
+    .action((folder = '.') =>
+      runHere(async ({ surroundings }) =>
+        (await import('./new.ts')).updateSlice(folder, surroundings),
+      ),
+    )
+  slice
+    .command('build [folder]')
+    .description('make a jar of the slice in a folder, or of each one in the folders below')
+    .action((folder = '.') =>
+      runHere((place) =>
+        withCompiler(async () => (await import('./build.ts')).buildSlices(folder, place)),
+      ),
+    )
+  slice
+    .command('dev [folder]')
+    .description('run the slice in a folder on this machine, again after each change')
+    .action((folder = '.') =>
+      run((session) =>
+        withCompiler(async () => (await import('./dev.ts')).developSlices(folder, session)),
+      ),
+    )
+}
+
+/** The container image goes without the package that bundles slices. */
+async function withCompiler(work: () => Outcome): Outcome {
+  try {
+    return await work()
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause
+    const next = 'Use an installation by npm, which brings it.'
+    return err(refused('the package esbuild is missing, which bundles slices', next))
+  }
+}

@@ -1,0 +1,68 @@
+import { relative, sep } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Line, linesOf } from '../blueprint/logs.ts'
+import { plain } from '../../output/plain.ts'
+import type { Session } from '../../client/session.ts'
+import type { SliceProject } from './project.ts'
+
+/** Prints what the instances of a blueprint write, from now on until `signal`. */
+export async function followLog(
+  blueprint: string,
+  projects: readonly SliceProject[],
+  { server, surroundings }: Session,
+  signal: AbortSignal,
+): Promise<void> {
+  const path = `/api/v1/blueprints/${encodeURIComponent(blueprint)}/log?lines=0&follow=true`
+  while (!signal.aborted) {
+    const download = await server.open(server.url + path)
+    const stream = download.ok ? download.value?.stream : undefined
+    if (stream === undefined) {
+      await sleep(RETRY_MS)
+      continue
+    }
+    signal.addEventListener('abort', () => stream.destroy())
+    try {
+      for await (const line of linesOf(stream)) {
+        surroundings.stdout.write(`${readable(JSON.parse(line) as Line, projects)}\n`)
+      }
+    } catch {
+      // The node has ended, or this command has.
+    }
+  }
+}
+
+const RETRY_MS = 100
+
+/** `place-order | message field=value`: lines of a slice's `context.log` are JSON. */
+function readable({ instance, text }: Line, projects: readonly SliceProject[]): string {
+  const slice = instance.split('.')[1] ?? instance
+  const folder = projects.find(({ artifactId }) => artifactId === slice)?.folder
+  const lines = messageIn(text).split('\n')
+  return lines
+    .map((line) => (folder === undefined ? line : line.replace(UNPACKED, sourceFolder(folder))))
+    .map((line) => `${slice} | ${plain(line)}`)
+    .join('\n')
+}
+
+function sourceFolder(folder: string): string {
+  const path = relative('', folder)
+  return path === '' ? '' : path + sep
+}
+
+/** Where the files of its jar are while it runs. */
+const UNPACKED = /(?:file:\/\/)?\/[^\s()]*\/jars\/[0-9a-f]{64}\/files\/?/g
+
+function messageIn(text: string): string {
+  if (!text.startsWith('{')) return text
+  try {
+    const { level, message, ...fields } = JSON.parse(text)
+    if (typeof message !== 'string') return text
+    const words = level === 'info' ? [] : [String(level).toUpperCase()]
+    const more = Object.entries(fields).map(([name, value]) => {
+      return `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`
+    })
+    return [...words, message, ...more].join(' ')
+  } catch {
+    return text
+  }
+}

@@ -1,0 +1,206 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import type { BuildContext } from 'esbuild'
+import { DEFAULT_SERVER } from '../../../base/default-server.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { applyText, remove } from '../blueprint/blueprint-admin.ts'
+import { untilHealthy } from '../blueprint/blueprint-watch.ts'
+import { deploy } from '../deploy/deploy.ts'
+import type { Failure } from '../../output/failure.ts'
+import { ownCommand } from '../../output/own-command.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { checkTypes, filesOf, isColoured, jarOf } from './build.ts'
+import { describeMessages, mainOf } from './bundle.ts'
+import {
+  DEV_GROUP,
+  DEV_VERSION,
+  type DevBlueprint,
+  devBlueprint,
+  usefulUrls,
+} from './dev-blueprint.ts'
+import { followLog } from './dev-log.ts'
+import { type DevNode, openNode } from './dev-node.ts'
+import { findSlices, type SliceProject } from './project.ts'
+import { type Build, watchSlice } from './watch.ts'
+
+/**
+ * `aether slice dev`: runs the slices in `folder` on a node of this machine, again after each change, with their output, until a
+ * signal. Ends all that it has started.
+ */
+export async function developSlices(folder: string, session: Session): Outcome {
+  const { cwd } = session.surroundings
+  const home = resolve(cwd, folder)
+  const own = findSlices(home, folder)
+  if (!own.ok) return own
+  const beside = findSlices(dirname(home), folder)
+  const blueprint = devBlueprint(home, own.value, beside.ok ? beside.value : [])
+  const node = await openNode(join(home, '.aether'), session)
+  if (!node.ok) return node
+  const development = new Development(node.value, blueprint)
+  const { own: ownNode } = node.value
+  const signal = new Promise<void>((settle) => {
+    for (const name of SIGNALS) process.once(name, () => settle())
+  })
+  await Promise.race([development.run(), signal, ...(ownNode === undefined ? [] : [ownNode.ended])])
+  await development.end()
+  return ok({ data: undefined, text: '' })
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+class Development {
+  readonly #node: DevNode
+  readonly #session: Session
+  readonly #blueprint: DevBlueprint
+  readonly #directory = mkdtempSync(join(tmpdir(), 'aether-slice-'))
+  readonly #waiting = new Map<SliceProject, Build>()
+  readonly #broken = new Set<SliceProject>()
+  readonly #ending = new AbortController()
+  #watched: readonly BuildContext[] = []
+  #wake = () => {}
+  /** The last one that was applied. */
+  #revision = 0
+  #isFollowed = false
+  #isRunning = false
+
+  constructor(node: DevNode, blueprint: DevBlueprint) {
+    this.#node = node
+    // What it reports itself says enough.
+    this.#session = { ...node.session, repository: 'snapshots', json: true }
+    this.#blueprint = blueprint
+  }
+
+  /** Rejects, or never ends. */
+  async run(): Promise<never> {
+    const { file, projects } = this.#blueprint
+    const names = projects.map(({ artifactId }) => artifactId).join(', ')
+    this.#say(`building ${names}${file === undefined ? '' : `, for ${relative('', file)}`}`)
+    for (const project of projects) this.#broken.add(project)
+    this.#watched = await Promise.all(
+      projects.map((project) => watchSlice(project, (build) => this.#take(project, build))),
+    )
+    for (;;) {
+      const isComplete = this.#broken.size === 0 && this.#waiting.size > 0
+      if (isComplete) await this.#update()
+      else
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve
+        })
+    }
+  }
+
+  async end(): Promise<void> {
+    this.#ending.abort()
+    const { own } = this.#node
+    if (own === undefined) await remove(this.#blueprint.name, false, this.#session)
+    else await own.stop()
+    // Ctrl-C may have ended the compiler already, which then gives no answer.
+    for (const watched of this.#watched) void watched.dispose().catch(() => {})
+    rmSync(this.#directory, { recursive: true })
+  }
+
+  #take(project: SliceProject, build: Build): void {
+    if (build.errors.length > 0) {
+      this.#broken.add(project)
+      void this.#showErrors(project, build)
+      return
+    }
+    this.#broken.delete(project)
+    this.#waiting.set(project, build)
+    this.#wake()
+  }
+
+  /** The slices run in spite of such errors. */
+  async #check(changed: readonly SliceProject[]): Promise<void> {
+    const checked = await checkTypes(changed, this.#session.surroundings)
+    if (!checked.ok) this.#show(checked)
+  }
+
+  async #showErrors({ folder, artifactId }: SliceProject, { errors }: Build): Promise<void> {
+    const color = isColoured(this.#session.surroundings)
+    const lines = await describeMessages('error', errors, { folder, color })
+    this.#say([`${artifactId} cannot be built:`, ...lines].join('\n'))
+  }
+
+  /** Stores what has changed, and runs it. */
+  async #update(): Promise<void> {
+    const startMs = performance.now()
+    const changed = [...this.#waiting]
+    this.#waiting.clear()
+    for (const [project, build] of changed) {
+      const stored = await this.#store(project, build)
+      if (!stored.ok) {
+        this.#show(stored)
+        return
+      }
+    }
+    const text = Buffer.from(this.#blueprint.text)
+    const applied = await applyText(text, { dryRun: false, wait: false }, this.#session)
+    if (!applied.ok) {
+      this.#show(applied)
+      return
+    }
+    const { revision } = applied.value.data as { readonly revision: number }
+    this.#revision = revision
+    const names = changed.map(([{ artifactId }]) => artifactId).join(', ')
+    void this.#report(revision, names, startMs)
+    void this.#check(changed.map(([project]) => project))
+  }
+
+  /** Says how a change has ended, unless there is a later one. */
+  async #report(revision: number, names: string, startMs: number): Promise<void> {
+    const { name, projects } = this.#blueprint
+    if (!this.#isFollowed) void followLog(name, projects, this.#session, this.#ending.signal)
+    this.#isFollowed = true
+    const isLatest = () => this.#revision === revision && !this.#ending.signal.aborted
+    const status = await untilHealthy(name, revision, this.#session, isLatest)
+    if (!isLatest()) return
+    if (!status.ok) {
+      // The lines of its log have been shown.
+      this.#show({ error: { ...status.error, lines: [], next: 'It waits for your next change.' } })
+      return
+    }
+    const seconds = ((performance.now() - startMs) / 1_000).toFixed(1)
+    this.#say(`${names} ${this.#isRunning ? 'replaced' : 'running'} after ${seconds} s`)
+    if (!this.#isRunning) this.#welcome(status.value)
+    this.#isRunning = true
+  }
+
+  async #store(project: SliceProject, { files }: Build): Promise<Result<unknown, Failure>> {
+    const extra = filesOf(project)
+    if (!extra.ok) return extra
+    const name = basename(mainOf(project))
+    const module = files.find(({ path }) => basename(path) === name)
+    const map = files.flatMap(({ path, contents }) =>
+      path.endsWith('.map') ? { name: `${mainOf(project)}.map`, contents } : [],
+    )
+    const jar = await jarOf(project, module?.contents ?? Buffer.alloc(0), [...extra.value, ...map])
+    const path = join(this.#directory, `${project.artifactId}.jar`)
+    writeFileSync(path, jar)
+    const coordinates = {
+      group: DEV_GROUP,
+      artifact: project.artifactId,
+      version: DEV_VERSION,
+    }
+    return deploy(path, coordinates, this.#session)
+  }
+
+  #welcome({ urls }: { readonly urls: readonly string[] }): void {
+    const { url } = this.#session.server
+    const [slice] = this.#blueprint.projects
+    const server = url === DEFAULT_SERVER ? '' : ` --server ${url}`
+    const call = `${ownCommand()} call ${slice?.artifactId} <method> '<json>'${server}`
+    const lines = [...usefulUrls(urls, this.#blueprint), call, 'Ctrl-C ends this']
+    this.#say(lines.map((line) => `  ${line}`).join('\n'))
+  }
+
+  #show({ error }: { readonly error: Failure }): void {
+    const { message, next, lines = [] } = error
+    this.#say([message, ...lines, ...(next === undefined ? [] : [`  ${next}`])].join('\n'))
+  }
+
+  #say(text: string): void {
+    if (!this.#ending.signal.aborted) this.#session.surroundings.stderr.write(`${text}\n`)
+  }
+}

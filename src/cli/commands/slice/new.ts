@@ -1,0 +1,76 @@
+import { createHash } from 'node:crypto'
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { err, ok } from '../../../base/result.ts'
+import { badUsage, fileFailure, refused } from '../../output/failure.ts'
+import { packProgram } from '../../own-package.ts'
+import type { Outcome, Surroundings } from '../../client/session.ts'
+import { SLICE_NAME } from './project.ts'
+import { projectFiles } from './template.ts'
+
+/** `aether slice new place-order`: a project with a slice and its test, in a new or empty folder. */
+export async function newSlice(path: string, { cwd }: Surroundings): Outcome {
+  const folder = resolve(cwd, path)
+  const name = basename(folder)
+  if (!SLICE_NAME.test(name)) {
+    const rule = 'A name takes lowercase letters, digits and -, at most 40.'
+    return err(badUsage(`"${name}" cannot name a slice`, rule))
+  }
+  try {
+    mkdirSync(folder, { recursive: true })
+    const found = readdirSync(folder).filter((it) => !it.startsWith('.'))
+    if (found.length > 0) {
+      return err(refused(`${path} is not empty: it has ${found[0]}`, 'Choose another name.'))
+    }
+    const program = await placeProgram(folder)
+    for (const [file, text] of Object.entries(projectFiles(name, program))) {
+      mkdirSync(dirname(join(folder, file)), { recursive: true })
+      writeFileSync(join(folder, file), text, { flag: 'wx' })
+    }
+  } catch (error) {
+    // So that the next try finds an empty folder.
+    rmSync(join(folder, VENDOR), { recursive: true, force: true })
+    return err(fileFailure(path, error))
+  }
+  const steps = [
+    ...(folder === cwd ? [] : [`cd ${path}`]),
+    'npm install && npm test',
+    'aether slice dev        # runs it, again after each change',
+  ]
+  const text = [`${name} is ready:`, ...steps.map((step) => `  ${step}`)].join('\n')
+  return ok({ data: { name, folder }, text })
+}
+
+/** `aether slice update`: has a project depend on the program that runs this, instead of the one that made it. */
+export async function updateSlice(path: string, { cwd }: Surroundings): Outcome {
+  const folder = resolve(cwd, path)
+  const file = join(folder, 'package.json')
+  try {
+    const before = readFileSync(file, 'utf8')
+    const [former] = PROGRAM.exec(before) ?? []
+    if (former === undefined) {
+      return err(refused(`${join(path, 'package.json')} has no "aether": "file:vendor/aether-…"`))
+    }
+    const program = await placeProgram(folder)
+    if (program === former) return ok({ data: { program }, text: `${program} is this program.` })
+    writeFileSync(file, before.replace(PROGRAM, program))
+    rmSync(join(folder, former), { force: true })
+    return ok({ data: { program }, text: `${program} takes the place of ${former}: npm install` })
+  } catch (error) {
+    return err(fileFailure(path, error))
+  }
+}
+
+const VENDOR = 'vendor'
+const PROGRAM = /vendor\/aether-[^"]+\.tgz/
+
+/** Gives the path of the package in the project. The name tells two builds of one version apart, as npm does not. */
+async function placeProgram(folder: string): Promise<string> {
+  const vendor = join(folder, VENDOR)
+  mkdirSync(vendor, { recursive: true })
+  const packed = join(vendor, await packProgram(vendor))
+  const digest = createHash('sha256').update(readFileSync(packed)).digest('hex').slice(0, 8)
+  const name = basename(packed).replace(/\.tgz$/, `-${digest}.tgz`)
+  renameSync(packed, join(vendor, name))
+  return `${VENDOR}/${name}`
+}

@@ -1,0 +1,36 @@
+import type { Session } from '../client/session.ts'
+
+/** A terminal needs no more than ten updates a second. */
+const INTERVAL_MS = 100
+
+/** A progress line on stderr, only on a terminal and never with `--json`. */
+export class Progress {
+  readonly #session: Session
+  readonly #name: string
+  readonly #sizeBytes: number | undefined
+  #shownMs = 0
+
+  constructor(session: Session, name: string, sizeBytes: number | undefined) {
+    this.#session = session
+    this.#name = name
+    this.#sizeBytes = sizeBytes
+  }
+
+  show(doneBytes: number, name = this.#name): void {
+    const { stderr } = this.#session.surroundings
+    const nowMs = performance.now()
+    if (stderr.isTTY !== true || this.#session.json || nowMs - this.#shownMs < INTERVAL_MS) return
+    this.#shownMs = nowMs
+    const whole = this.#sizeBytes ? ` of ${megabytes(this.#sizeBytes)}` : ''
+    stderr.write(`\r\x1b[K${name}  ${megabytes(doneBytes)}${whole} MB`)
+  }
+
+  /** Removes the line. */
+  end(): void {
+    if (this.#shownMs > 0) this.#session.surroundings.stderr.write('\r\x1b[K')
+  }
+}
+
+export function megabytes(sizeBytes: number): string {
+  return (sizeBytes / 1_000_000).toFixed(1)
+}

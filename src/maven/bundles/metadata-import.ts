@@ -1,0 +1,98 @@
+import { ok, type Result } from '../../base/result.ts'
+import type { Manifest, PluginName } from '../../bundle-format/index.ts'
+import { bytesOf } from '../store/content.ts'
+import type { Deployer } from '../deploy/deployer.ts'
+import { METADATA_FILE } from '../model/layout.ts'
+import { type Metadata, mergeMetadata } from '../metadata/metadata.ts'
+import { parseMetadataHint } from '../metadata/metadata-hint.ts'
+import { renderMetadata } from '../metadata/metadata-xml.ts'
+import type { Adoption } from '../proxy/index.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+
+type MetadataImportParts = {
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly deployer: Deployer
+  readonly adoption: Adoption
+}
+
+type Addition = {
+  readonly repository: string
+  readonly directory: string
+  readonly metadata: Metadata
+}
+
+const EMPTY: Metadata = { versions: [], snapshotVersions: [], plugins: [] }
+
+/**
+ * Takes in what a part says of `maven-metadata.xml`: the prefixes of plugins, as in `mvn
+ * dependency:tree`, and the versions that recorded builds were shown.
+ */
+export class MetadataImport {
+  readonly #parts: MetadataImportParts
+
+  constructor(parts: MetadataImportParts) {
+    this.#parts = parts
+  }
+
+  /** Only adds, so the order of parts does not matter. */
+  async take({ site, plugins, versions: lists = [] }: Manifest): Promise<Result<void, Refusal>> {
+    const listed = lists.map(({ repository, path, versions }) => {
+      return { repository, directory: path, metadata: { ...EMPTY, versions } }
+    })
+    for (const { repository, directory, metadata } of [...prefixesOf(plugins), ...listed]) {
+      const found = this.#parts.repositories.find(repository)
+      if (!found.ok || found.value.type === 'group') continue
+      const path = `${directory}/${METADATA_FILE}`
+      if (found.value.type === 'proxy') {
+        const merged = await this.#mergeIntoCopy({ repository, directory, metadata })
+        if (!merged.ok) return merged
+        continue
+      }
+      const bytes = renderMetadata(metadata)
+      const request = { repository: found.value, path, publisher: `bundle for ${site}` }
+      const upload = await this.#parts.deployer.begin({ ...request, sizeBytes: bytes.length })
+      const stored = upload.ok ? await upload.value.receive(once(bytes)) : upload
+      if (!stored.ok) return stored
+    }
+    return ok(undefined)
+  }
+
+  /** The copy of the upstream's metadata is all that an offline repository knows of it. */
+  async #mergeIntoCopy(addition: Addition): Promise<Result<void, Refusal>> {
+    const { repository, directory, metadata } = addition
+    const { store, adoption } = this.#parts
+    const path = `${directory}/${METADATA_FILE}`
+    const place = { partitionKey: `${repository}/${directory}`, path }
+    const copy = await store.file(place)
+    if (!copy.ok) return copy
+    const source = copy.value && (await store.sourceOf(place, copy.value))
+    const bytes = source?.ok ? await bytesOf(store.blobs, source.value) : source
+    if (bytes?.ok === false) return bytes
+    const known = bytes && parseMetadataHint(bytes.value)
+    const merged = mergeMetadata([known?.ok ? known.value : EMPTY, metadata]) ?? metadata
+    // Just new enough to replace the copy: a repository that is online still refreshes it.
+    const checkedMs = (copy.value?.record.origin?.checkedMs ?? 0) + 1
+    const taken = await adoption.take({ repository, path, sums: {}, origin: { checkedMs } }, () =>
+      once(renderMetadata(merged)),
+    )
+    return taken.ok ? ok(undefined) : taken
+  }
+}
+
+function prefixesOf(all: readonly PluginName[]): readonly Addition[] {
+  const groups = Map.groupBy(all, ({ repository, groupId }) => `${repository}/${groupId}`)
+  return [...groups.values()].map((group) => {
+    const [{ repository, groupId }] = group as [PluginName]
+    const plugins = group.map(({ artifactId, prefix, name }) => {
+      return { artifactId, prefix, ...(name === undefined ? {} : { name }) }
+    })
+    return { repository, directory: groupId.replaceAll('.', '/'), metadata: { ...EMPTY, plugins } }
+  })
+}
+
+async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, undefined> {
+  yield bytes
+}

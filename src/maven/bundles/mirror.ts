@@ -1,0 +1,149 @@
+import * as z from 'zod/mini'
+import { ok, type Result } from '../../base/result.ts'
+import { type Frame, type Listed, type Manifest, nameOf } from '../../bundle-format/index.ts'
+import { defineMethod, type Slice, type SliceContext } from '../../slice/index.ts'
+import type { Deployer } from '../deploy/deployer.ts'
+import { type MetadataPath, parseLayout } from '../model/layout.ts'
+import { parseMetadataHint } from '../metadata/metadata-hint.ts'
+import type { Adoption } from '../proxy/index.ts'
+import type { Reader } from '../read/reader.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { ArrivalBook } from './arrival-book.ts'
+import { MetadataImport } from './metadata-import.ts'
+import { PartExport } from './part-export.ts'
+import { PartImport } from './part-import.ts'
+import { SiteAnswers } from './site-answers.ts'
+import { SiteBook } from './site-book.ts'
+import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksum.ts'
+
+type MirrorParts = Pick<SliceContext, 'map' | 'blobs' | 'newRequestId'> &
+  UpstreamChecksumParts & {
+    readonly reader: Reader
+    readonly deployer: Deployer
+    readonly adoption: Adoption
+    readonly store: ArtifactStore
+  }
+
+/** A closed site as whoever fills bundles for it sees it. */
+export type SiteSummary = {
+  readonly name: string
+  /** Files that recorded builds have asked for. */
+  readonly files: number
+  /** How many of its files are on their way or there. */
+  readonly sent: number
+}
+
+/** What a site should have, as far as parts have arrived, and what of it this server lacks. */
+export type Missing = {
+  readonly site: string
+  readonly files: number
+  readonly missing: readonly Listed[]
+}
+
+/** Carries files into closed networks. One side notes what sites need and fills parts, the other takes parts in. */
+export class Mirror {
+  readonly sites: SiteBook
+  readonly answers: SiteAnswers
+  readonly export: PartExport
+  readonly import: PartImport
+  readonly #arrivals: ArrivalBook
+  readonly #parts: MirrorParts
+
+  constructor(parts: MirrorParts) {
+    this.#parts = parts
+    this.#arrivals = new ArrivalBook(parts)
+    this.sites = new SiteBook(parts)
+    this.answers = new SiteAnswers(parts.store)
+    this.export = new PartExport({ ...parts, sites: this.sites, answers: this.answers })
+    this.import = new PartImport({
+      ...parts,
+      arrivals: this.#arrivals,
+      metadata: new MetadataImport(parts),
+    })
+  }
+
+  /** Notes the versions that a recorded build is about to be shown, if there are any. */
+  async noteVersions(
+    site: string,
+    repository: string,
+    layout: MetadataPath,
+  ): Promise<Result<void, Refusal>> {
+    const found = this.#parts.repositories.find(repository)
+    const made = found.ok ? await this.#parts.reader.metadata(found.value, layout) : found
+    const listed = made.ok ? parseMetadataHint(made.value.bytes) : undefined
+    if (!listed?.ok || listed.value.versions.length === 0) return ok(undefined)
+    return this.answers.noteListed(site, layout.directory, listed.value.versions)
+  }
+
+  /** As `upstreamChecksum`. */
+  checksum(repository: string, path: string): Promise<Result<string | undefined, Refusal>> {
+    return upstreamChecksum(this.#parts, repository, path)
+  }
+
+  async list(): Promise<Result<readonly SiteSummary[], Refusal>> {
+    const names = await this.sites.names()
+    if (!names.ok) return names
+    const sites: SiteSummary[] = []
+    for (const name of names.value) {
+      const site = await this.sites.read(name)
+      if (!site.ok) return site
+      const { wanted, sent, round } = site.value
+      const known = [...sent.values()].filter((each) => each.round === round && !each.isWithdrawn)
+      sites.push({ name, files: wanted.length, sent: known.length })
+    }
+    return ok(sites)
+  }
+
+  async missing(): Promise<Result<readonly Missing[], Refusal>> {
+    const sets = await this.#arrivals.sets()
+    const withdrawals = await this.#arrivals.withdrawals()
+    if (!sets.ok) return sets
+    if (!withdrawals.ok) return withdrawals
+    const { store } = this.#parts
+    const found: Missing[] = []
+    for (const [site, files] of sets.value) {
+      const missing: Listed[] = []
+      for (const file of files) {
+        const { repository, path, sha256 } = file
+        const place = { partitionKey: `${repository}/${parseLayout(path).home}`, path }
+        const stored = store.known(place) ?? (await store.file(place))
+        if ('ok' in stored && !stored.ok) return stored
+        const known = 'ok' in stored ? stored.value : stored
+        if (known?.record.sums.sha256 === sha256) continue
+        if (withdrawals.value.get(nameOf(file))?.sha256 !== sha256) missing.push(file)
+      }
+      found.push({ site, files: files.length, missing })
+    }
+    return ok(found)
+  }
+}
+
+const Site = z.object({ site: z.string() })
+const File = z.object({ repository: z.string(), path: z.string() })
+/** Checked by whoever has checked its signature. */
+const Checked = z.object({ manifest: z.custom<Manifest>((value) => typeof value === 'object') })
+const Arriving = z.extend(Checked, {
+  frame: z.custom<Frame>((value) => value instanceof Object),
+  files: z.readonly(z.array(z.number())),
+  hasSet: z.boolean(),
+})
+
+/** What the node calls for `/api/v1/mirror`. */
+export function mirrorMethods(mirror: () => Mirror): Slice['methods'] {
+  return {
+    mirrorSites: defineMethod(z.object({}), () => mirror().list()),
+    mirrorOpen: defineMethod(Site, ({ site }) => mirror().sites.open(site)),
+    mirrorNext: defineMethod(Site, ({ site }) => mirror().export.next(site)),
+    mirrorAgain: defineMethod(Site, ({ site }) => mirror().sites.sendAgain(site)),
+    mirrorSent: defineMethod(Checked, ({ manifest }) => mirror().export.confirm(manifest)),
+    mirrorExamine: defineMethod(Checked, ({ manifest }) => mirror().import.examine(manifest)),
+    mirrorTake: defineMethod(Arriving, ({ manifest, frame, ...sent }) =>
+      mirror().import.take(manifest, sent, frame),
+    ),
+    mirrorChecksum: defineMethod(File, ({ repository, path }) =>
+      mirror().checksum(repository, path),
+    ),
+    mirrorMissing: defineMethod(z.object({}), () => mirror().missing()),
+  }
+}

@@ -1,0 +1,282 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import {
+  type Frame,
+  type Manifest,
+  nameOf,
+  type PartFile,
+  type Withdrawn,
+} from '../../bundle-format/index.ts'
+import type { Deployer } from '../deploy/deployer.ts'
+import { interrupted } from '../deploy/intake.ts'
+import { parseLayout } from '../model/layout.ts'
+import { isImmutable } from '../model/media-type.ts'
+import { checkPath } from '../model/path.ts'
+import { type Adoption, declareAbsent } from '../proxy/index.ts'
+import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { checkVersionPolicy, type Repositories } from '../repositories/repository.ts'
+import type { ArtifactStore, Place, StoredFile } from '../store/store.ts'
+import type { ArrivalBook } from './arrival-book.ts'
+import type { MetadataImport } from './metadata-import.ts'
+import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
+
+type PartImportParts = {
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly metadata: MetadataImport
+  readonly deployer: Deployer
+  readonly adoption: Adoption
+  readonly arrivals: ArrivalBook
+}
+
+/** What a part would change here. Files are named by their place in its manifest. */
+export type Examined = NeededRepositories & {
+  /** Files to send. */
+  readonly lacking: readonly number[]
+  /** The list of the set is wanted too. */
+  readonly wantsSet: boolean
+  /** Files that cannot be taken in, and why. */
+  readonly refused: readonly { readonly name: string; readonly why: string }[]
+  /** Files that a later part has withdrawn. */
+  readonly withdrawn: readonly string[]
+}
+
+/** What a frame has: the list of the set perhaps, then these files of the manifest. */
+export type Sending = { readonly files: readonly number[]; readonly hasSet: boolean }
+
+/** Writes of small files under way at the same time: they are synced together. */
+const WRITES_MAX = 64
+
+/** No token has such a name, so nobody can replace an imported file while its version is new. */
+const BUNDLE_PUBLISHER = 'bundle for '
+
+/** Files looked up at the same time. */
+const LOOKS_MAX = 64
+
+/** Takes in the parts of bundles, in any order and any number of times. */
+export class PartImport {
+  readonly #parts: PartImportParts
+
+  constructor(parts: PartImportParts) {
+    this.#parts = parts
+  }
+
+  async examine(manifest: Manifest): Promise<Result<Examined, Refusal>> {
+    const { arrivals } = this.#parts
+    const newestMs = await arrivals.newestMs(manifest.site)
+    if (!newestMs.ok) return newestMs
+    const wantsSet = newestMs.value === undefined || newestMs.value < manifest.createdMs
+    const isOld = (newestMs.value ?? 0) > manifest.createdMs
+    const sets = isOld ? await arrivals.sets() : undefined
+    if (sets?.ok === false) return sets
+    const newest = new Map(sets?.value.get(manifest.site)?.map((each) => [nameOf(each), each]))
+    const isOutdated = (file: PartFile) =>
+      (newest.get(nameOf(file))?.sha256 ?? file.sha256) !== file.sha256
+    const withdrawals = await arrivals.withdrawals()
+    if (!withdrawals.ok) return withdrawals
+    const lacking: number[] = []
+    const refused: { name: string; why: string }[] = []
+    const withdrawn: string[] = []
+    const { files, createdMs } = manifest
+    for (let at = 0; at < files.length; at += LOOKS_MAX) {
+      const some = files.slice(at, at + LOOKS_MAX)
+      const looks = await Promise.all(some.map((file) => this.#look(file, isOutdated(file))))
+      for (const [index, looked] of looks.entries()) {
+        const file = some[index] as PartFile
+        const name = nameOf(file)
+        const since = withdrawals.value.get(name)
+        if (!looked.ok && !OF_THE_FILE.has(looked.error.kind)) return looked
+        if (since?.sha256 === file.sha256 && since.createdMs > createdMs) withdrawn.push(name)
+        else if (!looked.ok) refused.push({ name, why: looked.error.detail })
+        else if (looked.value === undefined) lacking.push(at + index)
+      }
+    }
+    const needed = neededRepositories(files, this.#parts.repositories)
+    return ok({ lacking, refused, withdrawn, wantsSet, ...needed })
+  }
+
+  /**
+   * Stores files in the order in which the frame has them, each as soon as it is whole and its digest matches. What cannot be stored
+   * is left to the next `examine`, which says why.
+   */
+  async take(manifest: Manifest, sent: Sending, frame: Frame): Promise<Result<void, Refusal>> {
+    const underWay = new Set<Promise<void>>()
+    try {
+      const taken = await this.#takeFiles(manifest, sent, frame, underWay)
+      if (!taken.ok) return taken
+    } catch (cause) {
+      return err(interrupted(cause))
+    } finally {
+      await Promise.all(underWay)
+    }
+    return this.#finish(manifest)
+  }
+
+  async #takeFiles(
+    manifest: Manifest,
+    sent: Sending,
+    frame: Frame,
+    underWay: Set<Promise<void>>,
+  ): Promise<Result<void, Refusal>> {
+    let failure: Refusal | undefined
+    if (sent.hasSet) {
+      const list = frame.file(manifest.set.sizeBytes)
+      const kept = await this.#parts.arrivals.keepSet(manifest, list)
+      if (!kept.ok) return kept
+    }
+    for (const index of sent.files) {
+      const file = manifest.files[index]
+      if (file === undefined || failure !== undefined) break
+      const body = await bodyIn(frame, file.sizeBytes)
+      const working = this.#store(manifest, file, body.bytes).then((stored) => {
+        underWay.delete(working)
+        if (!stored.ok && !OF_THE_FILE.has(stored.error.kind)) failure = stored.error
+      })
+      underWay.add(working)
+      await Promise.race([body.isRead, working])
+      if (underWay.size >= WRITES_MAX) await Promise.race(underWay)
+    }
+    await Promise.all(underWay)
+    return failure === undefined ? ok(undefined) : err(failure)
+  }
+
+  /** What the manifest says besides its files. */
+  async #finish(manifest: Manifest): Promise<Result<void, Refusal>> {
+    const listed = await this.#parts.metadata.take(manifest)
+    if (!listed.ok) return listed
+    const declared = await declareAbsent(this.#parts.store, manifest.absent ?? [])
+    if (!declared.ok) return declared
+    if (manifest.withdrawn.length === 0) return ok(undefined)
+    const sets = await this.#parts.arrivals.sets()
+    if (!sets.ok) return sets
+    const keyOf = (file: Withdrawn) => `${file.sha256} ${nameOf(file)}`
+    // A later part may have brought a file back.
+    const wanted = new Set([...sets.value.values()].flat().map(keyOf))
+    for (const withdrawn of manifest.withdrawn.filter((file) => !wanted.has(keyOf(file)))) {
+      const hidden = await this.#withdraw(withdrawn, manifest.createdMs)
+      if (!hidden.ok) return hidden
+    }
+    return ok(undefined)
+  }
+
+  /**
+   * Undefined when the file is lacking; refuses when it cannot be taken in. `isOutdated`: a later
+   * part has announced other bytes for it.
+   */
+  async #look(
+    file: PartFile,
+    isOutdated: boolean,
+  ): Promise<Result<StoredFile | undefined, Refusal>> {
+    const { repositories, store } = this.#parts
+    const checked = checkPath(file.path)
+    if (!checked.ok) return refuse('invalid', checked.error.detail)
+    const found = repositories.find(file.repository)
+    if (!found.ok) return ok(undefined)
+    const wanted = file.origin === undefined ? 'hosted' : 'proxy'
+    if (found.value.type !== wanted) {
+      const is = `'${file.repository}' is a ${found.value.type} repository here`
+      return refuse('policy', `${is}, and the file is from a ${wanted} one.`)
+    }
+    const layout = parseLayout(file.path)
+    const allowed = found.value.type === 'hosted' && checkVersionPolicy(found.value, layout)
+    if (allowed && !allowed.ok) return allowed
+    const place = placeOf(file)
+    // Most files of a part that is taken in again are known here.
+    const known = store.known(place)
+    if (known?.record.sums.sha256 === file.sha256) return ok(known)
+    const existing = await store.file(place)
+    if (!existing.ok || existing.value === undefined) return existing
+    const { sums, origin, publisher } = existing.value.record
+    if (sums.sha256 === file.sha256) return existing
+    const isDeployedHere = origin === undefined && !publisher.startsWith(BUNDLE_PUBLISHER)
+    if (isImmutable(layout) || isDeployedHere) {
+      return refuse('exists', 'It exists here with other bytes.')
+    }
+    const isOlder = origin !== undefined && (file.origin?.checkedMs ?? 0) <= origin.checkedMs
+    return isOutdated || isOlder ? existing : ok(undefined)
+  }
+
+  async #store(
+    { site }: Manifest,
+    file: PartFile,
+    body: AsyncIterableIterator<Uint8Array, undefined>,
+  ): Promise<Result<unknown, Refusal>> {
+    const { repositories, deployer, adoption, store } = this.#parts
+    const { repository, path, sha256, origin } = file
+    if (origin !== undefined) {
+      return adoption.take({ repository, path, sums: { sha256 }, origin }, () => body)
+    }
+    const hosted = repositories.findHosted(repository)
+    if (!hosted.ok) return hosted
+    const content = await deployer.takeIn(body)
+    if (!content.ok) return content
+    const isIntact = content.value.sums.sha256 === sha256
+    const publisher = BUNDLE_PUBLISHER + site
+    const request = { repository: hosted.value, path, publisher }
+    const commit = isIntact ? await deployer.beginTaken(request, content.value) : undefined
+    if (commit?.ok) return commit.value()
+    await store.release(content.value)
+    return commit ?? refuse('mismatch', `${path} has arrived damaged.`)
+  }
+
+  /** Removes a file that was withdrawn where it came from, unless something newer has taken its place. */
+  async #withdraw(file: Withdrawn, createdMs: number): Promise<Result<void, Refusal>> {
+    const { arrivals, store } = this.#parts
+    const noted = await arrivals.withdraw(file, createdMs)
+    if (!noted.ok) return noted
+    const place = placeOf(file)
+    const found = await store.file(place)
+    if (!found.ok) return found
+    if (found.value?.record.sums.sha256 !== file.sha256) return ok(undefined)
+    const removed = await store.removeFile(place, found.value.version)
+    if (!removed.ok) return err(storeRefusal(removed.error))
+    await store.release(found.value.record)
+    return ok(undefined)
+  }
+}
+
+/** Refusals that concern one file; after any other one nothing else would work either. */
+const OF_THE_FILE: ReadonlySet<Refusal['kind']> = new Set([
+  ...(['invalid', 'policy', 'not-found', 'read-only', 'exists', 'mismatch'] as const),
+  ...(['precondition', 'too-large'] as const),
+])
+
+function refuse(
+  kind: Refusal['kind'],
+  detail: string,
+): { readonly ok: false; readonly error: Refusal } {
+  return { ok: false, error: refusal(kind, detail) }
+}
+
+function placeOf({ repository, path }: Pick<PartFile, 'repository' | 'path'>): Place {
+  return { partitionKey: `${repository}/${parseLayout(path).home}`, path }
+}
+
+type Body = {
+  readonly bytes: AsyncIterableIterator<Uint8Array, undefined>
+  /** Resolves when the frame is free for the next file. */
+  readonly isRead: Promise<void>
+}
+
+/** The next file of a frame: a small one in memory, so that it can be written while the next one arrives. */
+async function bodyIn(frame: Frame, sizeBytes: number): Promise<Body> {
+  const bytes = frame.file(sizeBytes)
+  if (sizeBytes <= INLINE_BODY_BYTES_MAX) {
+    const pieces: Uint8Array[] = []
+    for await (const piece of bytes) pieces.push(piece.slice())
+    return { bytes: each(pieces), isRead: Promise.resolve() }
+  }
+  const { promise, resolve } = Promise.withResolvers<void>()
+  async function* watched(): AsyncGenerator<Uint8Array, undefined> {
+    try {
+      yield* bytes
+    } finally {
+      resolve()
+    }
+  }
+  return { bytes: watched(), isRead: promise }
+}
+
+async function* each(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array, undefined> {
+  yield* pieces
+}

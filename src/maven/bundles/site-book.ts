@@ -1,0 +1,214 @@
+import { text, utf8 } from '../../base/bytes.ts'
+import type { Digest, RequestId } from '../../base/ids.ts'
+import type { DistributedMap, MapOperation, MapSpace } from '../../base/port.ts'
+import { OPERATIONS_MAX } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+
+export type SiteBookParts = {
+  readonly map: DistributedMap
+  readonly newRequestId: () => RequestId
+}
+
+/** What a closed site was sent under a name. */
+export type Sent = {
+  readonly sha256: Digest
+  /** The round of the site in which it was sent. */
+  readonly round: number
+  /** It was told that the file is withdrawn. */
+  readonly isWithdrawn?: true
+}
+
+/** A site with what it needs and has: names like `public/org/lib/lib/1.0/lib-1.0.jar`. */
+export type Site = {
+  readonly round: number
+  readonly wanted: readonly string[]
+  readonly sent: ReadonlyMap<string, Sent>
+}
+
+/** Ten times what the builds of a large company use. */
+const SITE_FILES_MAX = 200_000
+
+/** Recordings whose files are remembered, so that each file is noted once. */
+const RECORDINGS_MAX = 16
+
+const SITES = 'sites'
+
+/**
+ * The closed sites: what recorded builds have used, and what was sent. In the map, so that all nodes note for one recording. Kept by
+ * whoever fills bundles; the sites themselves know nothing of it.
+ */
+export class SiteBook {
+  readonly #space: MapSpace
+  readonly #newRequestId: () => RequestId
+  readonly #recordings = new Map<string, Recording>()
+
+  constructor({ map, newRequestId }: SiteBookParts) {
+    this.#space = map.space('mirror')
+    this.#newRequestId = newRequestId
+  }
+
+  /** Makes the site known, so that builds can be recorded for it. */
+  async open(site: string): Promise<Result<void, Refusal>> {
+    const found = await this.#space.get(SITES, site)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value === undefined) return this.#setRound(site, 1)
+    const known = await this.read(site)
+    if (!known.ok || known.value.wanted.length < SITE_FILES_MAX)
+      return known.ok ? ok(undefined) : known
+    const detail = `The site '${site}' has ${known.value.wanted.length} files, and ${SITE_FILES_MAX} at most. Record for another name.`
+    return err(refusal('policy', detail))
+  }
+
+  /**
+   * Notes that a recorded build needs this file; durable when it resolves. Notes that come while one is being written are written
+   * together.
+   */
+  note(site: string, recording: string, name: string): Promise<Result<void, Refusal>> {
+    let known = this.#recordings.get(recording)
+    if (known === undefined) {
+      const [oldest] = this.#recordings.keys()
+      if (this.#recordings.size >= RECORDINGS_MAX && oldest) this.#recordings.delete(oldest)
+      known = new Recording((names) => this.#want(site, names))
+      this.#recordings.set(recording, known)
+    }
+    return known.note(name)
+  }
+
+  async read(site: string): Promise<Result<Site, Refusal>> {
+    const found = await this.#space.get(SITES, site)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value === undefined) return this.#unknown(site)
+    const { round } = JSON.parse(text(found.value.value)) as { readonly round: number }
+    const wanted: string[] = []
+    const sent = new Map<string, Sent>()
+    const read = await eachEntry(this.#space, partitionOf(site), (sortKey, value) => {
+      if (sortKey.startsWith(WANTED)) wanted.push(sortKey.slice(WANTED.length))
+      else sent.set(sortKey.slice(SENT.length), JSON.parse(text(value)) as Sent)
+    })
+    return read.ok ? ok({ round, wanted, sent }) : read
+  }
+
+  /** The names of all sites, ascending. */
+  async names(): Promise<Result<readonly string[], Refusal>> {
+    const names: string[] = []
+    const read = await eachEntry(this.#space, SITES, (name) => names.push(name))
+    return read.ok ? ok(names) : read
+  }
+
+  /** Takes a note back: there was no such file. */
+  async drop(site: string, recording: string, name: string): Promise<void> {
+    this.#recordings.get(recording)?.forget(name)
+    await this.#write(site, [{ kind: 'delete', sortKey: WANTED + name }])
+  }
+
+  /** Notes what is on its way to the site. */
+  send(site: string, files: ReadonlyMap<string, Sent>): Promise<Result<void, Refusal>> {
+    const operations = [...files].map(([name, sent]) => {
+      return { kind: 'put', sortKey: SENT + name, value: utf8(JSON.stringify(sent)) } as const
+    })
+    return this.#write(site, operations)
+  }
+
+  /** Begins a new round: everything has to be sent again. */
+  async sendAgain(site: string): Promise<Result<void, Refusal>> {
+    const known = await this.read(site)
+    return known.ok ? this.#setRound(site, known.value.round + 1) : known
+  }
+
+  async #setRound(site: string, round: number): Promise<Result<void, Refusal>> {
+    const value = utf8(JSON.stringify({ round }))
+    const requestId = this.#newRequestId()
+    const operations = [{ kind: 'put', sortKey: site, value } as const]
+    const written = await this.#space.write(SITES, operations, { requestId })
+    return written.ok ? ok(undefined) : err(storeRefusal(written.error))
+  }
+
+  #want(site: string, names: readonly string[]): Promise<Result<void, Refusal>> {
+    const value = utf8('')
+    return this.#write(
+      site,
+      names.map((name) => ({ kind: 'put', sortKey: WANTED + name, value }) as const),
+    )
+  }
+
+  async #write(site: string, operations: readonly MapOperation[]): Promise<Result<void, Refusal>> {
+    for (let at = 0; at < operations.length; at += OPERATIONS_MAX) {
+      const some = operations.slice(at, at + OPERATIONS_MAX)
+      const requestId = this.#newRequestId()
+      const written = await this.#space.write(partitionOf(site), some, { requestId })
+      if (!written.ok) return err(storeRefusal(written.error))
+    }
+    return ok(undefined)
+  }
+
+  async #unknown(site: string): Promise<Result<never, Refusal>> {
+    const names = await this.names()
+    const known = names.ok && names.value.length > 0 ? `There are ${names.value.join(', ')}. ` : ''
+    const detail = `There is no site '${site}'. ${known}Record a build for it: aether mirror record ${site} -- mvn verify`
+    return err(refusal('not-found', detail))
+  }
+}
+
+/** The files that one recorded build has asked this node for. */
+class Recording {
+  readonly #write: (names: readonly string[]) => Promise<Result<void, Refusal>>
+  readonly #noted = new Map<string, Promise<Result<void, Refusal>>>()
+  #last: Promise<unknown> = Promise.resolve()
+  #next: { readonly names: string[]; readonly written: Promise<Result<void, Refusal>> } | undefined
+
+  constructor(write: (names: readonly string[]) => Promise<Result<void, Refusal>>) {
+    this.#write = write
+  }
+
+  note(name: string): Promise<Result<void, Refusal>> {
+    const known = this.#noted.get(name)
+    if (known !== undefined) return known
+    const batch = this.#next ?? this.#begin()
+    batch.names.push(name)
+    const written = batch.written.then((result) => {
+      if (!result.ok) this.#noted.delete(name)
+      return result
+    })
+    this.#noted.set(name, written)
+    return written
+  }
+
+  forget(name: string): void {
+    this.#noted.delete(name)
+  }
+
+  #begin() {
+    const names: string[] = []
+    const written = this.#last.then(() => {
+      this.#next = undefined
+      return this.#write(names)
+    })
+    this.#last = written
+    this.#next = { names, written }
+    return this.#next
+  }
+}
+
+const WANTED = 'want:'
+const SENT = 'sent:'
+
+function partitionOf(site: string): string {
+  return `site/${site}`
+}
+
+/** Visits all entries of a partition key in order. */
+export async function eachEntry(
+  space: MapSpace,
+  partitionKey: string,
+  visit: (sortKey: string, value: Uint8Array) => void,
+): Promise<Result<void, Refusal>> {
+  let after: string | undefined
+  do {
+    const page = await space.scan(partitionKey, '', after === undefined ? {} : { after })
+    if (!page.ok) return err(storeRefusal(page.error))
+    for (const { sortKey, value } of page.value.entries) visit(sortKey, value)
+    after = page.value.next
+  } while (after !== undefined)
+  return ok(undefined)
+}

@@ -1,0 +1,32 @@
+import type { Digest } from '../../base/ids.ts'
+import type { BlobStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { AnnouncedSums } from './announced-sums.ts'
+import { pieces, readRefusal } from '../store/content.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+
+type Known = {
+  readonly sizeBytes: number
+  readonly body: AsyncGenerator<Uint8Array, undefined>
+}
+
+/**
+ * The body of an upload by checksum alone, as clients of Artifactory begin (`X-Checksum-Deploy`): a large file that the server has under another name.
+ * Without one they send the whole file after the 404.
+ */
+export async function knownBody(
+  blobs: BlobStore,
+  { sha256 }: AnnouncedSums,
+): Promise<Result<Known, Refusal>> {
+  const digest = sha256 as Digest | undefined
+  const found = digest === undefined ? undefined : await blobs.stat(digest)
+  if (
+    digest === undefined ||
+    found === undefined ||
+    (!found.ok && found.error.kind === 'missing')
+  ) {
+    return err(refusal('not-found', 'The server does not have these bytes yet. Send the file.'))
+  }
+  if (!found.ok) return err(readRefusal(found.error))
+  return ok({ sizeBytes: found.value.sizeBytes, body: pieces(blobs, { kind: 'blob', digest }) })
+}

@@ -1,0 +1,322 @@
+import type { Digest } from '../../base/ids.ts'
+import type { Condition, MapOperation } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { isSameVersion } from '../../base/write-version.ts'
+import { CHECKSUM_ALGORITHMS, type ChecksumAlgorithm } from '../model/checksum.ts'
+import { bytesOf, checksumOf, type Source } from '../store/content.ts'
+import { artifactPath } from '../model/coordinates.ts'
+import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
+import { isAmbiguous } from '../model/file-kind.ts'
+import { type Content, digestOf, takeIn, tooLarge } from './intake.ts'
+import type { ArtifactPath, OtherPath } from '../model/layout.ts'
+import { isImmutable } from '../model/media-type.ts'
+import { newestTimeMs } from '../metadata/metadata.ts'
+import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
+import { checkPrecondition } from './precondition.ts'
+import {
+  bodyKey,
+  type Claims,
+  claimsKey,
+  encodeRecord,
+  type FileRecord,
+  isQuarantined,
+} from '../store/record.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { checkReplacement, existsRefusal } from './replacement.ts'
+import { nextSnapshotBuild, timestampedVersion } from '../model/snapshot.ts'
+import type { ArtifactStore, HeldClaims, Place, StoredFile } from '../store/store.ts'
+
+/** Writers of one key conflict only for as long as they overlap; more rounds than this mean that something is wrong. */
+const ATTEMPTS_MAX = 64
+
+/** The path under which a file is stored, and its time. */
+type Target = { readonly path: string; readonly timeMs: number }
+
+/** The state that a write was decided on. */
+type Decided = {
+  readonly existing: StoredFile | undefined
+  /** Conditions that its version is still not complete. */
+  readonly checks: readonly MapOperation[]
+  readonly held: HeldClaims
+  readonly timeMs: number
+}
+
+const NO_CLAIMS: HeldClaims = { claims: {}, condition: 'absent' }
+
+/** The upload of an artifact's file, or of a file outside the layout. */
+export class FileUpload implements Upload {
+  readonly #parts: DeployerParts
+  readonly #request: UploadOf<ArtifactPath | OtherPath>
+  /** The file at the path when the upload began. A conditional write finds out whether it is still there. */
+  readonly #before: StoredFile | undefined
+  /** Why that file cannot be replaced; then the upload has to have the same bytes. */
+  readonly #refusal: Refusal | undefined
+  /** A record may refer to the content from now on. */
+  #mayBeRecorded = false
+
+  private constructor(
+    parts: DeployerParts,
+    request: UploadOf<ArtifactPath | OtherPath>,
+    before: StoredFile | undefined,
+    refusal?: Refusal,
+  ) {
+    this.#parts = parts
+    this.#request = request
+    this.#before = before
+    this.#refusal = refusal
+  }
+
+  /** An existing release with another size is refused here; with the same size its bytes have to be compared. */
+  static async begin(
+    parts: DeployerParts,
+    request: UploadOf<ArtifactPath | OtherPath>,
+  ): Promise<Result<Upload, Refusal>> {
+    if (request.sizeBytes !== undefined && request.sizeBytes > parts.uploadBytesMax) {
+      return err(tooLarge(parts.uploadBytesMax))
+    }
+    const found = await fileAt(parts.store, request, request.path)
+    if (!found.ok) return found
+    const existing = found.value?.record
+    if (existing === undefined) return ok(new FileUpload(parts, request, undefined))
+    const allowed = await checkReplacement(parts, request, existing)
+    if (allowed.ok) return ok(new FileUpload(parts, request, found.value))
+    const { sizeBytes, sha256 } = request
+    const differs =
+      allowed.error.kind !== 'exists' ||
+      isQuarantined(existing) ||
+      (sizeBytes !== undefined && sizeBytes !== existing.sizeBytes) ||
+      (sha256 !== undefined && sha256 !== existing.sums.sha256)
+    return differs ? allowed : ok(new FileUpload(parts, request, found.value, allowed.error))
+  }
+
+  async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
+    if (this.#before !== undefined && this.#refusal !== undefined) {
+      const digest = await digestOf(body, this.#before.record.sizeBytes)
+      if (digest.ok) return this.#compare(digest.value, this.#refusal)
+      return digest.error.kind === 'too-large' ? err(this.#refusal) : digest
+    }
+    const { sizeBytes } = this.#request
+    const content = await takeIn(body, this.#parts.store.blobs, {
+      maxBytes: this.#parts.uploadBytesMax,
+      ...(sizeBytes === undefined ? {} : { sizeBytes }),
+    })
+    if (!content.ok) return content
+    return this.commit(content.value)
+  }
+
+  async #compare(digest: Digest, why: Refusal): Promise<Result<Stored, Refusal>> {
+    const found = await fileAt(this.#parts.store, this.#request, this.#request.path)
+    if (!found.ok) return found
+    if (found.value?.record.sums.sha256 !== digest) return err(why)
+    return ok({ outcome: 'unchanged', path: this.#request.path })
+  }
+
+  /** Stores the content, or releases it. `build` is as in `Deployer.beginTaken`. */
+  async commit(content: Content, build?: string): Promise<Result<Stored, Refusal>> {
+    const stored = await this.#store(content, build)
+    const { store, remover } = this.#parts
+    if (!this.#mayBeRecorded) await store.release(content)
+    const { layout, repository } = this.#request
+    const isBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
+    if (stored.ok && isBuild) {
+      const { home, baseVersion, coordinates } = layout
+      await remover.prune(repository, home, { ...coordinates, baseVersion })
+    }
+    return stored
+  }
+
+  /** Writes the record under the condition that nothing it was decided on has changed, again until that holds. */
+  async #store(content: Content, build: string | undefined): Promise<Result<Stored, Refusal>> {
+    const packaging = await this.#packagingOf(content)
+    const claimed = placeOf(this.#request, this.#request.path)
+    let wanted = build
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const target = await this.#target(wanted)
+      if (!target.ok) return target
+      const { path, timeMs } = target.value
+      const place = placeOf(this.#request, path)
+      const isNew = attempt === 0 && this.#before === undefined
+      const found = isNew ? ok(undefined) : await fileAt(this.#parts.store, this.#request, path)
+      if (!found.ok) return found
+      const existing = found.value
+      const isAssigned = path !== this.#request.path
+      // Another upload of the literal name has got the same build meanwhile; this one needs the next.
+      if (isAssigned && existing !== undefined) {
+        wanted = undefined
+        continue
+      }
+      const allowed = await this.#replace(existing, content.sums.sha256)
+      if (!allowed.ok) return allowed
+      if (allowed.value === 'unchanged') return ok({ outcome: 'unchanged', path })
+      // Most files come before their checksums. A write that finds some changes nothing, and they are read then.
+      const claims = attempt === 0 ? ok(NO_CLAIMS) : await this.#parts.store.claims(claimed)
+      if (!claims.ok) return claims
+      const decided = { existing, checks: allowed.value, held: claims.value, timeMs }
+      const written = await this.#write(place, content, packaging, decided)
+      if (!written.ok) return written
+      if (written.value === 'written') {
+        return ok({ outcome: existing === undefined ? 'created' : 'replaced', path })
+      }
+    }
+    return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+  }
+
+  /** The conditions for replacing the existing file; `unchanged` if it is a release with the same bytes. */
+  async #replace(
+    existing: StoredFile | undefined,
+    digest: Digest,
+  ): Promise<Result<readonly MapOperation[] | 'unchanged', Refusal>> {
+    if (existing === undefined) return ok([])
+    const { record, version } = existing
+    if (isImmutable(this.#request.layout) && !isQuarantined(record)) {
+      if (record.sums.sha256 === digest) return ok('unchanged')
+      // A file that was not there when this upload began was uploaded at the same time. The first one wins.
+      const isFound = this.#before !== undefined && isSameVersion(version, this.#before.version)
+      if (!isFound) return err(existsRefusal(this.#request, 'they came at the same time'))
+    }
+    return checkReplacement(this.#parts, this.#request, record)
+  }
+
+  async #write(
+    place: Place,
+    content: Content,
+    packaging: string | undefined,
+    { existing, checks, held, timeMs }: Decided,
+  ): Promise<Result<'written' | 'changed', Refusal>> {
+    const { store, tree } = this.#parts
+    const { repository, path, publisher, kind, layout } = this.#request
+    const isCalled = kind !== undefined && isAmbiguous(kind) && isOfSnapshot(layout)
+    const checked = await this.#check(content, held.claims)
+    if (!checked.ok) return checked
+    const record: FileRecord = {
+      sizeBytes: content.sizeBytes,
+      timeMs: Math.max(timeMs, existing?.record.timeMs ?? 0),
+      inline: content.source.kind === 'inline',
+      sums: content.sums,
+      ...checked.value,
+      publisher,
+      ...(packaging === undefined ? {} : { packaging }),
+      ...(place.path === path ? {} : { assigned: true }),
+      ...(isCalled ? { kind } : {}),
+      ...(content.reference === undefined ? {} : { reference: content.reference }),
+    }
+    if (existing === undefined) {
+      const added = await tree.add(repository.name, layout.home)
+      if (!added.ok) return added
+    }
+    const written = await store.write(store.artifacts, place.partitionKey, [
+      ...recordOperations(place, record, content.source, existing),
+      claimsOperation(path, held),
+      ...checks,
+    ])
+    if (written.ok) {
+      this.#mayBeRecorded = true
+      if (existing !== undefined) await store.release(existing.record)
+      return ok('written')
+    }
+    if (written.error.kind === 'conflict') return ok('changed')
+    this.#mayBeRecorded = written.error.kind === 'outcome-unknown'
+    return err(storeRefusal(written.error))
+  }
+
+  /** Compares the content with the checksums that arrived before it. */
+  async #check(
+    content: Content,
+    claims: Claims,
+  ): Promise<Result<Pick<FileRecord, 'verified' | 'mismatched'>, Refusal>> {
+    const verified: ChecksumAlgorithm[] = []
+    const mismatched: ChecksumAlgorithm[] = []
+    for (const algorithm of CHECKSUM_ALGORITHMS) {
+      const claimed = claims[algorithm]
+      if (claimed === undefined) continue
+      const { blobs } = this.#parts.store
+      const actual = await checksumOf(blobs, content.source, content.sums, algorithm)
+      if (!actual.ok) return actual
+      if (actual.value === claimed) verified.push(algorithm)
+      else mismatched.push(algorithm)
+    }
+    return ok({ verified, mismatched })
+  }
+
+  /**
+   * The request's path and time. For a literal SNAPSHOT name, the path in `build`, or in a new build that is later than all
+   * others by any clock.
+   */
+  async #target(build: string | undefined): Promise<Result<Target, Refusal>> {
+    const { layout, repository, path } = this.#request
+    const { facts, store } = this.#parts
+    const nowMs = store.nowMs()
+    if (layout.kind !== 'artifact' || layout.snapshot?.kind !== 'literal') {
+      return ok({ path, timeMs: nowMs })
+    }
+    const known = await facts.of(repository.name, layout.home)
+    if (!known.ok) return known
+    const { baseVersion, coordinates } = layout
+    const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
+    const version = build ?? timestampedVersion(baseVersion, nextSnapshotBuild(files, nowMs))
+    return ok({
+      path: artifactPath({ ...coordinates, version }),
+      timeMs: Math.max(nowMs, newestTimeMs(files)),
+    })
+  }
+
+  /** What a POM says of its packaging; undefined for other files and for a POM that cannot be read. */
+  async #packagingOf(content: Content): Promise<string | undefined> {
+    const { layout } = this.#request
+    const isPom =
+      layout.kind === 'artifact' &&
+      layout.coordinates.extension === 'pom' &&
+      layout.coordinates.classifier === undefined
+    if (!isPom || content.sizeBytes > POM_BYTES_MAX) return undefined
+    const bytes = await bytesOf(this.#parts.store.blobs, content.source)
+    const pom = bytes.ok ? parsePom(bytes.value) : bytes
+    return pom.ok ? pom.value.packaging : undefined
+  }
+}
+
+/** Writes the record with its body, if the existing one is still there. */
+export function recordOperations(
+  place: Place,
+  record: FileRecord,
+  source: Source,
+  existing: StoredFile | undefined,
+): MapOperation[] {
+  const { path } = place
+  const condition: Condition = existing?.version ?? 'absent'
+  const operations: MapOperation[] = [
+    { kind: 'put', sortKey: path, value: encodeRecord(record), condition },
+  ]
+  if (source.kind === 'inline') {
+    operations.push({ kind: 'put', sortKey: bodyKey(path), value: source.bytes })
+  } else if (existing?.record.inline) {
+    operations.push({ kind: 'delete', sortKey: bodyKey(path) })
+  }
+  return operations
+}
+
+/** Removes the checksums that were read, and fails if another one has arrived since. */
+function claimsOperation(path: string, { condition }: HeldClaims): MapOperation {
+  const sortKey = claimsKey(path)
+  if (condition === 'absent') return { kind: 'check', sortKey, condition }
+  return { kind: 'delete', sortKey, condition }
+}
+
+/** The current file; refuses when the request's condition does not hold for it. */
+async function fileAt(
+  store: ArtifactStore,
+  request: UploadOf<ArtifactPath | OtherPath>,
+  path: string,
+): Promise<Result<StoredFile | undefined, Refusal>> {
+  const found = await store.file(placeOf(request, path))
+  if (!found.ok || request.precondition === undefined) return found
+  const allowed = checkPrecondition(request.precondition, found.value?.record)
+  return allowed.ok ? found : allowed
+}
+
+function placeOf(request: UploadOf<ArtifactPath | OtherPath>, path: string): Place {
+  return { partitionKey: `${request.repository.name}/${request.layout.home}`, path }
+}
+
+function isOfSnapshot(layout: ArtifactPath | OtherPath): boolean {
+  return layout.kind === 'artifact' && layout.snapshot !== undefined
+}

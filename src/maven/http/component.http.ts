@@ -1,0 +1,148 @@
+import type { IncomingMessage } from 'node:http'
+import { PassThrough, pipeline, type Readable } from 'node:stream'
+import busboy from 'busboy'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { Exchange } from '../../slice/index.ts'
+import { announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
+import { bodyOf } from './body.http.ts'
+import { type ReadParts, readOfNexus } from './component-read.http.ts'
+import { type ComponentParts, ComponentUpload } from '../deploy/component-upload.ts'
+import { interrupted } from '../deploy/intake.ts'
+import { notConditional, preconditionOf } from '../deploy/precondition.ts'
+import { refuse } from './problem.http.ts'
+import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+
+/** Enough for twenty files with their fields. Files of up to 64 KiB are in memory until the form has ended. */
+const PARTS_MAX = 64
+/** Together they hold some hundred megabytes at most, and mostly next to nothing. */
+const FORMS_MAX = 64
+/**
+ * Parts are parsed while an earlier file is still being stored, and wait in memory. One more than allowed is enough to refuse the
+ * form; the rest is discarded.
+ */
+const LIMITS = {
+  fields: PARTS_MAX + 1,
+  files: PARTS_MAX + 1,
+  /** No path is longer. */
+  fieldSize: 1_024,
+}
+
+const COMPONENTS = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/components(?:\?(.*))?$/i
+
+/** What scripts use of the interface of Sonatype Nexus: `POST /service/rest/v1/components?repository=<name>`, and some that read. */
+export class ComponentHttp {
+  readonly #parts: ComponentParts & ReadParts
+  #forms = 0
+
+  constructor(parts: ComponentParts & ReadParts) {
+    this.#parts = parts
+  }
+
+  readonly handle = async (exchange: Exchange): Promise<void> => {
+    const read = readOfNexus(this.#parts, exchange)
+    if (read !== undefined) {
+      const refused = await read
+      if (refused !== undefined) refuse(exchange, refused)
+      return
+    }
+    const stored = await this.#take(exchange)
+    if (stored.ok) exchange.response.writeHead(204).end()
+    else refuse(exchange, stored.error)
+  }
+
+  async #take(exchange: Exchange): Promise<Result<void, Refusal>> {
+    const { request, principal } = exchange
+    const target = COMPONENTS.exec(request.url ?? '')
+    if (request.method !== 'POST' || target === null) {
+      return err(principal.may('read') ? refusal('not-found', ONLY_THIS) : forbidden())
+    }
+    const [name = '', ...others] = new URLSearchParams(target[1]).getAll('repository')
+    const repository = this.#parts.repositories.findAllowed(name, principal, 'deploy')
+    if (!repository.ok) return repository
+    if (others.length > 0) return err(refusal('invalid', ONE_REPOSITORY))
+    if (preconditionOf(request.headers) !== undefined) return err(notConditional())
+    const sums = announcedSums(request.headers)
+    if (!sums.ok) return sums
+    const form = formOf(request)
+    if (form === undefined) return err(refusal('invalid', NO_FORM))
+    if (this.#forms >= FORMS_MAX) {
+      return err(refusal('unavailable', `${FORMS_MAX} forms are under way already. Try again.`))
+    }
+    this.#forms += 1
+    const publisher = principal.name
+    const upload = new ComponentUpload(this.#parts, { repository: repository.value, publisher })
+    try {
+      exchange.acceptBody()
+      const body = new CheckedBody(bodyOf(request), sums.value)
+      const read = await readForm(body, form, upload)
+      if (!read.ok) return body.refusal === undefined ? read : err(body.refusal)
+      return await upload.store()
+    } finally {
+      await upload.end()
+      this.#forms -= 1
+    }
+  }
+}
+
+const ONLY_THIS =
+  'Of the Nexus interface, only this is supported: POST /service/rest/v1/components?repository=<name>, and GET .../search/assets/download, .../repositories and .../status.'
+
+const ONE_REPOSITORY = 'The address names several repositories. Name one.'
+
+const NO_FORM = 'Send a form (multipart/form-data), as curl does with -F.'
+
+/** A part of the form: a field with its value, or a file. */
+type Part = { readonly name: string | undefined; readonly content: string | Readable }
+
+/** Passes the parts to `upload` as they arrive. After a refusal the rest of the body is discarded. */
+async function readForm(
+  body: AsyncIterable<Uint8Array>,
+  form: busboy.Busboy,
+  upload: ComponentUpload,
+): Promise<Result<void, Refusal>> {
+  let count = 0
+  try {
+    for await (const { name = '', content } of partsOf(body, form)) {
+      count += 1
+      if (count > PARTS_MAX) {
+        return err(refusal('too-large', `A form has at most ${PARTS_MAX} fields and files.`))
+      }
+      const taken =
+        typeof content === 'string' ? upload.field(name, content) : await upload.file(name, content)
+      if (!taken.ok) return taken
+    }
+    return ok(undefined)
+  } catch (cause) {
+    return err(interrupted(cause))
+  } finally {
+    form.destroy()
+  }
+}
+
+function formOf({ headers }: IncomingMessage): busboy.Busboy | undefined {
+  try {
+    return busboy({ headers, limits: LIMITS })
+  } catch {
+    return undefined
+  }
+}
+
+/** An unread file holds back everything after it, so only some pieces wait in memory. */
+function partsOf(body: AsyncIterable<Uint8Array>, form: busboy.Busboy): AsyncIterable<Part> {
+  const parts = new PassThrough({ objectMode: true })
+  form.on('field', (name, content) => parts.write({ name, content }))
+  form.on('file', (name, content) => {
+    // Readers get the error; without a reader it must not end the process.
+    content.on('error', () => {})
+    parts.write({ name, content })
+  })
+  form.on('finish', () => parts.end())
+  form.on('error', (cause) => parts.destroy(cause as Error))
+  pipeline(copiesOf(body), form, () => {})
+  return parts
+}
+
+/** Copies, since the form keeps pieces for longer than they are valid. */
+async function* copiesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  for await (const piece of body) yield Buffer.from(piece)
+}

@@ -1,0 +1,370 @@
+import { createHash } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import type { Digest } from '../../base/ids.ts'
+import { ok, type Result } from '../../base/result.ts'
+import { SingleFlight } from '../../base/single-flight.ts'
+import type { Exchange } from '../../slice/index.ts'
+import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
+import { isConditional, pinWhileSent, sendArriving, sendBytes, sendFile } from './response.http.ts'
+import { bodyOf } from './body.http.ts'
+import { knownBody } from '../deploy/checksum-deploy.ts'
+import type { Deployer, Stored, UploadRequest } from '../deploy/deployer.ts'
+import { arrivingHead, fileHead, generatedHead, type Head } from './head.http.ts'
+import { type LayoutPath, parseLayout } from '../model/layout.ts'
+import { type Child, isDirectory, listDirectory, renderListing } from '../read/listing.ts'
+import { encodePath, parseRequestUrl, type RequestPath } from '../model/path.ts'
+import { preconditionOf } from '../deploy/precondition.ts'
+import { refuse } from './problem.http.ts'
+import { adopt, isAdoption } from '../proxy/adoption.http.ts'
+import type { Adoption } from '../proxy/index.ts'
+import { hasPassed, seenVia, viaOf } from '../proxy/index.ts'
+import type { FoundFile, Generated, Reader } from '../read/reader.ts'
+import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import type { HostedRepository, Repositories, Repository } from '../repositories/repository.ts'
+import type { ArtifactStore, StoredFile } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+
+export type MavenHttpParts = {
+  readonly repositories: Repositories
+  readonly reader: Reader
+  readonly deployer: Deployer
+  readonly adoption: Adoption
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  /** Names this server to others; see `via.ts`. */
+  readonly serverId: string
+  /** Told of each stored file that a client gets. */
+  readonly served: (found: FoundFile) => void
+}
+
+/** Each holds at most some hundred kilobytes, so this bounds the memory of all uploads together. */
+const UPLOADS_MAX = 512
+
+/**
+ * Maven 4 asks for the groups that a repository has, and never asks it for others; a stale answer hides artifacts. This one
+ * says that there is no such list (maven-resolver's PrefixesSource).
+ */
+const PREFIXES_PATH = '.meta/prefixes.txt'
+const NO_PREFIXES = Buffer.from('## repository-prefixes/2.0\n@ unsupported\n')
+
+const METHODS = 'GET, HEAD, PUT, DELETE'
+
+/** `/repository/<name>/<path>`: the protocol that Maven, Gradle and the others speak. */
+export class MavenHttp {
+  readonly #parts: MavenHttpParts
+  #uploads = 0
+  readonly #heads = new WeakMap<StoredFile, { path: string; isFinal: boolean; head: Head }>()
+  readonly #metadataHeads = new WeakMap<Generated, Head>()
+  readonly #listings = new SingleFlight<Result<Page | undefined, Refusal>>()
+
+  constructor(parts: MavenHttpParts) {
+    this.#parts = parts
+  }
+
+  readonly handle = (exchange: Exchange): Promise<void> | undefined =>
+    this.#sendAtHand(exchange) ? undefined : this.#answer(exchange)
+
+  /** Answers synchronously if possible, which spares most requests a dozen promises. */
+  #sendAtHand(exchange: Exchange): boolean {
+    const { request, principal } = exchange
+    if (!isReading(request) || !principal.may('read')) return false
+    const target = parseRequestUrl(request.url ?? '')
+    if (!target.ok || target.value.isDirectory) return false
+    const { repository, path } = target.value
+    const known = this.#parts.repositories.find(repository)
+    const layout = parseLayout(path)
+    const atHand = known.ok ? this.#parts.reader.atHand(known.value, layout) : undefined
+    if (atHand === undefined) return false
+    const { found, bytes } = atHand
+    const { inline, sums } = found.stored.record
+    this.#parts.served(found)
+    if (!inline) pinWhileSent(exchange.response, this.#parts.store.blobs, sums.sha256)
+    sendBytes(exchange, this.#headOf(found, path), bytes)
+    return true
+  }
+
+  async #answer(exchange: Exchange): Promise<void> {
+    const refused = await this.#dispatch(exchange)
+    if (refused !== undefined) refuse(exchange, refused)
+  }
+
+  /** Answers, or returns why not. */
+  async #dispatch(exchange: Exchange): Promise<Refusal | undefined> {
+    const { request } = exchange
+    if (isReading(request) && ROOT.test(request.url ?? '')) return this.#listRepositories(exchange)
+    const parsed = parseRequestUrl(request.url ?? '')
+    if (!parsed.ok) return refusal('invalid', parsed.error.detail)
+    switch (request.method) {
+      case 'GET':
+      case 'HEAD':
+        return this.#read(exchange, parsed.value)
+      case 'PUT':
+      case 'DELETE':
+        if (parsed.value.hasQuery) return refusal('invalid', NO_QUERY)
+        if (request.method === 'PUT') return this.#write(exchange, parsed.value)
+        return this.#remove(exchange, parsed.value)
+      default:
+        exchange.refuse(
+          {
+            status: 405,
+            title: 'Method not allowed',
+            detail: `A repository accepts ${METHODS}.`,
+          },
+          { Allow: METHODS },
+        )
+        return undefined
+    }
+  }
+
+  async #read(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
+    if (!exchange.principal.may('read')) return forbidden()
+    const found = this.#parts.repositories.find(target.repository)
+    if (!found.ok) return found.error
+    const via = viaOf(exchange.request.headers)
+    if (via !== undefined && hasPassed(via, this.#parts.serverId)) {
+      return refusal('looped', 'This server has asked for the file itself.')
+    }
+    const repository = via === undefined ? found.value : seenVia(found.value, via)
+    if (target.isDirectory) return this.#readDirectory(exchange, target, repository)
+    if (target.path === '') return redirectToListing(exchange, repository.name)
+    const layout = parseLayout(target.path)
+    const prefixes = prefixesAt(layout)
+    if (prefixes !== undefined) {
+      sendBytes(exchange, generatedHead('text/plain', prefixes), prefixes)
+      return undefined
+    }
+    const { reader } = this.#parts
+    if (layout.kind === 'checksum') {
+      const sum = await reader.checksum(repository, layout)
+      if (!sum.ok) return sum.error
+      const bytes = Buffer.from(sum.value)
+      sendBytes(exchange, generatedHead('text/plain', bytes), bytes)
+      return undefined
+    }
+    if (layout.kind === 'metadata') {
+      const made = await reader.metadata(repository, layout)
+      if (!made.ok) return made.error
+      sendBytes(exchange, this.#metadataHeadOf(made.value), made.value.bytes)
+      return undefined
+    }
+    const file = isConditional(exchange.request)
+      ? await reader.file(repository, layout)
+      : await reader.open(repository, layout)
+    if (!file.ok) {
+      if (layout.kind !== 'other' || file.error.kind !== 'not-found') return file.error
+      const found = await isDirectory(this.#parts, repository, target.path)
+      if (!found.ok || !found.value) return file.error
+      return redirectToListing(exchange, target.segments.at(-1) ?? '')
+    }
+    if (!('body' in file.value)) return this.#sendFound(exchange, file.value, target.path)
+    await sendArriving(exchange, arrivingHead(layout, file.value), file.value.body)
+    return undefined
+  }
+
+  async #sendFound(
+    exchange: Exchange,
+    found: FoundFile,
+    path: string,
+  ): Promise<Refusal | undefined> {
+    const head = this.#headOf(found, path)
+    const { record } = found.stored
+    this.#parts.served(found)
+    if (!record.inline) {
+      return sendFile(exchange, head, this.#parts.store.blobs, record.sums.sha256)
+    }
+    const source = await this.#parts.reader.source(found)
+    if (!source.ok) return source.error
+    if (source.value.kind === 'inline') sendBytes(exchange, head, source.value.bytes)
+    return undefined
+  }
+
+  /** The directory's `index.html`, or else its listing. */
+  async #readDirectory(
+    exchange: Exchange,
+    target: RequestPath,
+    repository: Repository,
+  ): Promise<Refusal | undefined> {
+    const layout = parseLayout([...target.segments, 'index.html'].join('/'))
+    if (layout.kind === 'other') {
+      const page = await this.#parts.reader.file(repository, layout)
+      if (page.ok) return this.#sendFound(exchange, page.value, layout.path)
+      if (page.error.kind !== 'not-found') return page.error
+    }
+    return this.#list(exchange, target, repository)
+  }
+
+  /** For people who look around. */
+  #listRepositories(exchange: Exchange): Refusal | undefined {
+    if (!exchange.principal.may('read')) return forbidden()
+    const names = this.#parts.repositories.names().sort()
+    const children = names.map((name) => ({ name, isDirectory: true }))
+    const { head, bytes } = pageOf([], children)
+    sendBytes(exchange, head, bytes)
+    return undefined
+  }
+
+  async #list(
+    exchange: Exchange,
+    target: RequestPath,
+    repository: Repository,
+  ): Promise<Refusal | undefined> {
+    const { path } = target
+    const listed = await this.#listings.of(`${repository.name}/${path}`, async () => {
+      const children = await listDirectory(this.#parts, repository, path)
+      if (!children.ok) return children
+      if (children.value === undefined && path !== '') return ok(undefined)
+      const names = path.split('/').filter(Boolean)
+      return ok(pageOf([repository.name, ...names], children.value ?? []))
+    })
+    if (!listed.ok) return listed.error
+    if (listed.value === undefined) {
+      return refusal('not-found', `'${repository.name}' has no directory ${path}/.`)
+    }
+    sendBytes(exchange, listed.value.head, listed.value.bytes)
+    return undefined
+  }
+
+  async #write(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
+    const { request, principal } = exchange
+    const { repositories, adoption } = this.#parts
+    if (isAdoption(exchange)) return adopt(adoption, exchange, target)
+    const hosted = repositories.findAllowed(target.repository, principal, 'deploy')
+    if (!hosted.ok) return hosted.error
+    if (target.isDirectory || target.path === '') {
+      return refusal('invalid', 'This is a directory. Add the name of the file.')
+    }
+    if (prefixesAt(parseLayout(target.path)) !== undefined) {
+      return refusal('read-only', 'The server makes this file itself.')
+    }
+    const announced = announcementOf(request)
+    if ('kind' in announced) return announced
+    if (this.#uploads >= UPLOADS_MAX) {
+      return refusal('unavailable', `${UPLOADS_MAX} uploads are under way already. Try again.`)
+    }
+    this.#uploads += 1
+    try {
+      return await this.#upload(exchange, hosted.value, target.path, announced)
+    } finally {
+      this.#uploads -= 1
+    }
+  }
+
+  async #upload(
+    exchange: Exchange,
+    repository: HostedRepository,
+    path: string,
+    { sums, ...announced }: Announcement,
+  ): Promise<Refusal | undefined> {
+    const { request, principal } = exchange
+    const isByChecksum = request.headers['x-checksum-deploy'] === 'true'
+    const known = isByChecksum ? await knownBody(this.#parts.store.blobs, sums) : undefined
+    if (known?.ok === false) return known.error
+    const upload = await this.#parts.deployer.begin({
+      repository,
+      path,
+      publisher: principal.name,
+      ...announced,
+      ...(known && { sizeBytes: known.value.sizeBytes }),
+    })
+    if (!upload.ok) return upload.error
+    exchange.acceptBody()
+    const body = new CheckedBody(known?.value.body ?? bodyOf(request), sums)
+    const stored = await upload.value.receive(body)
+    if (!stored.ok) return body.refusal ?? stored.error
+    answerStored(exchange, stored.value)
+    return undefined
+  }
+
+  async #remove(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
+    const { response, principal } = exchange
+    const { repositories } = this.#parts
+    const hosted = repositories.findAllowed(target.repository, principal, 'delete')
+    if (!hosted.ok) return hosted.error
+    if (target.isResolved) return refusal('invalid', NOT_EXACT)
+    if (target.path === '') return refusal('policy', 'A repository cannot be deleted as a whole.')
+    const precondition = preconditionOf(exchange.request.headers)
+    const removed = await this.#parts.deployer.remove(hosted.value, target.path, precondition)
+    if (!removed.ok) return removed.error
+    response.writeHead(204).end()
+    return undefined
+  }
+
+  #metadataHeadOf(made: Generated): Head {
+    let head = this.#metadataHeads.get(made)
+    if (head === undefined) {
+      head = generatedHead('application/xml', made.bytes, made.modifiedMs)
+      this.#metadataHeads.set(made, head)
+    }
+    return head
+  }
+
+  /** A file has one head, unless it is also read under its SNAPSHOT name; the last one used is cached. */
+  #headOf({ place, stored, isFinal }: FoundFile, path: string): Head {
+    const known = this.#heads.get(stored)
+    if (known?.path === path && known.isFinal === isFinal) return known.head
+    const head = fileHead(parseLayout(path), stored.record, isFinal && place.path === path)
+    this.#heads.set(stored, { path, isFinal, head })
+    return head
+  }
+}
+
+type Page = { readonly head: Head; readonly bytes: Uint8Array }
+
+function pageOf(path: readonly string[], children: readonly Child[]): Page {
+  const bytes = Buffer.from(renderListing(path, children))
+  return { head: generatedHead('text/html; charset=utf-8', bytes), bytes }
+}
+
+/** The links of a listing are relative to its slash. */
+function redirectToListing({ response }: Exchange, name: string): undefined {
+  response.writeHead(301, { Location: `${encodePath(name)}/`, 'Content-Length': 0 }).end()
+  return undefined
+}
+
+/** The server's own `.meta/prefixes.txt` and its checksums, the same in every repository. */
+function prefixesAt(layout: LayoutPath): Buffer | undefined {
+  if (layout.path === PREFIXES_PATH) return NO_PREFIXES
+  if (layout.kind !== 'checksum' || layout.target.path !== PREFIXES_PATH) return undefined
+  return Buffer.from(createHash(layout.algorithm).update(NO_PREFIXES).digest('hex'))
+}
+
+/** Where all repositories are mounted. */
+const ROOT = /^\/repository\/+(?:\?|$)/
+
+/** A request is carried out or refused; nothing in it is ignored. */
+const NO_QUERY = 'A repository path takes no query here: leave out "?" and what follows it.'
+
+/** With an empty variable in its URL a script would delete all versions instead of one. */
+const NOT_EXACT =
+  'To delete something, write its path without ".", ".." and "//". Is a variable in it empty?'
+
+function isReading({ method }: IncomingMessage): boolean {
+  return method === 'GET' || method === 'HEAD'
+}
+
+type Announcement = Pick<UploadRequest, 'sizeBytes' | 'sha256' | 'precondition'> & {
+  readonly sums: AnnouncedSums
+}
+
+/** What the headers say about the body, and about the file that it replaces. */
+function announcementOf(request: IncomingMessage): Announcement | Refusal {
+  const { headers } = request
+  if (headers['content-encoding'] !== undefined || headers['content-range'] !== undefined) {
+    return refusal(
+      'invalid',
+      'Send the whole file as it is: no Content-Encoding, no Content-Range.',
+    )
+  }
+  const length = headers['content-length']
+  const sizeBytes = length === undefined ? undefined : Number(length)
+  const precondition = preconditionOf(headers)
+  const sums = announcedSums(headers)
+  if (!sums.ok) return sums.error
+  const { sha256 } = sums.value
+  const digest = sha256 === undefined ? {} : { sha256: sha256 as Digest }
+  return { sizeBytes, precondition, sums: sums.value, ...digest }
+}
+
+function answerStored({ response }: Exchange, { outcome }: Stored): void {
+  response.writeHead(outcome === 'created' ? 201 : 200, { 'Content-Length': 0 }).end()
+}

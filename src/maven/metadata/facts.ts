@@ -1,0 +1,166 @@
+import type { MapOperation, Version, Written } from '../../base/port.ts'
+import { ok, type Result } from '../../base/result.ts'
+import { isSameVersion } from '../../base/write-version.ts'
+import { parseLayout } from '../model/layout.ts'
+import type { FileFact, VersionMark } from './metadata.ts'
+import {
+  completeVersion,
+  decodeMark,
+  decodeRecord,
+  type FileRecord,
+  isQuarantined,
+} from '../store/record.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactStore, Entry } from '../store/store.ts'
+
+/** Everything needed to derive an artifact's metadata. Never modified, so the object identifies the state. */
+export type ArtifactFacts = {
+  readonly files: readonly FileFact[]
+  readonly marks: readonly VersionMark[]
+}
+
+/** The most files and artifacts in the cache, of some 500 bytes each. */
+const REMEMBERED_MAX = 50_000
+
+/**
+ * Reads the facts of artifacts and caches them while it knows of every write to them. An unchanged version proves that there was
+ * no write; a write of this node that reports the cached version as the previous one was the only one.
+ */
+export class FactSource {
+  readonly #store: ArtifactStore
+  readonly #remembered = new Map<string, Remembered>()
+  #rememberedSize = 0
+
+  constructor(store: ArtifactStore) {
+    this.#store = store
+    store.onWritten = (partitionKey, operations, written) =>
+      this.#follow(partitionKey, operations, written)
+  }
+
+  /** `home` is the artifact's directory. The same object is returned while nothing has changed. */
+  async of(repository: string, home: string): Promise<Result<ArtifactFacts, Refusal>> {
+    const partitionKey = `${repository}/${home}`
+    const known = this.#remembered.get(partitionKey)
+    if (known !== undefined) {
+      const version = await this.#store.artifacts.version(partitionKey)
+      if (!version.ok) return { ok: false, error: storeRefusal(version.error) }
+      if (isSameVersion(version.value, known.version)) return ok(factsOf(known))
+    }
+    const scanned = await this.#store.scan(partitionKey, `${home}/`, (entry) => {
+      // Unchanged facts are reused, since few files of a large artifact change at a time.
+      const file = known?.files.get(entry.sortKey)
+      const isSame = file !== undefined && isSameVersion(file.version, entry.version)
+      return isSame ? { sortKey: entry.sortKey, file } : interpret(home, entry)
+    })
+    if (!scanned.ok) return scanned
+    const { entries, version } = scanned.value
+    const read: Remembered = { home, version, files: new Map(), marks: new Map(), facts: undefined }
+    for (const entry of entries) take(read, entry)
+    this.#forget(partitionKey)
+    this.#remember(partitionKey, read)
+    return ok(factsOf(read))
+  }
+
+  #follow(
+    partitionKey: string,
+    operations: readonly MapOperation[],
+    { version, previous }: Written,
+  ): void {
+    const known = this.#remembered.get(partitionKey)
+    if (known === undefined) return
+    this.#forget(partitionKey)
+    if (!isSameVersion(known.version, previous)) return
+    for (const operation of operations) {
+      if (operation.kind === 'check' || !operation.sortKey.startsWith(`${known.home}/`)) continue
+      if (operation.kind === 'put') take(known, interpret(known.home, { ...operation, version }))
+      else drop(known, operation.sortKey)
+    }
+    this.#remember(partitionKey, { ...known, version, facts: undefined })
+  }
+
+  #remember(partitionKey: string, read: Remembered): void {
+    this.#remembered.set(partitionKey, read)
+    this.#rememberedSize += sizeOf(read)
+    for (const oldest of this.#remembered.keys()) {
+      if (this.#rememberedSize <= REMEMBERED_MAX || oldest === partitionKey) break
+      this.#forget(oldest)
+    }
+  }
+
+  #forget(partitionKey: string): void {
+    const known = this.#remembered.get(partitionKey)
+    if (known === undefined) return
+    this.#remembered.delete(partitionKey)
+    this.#rememberedSize -= sizeOf(known)
+  }
+}
+
+/** An artifact's entries by sort key and by version, and its facts once they were needed. */
+type Remembered = {
+  readonly home: string
+  readonly version: Version
+  readonly files: Map<string, KnownFact>
+  readonly marks: Map<string, VersionMark>
+  facts: ArtifactFacts | undefined
+}
+
+/** A fact and the version of the record that it was read from. */
+type KnownFact = { readonly version: Version; readonly fact: FileFact }
+
+function factsOf(known: Remembered): ArtifactFacts {
+  known.facts ??= {
+    files: Array.from(known.files.values(), ({ fact }) => fact),
+    marks: [...known.marks.values()],
+  }
+  return known.facts
+}
+
+/** What an entry means: a file, a version that is complete, or nothing. */
+type Interpreted = {
+  readonly sortKey: string
+  readonly file?: KnownFact | undefined
+  readonly mark?: VersionMark
+}
+
+function interpret(home: string, { sortKey, value, version }: Entry): Interpreted {
+  const completed = completeVersion(home, sortKey)
+  if (completed !== undefined) {
+    return { sortKey, mark: decodeMark(completed, value) }
+  }
+  const fact = factOf(sortKey, decodeRecord(value))
+  return { sortKey, file: fact && { version, fact } }
+}
+
+function take(into: Remembered, { sortKey, file, mark }: Interpreted): void {
+  if (file !== undefined) into.files.set(sortKey, file)
+  if (mark !== undefined) into.marks.set(mark.version, mark)
+}
+
+function drop(from: Remembered, sortKey: string): void {
+  const completed = completeVersion(from.home, sortKey)
+  if (completed === undefined) from.files.delete(sortKey)
+  else from.marks.delete(completed)
+}
+
+function factOf(path: string, record: FileRecord): FileFact | undefined {
+  const layout = parseLayout(path)
+  if (layout.kind !== 'artifact') return undefined
+  return {
+    path,
+    baseVersion: layout.baseVersion,
+    fileVersion: layout.fileVersion,
+    classifier: layout.coordinates.classifier,
+    extension: layout.coordinates.extension,
+    snapshot: layout.snapshot,
+    timeMs: record.timeMs,
+    packaging: record.packaging,
+    quarantined: isQuarantined(record),
+    assigned: record.assigned,
+    kind: record.kind,
+  }
+}
+
+/** An artifact without files counts too, so that requests for unknown ones cannot fill the cache. */
+function sizeOf({ files }: Remembered): number {
+  return 1 + files.size
+}

@@ -1,0 +1,71 @@
+import type { Conflict, NoSpace, OutcomeUnknown, Unavailable } from '../../base/port.ts'
+
+/** Why the repository refuses a request. `detail` is a sentence for the user. */
+export type Refusal = {
+  readonly kind: RefusalKind
+  readonly detail: string
+  /** When it may be worth another try. */
+  readonly retryAfterS?: number
+}
+
+export type RefusalKind =
+  /** The request is malformed, whatever the state of the repository. */
+  | 'invalid'
+  /** A group repository, or a file that the server makes itself. */
+  | 'read-only'
+  /** The principal is not allowed to do this. */
+  | 'forbidden'
+  /** The repository's policy does not allow it. */
+  | 'policy'
+  | 'not-found'
+  /** It may exist elsewhere, and is not to be had here. No client remembers that for longer than its build. */
+  | 'withheld'
+  /** The request came back from a remote that was asked for this file. */
+  | 'looped'
+  /** A file that never changes exists with other bytes. */
+  | 'exists'
+  /** A file and its checksum do not match. */
+  | 'mismatch'
+  /** The condition that the request has does not hold. */
+  | 'precondition'
+  | 'too-large'
+  | 'no-space'
+  /** Too few replicas or too many requests: try again later. */
+  | 'unavailable'
+  /** It may or may not have happened; repeating the request finds out. */
+  | 'outcome-unknown'
+  /** The client stopped sending; nothing was stored. */
+  | 'interrupted'
+  /** Stored bytes are damaged and are not handed out. */
+  | 'corrupt'
+
+export function refusal(kind: RefusalKind, detail: string): Refusal {
+  return { kind, detail }
+}
+
+/** The answer depends on the principal: see `refuse`. */
+export function forbidden(): Refusal {
+  return refusal('forbidden', 'This needs a token that allows it.')
+}
+
+/** Translates a refusal of the store for a client. A conflict here means that others keep writing the same key. */
+export function storeRefusal(
+  error: Unavailable | OutcomeUnknown | NoSpace | Pick<Conflict, 'kind'>,
+): Refusal {
+  switch (error.kind) {
+    case 'no-space':
+      return refusal(
+        'no-space',
+        'The disk of the server is full; nothing was stored. Try again after space was freed.',
+      )
+    case 'outcome-unknown':
+      return refusal(
+        'outcome-unknown',
+        `It is not known whether this was stored: ${error.reason}. Send it again.`,
+      )
+    case 'unavailable':
+      return refusal('unavailable', `${error.reason}. Try again.`)
+    case 'conflict':
+      return refusal('unavailable', 'Other requests are changing this file. Try again.')
+  }
+}

@@ -1,0 +1,190 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import { checksumExtension } from '../model/checksum.ts'
+import { METADATA_FILE, parseLayout } from '../model/layout.ts'
+import { encodePath } from '../model/path.ts'
+import type { Reader } from './reader.ts'
+import { decodeRecord, isQuarantined } from '../store/record.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+
+export type Child = { readonly name: string; readonly isDirectory: boolean }
+
+type ListingParts = {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly reader: Reader
+}
+
+/** The most directories to search for a file below one. After that it is listed without knowing, which does no harm. */
+const LOOKS_MAX = 100
+
+/** The most directories of a listing that are searched, which takes some tenths of a second. The others are listed unseen. */
+const LOOKED_INTO_MAX = 1_000
+
+/** In a cluster most searches ask another node. Other clients wait behind no more than these. */
+const LOOKED_INTO_AT_ONCE = 16
+
+/**
+ * The readable children of a directory over all members, directories first; undefined when the directory is empty or
+ * unknown. Children that lead to no readable file are left out. Metadata and one checksum of each file are named too, so that
+ * a copy made by following the links is a repository.
+ */
+export async function listDirectory(
+  parts: ListingParts,
+  repository: Repository,
+  directory: string,
+): Promise<Result<readonly Child[] | undefined, Refusal>> {
+  const files = new Set<string>()
+  const directories = new Set<string>()
+  for (const member of membersOf(repository)) {
+    // A version's files are kept with the artifact above it, all others with their own directory.
+    for (const home of new Set([directory, parentOf(directory)])) {
+      const stored = await storedBelow(parts.store, member, home, directory)
+      if (!stored.ok) return stored
+      for (const path of stored.value) {
+        const slash = path.indexOf('/')
+        if (slash < 0) files.add(path)
+        else directories.add(path.slice(0, slash))
+      }
+    }
+    const below = await parts.tree.directories(member.name, directory)
+    if (!below.ok) return below
+    const unknown = below.value.filter((name) => !directories.has(name))
+    const leading = await thoseThatLead(parts, member, directory, unknown)
+    if (!leading.ok) return leading
+    for (const name of leading.value) directories.add(name)
+  }
+  const layout = parseLayout(under(directory, METADATA_FILE))
+  if (layout.kind === 'metadata') {
+    // Browsing shows what is stored here and causes no requests to other servers.
+    const { name } = repository
+    const own = { type: 'group', name, members: hostedOf(repository) } as const
+    const metadata = await parts.reader.metadata(own, layout)
+    if (metadata.ok) files.add(METADATA_FILE)
+    else if (metadata.error.kind !== 'not-found') return metadata
+  }
+  if (files.size + directories.size === 0) return ok(undefined)
+  return ok([
+    ...[...directories].sort().map((name) => ({ name, isDirectory: true })),
+    ...[...files]
+      .sort()
+      .flatMap((name) => (checksumExtension(name) ? [name] : [name, `${name}.sha1`]))
+      .map((name) => ({ name, isDirectory: false })),
+  ])
+}
+
+/** Whether the path is a directory with files. */
+export async function isDirectory(
+  parts: Omit<ListingParts, 'reader'>,
+  repository: Repository,
+  path: string,
+): Promise<Result<boolean, Refusal>> {
+  for (const member of membersOf(repository)) {
+    // A version's files are kept with the artifact above it.
+    const stored = await storedBelow(parts.store, member, parentOf(path), path)
+    if (!stored.ok) return stored
+    if (stored.value.length > 0) return ok(true)
+    const leads = await leadsSomewhere(parts, member, path)
+    if (!leads.ok || leads.value) return leads
+  }
+  return ok(false)
+}
+
+/** The page of the directory at `path`: relative links and no script, since names come from whoever deploys. */
+export function renderListing(path: readonly string[], children: readonly Child[]): string {
+  const title = escapeHtml(`/${path.map((name) => `${name}/`).join('')}`)
+  const links = children.map((child) => {
+    const suffix = child.isDirectory ? '/' : ''
+    const href = escapeHtml(encodePath(child.name))
+    return `<li><a href="${href}${suffix}">${escapeHtml(child.name)}${suffix}</a></li>`
+  })
+  const parent = path.length === 0 ? [] : ['<li><a href="../">../</a></li>']
+  return [
+    '<!doctype html>',
+    `<html lang="en"><head><meta charset="utf-8"><title>${title}</title></head>`,
+    `<body><h1>${title}</h1><ul>`,
+    ...parent,
+    ...links,
+    '</ul></body></html>',
+    '',
+  ].join('\n')
+}
+
+/** The readable files below `directory` that are kept with `home`, relative to the directory. */
+async function storedBelow(
+  store: ArtifactStore,
+  member: Member,
+  home: string,
+  directory: string,
+): Promise<Result<readonly string[], Refusal>> {
+  const prefix = directory === '' ? '' : `${directory}/`
+  const scanned = await store.scan(`${member.name}/${home}`, prefix, ({ sortKey, value }) => {
+    // Only keys without a colon are files.
+    const isReadable = !sortKey.includes(':') && !isQuarantined(decodeRecord(value))
+    return isReadable ? [sortKey.slice(prefix.length)] : []
+  })
+  return scanned.ok ? ok(scanned.value.entries.flat()) : scanned
+}
+
+/** The directories of `names`, all below `directory`, that contain a file at any depth or were not searched. */
+async function thoseThatLead(
+  parts: ListingParts,
+  member: Member,
+  directory: string,
+  names: readonly string[],
+): Promise<Result<readonly string[], Refusal>> {
+  const leading = names.slice(LOOKED_INTO_MAX)
+  const lookedInto = names.slice(0, LOOKED_INTO_MAX)
+  for (let at = 0; at < lookedInto.length; at += LOOKED_INTO_AT_ONCE) {
+    const looks = lookedInto.slice(at, at + LOOKED_INTO_AT_ONCE).map(async (name) => {
+      return { name, leads: await leadsSomewhere(parts, member, under(directory, name)) }
+    })
+    for (const { name, leads } of await Promise.all(looks)) {
+      if (!leads.ok) return leads
+      if (leads.value) leading.push(name)
+    }
+  }
+  return ok(leading)
+}
+
+/** Whether there is a file at any depth: directories stay in the tree when all that was below them is deleted. */
+async function leadsSomewhere(
+  { store, tree }: Omit<ListingParts, 'reader'>,
+  member: Member,
+  directory: string,
+): Promise<Result<boolean, Refusal>> {
+  const left = [directory]
+  for (let looks = 0; looks < LOOKS_MAX; looks++) {
+    const path = left.pop()
+    if (path === undefined) return ok(false)
+    const page = await store.artifacts.scan(`${member.name}/${path}`, `${path}/`, { limit: 1 })
+    if (!page.ok) return err(storeRefusal(page.error))
+    if (page.value.entries.length > 0) return ok(true)
+    const below = await tree.directories(member.name, path, LOOKS_MAX)
+    if (!below.ok) return below
+    left.push(...below.value.map((name) => under(path, name)))
+  }
+  return ok(true)
+}
+
+function parentOf(directory: string): string {
+  return directory.slice(0, Math.max(0, directory.lastIndexOf('/')))
+}
+
+function under(directory: string, name: string): string {
+  return directory === '' ? name : `${directory}/${name}`
+}
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+}
+
+function escapeHtml(text: string): string {
+  return text.replace(/[&<>"']/g, (character) => ENTITIES[character] ?? character)
+}

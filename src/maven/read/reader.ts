@@ -1,0 +1,390 @@
+import { createHash } from 'node:crypto'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { ChecksumAlgorithm } from '../model/checksum.ts'
+import { checksumOf, type Source } from '../store/content.ts'
+import { Derived } from '../metadata/derived.ts'
+import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
+import {
+  type ArtifactPath,
+  type ChecksumPath,
+  type LayoutPath,
+  METADATA_FILE,
+  type MetadataPath,
+  type OtherPath,
+  parseLayout,
+} from '../model/layout.ts'
+import {
+  artifactMetadata,
+  groupMetadata,
+  type Metadata,
+  mergeMetadata,
+  parseTime,
+} from '../metadata/metadata.ts'
+import { renderMetadata } from '../metadata/metadata-xml.ts'
+import type { ArrivingFile, ProxyCache } from '../proxy/index.ts'
+import { isQuarantined } from '../store/record.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { isFinal } from '../deploy/replacement.ts'
+import { hostedOf, type Member, membersOf, proxiesOf, type Repository } from '../repositories/repository.ts'
+import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
+import type { ArtifactStore, Place, StoredFile } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+
+export type ReaderParts = {
+  readonly store: ArtifactStore
+  readonly facts: FactSource
+  readonly tree: Tree
+  /** Absent where there are no `proxy` repositories. */
+  readonly proxies?: ProxyCache
+}
+
+/** A stored file. `stored` is the same object while the record is unchanged, so derived values can be cached with it. */
+export type FoundFile = {
+  readonly place: Place
+  readonly stored: StoredFile
+  /** Nobody can replace it any more. */
+  readonly isFinal: boolean
+  /** It came from another server for this request. */
+  readonly isFetched?: true
+}
+
+/** Bytes that the server made from the records, and the time of the newest record in milliseconds since 1970. */
+export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: number | undefined }
+
+/** Reads repositories. Group repositories are asked member by member; a member that cannot answer ends the search. */
+export class Reader {
+  readonly #parts: ReaderParts
+  readonly #computed = new WeakMap<StoredFile, ReadonlyMap<ChecksumAlgorithm, string>>()
+  readonly #rendered = new WeakMap<Metadata, Generated>()
+  /** Releases that were found to be final; they stay so. */
+  readonly #final = new WeakSet<StoredFile>()
+  readonly #artifacts = new Derived<Metadata | undefined>()
+  readonly #builds = new Derived<SnapshotBuilds>()
+
+  constructor(parts: ReaderParts) {
+    this.#parts = parts
+  }
+
+  /** The first member's file with this name; a `-SNAPSHOT` name stands for the newest build of all. Quarantined is not found. */
+  async file(
+    repository: Repository,
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Result<FoundFile, Refusal>> {
+    return this.#find<never>(repository, layout, (proxies, lacking) =>
+      proxies.fetch(repository, lacking),
+    )
+  }
+
+  /** The same, but a large file of another server can be read while it arrives. */
+  async open(
+    repository: Repository,
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Result<FoundFile | ArrivingFile, Refusal>> {
+    return this.#find(repository, layout, (proxies, lacking) => proxies.open(repository, lacking))
+  }
+
+  /** A file of a member, or one that `get` has brought here. */
+  async #find<Arriving>(
+    repository: Repository,
+    layout: ArtifactPath | OtherPath,
+    get: (
+      proxies: ProxyCache,
+      lacking: ArtifactPath | OtherPath,
+    ) => Promise<Result<boolean | Arriving, Refusal>>,
+  ): Promise<Result<FoundFile | Arriving, Refusal>> {
+    const found = await this.#search(repository, layout)
+    if (!found.ok) return found
+    const { proxies } = this.#parts
+    if ('place' in found.value) {
+      const isRefreshed =
+        layout.kind === 'other' && (await proxies?.refresh(repository, layout, found.value))
+      if (!isRefreshed) return ok(found.value)
+      const again = await this.#search(repository, layout)
+      return again.ok ? ok('place' in again.value ? again.value : found.value) : again
+    }
+    const { lacking } = found.value
+    const got = proxies === undefined ? ok(false) : await get(proxies, lacking)
+    if (!got.ok) return got
+    if (typeof got.value !== 'boolean') return ok(got.value)
+    for (const proxy of got.value ? proxiesOf(repository) : []) {
+      const fetched = await this.#fileOf(proxy, lacking)
+      if (!fetched.ok) return fetched
+      if (fetched.value !== undefined) return ok({ ...fetched.value, isFetched: true })
+    }
+    return notFound(repository, layout)
+  }
+
+  /** What a member has, or the name of the file that it may get from another server. */
+  async #search(
+    repository: Repository,
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Result<FoundFile | { readonly lacking: ArtifactPath | OtherPath }, Refusal>> {
+    const snapshot = layout.kind === 'artifact' ? layout.snapshot : undefined
+    if (snapshot?.kind !== 'literal') {
+      for (const member of membersOf(repository)) {
+        const found = await this.#fileOf(member, layout)
+        if (!found.ok) return found
+        if (found.value !== undefined) return ok(found.value)
+      }
+    }
+    if (layout.kind !== 'artifact' || snapshot === undefined) return ok({ lacking: layout })
+    return this.#fileOfBuilds(repository, layout)
+  }
+
+  /**
+   * A release with its bytes, if this node has both in memory, as for most requests. Later members of a group are not asked: an
+   * earlier one may have the file without this node's knowledge.
+   */
+  atHand(
+    repository: Repository,
+    layout: LayoutPath,
+  ): { readonly found: FoundFile; readonly bytes: Uint8Array } | undefined {
+    const [first] = membersOf(repository)
+    if (first === undefined || layout.kind !== 'artifact') return undefined
+    const found = this.#known(first, layout)
+    if (found === undefined) return undefined
+    const { store } = this.#parts
+    const { inline, sums } = found.stored.record
+    const bytes = inline
+      ? store.knownBody(found.place, found.stored)
+      : store.blobs.cached(sums.sha256)
+    return bytes && { found, bytes }
+  }
+
+  source(found: FoundFile): Promise<Result<Source, Refusal>> {
+    return this.#parts.store.sourceOf(found.place, found.stored)
+  }
+
+  /** The checksum of a stored file or of generated metadata, in hex. */
+  async checksum(repository: Repository, layout: ChecksumPath): Promise<Result<string, Refusal>> {
+    const { target, algorithm } = layout
+    if (target.kind === 'metadata') {
+      const generated = await this.metadata(repository, target)
+      return generated.ok ? ok(digest(generated.value.bytes, algorithm)) : generated
+    }
+    const sum = this.#parts.proxies?.sumsOf(repository, target)?.[algorithm]
+    if (sum !== undefined) return ok(sum)
+    const found = await this.file(repository, target)
+    if (!found.ok) return found
+    return this.#checksumOf(found.value, algorithm)
+  }
+
+  /** A `maven-metadata.xml`, derived from the records: the same bytes for the same records. */
+  async metadata(
+    repository: Repository,
+    layout: MetadataPath,
+  ): Promise<Result<Generated, Refusal>> {
+    const { level } = layout
+    if (level.kind === 'version') {
+      const others = (await this.#parts.proxies?.builds(repository, layout, level)) ?? ok([])
+      if (!others.ok) return others
+      const builds = await this.#buildsOf(repository, layout.home, level, others.value)
+      return builds.ok ? this.#render(repository, layout, builds.value.metadata) : builds
+    }
+    const merged = await this.#metadataOfMembers(repository, layout, level)
+    return merged.ok ? this.#render(repository, layout, merged.value) : merged
+  }
+
+  /** The listed versions of an artifact, ascending. */
+  async versions(
+    repository: Repository,
+    artifact: { readonly groupId: string; readonly artifactId: string },
+  ): Promise<Result<readonly string[], Refusal>> {
+    const directory = `${artifact.groupId.replaceAll('.', '/')}/${artifact.artifactId}`
+    const parts: Metadata[] = []
+    for (const member of hostedOf(repository)) {
+      const facts = await this.#parts.facts.of(member.name, directory)
+      if (!facts.ok) return facts
+      const metadata = artifactMetadata(artifact, facts.value.files, facts.value.marks)
+      if (metadata !== undefined) parts.push(metadata)
+    }
+    return ok(mergeMetadata(parts)?.versions ?? [])
+  }
+
+  #render(
+    repository: Repository,
+    layout: MetadataPath,
+    metadata: Metadata | undefined,
+  ): Result<Generated, Refusal> {
+    if (metadata === undefined) return notFound(repository, layout)
+    let generated = this.#rendered.get(metadata)
+    if (generated === undefined) {
+      generated = { bytes: renderMetadata(metadata), modifiedMs: parseTime(metadata.lastUpdated) }
+      this.#rendered.set(metadata, generated)
+    }
+    return ok(generated)
+  }
+
+  /** Reads a large file once for each further algorithm, and caches the checksum until the record changes. */
+  async #checksumOf(
+    found: FoundFile,
+    algorithm: ChecksumAlgorithm,
+  ): Promise<Result<string, Refusal>> {
+    const { stored } = found
+    const remembered = this.#computed.get(stored)
+    const known = stored.record.sums[algorithm] ?? remembered?.get(algorithm)
+    if (known !== undefined) return ok(known)
+    const source = await this.source(found)
+    if (!source.ok) return source
+    const { blobs } = this.#parts.store
+    const sum = await checksumOf(blobs, source.value, stored.record.sums, algorithm)
+    if (sum.ok) this.#computed.set(stored, new Map(remembered).set(algorithm, sum.value))
+    return sum
+  }
+
+  async #fileOf(
+    member: Member,
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Result<FoundFile | undefined, Refusal>> {
+    const known = this.#known(member, layout)
+    if (known !== undefined) return ok(known)
+    const found = await this.#readable(member, layout)
+    if (!found.ok || found.value === undefined) return found
+    const { place, stored } = found.value
+    if (found.value.isFinal || layout.kind !== 'artifact') return found
+    // This node may have no copy that shows it.
+    const { store } = this.#parts
+    const marked = await store.mark(place, layout.baseVersion)
+    if (!marked.ok) return marked
+    return ok({ place, stored, isFinal: isFinal(stored.record, marked.value.mark, store.nowMs()) })
+  }
+
+  async #readable(
+    member: Member,
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Result<FoundFile | undefined, Refusal>> {
+    const place = { partitionKey: `${member.name}/${layout.home}`, path: layout.path }
+    const found = await this.#parts.store.file(place)
+    if (!found.ok) return found
+    const stored = found.value
+    if (stored === undefined || isQuarantined(stored.record)) return ok(undefined)
+    return ok({ place, stored, isFinal: this.#isFinal(place, layout, stored) })
+  }
+
+  /** Whether nobody can replace the file any more, as far as this node knows. */
+  #isFinal(place: Place, layout: ArtifactPath | OtherPath, stored: StoredFile): boolean {
+    const isArtifact = layout.kind === 'artifact'
+    if (this.#final.has(stored) || (isArtifact && layout.snapshot !== undefined)) return true
+    const { store } = this.#parts
+    const mark = isArtifact ? store.knownMark(place, layout.baseVersion) : undefined
+    if (!isFinal(stored.record, mark, store.nowMs())) return false
+    this.#final.add(stored)
+    return true
+  }
+
+  /** A complete release is the same on all nodes, so a local copy is enough. Only its absence has to be confirmed by others. */
+  #known(member: Member, layout: ArtifactPath | OtherPath): FoundFile | undefined {
+    if (!isRelease(layout)) return undefined
+    const place = { partitionKey: `${member.name}/${layout.home}`, path: layout.path }
+    const stored = this.#parts.store.known(place)
+    if (stored === undefined || isQuarantined(stored.record)) return undefined
+    return this.#isFinal(place, layout, stored) ? { place, stored, isFinal: true } : undefined
+  }
+
+  /** The file that a literal `-SNAPSHOT` name refers to, or that a build inherits from earlier ones. */
+  async #fileOfBuilds(
+    repository: Repository,
+    layout: ArtifactPath,
+  ): Promise<Result<FoundFile | { readonly lacking: ArtifactPath }, Refusal>> {
+    const { home, directory, baseVersion, fileVersion, snapshot, coordinates } = layout
+    const version = { ...coordinates, baseVersion }
+    const isLiteral = snapshot?.kind === 'literal'
+    const metadata = parseLayout(`${directory}/${METADATA_FILE}`)
+    const others =
+      isLiteral && metadata.kind === 'metadata'
+        ? await this.#parts.proxies?.builds(repository, metadata, version)
+        : undefined
+    if (others?.ok === false) return others
+    const builds = await this.#buildsOf(repository, home, version, others?.value ?? [])
+    if (!builds.ok) return builds
+    const file = isLiteral
+      ? builds.value.newest(coordinates)
+      : builds.value.inherited(fileVersion, coordinates)
+    if (file === undefined) return ok({ lacking: layout })
+    const wanted = { ...layout, path: file.path }
+    for (const member of membersOf(repository)) {
+      const found = await this.#readable(member, wanted)
+      if (!found.ok) return found
+      if (found.value !== undefined) return ok(found.value)
+    }
+    const named = parseLayout(file.path)
+    return ok({ lacking: named.kind === 'artifact' ? named : layout })
+  }
+
+  /** The builds of a `-SNAPSHOT` version in all members, and `others`. Cached if only one of them has some, as usual. */
+  async #buildsOf(
+    repository: Repository,
+    home: string,
+    version: SnapshotDirectory,
+    others: readonly ArtifactFacts[],
+  ): Promise<Result<SnapshotBuilds, Refusal>> {
+    const parts = [...others]
+    for (const member of hostedOf(repository)) {
+      const facts = await this.#parts.facts.of(member.name, home)
+      if (!facts.ok) return facts
+      const hasFiles = facts.value.files.some((file) => file.baseVersion === version.baseVersion)
+      if (hasFiles) parts.push(facts.value)
+    }
+    const [only] = parts
+    if (only !== undefined && parts.length === 1) {
+      const derive = () => new SnapshotBuilds(only, version)
+      return ok(this.#builds.of(only, version.baseVersion, derive))
+    }
+    const files = parts.flatMap((facts) => facts.files)
+    const marks = parts.flatMap((facts) => facts.marks)
+    return ok(new SnapshotBuilds({ files, marks }, version))
+  }
+
+  async #metadataOfMembers(
+    repository: Repository,
+    layout: MetadataPath,
+    { artifact }: Extract<MetadataPath['level'], { kind: 'group-or-artifact' }>,
+  ): Promise<Result<Metadata | undefined, Refusal>> {
+    const { home, directory } = layout
+    const parts: (Metadata | undefined)[] = []
+    for (const member of hostedOf(repository)) {
+      const facts = await this.#parts.facts.of(member.name, home)
+      if (!facts.ok) return facts
+      const { files, marks } = facts.value
+      if (artifact !== undefined && files.length > 0) {
+        const derive = () => artifactMetadata(artifact, files, marks)
+        parts.push(this.#artifacts.of(facts.value, directory, derive))
+      }
+      const plugins = await this.#parts.tree.plugins(member.name, directory)
+      if (!plugins.ok) return plugins
+      parts.push(groupMetadata(plugins.value))
+    }
+    const own = parts.filter((part) => part !== undefined)
+    const others = (await this.#parts.proxies?.metadata(repository, layout)) ?? ok([])
+    // Our own plugins are found by their prefixes while an upstream is down.
+    if (!others.ok && own.length === 0) return others
+    const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
+    return ok(found.length === 1 ? found[0] : mergeMetadata(found))
+  }
+}
+
+/** Other servers' metadata, in which no plugin has the prefix of one of ours: Maven runs the only one that it is told. */
+function withoutPrefixesOf(
+  own: readonly Metadata[],
+  others: readonly Metadata[],
+): readonly Metadata[] {
+  const taken = new Set(own.flatMap(({ plugins }) => plugins.map(({ prefix }) => prefix)))
+  if (taken.size === 0) return others
+  return others.map((each) => ({
+    ...each,
+    plugins: each.plugins.filter(({ prefix }) => !taken.has(prefix)),
+  }))
+}
+
+/** Its readable files never change. */
+function isRelease(layout: ArtifactPath | OtherPath): boolean {
+  return layout.kind === 'artifact' && layout.snapshot === undefined
+}
+
+function digest(bytes: Uint8Array, algorithm: ChecksumAlgorithm): string {
+  return createHash(algorithm).update(bytes).digest('hex')
+}
+
+function notFound(repository: Repository, layout: LayoutPath): Result<never, Refusal> {
+  return err(refusal('not-found', `'${repository.name}' has no ${layout.path}.`))
+}

@@ -1,0 +1,299 @@
+import type { RequestId } from '../../base/ids.ts'
+import type { ControlChange, ControlOperation, ControlStore, Revision } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { Repositories, RepositorySettings } from './repository.ts'
+import { checkAdded, complete, type GivenRepository } from './settings.ts'
+
+export type RepositoryBookParts = {
+  readonly control: ControlStore
+  readonly repositories: Repositories
+  readonly newRequestId: () => RequestId
+  readonly sleep: (ms: number) => Promise<void>
+  /** Any artifact in a repository. */
+  readonly anyIn: (repository: string) => Promise<Result<string | undefined, Refusal>>
+  /** Called on each node when an artifact is to be looked for anew. */
+  readonly refresh: (home: string) => void
+}
+
+/** A repository as it is listed to users: its settings without secrets. */
+export type Listed = Readonly<Record<string, unknown>> & {
+  readonly name: string
+  readonly type: 'hosted' | 'proxy' | 'group'
+  /** True when it was added by command, for the whole cluster, and can be removed by command. */
+  readonly isAdded: boolean
+  /** True when it is in the settings of the node, where alone it can be changed. */
+  readonly isDeclared: boolean
+}
+
+/** As somebody wrote a repository or a part of it. */
+type Given = Readonly<Record<string, unknown>>
+
+type Entry = {
+  readonly given: GivenRepository
+  readonly since: Revision
+  readonly revision: Revision
+}
+
+/**
+ * Each repository has a key. The value has its settings as they were given, without the type for a remote one; nodes that know no
+ * other kind read the `url`. `since` is the revision at which it was added, if it was changed later.
+ */
+const PREFIX = 'repository/'
+
+/** Exists while no remote may be asked for anything. */
+const OFFLINE = 'repository-offline'
+
+/** Written with the directory of an artifact whenever one is to be looked for anew; all nodes see each write. */
+const REFRESH = 'repository-refresh'
+
+/** Of all these. */
+const WATCHED = 'repository'
+
+/** The pause after a failed read: the cluster may be in the middle of a failover. */
+const RETRY_MS = 100
+
+/** The repositories that were added or changed by command. The control state holds them, so all nodes have the same ones. */
+export class RepositoryBook {
+  readonly #parts: RepositoryBookParts
+  #changes: AsyncIterator<ControlChange> | undefined
+  #isClosed = false
+
+  constructor(parts: RepositoryBookParts) {
+    this.#parts = parts
+  }
+
+  /** Resolves when the repositories are complete. They follow the control state until this is closed. */
+  async open(): Promise<void> {
+    this.#watch()
+    await this.#load()
+    void this.#follow()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    void this.#changes?.return?.()
+  }
+
+  /** All repositories, those of the settings too, ascending by name. */
+  async list(): Promise<Result<readonly Listed[], Refusal>> {
+    const added = await this.#read()
+    if (!added.ok) return added
+    const names = this.#parts.repositories.names().sort()
+    return ok(names.flatMap((name) => this.#listed(name) ?? []))
+  }
+
+  /**
+   * Adds a repository; hosted and remote ones are in `public` from then on. When this resolves this node serves it; the others follow
+   * as soon as they see the change.
+   */
+  async add(name: string, given: Given): Promise<Result<Listed, Refusal>> {
+    const { repositories } = this.#parts
+    const read = await this.#read()
+    if (!read.ok) return read
+    if (repositories.find(name).ok) return err(taken(name))
+    const versions = given['type'] === 'hosted' ? { versions: 'any' } : {}
+    const whole = { type: 'proxy', ...versions, ...given }
+    const checked = checkAdded(name, whole, repositories.settings)
+    if (!checked.ok) return err(refusal('invalid', checked.error))
+    const written = await this.#write(put(name, checked.value), 'absent')
+    if (!written.ok) return written.error.kind === 'exists' ? err(taken(name)) : written
+    return this.#found(name)
+  }
+
+  /** Changes settings of a repository; null restores a default. */
+  async change(name: string, changes: Given): Promise<Result<Listed, Refusal>> {
+    const { repositories } = this.#parts
+    const read = await this.#read()
+    if (!read.ok) return read
+    const refused = this.#refuseChange(name, 'change')
+    if (refused !== undefined) return err(refused)
+    const entry = read.value.get(name)
+    const now: Given = entry?.given ?? repositories.settings[name] ?? {}
+    const merged = { ...now, ...changes }
+    const given = Object.fromEntries(Object.entries(merged).filter(([, value]) => value !== null))
+    const checked = checkAdded(name, given, repositories.settings)
+    if (!checked.ok) return err(refusal('invalid', checked.error))
+    const fault = faultOfChange(now, checked.value, changes)
+    if (fault !== undefined) return err(refusal('invalid', fault))
+    const since = entry?.since
+    const written = await this.#write(put(name, checked.value, since), entry?.revision ?? 'absent')
+    return written.ok ? this.#found(name) : written
+  }
+
+  /** Removes a repository: files of other servers are neither fetched nor served any more. Own artifacts have to be deleted before. */
+  async remove(name: string): Promise<Result<void, Refusal>> {
+    const { repositories } = this.#parts
+    const read = await this.#read()
+    if (!read.ok) return read
+    const refused = this.#refuseChange(name, 'remove')
+    if (refused !== undefined) return err(refused)
+    const user = Object.entries(repositories.settings).find(
+      ([group, each]) => each.type === 'group' && group !== 'public' && each.members.includes(name),
+    )
+    if (user !== undefined) {
+      const detail = `'${name}' is a member of the group '${user[0]}': remove it there first.`
+      return err(refusal('read-only', detail))
+    }
+    // Without the repository other servers would be asked for newer versions of what is in it.
+    const own = repositories.findHosted(name).ok ? await this.#parts.anyIn(name) : ok(undefined)
+    if (!own.ok) return own
+    if (own.value !== undefined) {
+      const detail = `'${name}' has artifacts, such as ${own.value}: delete them first.`
+      return err(refusal('read-only', detail))
+    }
+    const revision = read.value.get(name)?.revision ?? 'absent'
+    return this.#write({ kind: 'delete', key: PREFIX + name }, revision)
+  }
+
+  /** Whether any remote may be asked, for all nodes. The settings of a node and of a single remote can still forbid it. */
+  async switchRemotes(offline: boolean): Promise<Result<void, Refusal>> {
+    return this.#write(
+      offline ? { kind: 'put', key: OFFLINE, value: 'true' } : { kind: 'delete', key: OFFLINE },
+    )
+  }
+
+  /** Has all nodes forget what other servers did not have of the artifact in the directory `home`. */
+  async refresh(home: string): Promise<Result<void, Refusal>> {
+    this.#parts.refresh(home)
+    return this.#write({ kind: 'put', key: REFRESH, value: home })
+  }
+
+  #refuseChange(name: string, what: 'change' | 'remove'): Refusal | undefined {
+    const { repositories } = this.#parts
+    const found = repositories.find(name)
+    if (!found.ok) return found.error
+    if (repositories.isDeclared(name)) {
+      const where = `'${name}' is declared in the settings of the nodes (aether.toml): ${what} it there.`
+      return refusal('read-only', where)
+    }
+    if (what === 'change' || !repositories.isBuiltIn(name)) return undefined
+    return refusal('read-only', `'${name}' is built in and cannot be removed.`)
+  }
+
+  #found(name: string): Result<Listed, Refusal> {
+    const listed = this.#listed(name)
+    return listed === undefined ? err(refusal('unavailable', `'${name}' was removed.`)) : ok(listed)
+  }
+
+  #listed(name: string): Listed | undefined {
+    const { repositories } = this.#parts
+    const found = repositories.find(name)
+    const settings = repositories.settings[name]
+    if (!found.ok || settings === undefined) return undefined
+    const isDeclared = repositories.isDeclared(name)
+    const isAdded = !isDeclared && !repositories.isBuiltIn(name)
+    const { type } = found.value
+    const offline = found.value.type === 'proxy' ? { offline: found.value.offline } : {}
+    // Those of `public` may have been removed; it has them again when they are added again.
+    const isThere = (member: string) => repositories.find(member).ok
+    const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
+    return { name, type, ...shown(settings), ...members, ...offline, isAdded, isDeclared }
+  }
+
+  async #write(
+    operation: ControlOperation,
+    revision?: Revision | 'absent',
+  ): Promise<Result<void, Refusal>> {
+    const { control, newRequestId } = this.#parts
+    const preconditions = revision === undefined ? [] : [{ key: operation.key, revision }]
+    const written = await control.write([operation], { preconditions, requestId: newRequestId() })
+    await this.#read()
+    if (written.ok) return ok(undefined)
+    if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
+    return err(refusal('exists', 'Somebody else has just changed it. Look at it, and try again.'))
+  }
+
+  /** Starts before each read, so that no change between the two is missed. */
+  #watch(): void {
+    this.#changes = this.#parts.control.watch(WATCHED)[Symbol.asyncIterator]()
+  }
+
+  async #follow(): Promise<void> {
+    while (!this.#isClosed) {
+      try {
+        const change = await this.#changes?.next()
+        if (change === undefined || change.done === true) return
+        const { key, value } = change.value
+        if (key === REFRESH && value !== undefined) {
+          this.#parts.refresh(value)
+          continue
+        }
+      } catch {
+        // The watch fell behind the kept history: start a new one.
+        this.#watch()
+      }
+      await this.#load()
+    }
+  }
+
+  async #load(): Promise<void> {
+    while (!this.#isClosed && !(await this.#read()).ok) await this.#parts.sleep(RETRY_MS)
+  }
+
+  /** Reads the added repositories, oldest first, and updates the repositories of this node. */
+  async #read(): Promise<Result<ReadonlyMap<string, Entry>, Refusal>> {
+    const listed = await this.#parts.control.list(WATCHED)
+    if (!listed.ok) return err(storeRefusal(listed.error))
+    const entries = listed.value
+      .filter(({ key }) => key.startsWith(PREFIX))
+      .map(({ key, value, revision }) => {
+        const { since = revision, ...given } = JSON.parse(value) as Given & { since?: Revision }
+        const entry = { given: { type: 'proxy', ...given } as GivenRepository, since, revision }
+        return [key.slice(PREFIX.length), entry] as const
+      })
+      .sort(([, a], [, b]) => a.since - b.since)
+    const added = entries.map(([name, { given, since, revision }]) => {
+      return { name, settings: complete(given), since, revision }
+    })
+    const isOffline = listed.value.some(({ key }) => key === OFFLINE)
+    this.#parts.repositories.use(added, isOffline)
+    return ok(new Map(entries))
+  }
+}
+
+function put(
+  name: string,
+  { type, ...given }: GivenRepository,
+  since?: Revision,
+): ControlOperation {
+  const kind = type === 'proxy' ? {} : { type }
+  const value = JSON.stringify({ ...kind, ...given, ...(since !== undefined && { since }) })
+  return { kind: 'put', key: PREFIX + name, value }
+}
+
+function taken(name: string): Refusal {
+  return refusal('exists', `A repository '${name}' already exists.`)
+}
+
+function faultOfChange(now: Given, next: GivenRepository, changes: Given): string | undefined {
+  if (next.type !== now['type'])
+    return `It is a ${now['type']} repository, and cannot become another.`
+  if (next.type !== 'proxy' || next.password === undefined || 'password' in changes)
+    return undefined
+  const isSame = originOf(next.url) === originOf(String(now['url']))
+  return isSame ? undefined : 'The password was meant for another server: name it again.'
+}
+
+function originOf(url: string): string | undefined {
+  return /^https?:\/\/[^/]+/.exec(url.toLowerCase())?.[0]
+}
+
+/** Settings as users name them, without what is secret. */
+function shown(settings: RepositorySettings[string]): Given {
+  if (settings.type !== 'proxy') return settings
+  const { password, httpProxy, certificateAuthority, metadataAgeMsMax, timeoutMs, ...rest } =
+    settings
+  return {
+    ...rest,
+    metadataMaxAgeMinutes: metadataAgeMsMax / 60_000,
+    ...(timeoutMs !== undefined && { timeoutSeconds: timeoutMs / 1_000 }),
+    ...(httpProxy !== undefined && { httpProxy: httpProxy.replace(/\/\/.*@/, '//') }),
+    ...(certificateAuthority !== undefined && {
+      certificateAuthority: certificateAuthority.includes('-----BEGIN')
+        ? 'stored'
+        : certificateAuthority,
+    }),
+    ...(password !== undefined && { password: 'stored' }),
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * How one artifact's files are stored in the map. All keys of one artifact share a partition key, so a file, its inline body and
+ * the checksums that arrived before it change in one write.
+ *
+ * | sort key | value | |---|---| | `<path>` | the file's record | | `body:<path>` | its bytes, when they are at most
+ * INLINE_BODY_BYTES_MAX | | `claims:<path>` | the checksums that were uploaded before their file | | `evicted:<path>` | those of a
+ * fetched file that was evicted | | `<home>/complete:<version>` | when the client's metadata last named this version, or this
+ * build of a SNAPSHOT |
+ *
+ * No path contains a colon, so the kinds cannot be mixed up.
+ */
+import { assert } from '../../base/assert.ts'
+import { text, utf8 } from '../../base/bytes.ts'
+import type { BlobReference, Digest } from '../../base/ids.ts'
+import type { ChecksumAlgorithm } from '../model/checksum.ts'
+import type { FileKind } from '../model/coordinates.ts'
+import type { VersionMark } from '../metadata/metadata.ts'
+
+/** Small bodies live in the map: one durable write instead of a blob, its manifest and the record. */
+export const INLINE_BODY_BYTES_MAX = 64 * 1_024
+
+/** One stored file. `timeMs` is when it was accepted, milliseconds since 1970. */
+export type FileRecord = {
+  readonly sizeBytes: number
+  readonly timeMs: number
+  readonly inline: boolean
+  readonly sums: Sums
+  /** Algorithms whose uploaded checksum file matched. */
+  readonly verified: readonly ChecksumAlgorithm[]
+  /** Algorithms whose uploaded checksum file did not match: not empty means quarantined, hidden from readers. */
+  readonly mismatched: readonly ChecksumAlgorithm[]
+  /** The principal that uploaded it; only it may replace a quarantined file. */
+  readonly publisher: string
+  /** The packaging that a POM names; absent for other files and for a POM that could not be read. */
+  readonly packaging?: string
+  /** The reference that keeps its bytes in the blob store; absent when they are inline, and in records of early versions. */
+  readonly reference?: BlobReference
+  /** The server chose this timestamp and build number for an upload under the literal SNAPSHOT name. */
+  readonly assigned?: true
+  /** Classifier and extension as the publisher named them, for a file of a SNAPSHOT whose name can be split in several ways. */
+  readonly kind?: FileKind
+  /** Where it was fetched, for a file that nobody deployed. */
+  readonly origin?: Origin
+  /** When a client last got such a file, to within some hours; absent until the first time after that. */
+  readonly usedMs?: number
+}
+
+/** What a remote repository said of a file. `checkedMs` is when it last confirmed that the file is current. */
+export type Origin = {
+  readonly url: string
+  readonly checkedMs: number
+  readonly etag?: string | undefined
+  readonly lastModified?: string | undefined
+}
+
+/** SHA-1 and SHA-256 are computed while a file streams in, MD5 too of a small one; the others when first needed. */
+export type Sums = {
+  readonly sha256: Digest
+  readonly sha1: string
+  readonly md5?: string
+  readonly sha512?: string
+}
+
+/** Checksums that were uploaded before their file, in hex. */
+export type Claims = Readonly<Partial<Record<ChecksumAlgorithm, string>>>
+
+export function bodyKey(path: string): string {
+  return `body:${path}`
+}
+
+export function claimsKey(path: string): string {
+  return `claims:${path}`
+}
+
+/** The checksums of a fetched file that was evicted: it must be the same when it is fetched again. */
+export function evictedKey(path: string): string {
+  return `evicted:${path}`
+}
+
+/** Among the artifact's files, so that one scan reads both; `home` is the artifact's directory. */
+export function completeKey(home: string, version: string): string {
+  return `${home}/${COMPLETE_MARK}${version}`
+}
+
+/** The version that a sort key below `home` marks as complete; undefined for a file's path. */
+export function completeVersion(home: string, sortKey: string): string | undefined {
+  const name = sortKey.slice(home.length + 1)
+  return name.startsWith(COMPLETE_MARK) ? name.slice(COMPLETE_MARK.length) : undefined
+}
+
+/** Whether a sort key below an artifact's directory is a file's path. */
+export function isFileKey(sortKey: string): boolean {
+  return !sortKey.includes(':')
+}
+
+const COMPLETE_MARK = 'complete:'
+
+export function encodeMark({ timeMs }: Pick<VersionMark, 'timeMs'>): Uint8Array {
+  return utf8(String(timeMs))
+}
+
+export function decodeMark(version: string, bytes: Uint8Array): VersionMark {
+  return { version, timeMs: Number(text(bytes)) }
+}
+
+/** Hidden until the publisher replaces it or sends the right checksum. */
+export function isQuarantined(record: FileRecord): boolean {
+  return record.mismatched.length > 0
+}
+
+const FORMAT = 1
+
+export function encodeRecord(record: FileRecord): Uint8Array {
+  return utf8(JSON.stringify({ format: FORMAT, ...record }))
+}
+
+/** The record of bytes that `encodeRecord` made; the store has verified them already. */
+export function decodeRecord(bytes: Uint8Array): FileRecord {
+  const { format, ...record } = JSON.parse(text(bytes)) as FileRecord & { readonly format: number }
+  assert(format === FORMAT, `a file record has format ${format}; this version reads ${FORMAT}`)
+  return record
+}
+
+export function encodeClaims(claims: Claims): Uint8Array {
+  return utf8(JSON.stringify({ format: FORMAT, sums: claims }))
+}
+
+export function decodeClaims(bytes: Uint8Array): Claims {
+  const { format, sums } = JSON.parse(text(bytes)) as { format: number; sums: Claims }
+  assert(format === FORMAT, `claims have format ${format}; this version reads ${FORMAT}`)
+  return sums
+}

@@ -1,0 +1,257 @@
+import type { Clock } from '../../base/clock.ts'
+import type { BlobReference, RequestId } from '../../base/ids.ts'
+import type {
+  BlobStore,
+  Condition,
+  Conflict,
+  DistributedMap,
+  MapOperation,
+  MapSpace,
+  NoSpace,
+  OutcomeUnknown,
+  Unavailable,
+  Version,
+  Versioned,
+  Written,
+} from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { compareWriteVersions } from '../../base/write-version.ts'
+import type { Source } from './content.ts'
+import type { VersionMark } from '../metadata/metadata.ts'
+import {
+  bodyKey,
+  type Claims,
+  claimsKey,
+  completeKey,
+  decodeClaims,
+  decodeMark,
+  decodeRecord,
+  encodeRecord,
+  type FileRecord,
+} from './record.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+
+/** Each round means that another request has changed the file; more than this mean that something is wrong. */
+const ATTEMPTS_MAX = 20
+
+export type StoreParts = {
+  readonly map: DistributedMap
+  readonly blobs: BlobStore
+  readonly clock: Clock
+  readonly newRequestId: () => RequestId
+}
+
+/** A record as it was read: `version` is what a conditional write must find unchanged. */
+export type StoredFile = { readonly record: FileRecord; readonly version: Version }
+
+export type WriteError = Conflict | Unavailable | OutcomeUnknown | NoSpace
+
+/** A record, or a stored body without one. */
+type Kept = Pick<FileRecord, 'sums'> & { readonly reference?: BlobReference }
+
+/** The checksums that came before a file, and the condition that no further one has come. */
+export type HeldClaims = { readonly claims: Claims; readonly condition: Condition }
+
+/** Where a file is kept: all keys of one artifact share a partition key. */
+export type Place = { readonly partitionKey: string; readonly path: string }
+
+/**
+ * The artifact records, typed. An unchanged record gives the same `StoredFile` object, so that derived values can be cached with
+ * it.
+ */
+export class ArtifactStore {
+  readonly artifacts: MapSpace
+  readonly tree: MapSpace
+  /** What is known of closed sites, and what bundles have said besides their files. */
+  readonly mirror: MapSpace
+  readonly blobs: BlobStore
+  readonly #parts: StoreParts
+  /** Called after every successful write to the artifacts; concurrent writes in any order. */
+  onWritten:
+    | ((partitionKey: string, operations: readonly MapOperation[], written: Written) => void)
+    | undefined
+  readonly #decoded = new WeakMap<Versioned, StoredFile>()
+
+  constructor(parts: StoreParts) {
+    this.#parts = parts
+    this.artifacts = parts.map.space('artifacts')
+    this.tree = parts.map.space('tree')
+    this.mirror = parts.map.space('mirror')
+    this.blobs = parts.blobs
+  }
+
+  nowMs(): number {
+    return this.#parts.clock.nowMs()
+  }
+
+  /** The record at exactly this path; undefined when there is none. */
+  async file(place: Place): Promise<Result<StoredFile | undefined, Refusal>> {
+    const found = await this.artifacts.get(place.partitionKey, place.path)
+    if (!found.ok) return err(storeRefusal(found.error))
+    return ok(found.value === undefined ? undefined : this.decode(found.value))
+  }
+
+  /** The same from the local replica, without asking other nodes. It may be outdated. */
+  known({ partitionKey, path }: Place): StoredFile | undefined {
+    const found = this.artifacts.peek(partitionKey, path)
+    return found && this.decode(found)
+  }
+
+  /** The local copy of a small file's bytes. They belong to the record if `known` still returns it, since one write made both. */
+  knownBody({ partitionKey, path }: Place, { version }: StoredFile): Uint8Array | undefined {
+    const body = this.artifacts.peek(partitionKey, bodyKey(path))
+    return body === undefined || compareWriteVersions(body.version, version) > 0
+      ? undefined
+      : body.value
+  }
+
+  decode(versioned: Versioned): StoredFile {
+    let stored = this.#decoded.get(versioned)
+    if (stored === undefined) {
+      stored = { record: decodeRecord(versioned.value), version: versioned.version }
+      this.#decoded.set(versioned, stored)
+    }
+    return stored
+  }
+
+  /** Where the bytes of this file are. */
+  async sourceOf(place: Place, stored: StoredFile): Promise<Result<Source, Refusal>> {
+    const { record, version } = stored
+    if (!record.inline) return ok({ kind: 'blob', digest: record.sums.sha256 })
+    const known = this.known(place) === stored ? this.knownBody(place, stored) : undefined
+    if (known !== undefined) return ok({ kind: 'inline', bytes: known })
+    const found = await this.artifacts.get(place.partitionKey, bodyKey(place.path))
+    if (!found.ok) return err(storeRefusal(found.error))
+    // The record and its body are one write: only a change between our two reads separates them.
+    if (found.value === undefined || compareWriteVersions(found.value.version, version) > 0) {
+      return err(refusal('unavailable', 'Another request is changing this file. Try again.'))
+    }
+    return ok({ kind: 'inline', bytes: found.value.value })
+  }
+
+  /**
+   * Replaces the record by the result of `change`, and tries again if another write came first. Does nothing without a record, or
+   * when `change` returns undefined.
+   */
+  async changeFile(
+    place: Place,
+    change: (record: FileRecord) => FileRecord | undefined,
+  ): Promise<Result<void, Refusal>> {
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const found = await this.file(place)
+      if (!found.ok) return found
+      const changed = found.value && change(found.value.record)
+      if (found.value === undefined || changed === undefined) return ok(undefined)
+      const condition = found.value.version
+      const written = await this.write(this.artifacts, place.partitionKey, [
+        { kind: 'put', sortKey: place.path, value: encodeRecord(changed), condition },
+      ])
+      if (written.ok) return ok(undefined)
+      if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
+    }
+    return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+  }
+
+  /** When a client's metadata last named this version of the file's artifact, and the condition that this is unchanged. */
+  async mark(
+    { partitionKey }: Place,
+    version: string,
+  ): Promise<Result<{ mark: VersionMark | undefined; condition: Condition }, Refusal>> {
+    const found = await this.artifacts.get(partitionKey, markKey(partitionKey, version))
+    if (!found.ok) return err(storeRefusal(found.error))
+    const condition = found.value?.version ?? 'absent'
+    return ok({ mark: found.value && decodeMark(version, found.value.value), condition })
+  }
+
+  /** The same from the local replica. */
+  knownMark({ partitionKey }: Place, version: string): VersionMark | undefined {
+    const found = this.artifacts.peek(partitionKey, markKey(partitionKey, version))
+    return found && decodeMark(version, found.value)
+  }
+
+  /** The checksums that arrived before the file. */
+  async claims({ partitionKey, path }: Place): Promise<Result<HeldClaims, Refusal>> {
+    const found = await this.artifacts.get(partitionKey, claimsKey(path))
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value === undefined) return ok({ claims: {}, condition: 'absent' })
+    return ok({ claims: decodeClaims(found.value.value), condition: found.value.version })
+  }
+
+  /**
+   * Releases the blob of a record that was durably removed, or of a body that was not recorded. If this fails, the bytes only
+   * take up space for a while.
+   */
+  async release({ sums, reference }: Kept): Promise<void> {
+    if (reference !== undefined) await this.blobs.release(sums.sha256, reference)
+  }
+
+  /** Removes the file with its body and checksums, if its record meets the condition, and does what `further` says. */
+  async removeFile(
+    { partitionKey, path }: Place,
+    condition?: Condition,
+    further: readonly MapOperation[] = [],
+  ): Promise<Result<void, WriteError>> {
+    const written = await this.write(this.artifacts, partitionKey, [
+      { kind: 'delete', sortKey: path, ...(condition && { condition }) },
+      ...[bodyKey(path), claimsKey(path)].map((sortKey) => ({ kind: 'delete', sortKey }) as const),
+      ...further,
+    ])
+    return written.ok ? ok(undefined) : written
+  }
+
+  /** Removes a client's mark, unless it was renewed meanwhile. */
+  async removeMark(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
+    const found = await this.artifacts.get(partitionKey, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value === undefined) return ok(undefined)
+    const operation = { kind: 'delete', sortKey, condition: found.value.version } as const
+    const removed = await this.write(this.artifacts, partitionKey, [operation])
+    if (removed.ok || removed.error.kind === 'conflict') return ok(undefined)
+    return err(storeRefusal(removed.error))
+  }
+
+  /**
+   * Maps `read` over all entries whose sort key begins with `prefix`. Pages are processed as they come, so that other requests
+   * are served in between and memory is freed. `version` is the partition key's at the first page; if it is still the same, the
+   * entries are one consistent state.
+   */
+  async scan<T>(
+    partitionKey: string,
+    prefix: string,
+    read: (entry: Entry) => T,
+  ): Promise<Result<{ entries: readonly T[]; version: Version }, Refusal>> {
+    const entries: T[] = []
+    let version: Version | undefined
+    let after: string | undefined
+    do {
+      const options = after === undefined ? {} : { after }
+      const page = await this.artifacts.scan(partitionKey, prefix, options)
+      if (!page.ok) return err(storeRefusal(page.error))
+      version ??= page.value.version
+      for (const entry of page.value.entries) entries.push(read(entry))
+      after = page.value.next
+    } while (after !== undefined)
+    return ok({ entries, version })
+  }
+
+  /** Writes with a new request id. An unknown outcome is final: the map has already retried for as long as that is safe. */
+  async write(
+    space: MapSpace,
+    partitionKey: string,
+    operations: readonly MapOperation[],
+  ): Promise<Result<Written, WriteError>> {
+    const requestId = this.#parts.newRequestId()
+    const written = await space.write(partitionKey, operations, { requestId })
+    if (written.ok && space === this.artifacts) {
+      this.onWritten?.(partitionKey, operations, written.value)
+    }
+    return written
+  }
+}
+
+/** A partition key is the repository's name before the artifact's directory. */
+function markKey(partitionKey: string, version: string): string {
+  return completeKey(partitionKey.slice(partitionKey.indexOf('/') + 1), version)
+}
+
+export type Entry = Versioned & { readonly sortKey: string }

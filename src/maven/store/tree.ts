@@ -1,0 +1,166 @@
+import { text, utf8 } from '../../base/bytes.ts'
+import type { Version } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { compareWriteVersions, isSameVersion } from '../../base/write-version.ts'
+import type { PluginPrefix } from '../metadata/metadata.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactStore, Entry } from './store.ts'
+
+/** Cached: entries that are known to exist (none is ever removed), and lists of plugins. */
+const KNOWN_MAX = 20_000
+
+/** Plugin prefixes of a group are kept beside its children; no file name contains a colon. */
+const PLUGIN_PREFIX = 'plugin:'
+
+/** Read at a time: the files of a version fit, and a directory of thousands is not read to find its first child. */
+const PAGE_ENTRIES = 100
+
+/** Entries have no value, only a key. */
+const NOTHING = new Uint8Array()
+
+/**
+ * The directories above the artifacts, in the space `tree`: partition key `repository/directory`, one entry `name/` for each
+ * directory below it. The files of a directory are listed from the records. Entries are written before the first file below them
+ * and never removed, so no removal can race with an upload; listings leave out directories without files.
+ */
+export class Tree {
+  readonly #store: ArtifactStore
+  #known = new Set<string>()
+  /** Most directories have none, and every request for metadata needs to know. */
+  readonly #plugins = new Map<string, { version: Version; plugins: readonly PluginPrefix[] }>()
+
+  constructor(store: ArtifactStore) {
+    this.#store = store
+  }
+
+  /** Makes a directory findable from the root; durable when it resolves. Idempotent. */
+  async add(repository: string, directory: string): Promise<Result<void, Refusal>> {
+    const missing: Promise<Result<void, Refusal>>[] = []
+    let parent = `${repository}/`
+    for (const name of directory.split('/')) {
+      const sortKey = `${name}/`
+      if (name !== '' && !this.#known.has(parent + sortKey)) {
+        missing.push(this.#addChild(parent, sortKey))
+      }
+      parent = parent.endsWith('/') ? parent + name : `${parent}/${name}`
+    }
+    for (const added of await Promise.all(missing)) if (!added.ok) return added
+    return ok(undefined)
+  }
+
+  /** Whether there ever was a file below a directory. Much cheaper than a look at its files. */
+  async has(repository: string, directory: string): Promise<Result<boolean, Refusal>> {
+    const slash = directory.lastIndexOf('/')
+    const parent = `${repository}/${directory.slice(0, Math.max(0, slash))}`
+    const found = await this.#store.tree.get(parent, `${directory.slice(slash + 1)}/`)
+    return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
+  }
+
+  /** The names of the first `limit` directories below a directory (`''` is the root), in the order of their bytes. */
+  async directories(
+    repository: string,
+    directory: string,
+    limit = Number.POSITIVE_INFINITY,
+  ): Promise<Result<string[], Refusal>> {
+    const names: string[] = []
+    const listed = await this.#each(`${repository}/${directory}`, '', ({ sortKey }) => {
+      if (sortKey.endsWith('/')) names.push(sortKey.slice(0, -1))
+      return names.length >= limit
+    })
+    return listed.ok ? ok(names) : listed
+  }
+
+  /** The plugins of a group. If several have the same prefix, the last one deployed has it. */
+  async plugins(
+    repository: string,
+    directory: string,
+  ): Promise<Result<readonly PluginPrefix[], Refusal>> {
+    const partitionKey = `${repository}/${directory}`
+    const version = await this.#store.tree.version(partitionKey)
+    if (!version.ok) return err(storeRefusal(version.error))
+    const known = this.#plugins.get(partitionKey)
+    if (known !== undefined && isSameVersion(known.version, version.value)) return ok(known.plugins)
+    const entries: Entry[] = []
+    const listed = await this.#each(partitionKey, PLUGIN_PREFIX, (entry) => {
+      entries.push(entry)
+      return undefined
+    })
+    if (!listed.ok) return listed
+    entries.sort((a, b) => compareWriteVersions(a.version, b.version))
+    const byPrefix = new Map(
+      entries.map(({ value }) => {
+        const plugin = JSON.parse(text(value)) as PluginPrefix
+        return [plugin.prefix, plugin]
+      }),
+    )
+    const plugins = [...byPrefix.values()]
+    if (this.#plugins.size >= KNOWN_MAX) this.#plugins.clear()
+    this.#plugins.set(partitionKey, { version: version.value, plugins })
+    return ok(plugins)
+  }
+
+  async addPlugin(
+    repository: string,
+    directory: string,
+    plugin: PluginPrefix,
+  ): Promise<Result<void, Refusal>> {
+    const plugins = await this.plugins(repository, directory)
+    if (!plugins.ok) return plugins
+    const value = JSON.stringify(plugin)
+    if (plugins.value.some((known) => JSON.stringify(known) === value)) return ok(undefined)
+    const sortKey = PLUGIN_PREFIX + plugin.artifactId
+    return this.#put(`${repository}/${directory}`, sortKey, utf8(value))
+  }
+
+  /** Frees the prefix of an artifact, if it is a plugin. `home` is the artifact's directory. */
+  async removePlugin(repository: string, home: string): Promise<Result<void, Refusal>> {
+    const slash = home.lastIndexOf('/')
+    const partitionKey = `${repository}/${home.slice(0, Math.max(0, slash))}`
+    const sortKey = PLUGIN_PREFIX + home.slice(slash + 1)
+    const found = await this.#store.tree.get(partitionKey, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value === undefined) return ok(undefined)
+    const operation = { kind: 'delete', sortKey } as const
+    const written = await this.#store.write(this.#store.tree, partitionKey, [operation])
+    return written.ok ? ok(undefined) : err(storeRefusal(written.error))
+  }
+
+  async #addChild(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
+    const found = await this.#store.tree.get(partitionKey, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value === undefined) {
+      const added = await this.#put(partitionKey, sortKey, NOTHING)
+      if (!added.ok) return added
+    }
+    if (this.#known.size >= KNOWN_MAX) this.#known = new Set()
+    this.#known.add(partitionKey + sortKey)
+    return ok(undefined)
+  }
+
+  async #put(
+    partitionKey: string,
+    sortKey: string,
+    value: Uint8Array,
+  ): Promise<Result<void, Refusal>> {
+    const operation = { kind: 'put', sortKey, value } as const
+    const written = await this.#store.write(this.#store.tree, partitionKey, [operation])
+    return written.ok ? ok(undefined) : err(storeRefusal(written.error))
+  }
+
+  /** Visits entries in order until `visit` returns true. */
+  async #each(
+    partitionKey: string,
+    prefix: string,
+    visit: (entry: Entry) => boolean | undefined,
+  ): Promise<Result<void, Refusal>> {
+    let after: string | undefined
+    do {
+      const options = { limit: PAGE_ENTRIES, ...(after === undefined ? {} : { after }) }
+      const page = await this.#store.tree.scan(partitionKey, prefix, options)
+      if (!page.ok) return err(storeRefusal(page.error))
+      for (const entry of page.value.entries) if (visit(entry)) return ok(undefined)
+      after = page.value.next
+    } while (after !== undefined)
+    return ok(undefined)
+  }
+}

@@ -1,0 +1,99 @@
+import { createHash } from 'node:crypto'
+import { createWriteStream } from 'node:fs'
+import { access, chmod, mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import type { Digest } from '../../base/ids.ts'
+import type { BlobStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { SingleFlight } from '../../base/single-flight.ts'
+
+/** The jars that this node runs, as files named by their digests; each comes from the blob store once. */
+export class JarFiles {
+  readonly #blobs: BlobStore
+  readonly #directory: string
+  readonly #fetches = new SingleFlight<Result<string, { readonly detail: string }>>()
+
+  /** By digest, when each was needed last; of those before this process nothing is known but that they may still end. */
+  readonly #neededMs = new Map<string, number>()
+
+  constructor(blobs: BlobStore, directory: string) {
+    this.#blobs = blobs
+    this.#directory = directory
+  }
+
+  /** The path of the jar, which is there when it resolves with ok. */
+  async path(digest: Digest): Promise<Result<string, { readonly detail: string }>> {
+    this.#neededMs.set(digest, performance.now())
+    const path = join(this.#directory, `${digest}.jar`)
+    if (await exists(path)) return ok(path)
+    return this.#fetches.of(digest, () => this.#fetch(digest, path))
+  }
+
+  /**
+   * Removes all other jars and what was made of them, some time after they were needed last: a version that is on its way out may still
+   * load classes, and one that is being applied is not in the records yet.
+   */
+  async keep(digests: ReadonlySet<Digest>): Promise<void> {
+    const now = performance.now()
+    for (const digest of digests) this.#neededMs.set(digest, now)
+    for (const name of await readdir(this.#directory).catch(() => [])) {
+      const digest = name.slice(0, DIGEST_LENGTH)
+      if (now - (this.#neededMs.get(digest) ?? 0) < KEPT_MS) continue
+      await rm(join(this.#directory, name), { recursive: true, force: true })
+    }
+  }
+
+  async #fetch(digest: Digest, path: string): Promise<Result<string, { readonly detail: string }>> {
+    if (await exists(path)) return ok(path)
+    const part = `${path}.part`
+    try {
+      await mkdir(this.#directory, { recursive: true })
+      await pipeline(this.#read(digest), createWriteStream(part))
+      // Whatever the umask of the node: the users of instances read it.
+      await chmod(part, 0o644)
+      await rename(part, path)
+      return ok(path)
+    } catch (cause) {
+      await rm(part, { force: true })
+      return err({ detail: `its jar cannot be fetched: ${(cause as Error).message}` })
+    }
+  }
+
+  async *#read(digest: Digest): AsyncGenerator<Uint8Array> {
+    const opened = await this.#blobs.get(digest)
+    if (!opened.ok) throw new Error(reasonOf(opened.error))
+    const reader = opened.value
+    const hash = createHash('sha256')
+    try {
+      for (;;) {
+        const piece = await reader.next()
+        if (!piece.ok) throw new Error(reasonOf(piece.error))
+        if (piece.value === undefined) break
+        // The reader uses its memory again; the file may take longer.
+        const kept = Uint8Array.from(piece.value)
+        hash.update(kept)
+        yield kept
+      }
+    } finally {
+      reader.close()
+    }
+    if (hash.digest('hex') !== digest) throw new Error('its bytes are not those that were applied')
+  }
+}
+
+const DIGEST_LENGTH = 64
+
+/** Longer than a version takes to end, and than a blueprint takes to be applied. */
+const KEPT_MS = 10 * 60_000
+
+function reasonOf(error: { readonly kind: string; readonly reason?: string }): string {
+  return error.reason ?? (error.kind === 'missing' ? 'no node has it' : 'it is damaged')
+}
+
+function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  )
+}

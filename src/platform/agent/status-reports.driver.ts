@@ -1,0 +1,157 @@
+import type { MonotonicClock } from '../../base/clock.ts'
+import type { NodeId } from '../../base/ids.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
+import type { Host } from '../../blueprint/index.ts'
+import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import type { NodeFares } from '../scheduler/scheduler.ts'
+import type { PlatformPeers } from '../state/peers.driver.ts'
+import type { HostReport, InstanceReport, NodeReport } from '../state/report.ts'
+
+export type FaresOptions = {
+  readonly members: Pick<ClusterAdmin, 'status'>
+  readonly peers: PlatformPeers
+  readonly isKnownByAll: (feature: 'instances') => boolean
+  /** This node's own. */
+  readonly report: () => NodeReport
+  /** Resolves when this node knows which versions of Java it has, which is checked only when needed. */
+  readonly look: () => Promise<void>
+  /** Called after each new report. */
+  readonly changed: () => void
+  readonly clock?: MonotonicClock
+}
+
+/** The state of all instances of the cluster, from the latest report of each node. */
+export class Fares {
+  readonly #options: FaresOptions
+  readonly #clock: MonotonicClock
+  readonly #reports = new Map<NodeId, NodeReport>()
+  /** Since when a member is not up, by this process's clock. */
+  readonly #downSince = new Map<NodeId, number>()
+  /** Every member that there was since this process has started. */
+  readonly #known = new Set<NodeId>()
+  #latest: readonly NodeReport[] | undefined
+  #said = ''
+
+  constructor(options: FaresOptions) {
+    this.#options = options
+    this.#clock = options.clock ?? systemClock
+  }
+
+  /** Sends this node's report to the others, if it has changed. */
+  say(): void {
+    const report = this.#options.report()
+    this.#keep(report)
+    const text = JSON.stringify(report)
+    // No blueprint exists until all nodes support `instances`. The report stays unsent until then.
+    if (text === this.#said || !this.#options.isKnownByAll('instances')) return
+    this.#said = text
+    for (const id of this.#others()) void this.#options.peers.ask(id, { kind: 'report', report })
+    this.#options.changed()
+  }
+
+  /** A node marked down sent a heartbeat: restart its takeover timer. */
+  met(id: NodeId): void {
+    if (this.#downSince.has(id)) this.#downSince.set(id, this.#clock.nowMs())
+  }
+
+  heard(report: NodeReport): void {
+    this.#keep(report)
+    this.#options.changed()
+  }
+
+  /** Asks all nodes that are up. Resolves when each has answered or taken too long. */
+  async ask(): Promise<void> {
+    await this.#options.look()
+    this.say()
+    const answers = this.#others().map((id) =>
+      this.#options.peers.ask<NodeReport>(id, { kind: 'tell' }),
+    )
+    for (const answer of await Promise.all(answers)) {
+      if (answer.ok) this.#keep(answer.value)
+    }
+  }
+
+  /** The latest report of each node: another array whenever one has come, and whether the node is up or not. */
+  get reports(): readonly NodeReport[] {
+    this.#latest ??= [...this.#reports.values()]
+    return this.#latest
+  }
+
+  #keep(report: NodeReport): void {
+    this.#reports.set(report.node, report)
+    this.#latest = undefined
+  }
+
+  /** All reported instances, with whether their node is up. */
+  instances(): readonly (InstanceReport & { readonly node: NodeId; readonly isNodeUp: boolean })[] {
+    const up = new Set(this.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : [])))
+    return [...this.#reports.values()].flatMap(({ node, instances }) =>
+      instances.map((instance) => ({ ...instance, node, isNodeUp: up.has(node) })),
+    )
+  }
+
+  /** Whether it is a member with which this node has contact. */
+  isReached(node: NodeId): boolean {
+    const { members } = this.#options.members.status()
+    return members.some(({ id, state }) => id === node && state !== 'down' && state !== 'suspected')
+  }
+
+  hostReport(id: NodeId): HostReport | undefined {
+    return this.#reports.get(id)?.host
+  }
+
+  /**
+   * All members as hosts, and those that were removed a moment ago: they may still run something. A host without a report has no
+   * room.
+   */
+  hosts(): readonly Host[] {
+    const now = this.#clock.nowMs()
+    const { members } = this.#options.members.status()
+    for (const { id } of members) this.#known.add(id)
+    const removed = [...this.#known]
+      .filter((id) => !members.some((member) => member.id === id))
+      .map((id) => ({ id, state: 'down' as const, vitals: undefined }))
+    return [...members, ...removed].map(({ id, state, vitals }) => {
+      if (state !== 'down') this.#downSince.delete(id)
+      else if (!this.#downSince.has(id)) this.#downSince.set(id, now)
+      const said = this.#reports.get(id)?.host
+      const since = this.#downSince.get(id)
+      return {
+        id,
+        zone: said?.zone,
+        downMs: since === undefined ? 0 : Math.max(1, now - since),
+        isReserved: state === 'leaving' || vitals?.isFull === true,
+        memoryBytes: said?.memoryBytes ?? 0,
+        javas: said?.javas ?? [],
+      }
+    })
+  }
+
+  /** Warnings for administrators. */
+  notes(): readonly string[] {
+    const nodes = this.hosts().map(({ id }) => id)
+    const reasonOf = (id: NodeId) => this.hostReport(id)?.withoutUsers
+    const reasons = new Set(nodes.flatMap((id) => reasonOf(id) ?? []))
+    return [...reasons].map((reason) => {
+      const where = nodes.filter((id) => reasonOf(id) === reason).join(', ')
+      return `on ${where} all applications run as the node's own user (${reason}): each can read the data of the node and of the others`
+    })
+  }
+
+  nodes(): ReadonlyMap<NodeId, NodeFares> {
+    return new Map(
+      [...this.#reports].map(([id, { seen, instances }]) => [
+        id,
+        {
+          seen: new Map(Object.entries(seen)),
+          fares: new Map(instances.map((it) => [it.id, it])),
+        },
+      ]),
+    )
+  }
+
+  #others(): NodeId[] {
+    const { self, members } = this.#options.members.status()
+    return members.flatMap(({ id, state }) => (id !== self && state !== 'down' ? id : []))
+  }
+}

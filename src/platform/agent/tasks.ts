@@ -1,0 +1,143 @@
+import type { Digest, NodeId } from '../../base/ids.ts'
+import type { Revision } from '../../base/port.ts'
+import type { Instance } from '../../blueprint/index.ts'
+import type { InstanceSpec } from '../../runner/index.ts'
+import { CACHING } from '../caching.ts'
+import type { Read } from '../scheduler/scheduler.ts'
+import {
+  type Assignment,
+  type BlueprintRecord,
+  type DeployedSlice,
+  type ServiceRecord,
+  sliceOf,
+  versionsIn,
+} from '../state/records.ts'
+import { jarsIn, versionsOn } from '../services/service-change.ts'
+
+/** One instance that this node is to run. */
+export type Task = {
+  readonly id: string
+  readonly blueprint: string
+  readonly slice: DeployedSlice
+  readonly isLeaving: boolean
+}
+
+export type Plan = {
+  readonly tasks: readonly Task[]
+  /**
+   * Instances of versions that no record describes any more: the blueprint was deleted, or changed again before all were replaced. Nothing
+   * can start them, and those that run go on until they are to leave.
+   */
+  readonly remnants: readonly Pick<Task, 'id' | 'isLeaving'>[]
+  readonly seen: Readonly<Record<string, Revision>>
+}
+
+type Records = {
+  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
+  readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  readonly services: ReadonlyMap<string, Read<ServiceRecord>>
+}
+
+/** The tasks of `node`: the instances that are assigned to it, and the services that every node runs. */
+export function tasksOf(node: NodeId, records: Records): Plan {
+  const tasks: Task[] = []
+  const remnants: Instance[] = []
+  for (const [blueprint, { record }] of records.assignments) {
+    const known = records.blueprints.get(blueprint)?.record
+    for (const instance of record.instances.filter((it) => it.node === node)) {
+      const slice = sliceOf(known, instance.build)
+      if (slice === undefined) remnants.push(instance)
+      else tasks.push({ id: instance.id, blueprint, slice, isLeaving: instance.isLeaving })
+    }
+  }
+  const seen = [...records.assignments].map(([name, { revision }]) => [name, revision] as const)
+  return {
+    tasks: [...tasks, ...serviceTasks(node, records)],
+    remnants,
+    seen: Object.fromEntries(seen),
+  }
+}
+
+/** The services that the blueprints need. */
+export function requiredBy({ blueprints }: Pick<Records, 'blueprints'>): ReadonlySet<string> {
+  return new Set(
+    [...blueprints.values()].flatMap(({ record }) =>
+      versionsIn(record).flatMap(({ requires }) => requires.map(({ service }) => service)),
+    ),
+  )
+}
+
+/** A service that nobody requires does not run. */
+function serviceTasks(node: NodeId, records: Records): Task[] {
+  const required = requiredBy(records)
+  return [...records.services]
+    .filter(([name, { record }]) => required.has(name) && !record.isInside)
+    .flatMap(([name, { record }]) => {
+      const isOverlapping = OVERLAPPING.has(name)
+      const versions = versionsOn(node, record).slice(isOverlapping ? 0 : -1)
+      return versions.map(({ jar }) => ({
+        // Each node has one of its own. Another version under the same id starts when the one before has ended.
+        id: [name, node, ...(isOverlapping ? [jar.digest.slice(0, 8)] : [])].join('.'),
+        blueprint: SERVICE_OWNER,
+        isLeaving: false,
+        slice: {
+          name,
+          artifact: jar.artifact,
+          jar,
+          build: jar.digest,
+          instances: 1,
+          memoryBytes: SERVICE_BYTES,
+          startTimeoutMs: SERVICE_START_MS,
+          env: {},
+          args: [],
+          config: {},
+          isSingleton: false,
+          hasData: name === CACHING,
+        },
+      }))
+    })
+}
+
+/** Services of which two versions can run at a time, since they take connections on one socket. */
+const OVERLAPPING: ReadonlySet<string> = new Set(['http-routing'])
+
+/** The jars of all that runs or may run without being applied again. */
+export function digestsIn({ blueprints, services }: Records): ReadonlySet<Digest> {
+  const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
+  const slices = versions.flatMap((version) => version.slices)
+  const jars = [
+    ...slices.map(({ jar }) => jar),
+    ...[...services.values()].flatMap(({ record }) => jarsIn(record)),
+  ]
+  return new Set(jars.map(({ digest }) => digest))
+}
+
+/** Where instances of services are listed; no blueprint can have this name. */
+export const SERVICE_OWNER = '(platform)'
+
+/** Thousands of connections with their buffers. */
+const SERVICE_BYTES = 512 * 1_024 * 1_024
+const SERVICE_START_MS = 30_000
+
+/**
+ * How long an instance outlives its node, which falls silent when another one may take over.
+ * Undefined for the caches: they stop answering by themselves, and may hold the last copy.
+ */
+export function leaseMsOf({ blueprint, slice }: Task): number | undefined {
+  if (blueprint === SERVICE_OWNER && slice.name === CACHING) return undefined
+  return slice.isSingleton ? SINGLETON_LEASE_MS : LEASE_MS
+}
+
+/**
+ * What may exist only once has ended 8 s after a majority has last heard this node: 1 s until the node falls silent (`FRESH_MS`), this
+ * long until its runner acts, and 2 s for the end itself. Others start it after 8.7 s at the earliest: 0.7 s until they find this node
+ * down, and `TAKEOVER_MS`. Less would end it when its node restarts.
+ */
+const SINGLETON_LEASE_MS = 5_000
+/** Of all others. It counts from when a majority has last heard this node, however late that answers. */
+export const LEASE_MS = 20_000
+
+/** Whether two of the instance may run for a moment. */
+export function mayOverlap({ outlivesNodeMs }: Pick<InstanceSpec, 'outlivesNodeMs'>): boolean {
+  return outlivesNodeMs === LEASE_MS
+}

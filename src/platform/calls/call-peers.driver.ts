@@ -1,0 +1,105 @@
+import type { NodeId } from '../../base/ids.ts'
+import { type Answer, CallLink, type Serve, unsent } from '../../calls/link.driver.ts'
+import { CALL_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
+import type { CallsOptions } from './calls.driver.ts'
+
+/** Calls between the nodes for their instances: the frames of local connections over a channel. */
+export class CallPeers {
+  readonly #network: PeerNetwork
+  readonly #isKnownByAll: CallsOptions['isKnownByAll']
+  readonly #serve: Serve
+  readonly #peers = new Map<NodeId, Peer>()
+
+  /** `serve` answers calls to the instances of this node; their names begin with the instance. */
+  constructor(
+    { network, isKnownByAll }: Pick<CallsOptions, 'network' | 'isKnownByAll'>,
+    serve: Serve,
+  ) {
+    this.#network = network
+    this.#isKnownByAll = isKnownByAll
+    this.#serve = serve
+    network.listen(CALL_CHANNEL, {
+      receive: (from, payload) => this.#peerOf(from).receive(payload),
+      connected: (id) => this.#peers.get(id)?.flush(),
+      disconnected: (id) => this.#peers.get(id)?.lost(),
+      drained: (id) => this.#peers.get(id)?.flush(),
+    })
+  }
+
+  call(to: NodeId, name: string, body: string | Uint8Array, waitMs: number, answer: Answer): void {
+    if (!this.#isKnownByAll('calls')) answer(unsent('no-instance', MIXED_CLUSTER))
+    else if (this.#network.isConnected(to)) this.#peerOf(to).link.call(name, body, waitMs, answer)
+    else answer(unsent('no-instance', `${to} cannot be reached`))
+  }
+
+  /** Calls of other nodes that are being answered. */
+  get serving(): number {
+    return [...this.#peers.values()].reduce((sum, { link }) => sum + link.serving, 0)
+  }
+
+  /** Has the other nodes make no more calls here. */
+  leave(): void {
+    for (const { link } of this.#peers.values()) link.leave()
+  }
+
+  #peerOf(id: NodeId): Peer {
+    const known = this.#peers.get(id)
+    if (known !== undefined) return known
+    const peer = new Peer((payload) => this.#network.send(id, CALL_CHANNEL, payload), this.#serve)
+    this.#peers.set(id, peer)
+    return peer
+  }
+}
+
+const MIXED_CLUSTER =
+  'none is on this node, and others cannot be called before all nodes run this Aether'
+
+/** One other node. What the network does not take at once waits here. */
+class Peer {
+  readonly #send: (payload: Uint8Array) => boolean
+  readonly #serve: Serve
+  #queue: Uint8Array[] = []
+  #waitingBytes = 0
+  link: CallLink
+
+  constructor(send: (payload: Uint8Array) => boolean, serve: Serve) {
+    this.#send = send
+    this.#serve = serve
+    this.link = this.#newLink()
+  }
+
+  /** False when it is not what nodes send here. */
+  receive({ buffer, byteOffset, length }: Uint8Array): boolean {
+    return this.link.receive(Buffer.from(buffer, byteOffset, length))
+  }
+
+  flush(): void {
+    for (let head = this.#queue[0]; head !== undefined; head = this.#queue[0]) {
+      if (!this.#send(head)) return
+      this.#queue.shift()
+      this.#waitingBytes -= head.length
+    }
+  }
+
+  /** Answers to the calls under way may be lost, and whoever comes next may be another process. */
+  lost(): void {
+    this.#queue = []
+    this.#waitingBytes = 0
+    this.link.close()
+    this.link = this.#newLink()
+  }
+
+  #newLink(): CallLink {
+    return new CallLink({
+      serve: this.#serve,
+      waitingBytes: () => this.#waitingBytes,
+      send: (pieces) => {
+        for (const piece of pieces) {
+          this.#queue.push(piece)
+          this.#waitingBytes += piece.length
+        }
+        this.flush()
+      },
+    })
+  }
+}

@@ -1,0 +1,127 @@
+import type { RequestId } from '../../base/ids.ts'
+import {
+  type Condition,
+  type Conflict,
+  type DistributedMap,
+  type MapSpace,
+  type NoSpace,
+  OPERATIONS_MAX,
+  type OutcomeUnknown,
+  type Page,
+  type Unavailable,
+  type Version,
+  type Versioned,
+} from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+
+/** The maps of one owner hold more than they may. */
+export type Full = { readonly kind: 'full'; readonly detail: string }
+
+type Write = {
+  /** Undefined deletes. */
+  readonly value: Uint8Array | undefined
+  readonly condition: Condition | undefined
+  readonly requestId: RequestId
+}
+
+/**
+ * The durable maps of slices. All those of one blueprint are entries of one partition key, so one scan finds what it has: to limit it,
+ * and to delete it with the blueprint's data. Sort keys are `<map>/<key>`.
+ */
+export class SliceMaps {
+  readonly #space: MapSpace
+  readonly #newRequestId: () => RequestId
+  readonly #usages = new Map<string, Usage>()
+
+  constructor(map: DistributedMap, newRequestId: () => RequestId) {
+    this.#space = map.space('slices')
+    this.#newRequestId = newRequestId
+  }
+
+  get(owner: string, sortKey: string): Promise<Result<Versioned | undefined, Unavailable>> {
+    return this.#space.get(owner, sortKey)
+  }
+
+  list(
+    owner: string,
+    prefix: string,
+    options: { readonly after?: string; readonly limit?: number },
+  ): Promise<Result<Page, Unavailable>> {
+    return this.#space.scan(owner, prefix, options)
+  }
+
+  async write(
+    owner: string,
+    sortKey: string,
+    { value, condition, requestId }: Write,
+  ): Promise<Result<Version, Conflict | Unavailable | OutcomeUnknown | NoSpace | Full>> {
+    if (value !== undefined && !(await this.#hasRoom(owner, sortKey.length + value.length))) {
+      const detail = `The maps of ${owner} hold ${BYTES_MAX / MB} MB, which is the most. Delete entries, or keep large data in a database.`
+      return err({ kind: 'full', detail })
+    }
+    const expected = condition === undefined ? {} : { condition }
+    const operation =
+      value === undefined
+        ? { kind: 'delete' as const, sortKey, ...expected }
+        : { kind: 'put' as const, sortKey, value, ...expected }
+    const written = await this.#space.write(owner, [operation], { requestId })
+    return written.ok ? ok(written.value.version) : written
+  }
+
+  /** Deletes all maps of an owner. */
+  async clear(owner: string): Promise<Result<void, { readonly reason: string }>> {
+    this.#usages.delete(owner)
+    for (;;) {
+      const page = await this.#space.scan(owner, '', { limit: OPERATIONS_MAX })
+      if (!page.ok) return page
+      const { entries } = page.value
+      if (entries.length === 0) return ok(undefined)
+      const deletions = entries.map(({ sortKey }) => ({ kind: 'delete' as const, sortKey }))
+      const requestId = this.#newRequestId()
+      const written = await this.#space.write(owner, deletions, { requestId })
+      if (!written.ok) return err({ reason: written.error.kind })
+    }
+  }
+
+  /**
+   * Counts what there is only after this node has written a lot, so that small maps cost nothing. Other nodes write meanwhile: the
+   * limit may be exceeded by some times `UNCOUNTED_BYTES`.
+   */
+  async #hasRoom(owner: string, bytes: number): Promise<boolean> {
+    const usage = this.#usages.get(owner) ?? { bytes: 0, uncounted: 0, countedMs: 0 }
+    this.#usages.set(owner, usage)
+    usage.uncounted += bytes
+    const isFull = usage.bytes > BYTES_MAX
+    const isDue = isFull
+      ? performance.now() - usage.countedMs > RECOUNT_MS
+      : usage.uncounted > UNCOUNTED_BYTES
+    if (isDue) {
+      usage.uncounted = 0
+      usage.countedMs = performance.now()
+      usage.bytes = await this.#count(owner)
+    }
+    return usage.bytes <= BYTES_MAX
+  }
+
+  async #count(owner: string): Promise<number> {
+    let bytes = 0
+    let after: string | undefined
+    do {
+      const page = await this.#space.scan(owner, '', after === undefined ? {} : { after })
+      // Unknown is not full.
+      if (!page.ok) return 0
+      for (const { sortKey, value } of page.value.entries) bytes += sortKey.length + value.length
+      after = page.value.next
+    } while (after !== undefined)
+    return bytes
+  }
+}
+
+type Usage = { bytes: number; uncounted: number; countedMs: number }
+
+const MB = 1_000_000
+
+/** Of one blueprint: a million small records. They are kept on several nodes, and are copied when one was away. */
+const BYTES_MAX = 256 * MB
+const UNCOUNTED_BYTES = 16 * MB
+const RECOUNT_MS = 5_000

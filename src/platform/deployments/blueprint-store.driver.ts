@@ -1,0 +1,100 @@
+import { randomBytes } from 'node:crypto'
+import type { RequestId } from '../../base/ids.ts'
+import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { takenRoutes } from '../routes/owned-routes.ts'
+import {
+  BLUEPRINTS,
+  type BlueprintRecord,
+  encodeRecord,
+  INSTANCE_KEY,
+  ROUTE_OWNERS,
+} from '../state/records.ts'
+import type { PlatformRefusal } from '../refusal.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+
+export type BlueprintBookOptions = {
+  readonly control: ControlStore
+  readonly state: PlatformState
+  readonly newRequestId: () => RequestId
+}
+
+/** Changes the records of blueprints, of which the coordinator may take its next step at any time. */
+export class BlueprintBook {
+  readonly #options: BlueprintBookOptions
+
+  constructor(options: BlueprintBookOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Writes what `change` makes of the record as it is, or deletes it where that is nothing. Asked again when the record has changed
+   * meanwhile. Refused when others have one of its routes.
+   */
+  async change(
+    name: string,
+    change: (
+      found: BlueprintRecord | undefined,
+    ) => Result<BlueprintRecord | undefined, PlatformRefusal>,
+  ): Promise<Result<Changed, PlatformRefusal>> {
+    const { control, state, newRequestId } = this.#options
+    const key = BLUEPRINTS + name
+    for (let attempt = 1; ; attempt++) {
+      const read = await state.read()
+      if (!read.ok) return err(unavailable(read.error.reason))
+      const found = read.value.blueprints.get(name)
+      const changed = change(found?.record)
+      if (!changed.ok) return changed
+      const after = changed.value
+      const operations: ControlOperation[] = [
+        after === undefined
+          ? { kind: 'delete', key }
+          : { kind: 'put', key, value: encodeRecord(after) },
+      ]
+      const preconditions: ControlPrecondition[] = [{ key, revision: found?.revision ?? 'absent' }]
+      if (read.value.key === undefined) {
+        operations.push({ kind: 'put', key: INSTANCE_KEY, value: randomBytes(32).toString('hex') })
+        preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })
+      }
+      if (after !== undefined && routesIn(after) !== routesIn(found?.record)) {
+        const [taken] = takenRoutes(after.wish, read.value)
+        if (taken !== undefined) return err({ kind: 'conflict', detail: taken.detail })
+        operations.push({ kind: 'put', key: ROUTE_OWNERS, value: encodeRecord({}) })
+        preconditions.push({ key: ROUTE_OWNERS, revision: read.value.routeOwners ?? 'absent' })
+      }
+      const written = await control.write(operations, { preconditions, requestId: newRequestId() })
+      await state.read()
+      if (written.ok) return ok({ before: found?.record, after })
+      const isLate = written.error.kind === 'conflict' && attempt < ATTEMPTS_MAX
+      if (!isLate) return err(refusalOf(written.error))
+    }
+  }
+}
+
+export type Changed = {
+  readonly before: BlueprintRecord | undefined
+  readonly after: BlueprintRecord | undefined
+}
+
+function routesIn(record: BlueprintRecord | undefined): string {
+  return JSON.stringify(record?.wish.routes ?? [])
+}
+
+/** The coordinator changes a record a few times in the course of a change, and slices that start register routes. */
+const ATTEMPTS_MAX = 10
+
+export function unavailable(reason: string): PlatformRefusal {
+  return { kind: 'unavailable', detail: reason }
+}
+
+function refusalOf(
+  error:
+    | { readonly kind: 'conflict' }
+    | { readonly kind: 'unavailable' | 'outcome-unknown'; readonly reason: string },
+): PlatformRefusal {
+  if (error.kind !== 'conflict') return { kind: error.kind, detail: error.reason }
+  return {
+    kind: 'conflict',
+    detail: 'somebody else has changed it at the same time: check its state and try again',
+  }
+}

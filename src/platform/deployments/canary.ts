@@ -1,0 +1,77 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
+import type { PlatformRefusal } from '../refusal.ts'
+
+/**
+ * The slices of a canary that differ from those beside it, each with so many instances as its share of the requests needs. All others
+ * run as the wish has them.
+ */
+export function canarySlices(record: BlueprintRecord | undefined): readonly DeployedSlice[] {
+  if (record?.canary === undefined) return []
+  const { version, percent } = record.canary
+  return changedSlices(record.wish, version).map((slice) => {
+    return { ...slice, instances: Math.ceil((slice.instances * percent) / 100) }
+  })
+}
+
+/** The record with `version` as its wish or, with a share in percent, beside it as its canary. */
+export function withVersion(
+  record: BlueprintRecord | undefined,
+  version: Deployment,
+  percent: number | undefined,
+): Result<BlueprintRecord, PlatformRefusal> {
+  const { failed } = record === undefined ? {} : withoutCanary(record, version)
+  if (percent === undefined) {
+    const good = record?.state === 'healthy' ? record.wish : record?.good
+    return ok({ wish: version, good, state: 'changing', failed })
+  }
+  if (record?.state !== 'healthy') {
+    const why = record === undefined ? 'does not run yet' : 'is not healthy'
+    return err(refusal(`${version.name} ${why}, and a canary runs beside a healthy version`))
+  }
+  const { wish, canary } = record
+  const changed = changedSlices(wish, version)
+  if (changed.length === 0) return err(refusal(`all slices of ${version.name} run as they are`))
+  for (const { name } of changed) {
+    const both = [...changed, ...wish.slices].filter((slice) => slice.name === name)
+    const isSingleton = both.some((slice) => slice.isSingleton)
+    if (!isSingleton && !both.some(({ hasData }) => hasData)) continue
+    const why = isSingleton ? 'is a singleton' : 'has data'
+    return err(refusal(`${name} ${why}, so two versions of it cannot run side by side`))
+  }
+  // Only its share changes.
+  const kept = canary !== undefined && isSame(canary.version, version) ? canary.version : version
+  return ok({
+    wish,
+    state: 'healthy',
+    canary: { version: kept, percent, hasStarted: false },
+    failed,
+  })
+}
+
+/** The record when its canary ends. Nobody goes back to that version later, unless it is the `next` one. */
+export function withoutCanary(record: BlueprintRecord, next?: Deployment): BlueprintRecord {
+  const { canary, ...rest } = record
+  if (canary === undefined || (next !== undefined && isSame(canary.version, next))) return rest
+  const failed = [...(record.failed ?? []), canary.version.revision].slice(-FAILED_MAX)
+  return { ...rest, failed }
+}
+
+/** Whether one could replace the other without anybody noticing. */
+export function isSame(a: Deployment, b: Deployment): boolean {
+  const what = ({ slices, routes, requires }: Deployment) =>
+    JSON.stringify([slices.map(({ build, instances }) => [build, instances]), routes, requires])
+  return what(a) === what(b) && JSON.stringify(a.caches) === JSON.stringify(b.caches)
+}
+
+function changedSlices(current: Deployment, next: Deployment): readonly DeployedSlice[] {
+  const builds = new Set(current.slices.map(({ build }) => build))
+  return next.slices.filter(({ build }) => !builds.has(build))
+}
+
+function refusal(detail: string): PlatformRefusal {
+  return { kind: 'conflict', detail, next: 'Apply it without --canary.' }
+}
+
+/** More than the history has versions. */
+export const FAILED_MAX = 20

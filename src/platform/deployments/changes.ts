@@ -1,0 +1,32 @@
+import type { Deployment } from '../state/records.ts'
+
+/** The change of a slice when a blueprint is applied. */
+export type SliceChange = {
+  readonly slice: string
+  /** `scaled`: the same build, in another number. */
+  readonly kind: 'new' | 'replaced' | 'scaled' | 'unchanged' | 'removed'
+  readonly instances: number
+  /** What runs now and what will: only the digests may differ, as with a SNAPSHOT. */
+  readonly from?: string | undefined
+  readonly to?: string | undefined
+}
+
+/** The changes from the current blueprint to `next`. */
+export function changesOf(
+  current: Deployment | undefined,
+  next: Pick<Deployment, 'slices'>,
+): readonly SliceChange[] {
+  const before = new Map((current?.slices ?? []).map((slice) => [slice.name, slice]))
+  const changes = next.slices.map(({ name, build, instances, artifact }): SliceChange => {
+    const old = before.get(name)
+    before.delete(name)
+    const change = { slice: name, instances, from: old?.artifact, to: artifact }
+    if (old === undefined) return { ...change, kind: 'new' }
+    if (old.build !== build) return { ...change, kind: 'replaced' }
+    return { ...change, kind: old.instances === instances ? 'unchanged' : 'scaled' }
+  })
+  const removed = [...before.values()].map(({ name, artifact }) => {
+    return { slice: name, kind: 'removed', instances: 0, from: artifact } as const
+  })
+  return [...changes, ...removed]
+}

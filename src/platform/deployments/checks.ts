@@ -1,0 +1,173 @@
+import { utf8 } from '../../base/bytes.ts'
+import {
+  type Blueprint,
+  type Fault,
+  type Host,
+  Room,
+  type Route,
+  routeText,
+  type SliceWish,
+} from '../../blueprint/index.ts'
+import { type Read, wantedOf } from '../scheduler/scheduler.ts'
+import type {
+  Assignment,
+  BlueprintRecord,
+  DeployedSlice,
+  Deployment,
+  SecretRecord,
+} from '../state/records.ts'
+
+type Records = {
+  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
+  readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
+}
+
+/** The author of a change. */
+export type Author = {
+  readonly by: string
+  readonly from: string
+  /** The one blueprint that they may change, and only to other versions of its slices. */
+  readonly releases?: string | undefined
+}
+
+/** The name of the secret that a value of `env` or `files` stands for. */
+export function secretOf(value: string): string | undefined {
+  return /^secret:(.+)$/.exec(value)?.[1]
+}
+
+/** The secrets that a slice uses, each with the path of its setting. Those of `env` come first. */
+export function secretsIn({ artifact, env, files = {} }: SliceWish) {
+  return Object.entries({ env, files }).flatMap(([setting, values]) =>
+    Object.entries(values).flatMap(([key, value]) => {
+      const secret = secretOf(value)
+      return secret === undefined
+        ? []
+        : { secret, setting, path: ['slices', artifact, setting, key] }
+    }),
+  )
+}
+
+/** Secrets that do not exist, or cannot be used as the blueprint says. */
+export function unknownSecrets(
+  { slices }: Pick<Blueprint, 'slices'>,
+  { secrets }: Records,
+): Fault[] {
+  return slices.flatMap(secretsIn).flatMap(({ secret, setting, path }) => {
+    const found = secrets.get(secret)
+    if (found === undefined) {
+      const detail = `there is no secret "${secret}"; make it with: aether secret set ${secret}`
+      return [{ path, detail }]
+    }
+    const isBinary = found.record.base64 !== undefined
+    return isBinary && setting === 'env' ? [{ path, detail: notText(secret) }] : []
+  })
+}
+
+/** Why a binary secret cannot be a variable. */
+export function notText(secret: string): string {
+  return `the secret "${secret}" is not UTF-8 text, which a variable has to be: use it in files`
+}
+
+/** Whether nodes and runners of an older release would start the slice wrongly. */
+export function usesProgramSettings({ files, ports, isWorker }: SliceWish): boolean {
+  return files !== undefined || ports !== undefined || isWorker === true
+}
+
+/** Why a `release` token may not make this change; undefined when it may. */
+export function overreachOf(
+  { name, slices, requires, routes, caches }: Blueprint,
+  { by, releases }: Author,
+  current: Deployment | undefined,
+): string | undefined {
+  if (releases === undefined) return undefined
+  if (releases !== name) return `the token '${by}' may release ${releases}, not ${name}`
+  if (current === undefined) return `an administrator has to apply ${name} first`
+  const values = new Set(current.slices.flatMap(({ env }) => Object.values(env)))
+  const known = new Set(current.slices.map(({ artifact }) => withoutVersion(artifact)))
+  const secret = slices
+    .flatMap(({ env }) => Object.values(env))
+    .find((value) => secretOf(value) !== undefined && !values.has(value))
+  const stranger = slices.find(({ artifact }) => !known.has(withoutVersion(artifact)))
+  // Both reach beyond the blueprint: a service runs on every node, and a route may lie within another's.
+  const service = requires.find((it) => !current.requires.some((old) => old.service === it.service))
+  const places = new Set(current.routes.map(placeOf))
+  const place = routes.map(placeOf).find((it) => !places.has(it))
+  const added = secret ?? stranger?.artifact ?? service?.service ?? place
+  if (added !== undefined) {
+    return `${name} has not used ${added} so far: an administrator has to apply that`
+  }
+  if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
+    return `[caches] of ${name} differs: an administrator has to apply that`
+  }
+  const accessOf = (slice: SliceWish | undefined) => JSON.stringify([slice?.files, slice?.ports])
+  const changed = slices.find((slice) => {
+    return accessOf(slice) !== accessOf(current.slices.find((old) => old.name === slice.name))
+  })
+  return (
+    changed && `the files or ports of ${changed.name} differ: an administrator has to apply that`
+  )
+}
+
+/** With the options, which decide which paths of a program are public and where its cookies go. */
+function placeOf({ host, path, keepsPrefix, skipsRewrite }: Route): string {
+  const options = [keepsPrefix && 'keep_prefix', skipsRewrite && 'rewrite = false'].filter(Boolean)
+  return [routeText({ host, path }), ...options].join(' with ')
+}
+
+function withoutVersion(artifact: string): string {
+  return artifact.split(':', 2).join(':')
+}
+
+/**
+ * Why the records of a blueprint with the slices `running` would be larger than a value of the control state; undefined when they fit. Two
+ * versions are kept, with some lines of log, and during a change there are a third more instances.
+ */
+export function oversizeOf(
+  wish: Pick<Deployment, 'name' | 'slices'>,
+  running = wish.slices,
+): string | undefined {
+  const bytes = utf8(JSON.stringify(wish)).length
+  if (bytes > WISH_BYTES_MAX) {
+    const sizes = `${Math.ceil(bytes / 1_024)} KB, of ${WISH_BYTES_MAX / 1_024} KB`
+    return `its ${wish.slices.length} slices take ${sizes} that one blueprint may have: split it into several`
+  }
+  const instances = running.reduce((sum, slice) => sum + slice.instances, 0)
+  const entries = running.map(
+    ({ name, instances }) => instances * (wish.name.length + 2 * name.length + ENTRY_BYTES),
+  )
+  if (entries.reduce((sum, size) => sum + size, 0) <= ENTRIES_BYTES_MAX) return undefined
+  return `${instances} instances are more than one blueprint may have: split it into several`
+}
+
+const WISH_BYTES_MAX = 22 * 1_024
+/** An instance in an assignment, without the names in it; a node's has 63 characters at most. */
+const ENTRY_BYTES = 170
+const ENTRIES_BYTES_MAX = 48 * 1_024
+
+/** The slices that have no room beside the other blueprints. */
+export function misfits(
+  name: string,
+  slices: readonly DeployedSlice[],
+  { assignments, blueprints }: Records,
+  hosts: readonly Host[],
+): Fault[] {
+  const others = [...assignments].filter(([other]) => other !== name)
+  const occupants = others.flatMap(([other, { record }]) =>
+    record.instances.map(({ slice, build, node }) => {
+      const known = blueprints.get(other)?.record.wish.slices.find((it) => it.name === slice)
+      return { slice, build, node, memoryBytes: known?.memoryBytes ?? 0 }
+    }),
+  )
+  const room = new Room(hosts, occupants)
+  return slices.flatMap((slice) => {
+    const wanted = wantedOf(slice)
+    for (let count = 0; count < slice.instances; count++) {
+      if (room.take(wanted) !== undefined) continue
+      const which =
+        slice.instances === 1 ? '' : `instance ${count + 1} of ${slice.instances} has no place: `
+      return [{ path: ['slices', slice.artifact], detail: which + room.explain(wanted) }]
+    }
+    return []
+  })
+}

@@ -1,0 +1,372 @@
+import type { RequestId } from '../../base/ids.ts'
+import type { BlobStore, ControlStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import {
+  type Blueprint,
+  examineBlueprint,
+  type FaultAt,
+  inOrder,
+  type Written,
+} from '../../blueprint/index.ts'
+import type { Report } from '../../cluster/index.ts'
+import { BlueprintBook, unavailable } from './blueprint-store.driver.ts'
+import { canarySlices, isSame, withoutCanary, withVersion } from './canary.ts'
+import {
+  type Author,
+  misfits,
+  overreachOf,
+  oversizeOf,
+  unknownSecrets,
+  usesProgramSettings,
+} from './checks.ts'
+import type { Fares } from '../agent/status-reports.driver.ts'
+import type { Past, PlatformHistory } from './history.driver.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
+import { KeptJars } from './kept-jars.driver.ts'
+import { type Outlook, outlookOf } from './plan.driver.ts'
+import { routeFeaturesOf, takenRoutes } from '../routes/owned-routes.ts'
+import { type BlueprintRecord, type DeployedSlice, type Deployment, versionsIn } from '../state/records.ts'
+import type { PlatformRefusal } from '../refusal.ts'
+import type { Artifacts, Services } from '../services/services.driver.ts'
+import { resolveSlice } from './slice-resolver.driver.ts'
+import { isSoon } from '../state/wait-for-feature.driver.ts'
+import type { PlatformState, Records } from '../state/state.driver.ts'
+
+export type DeploymentsOptions = {
+  readonly control: ControlStore
+  readonly blobs: BlobStore
+  readonly jars: JarFiles
+  readonly state: PlatformState
+  readonly fares: Fares
+  readonly history: PlatformHistory
+  readonly services: Services
+  readonly artifacts: Artifacts
+  readonly newRequestId: () => RequestId
+  readonly isKnownByAll: (feature: keyof typeof MIXED_CLUSTER) => boolean
+  /** Deletes the data directories of a blueprint's instances on all nodes, once these have ended. */
+  readonly deleteData: (blueprint: string) => void
+  readonly report: Report
+}
+
+export type Applied = Deployment & Outlook
+
+/**
+ * Applies, rolls back and deletes blueprints. Everything is checked before anything is written, and all faults are reported
+ * together. The coordinator does the rest.
+ */
+export class Deployments {
+  readonly #options: DeploymentsOptions
+  readonly #kept: KeptJars
+  readonly #book: BlueprintBook
+
+  constructor(options: DeploymentsOptions) {
+    this.#options = options
+    this.#kept = new KeptJars(options.blobs, options.artifacts)
+    this.#book = new BlueprintBook(options)
+  }
+
+  /**
+   * Applies the blueprint in `file`, or only checks it; resolves when that is committed. With `percent` it becomes a canary, which gets
+   * this share of the requests.
+   */
+  async apply(
+    file: Uint8Array,
+    author: Author,
+    {
+      isDryRun = false,
+      percent,
+    }: { readonly isDryRun?: boolean; readonly percent?: number | undefined } = {},
+  ): Promise<Result<Applied, PlatformRefusal>> {
+    const { isKnownByAll } = this.#options
+    const feature = percent === undefined ? 'instances' : 'canaries'
+    if (!(await isSoon(() => isKnownByAll(feature)))) return err(MIXED_CLUSTER[feature])
+    const { written: parsed, faults } = examineBlueprint(file)
+    const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: NOT_UNDERSTOOD, faults })
+    if (parsed === undefined) return invalid
+    const { text, blueprint } = parsed
+    const admitted = await this.#admit(blueprint, author)
+    if (!admitted.ok) return faults.length > 0 ? invalid : admitted
+    const checked = await this.#check(parsed, faults, author, { isDryRun, percent })
+    if (!checked.ok) return checked
+    const { deployment, records } = checked.value
+    const { slices } = deployment
+    const release = () => this.#kept.release(slices.map(({ jar }) => jar))
+    const told = await outlookOf(admitted.value, deployment, records, this.#options.jars)
+    if (isDryRun) {
+      await release()
+      return ok({ ...deployment, ...told })
+    }
+    const written = await this.#wish(deployment, text, author, percent)
+    if (written.ok) {
+      const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
+      await this.#note(action, written.value, author)
+    }
+    // What may have been written needs its jars. Where only the share of a canary changes, it has its own.
+    const isKept = written.ok
+      ? written.value.slices === slices
+      : written.error.kind === 'outcome-unknown'
+    if (!isKept) await release()
+    return written.ok ? ok({ ...written.value, ...told }) : written
+  }
+
+  /** Refuses what the author or an older node may not get. Returns the current version. */
+  async #admit(
+    blueprint: Blueprint,
+    author: Author,
+  ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
+    const { state, isKnownByAll } = this.#options
+    const features: (keyof typeof MIXED_CLUSTER)[] = [...routeFeaturesOf(blueprint)]
+    if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
+    if (blueprint.caches !== undefined) features.push('cache-settings')
+    const lacking = features.find((needed) => !isKnownByAll(needed))
+    if (lacking !== undefined) return err(MIXED_CLUSTER[lacking])
+    const read = await state.read()
+    if (!read.ok) return err(unavailable(read.error.reason))
+    const current = read.value.blueprints.get(blueprint.name)?.record.wish
+    const overreach = overreachOf(blueprint, author, current)
+    return overreach === undefined ? ok(current) : err({ kind: 'forbidden', detail: overreach })
+  }
+
+  /** Keeps the jars of a blueprint that can run. Else returns all faults, with those of its file. */
+  async #check(
+    { blueprint, lineOf }: Written,
+    fileFaults: readonly FaultAt[],
+    { by }: Author,
+    { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
+  ): Promise<Result<{ deployment: Deployment; records: Records }, PlatformRefusal>> {
+    const { services, fares, state, jars } = this.#options
+    const required = await services.ensure(blueprint.requires, isDryRun || fileFaults.length > 0)
+    if (!required.ok && !['invalid', 'not-found'].includes(required.error.kind)) return required
+    await fares.ask()
+    const read = await state.read()
+    if (!read.ok) return err(unavailable(read.error.reason))
+    const records = read.value
+    const { secrets } = records
+    const resolution = { blueprint, kept: this.#kept, jars, secrets, running: fares.instances() }
+    const resolved = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
+    const slices = resolved.flatMap((slice) => (slice.ok ? slice.value : []))
+    const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
+    const planned = withVersion(records.blueprints.get(blueprint.name)?.record, deployment, percent)
+    const running = planned.ok ? [...planned.value.wish.slices, ...canarySlices(planned.value)] : []
+    const tooLarge = oversizeOf(deployment, running)
+    const found = [
+      ...resolved.flatMap((slice) => (slice.ok ? [] : slice.error)),
+      ...unknownSecrets(blueprint, records),
+      ...takenRoutes(deployment, records),
+      ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
+      ...misfits(blueprint.name, running, records, fares.hosts()),
+    ]
+    const located = found.map(({ path, detail }) => ({ line: lineOf(path), detail }))
+    const faults = inOrder([...fileFaults, ...located])
+    if (faults.length === 0 && required.ok && planned.ok) return ok({ deployment, records })
+    await this.#kept.release(slices.map(({ jar }) => jar))
+    if (!required.ok) return err({ ...required.error, ...(faults.length > 0 && { faults }) })
+    if (!planned.ok && faults.length === 0) return planned
+    const detail = fileFaults.length > 0 ? NOT_UNDERSTOOD : `${blueprint.name} cannot run as it is`
+    return err({ kind: 'invalid', detail, faults })
+  }
+
+  /** Has the canary replace the version beside it. */
+  async promote(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
+    const promoted = await this.#book.change(name, (found) => {
+      if (found === undefined) return err(this.unknown(name))
+      if (found.canary === undefined) {
+        const next = 'aether blueprint apply <file> --canary 10%'
+        return err({ kind: 'conflict', detail: `${name} has no canary`, next })
+      }
+      const { version } = found.canary
+      const overreach = overreachOf(version, author, found.wish)
+      if (overreach !== undefined) return err({ kind: 'forbidden', detail: overreach })
+      return withVersion(found, version, undefined)
+    })
+    if (!promoted.ok) return promoted
+    const { wish } = promoted.value.after as BlueprintRecord
+    await this.#note('promote', wish, author)
+    return ok(wish)
+  }
+
+  /**
+   * Ends the canary if there is one and no `revision` is given. Otherwise applies an earlier version again: the last different one that did
+   * not fail, or `revision`.
+   */
+  async rollback(
+    name: string,
+    revision: number | undefined,
+    author: Author,
+  ): Promise<Result<Deployment, PlatformRefusal>> {
+    const { history, state } = this.#options
+    const read = await state.read()
+    if (!read.ok) return err(unavailable(read.error.reason))
+    const current = read.value.blueprints.get(name)?.record
+    if (current === undefined) return err(this.unknown(name))
+    if (current.canary !== undefined && revision === undefined) return this.#endCanary(name, author)
+    const kept = await history.versions(name)
+    if (!kept.ok) return err(unavailable(kept.error.reason))
+    const failed = new Set(current.failed)
+    const earlier = kept.value.filter(
+      (past) => !isSame(past, current.wish) && !failed.has(past.revision),
+    )
+    const past =
+      revision === undefined
+        ? earlier.findLast((it) => it.revision < current.wish.revision)
+        : kept.value.find((it) => it.revision === revision)
+    if (past === undefined) {
+      const detail =
+        revision === undefined
+          ? `${name} has no earlier version`
+          : `${name} has no revision ${revision}; there are ${kept.value.map((it) => it.revision).join(', ')}`
+      return err({ kind: 'not-found', detail, next: `aether blueprint history ${name}` })
+    }
+    const faults = [...unknownSecrets(past, read.value), ...takenRoutes(past, read.value)]
+    if (faults.length > 0) {
+      const detail = `revision ${past.revision} of ${name} cannot run any more`
+      return err({ kind: 'invalid', detail, faults: faults.map((it) => ({ detail: it.detail })) })
+    }
+    const { text, ...deployment } = past
+    const slices: DeployedSlice[] = []
+    const release = () => this.#kept.release(slices.map(({ jar }) => jar))
+    for (const slice of deployment.slices) {
+      const jar = await this.#kept.keepAgain(slice.jar)
+      if (!jar.ok) {
+        await release()
+        return err(unavailable(jar.error))
+      }
+      slices.push({ ...slice, jar: jar.value })
+    }
+    const again = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
+    const written = await this.#wish(again, text, author)
+    if (written.ok)
+      await this.#note('rollback', written.value, author, `to revision ${past.revision}`)
+    else if (written.error.kind !== 'outcome-unknown') await release()
+    return written
+  }
+
+  /** Stops all instances of a blueprint and deletes it; their data directories only with `withData`. */
+  async delete(
+    name: string,
+    author: Author,
+    withData: boolean,
+  ): Promise<Result<Deployment, PlatformRefusal>> {
+    const { history, deleteData, report } = this.#options
+    // Read before the deletion: a blueprint that is applied again right after it has versions of its own.
+    const kept = await history.versions(name)
+    const written = await this.#book.change(name, (found) => {
+      if (found === undefined) return err(this.unknown(name))
+      const keeper = found.wish.slices.find(({ hasData }) => hasData)
+      if (keeper === undefined || withData) return ok(undefined)
+      const detail = `${keeper.name} has data, which would be deleted with ${name}`
+      const next = `aether blueprint delete ${name} --data, or apply it with fewer slices`
+      return err({ kind: 'conflict', detail, next })
+    })
+    if (!written.ok) return written
+    const { wish } = written.value.before as BlueprintRecord
+    await this.#note('delete', wish, author)
+    // What overloads the nodes has to go even if they cannot tell all its versions.
+    if (kept.ok) this.#later(this.#forget(kept.value))
+    else report('warn', NOT_FORGOTTEN, { blueprint: name, reason: kept.error.reason })
+    if (withData) deleteData(name)
+    return ok(wish)
+  }
+
+  /** For a name that no blueprint has. */
+  unknown(name: string): PlatformRefusal {
+    const names = [...this.#options.state.records.blueprints.keys()]
+    const there = names.length === 0 ? 'there is none yet' : `there are ${names.join(', ')}`
+    return { kind: 'not-found', detail: `there is no blueprint "${name}"; ${there}` }
+  }
+
+  async #endCanary(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
+    const ended = await this.#book.change(name, (found) => {
+      if (found === undefined) return err(this.unknown(name))
+      const overreach = overreachOf(found.wish, author, found.wish)
+      return overreach === undefined
+        ? ok(withoutCanary(found))
+        : err({ kind: 'forbidden', detail: overreach })
+    })
+    if (!ended.ok) return ended
+    const { wish } = ended.value.after as BlueprintRecord
+    await this.#note('rollback', wish, author, 'of the canary')
+    return ok(wish)
+  }
+
+  /** Writes the wish or the canary as the next revision, with its text into the history. */
+  async #wish(
+    deployment: Omit<Deployment, 'revision'>,
+    text: string,
+    author: Author,
+    percent?: number,
+  ): Promise<Result<Deployment, PlatformRefusal>> {
+    const { history, report } = this.#options
+    const { name } = deployment
+    const kept = await history.versions(name)
+    if (!kept.ok) return err(unavailable(kept.error.reason))
+    const written = await this.#book.change(name, (found) => {
+      const overreach = overreachOf(deployment, author, found?.wish)
+      if (overreach !== undefined) return err({ kind: 'forbidden', detail: overreach })
+      const known = [...(found === undefined ? [] : versionsIn(found)), ...kept.value]
+      const revision = 1 + Math.max(0, ...known.map((version) => version.revision))
+      return withVersion(found, { ...deployment, revision }, percent)
+    })
+    if (!written.ok) return written
+    const after = written.value.after as BlueprintRecord
+    const version = after.canary?.version ?? after.wish
+    if (version.slices !== deployment.slices) return ok(version)
+    if (!(await history.keep({ ...version, text }))) report('warn', NOT_KEPT, { blueprint: name })
+    this.#later(this.#forgetOld(kept.value, versionsIn(after)))
+    return ok(version)
+  }
+
+  /** What nobody waits for. */
+  #later(work: Promise<void>): void {
+    work.catch((cause: Error) => {
+      this.#options.report('warn', NOT_FORGOTTEN, { reason: cause.message })
+    })
+  }
+
+  /** Removes versions beyond the kept ones, except those that are in use. */
+  async #forgetOld(kept: readonly Past[], current: readonly Deployment[]): Promise<void> {
+    const old = kept.slice(0, Math.max(0, kept.length + 1 - VERSIONS_KEPT))
+    const used = new Set(current.flatMap(({ slices }) => slices.map(({ jar }) => jar.reference)))
+    await this.#forget(old.filter(({ slices }) => !slices.some((it) => used.has(it.jar.reference))))
+  }
+
+  /** Removes versions and their jars. */
+  async #forget(versions: readonly Past[]): Promise<void> {
+    for (const { name, revision, slices } of versions) {
+      await this.#options.history.forget(name, revision)
+      await this.#kept.release(slices.map(({ jar }) => jar))
+    }
+  }
+
+  async #note(action: string, { name, slices }: Deployment, author: Author, detail?: string) {
+    const what = detail ?? slices.map(({ artifact }) => artifact).join(', ')
+    const entry = { ...author, action, subject: `blueprint ${name}`, detail: what }
+    await this.#options.history.note({ ...entry, timeMs: Date.now() })
+  }
+}
+
+/** Nodes of an older release would misread the records, and might become the coordinator. */
+const MIXED_CLUSTER = {
+  instances: mixedCluster('cannot run applications yet'),
+  canaries: mixedCluster('has no canaries yet'),
+  'cache-settings': mixedCluster('knows no [caches] yet'),
+  routes: mixedCluster('knows no hosts in routes yet'),
+  'route-options': mixedCluster('knows neither keep_prefix nor sticky yet'),
+  'program-settings': mixedCluster('knows neither files nor ports nor port = false yet'),
+}
+
+function mixedCluster(lack: string): PlatformRefusal {
+  return {
+    kind: 'unavailable',
+    detail: `some nodes are down, or run a version of Aether that ${lack}`,
+    next: 'aether cluster status',
+  }
+}
+
+const NOT_KEPT = 'a version of a blueprint is missing in its history, and nobody can go back to it'
+const NOT_FORGOTTEN = 'old versions of a blueprint could not be removed'
+
+const NOT_UNDERSTOOD = 'this blueprint cannot be applied'
+
+/** Each keeps its jars. */
+const VERSIONS_KEPT = 10

@@ -1,0 +1,40 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import type { SliceWish } from '../../blueprint/index.ts'
+import type { InstanceSpec } from '../../runner/index.ts'
+import { notText, secretOf, secretsIn } from './checks.ts'
+import type { Read } from '../scheduler/scheduler.ts'
+import type { SecretRecord } from '../state/records.ts'
+
+export type InstanceSettings = {
+  readonly env: Readonly<Record<string, string>>
+  /** The variables that are secrets, in which `{port}` is no placeholder. */
+  readonly verbatimEnv: readonly string[]
+  readonly files: InstanceSpec['files']
+}
+
+/** The variables and files of a slice, with the values of its secrets. */
+export function settingsOf(
+  slice: SliceWish,
+  secrets: ReadonlyMap<string, Read<SecretRecord>>,
+): Result<InstanceSettings, { readonly detail: string }> {
+  for (const { secret, setting } of secretsIn(slice)) {
+    const found = secrets.get(secret)?.record
+    if (found === undefined) return err({ detail: `there is no secret "${secret}"` })
+    if (setting === 'env' && found.base64 !== undefined) return err({ detail: notText(secret) })
+  }
+  const secretFor = (value: string) => secrets.get(secretOf(value) ?? '')?.record
+  const ports = (slice.ports ?? []).map((name) => [`PORT_${name.toUpperCase()}`, `{port:${name}}`])
+  const own = Object.entries(slice.env)
+  const variables = own.map(([name, value]) => [name, secretFor(value)?.value ?? value])
+  const files = Object.entries(slice.files ?? {}).map(([path, text]) => {
+    const secret = secretFor(text)
+    if (secret === undefined) return { path, text, isVerbatim: false }
+    if (secret.base64 !== undefined) return { path, base64: secret.base64 }
+    return { path, text: secret.value, isVerbatim: true }
+  })
+  return ok({
+    env: Object.fromEntries([...ports, ...variables]),
+    verbatimEnv: own.flatMap(([name, value]) => (secretFor(value) === undefined ? [] : name)),
+    files,
+  })
+}

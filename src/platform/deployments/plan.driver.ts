@@ -1,0 +1,48 @@
+import { tablesOf } from '../../blueprint/index.ts'
+import { lackedMethods } from '../../launch/module-methods.disk.ts'
+import { changesOf, type SliceChange } from './changes.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
+import { ownedRoutes, type RouteRecords, superfluousRoutes } from '../routes/owned-routes.ts'
+import type { Deployment } from '../state/records.ts'
+
+/** What a new version of a blueprint means. */
+export type Outlook = {
+  readonly changes: readonly SliceChange[]
+  /** As in `BlueprintStatus`, as far as slices have registered their routes already. */
+  readonly superfluous: readonly string[]
+  /** The blueprint as it was understood: the tables of its file, with all defaults. */
+  readonly settings: object
+  /** Warnings. */
+  readonly notes: readonly string[]
+}
+
+export async function outlookOf(
+  current: Deployment | undefined,
+  next: Deployment,
+  records: RouteRecords,
+  jars: JarFiles,
+): Promise<Outlook> {
+  return {
+    changes: changesOf(current, next),
+    superfluous: superfluousRoutes(next, ownedRoutes(records)),
+    settings: tablesOf(next),
+    notes: await missingMethods(next, jars),
+  }
+}
+
+/** Says which methods in `[routing]` their slices do not have, as far as their jars tell that. */
+async function missingMethods(
+  { slices, routes }: Deployment,
+  jars: JarFiles,
+): Promise<readonly string[]> {
+  const notes = slices.map(async ({ name, jar }) => {
+    const calls = routes.flatMap((it) => (it.slice === name && it.call ? it.call.method : []))
+    const file = calls.length === 0 ? undefined : await jars.path(jar.digest)
+    if (!file?.ok) return []
+    const missing = await lackedMethods(file.value, [...new Set(calls)])
+    return missing.map(
+      (method) => `${name} seems to have no method ${method}, which [routing] calls`,
+    )
+  })
+  return (await Promise.all(notes)).flat()
+}

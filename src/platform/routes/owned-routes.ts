@@ -1,0 +1,160 @@
+import {
+  type Blueprint,
+  type Fault,
+  type RegisteredRoute,
+  type RoutedCall,
+  type RoutePattern,
+  routeKey,
+  routeText,
+} from '../../blueprint/index.ts'
+import type { Read } from '../scheduler/scheduler.ts'
+import {
+  type Assignment,
+  type BlueprintRecord,
+  type Deployment,
+  type RoutesRecord,
+  sliceOf,
+} from '../state/records.ts'
+
+/** A route and the slice that has it: as a line of `[routing]`, or registered by its instances. */
+export type OwnedRoute = RegisteredRoute & {
+  readonly source: 'blueprint' | 'registered'
+  readonly blueprint: string
+  readonly slice: string
+  readonly call?: RoutedCall | undefined
+  readonly keepsPrefix?: true | undefined
+  readonly skipsRewrite?: true | undefined
+  /** Of a registered route, the builds whose instances have it. */
+  readonly builds?: readonly string[]
+  /** Whether the version that is to run has it; an earlier one may still need it. */
+  readonly isWanted: boolean
+}
+
+export type RouteRecords = {
+  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
+  readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  /** By `<blueprint>/<slice>/<build>`. */
+  readonly routes: ReadonlyMap<string, Read<RoutesRecord>>
+}
+
+/** All routes, those of `[routing]` first. */
+export function ownedRoutes(records: RouteRecords): readonly OwnedRoute[] {
+  const written = [...records.blueprints].flatMap(([blueprint, { record }]) =>
+    record.wish.routes.map((route) => ({
+      ...route,
+      blueprint,
+      source: 'blueprint' as const,
+      isWanted: true,
+    })),
+  )
+  return [...written, ...registered(records)]
+}
+
+/** The routes of several builds of a slice are one, with the settings of the version that is to run. */
+function registered(records: RouteRecords): Iterable<OwnedRoute> {
+  const found = new Map<string, OwnedRoute>()
+  for (const [name, { record }] of records.routes) {
+    const [blueprint = '', slice = '', build = ''] = name.split('/')
+    if (!mayRun(records, blueprint, build)) continue
+    const { wish, canary } = records.blueprints.get(blueprint)?.record ?? {}
+    const wanted = [...(wish?.slices ?? []), ...(canary?.version.slices ?? [])]
+    const isWanted = wanted.some((it) => it.build === build)
+    for (const route of record.routes) {
+      const key = `${blueprint}/${slice} ${routeKey(route)}`
+      const known = found.get(key)
+      const builds = [...(known?.builds ?? []), build]
+      const settings = known?.isWanted === true ? known : { ...route, isWanted }
+      found.set(key, { ...settings, source: 'registered', blueprint, slice, builds })
+    }
+  }
+  return found.values()
+}
+
+/** Whether there are instances of the build, or may be some without it being applied again. */
+export function mayRun(
+  { blueprints, assignments }: Omit<RouteRecords, 'routes'>,
+  blueprint: string,
+  build: string,
+): boolean {
+  const instances = assignments.get(blueprint)?.record.instances ?? []
+  const isThere = instances.some((it) => it.build === build)
+  return isThere || sliceOf(blueprints.get(blueprint)?.record, build) !== undefined
+}
+
+/**
+ * Who else has a route for the same requests. Within a blueprint a route can move from one slice to another: there only the version
+ * that is to run counts.
+ */
+export function rivalOf(
+  route: RoutePattern,
+  { blueprint, slice }: Pick<OwnedRoute, 'blueprint' | 'slice'>,
+  owned: readonly OwnedRoute[],
+): OwnedRoute | undefined {
+  const key = routeKey(route)
+  return owned.find(
+    (it) =>
+      (it.blueprint === blueprint ? it.slice !== slice && it.isWanted : true) &&
+      routeKey(it) === key,
+  )
+}
+
+/** Why a route is refused: one that two slices have would be answered by either of them. */
+export function rivalText({ blueprint, slice, ...route }: OwnedRoute): string {
+  return `${routeText(route)} belongs to the slice "${slice}" of the blueprint "${blueprint}"`
+}
+
+/** The lines of `[routing]` that slices of the blueprint have made superfluous: they register the same routes. */
+export function superfluousRoutes(
+  { name, routes }: Pick<Deployment, 'name' | 'routes'>,
+  owned: readonly OwnedRoute[],
+): readonly string[] {
+  const registered = new Set(
+    owned.flatMap((it) =>
+      it.blueprint === name && it.source === 'registered' && it.isWanted ? routeKey(it) : [],
+    ),
+  )
+  return routes.filter((route) => registered.has(routeKey(route))).map(routeText)
+}
+
+/** Where clients reach the routes of a blueprint; `router` is the URL of one. */
+export function urlsOf(
+  blueprint: string,
+  owned: readonly OwnedRoute[],
+  router: string,
+): readonly string[] {
+  const port = /:\d+$/.exec(router)?.[0] ?? ''
+  const urls = owned
+    .filter((it) => it.blueprint === blueprint && it.isWanted && !it.host?.startsWith('*'))
+    .map(({ host, path }) => {
+      const origin = host === undefined ? router : `http://${host}${port}`
+      return origin + path.replace(/\*$/, '')
+    })
+  return [...new Set(urls)]
+}
+
+/** The cluster features that all nodes must know before the blueprint's routes can be stored. */
+export function routeFeaturesOf({
+  routes,
+  slices,
+}: Pick<Blueprint, 'routes' | 'slices'>): readonly ('routes' | 'route-options')[] {
+  const features: ('routes' | 'route-options')[] = []
+  if (routes.some(({ host }) => host !== undefined)) features.push('routes')
+  const hasOptions = routes.some(({ keepsPrefix, skipsRewrite }) => keepsPrefix || skipsRewrite)
+  if (hasOptions || slices.some(({ isSticky }) => isSticky)) {
+    features.push('route-options')
+  }
+  return features
+}
+
+/** The lines of `[routing]` that others have already. */
+export function takenRoutes(wish: Deployment, records: RouteRecords): Fault[] {
+  const { name, routes } = wish
+  const record: BlueprintRecord = { wish: { ...wish, routes: [] }, state: 'changing' }
+  const blueprints = new Map(records.blueprints).set(name, { record, revision: 0 })
+  const owned = ownedRoutes({ ...records, blueprints })
+  return routes.flatMap((route) => {
+    const rival = rivalOf(route, { blueprint: name, slice: route.slice }, owned)
+    if (rival === undefined) return []
+    return [{ path: ['routing', routeText(route)], detail: rivalText(rival) }]
+  })
+}

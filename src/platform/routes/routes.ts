@@ -1,0 +1,100 @@
+import type { NodeId } from '../../base/ids.ts'
+import { routeKey } from '../../blueprint/index.ts'
+import type { Route, Target } from '../../routing/index.ts'
+import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
+import type { InstanceReport } from '../state/report.ts'
+import { sharesOf } from './route-shares.ts'
+
+/** What a router can carry out, since it may be older than its node: it gets no route that it would misread. */
+export type RouterSkills = {
+  /** It calls methods, and knows `{name}` in paths. Others would pass on the requests as they are. */
+  readonly calls: boolean
+  /** It tells hosts apart, and leaves the paths of registered routes as they are. */
+  readonly hosts: boolean
+  /** It knows routes that keep their prefix. Others would remove it. */
+  readonly prefixes: boolean
+}
+
+export type RoutingView = {
+  readonly self: NodeId
+  readonly records: RouteRecords
+  readonly instances: readonly (InstanceReport & {
+    readonly node: NodeId
+    readonly isNodeUp: boolean
+  })[]
+  readonly routerOf: (node: NodeId) => string | undefined
+  readonly skills: RouterSkills
+}
+
+/** `isUsed`: no other route for the same requests is in its place. */
+export type PlacedRoute = { readonly route: Route; readonly isUsed: boolean }
+
+/** The routes by which requests go. */
+export function routesOf(view: RoutingView): readonly Route[] {
+  return placedRoutes(view).flatMap(({ route, isUsed }) => (isUsed ? route : []))
+}
+
+/**
+ * The routes of all blueprints, with the healthy instances behind each. A route without any stays: it is answered with 503. What is about
+ * to be replaced in its place is leaving too.
+ */
+export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
+  const targets = targetsOf(view)
+  const placed: { readonly route: Route; readonly key: string; readonly rank: number }[] = []
+  const best = new Map<string, (typeof placed)[0]>()
+  for (const owned of ownedRoutes(view.records)) {
+    if (!isKnown(owned, view.skills)) continue
+    const { builds, isWanted, ...route } = owned
+    const own = (targets.get(`${route.blueprint}/${route.slice}`) ?? []).filter(
+      ({ build }) => builds?.includes(build) ?? true,
+    )
+    const record = view.records.blueprints.get(route.blueprint)?.record
+    const shares = sharesOf(own, record)
+    const isSticky = record?.wish.slices.find(({ name }) => name === route.slice)?.isSticky
+    const rank = rankOf(owned, shares.targets)
+    const key = routeKey(route)
+    const found = { route: { ...route, ...shares, isSticky }, key, rank }
+    placed.push(found)
+    if (rank > (best.get(key)?.rank ?? 0)) best.set(key, found)
+  }
+  return placed.map((it) => ({ route: it.route, isUsed: best.get(it.key) === it }))
+}
+
+/**
+ * Several slices have the same route only while it moves from one to the other, or from `[routing]` to what instances register. Then
+ * the later one has it as soon as it has an instance.
+ */
+function rankOf({ source, isWanted }: OwnedRoute, targets: readonly Target[]): number {
+  const isServed = targets.some((target) => !('isLeaving' in target && target.isLeaving))
+  const order = !isWanted ? 1 : source === 'blueprint' ? 2 : 3
+  return isServed ? order + 3 : order
+}
+
+function isKnown(route: OwnedRoute, skills: RouterSkills): boolean {
+  const { source, host, path, call, keepsPrefix } = route
+  if (keepsPrefix && !skills.prefixes) return false
+  const isWhole = source === 'registered' && path.endsWith('/*')
+  if (!skills.hosts && (host !== undefined || isWhole)) return false
+  return skills.calls || (call === undefined && !path.includes('{'))
+}
+
+/** The healthy instances of each slice, by `<blueprint>/<slice>`. */
+function targetsOf({ records, instances, self, routerOf }: RoutingView) {
+  const staying = new Set(
+    [...records.assignments.values()].flatMap(({ record }) =>
+      record.instances.flatMap(({ id, build, isLeaving }) => (isLeaving ? [] : `${id} ${build}`)),
+    ),
+  )
+  const targets = new Map<string, { readonly build: string; readonly target: Target }[]>()
+  for (const { id, node, port, build, blueprint, slice, state, isNodeUp } of instances) {
+    if (state !== 'healthy' || !isNodeUp) continue
+    const isLeaving = !staying.has(`${id} ${build}`)
+    const router = node === self ? undefined : routerOf(node)
+    if (node !== self && (router === undefined || isLeaving)) continue
+    const target =
+      router === undefined ? { instance: id, port, isLeaving } : { instance: id, router }
+    const key = `${blueprint}/${slice}`
+    targets.set(key, [...(targets.get(key) ?? []), { build, target }])
+  }
+  return targets
+}

@@ -1,0 +1,190 @@
+import type { MonotonicClock, Timer } from '../../base/clock.ts'
+import type { RequestId } from '../../base/ids.ts'
+import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
+import type { Report } from '../../cluster/index.ts'
+import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import { type Decision, decide, nextRecord, type World } from './scheduler.ts'
+import type { Fares } from '../agent/status-reports.driver.ts'
+import { ASSIGNMENTS, BLUEPRINTS, encodeRecord } from '../state/records.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+
+export type CoordinatorOptions = {
+  readonly control: ControlStore
+  readonly members: Pick<ClusterAdmin, 'status'>
+  readonly state: PlatformState
+  readonly fares: Fares
+  readonly isActive: World['isActive']
+  /** Removes what earlier versions of blueprints have left in the control state. */
+  readonly tidy: () => Promise<void>
+  readonly lastLines: (instance: string, reason: string) => Promise<readonly string[]>
+  readonly newRequestId: () => RequestId
+  readonly report: Report
+  readonly clock?: MonotonicClock
+}
+
+/**
+ * Turns blueprints into instances on nodes, step by step. Every voter would decide the same; by convention the lowest one that is
+ * up writes. A write fails if the records have changed since the decision.
+ */
+export class Coordinator {
+  readonly #options: CoordinatorOptions
+  readonly #clock: MonotonicClock
+  #isWorking = false
+  #stepped = Promise.resolve()
+  #isDue = false
+  #isClosed = false
+  /** Since when the change of a blueprint seems to have failed; a node's report may just be late. */
+  readonly #failingSince = new Map<string, number>()
+  #firstLookMs: number | undefined
+  #isAsking = false
+  /** By blueprint, what was reported last of what could not be carried out. */
+  readonly #faults = new Map<string, string>()
+  readonly #timer: Timer
+
+  constructor(options: CoordinatorOptions) {
+    this.#options = options
+    this.#clock = options.clock ?? systemClock
+    options.state.onChange(() => this.look())
+    // Instances also move without an event, when a node stays down.
+    this.#timer = this.#clock.every(LOOK_MS, () => this.look())
+  }
+
+  /** Call it when something has changed that may affect instances. */
+  look(): void {
+    this.#isDue = true
+    if (!this.#isWorking) void this.#work()
+  }
+
+  /** Resolves when all that was decided before is written. */
+  settled(): Promise<void> {
+    return this.#stepped
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer.cancel()
+  }
+
+  async #work(): Promise<void> {
+    this.#isWorking = true
+    while (this.#isDue && !this.#isClosed) {
+      this.#isDue = false
+      if (!this.#isMine()) continue
+      this.#stepped = this.#step()
+      await this.#stepped
+    }
+    this.#isWorking = false
+  }
+
+  /** What is wrong with one blueprint holds back no other, and never ends the node: the next one would do the same. */
+  async #step(): Promise<void> {
+    const world = this.#world()
+    for (const decision of decide(world)) {
+      const { name } = decision
+      try {
+        await this.#carryOut(decision, world)
+        this.#faults.delete(name)
+      } catch (cause) {
+        const reason = (cause as Error).message
+        if (this.#faults.get(name) !== reason) {
+          this.#options.report('warn', NOT_CARRIED_OUT, { blueprint: name, reason })
+        }
+        this.#faults.set(name, reason)
+      }
+    }
+    await this.#options.tidy()
+  }
+
+  /** After a full restart it takes a while until all nodes have reported their instances; until then nothing is moved. */
+  #isMine(): boolean {
+    const { blueprints, assignments } = this.#options.state.records
+    if (blueprints.size === 0 && assignments.size === 0) return false
+    const { self, members, hasQuorum } = this.#options.members.status()
+    const voters = members.filter(({ role, state }) => role === 'voter' && state !== 'down')
+    if (!hasQuorum || voters[0]?.id !== self) {
+      this.#firstLookMs = undefined
+      return false
+    }
+    this.#firstLookMs ??= this.#clock.nowMs()
+    if (this.#clock.nowMs() - this.#firstLookMs >= SETTLE_MS) return true
+    const known = this.#options.fares.nodes()
+    if (members.every(({ id }) => known.has(id))) return true
+    this.#ask()
+    return false
+  }
+
+  /** Nodes on which nothing changes say nothing by themselves. */
+  #ask(): void {
+    if (this.#isAsking) return
+    this.#isAsking = true
+    void this.#options.fares.ask().finally(() => {
+      this.#isAsking = false
+    })
+  }
+
+  #world(): World {
+    const { fares, state, isActive } = this.#options
+    const { blueprints, assignments } = state.records
+    return { blueprints, assignments, hosts: fares.hosts(), nodes: fares.nodes(), isActive }
+  }
+
+  async #carryOut(decision: Decision, world: World): Promise<void> {
+    const { control, state, newRequestId, lastLines, report } = this.#options
+    const { name, assignment, progress } = decision
+    // The revisions at the time of the decision: if they have changed since, the write is refused.
+    const assigned = world.assignments.get(name)
+    const read = world.blueprints.get(name)
+    const operations: ControlOperation[] = []
+    const preconditions: ControlPrecondition[] = [
+      { key: BLUEPRINTS + name, revision: read?.revision ?? 'absent' },
+      { key: ASSIGNMENTS + name, revision: assigned?.revision ?? 'absent' },
+    ]
+    const key = ASSIGNMENTS + name
+    if (assignment === undefined) operations.push({ kind: 'delete', key })
+    else if (JSON.stringify(assignment) !== JSON.stringify(assigned?.record)) {
+      operations.push({ kind: 'put', key, value: encodeRecord(assignment) })
+    }
+    if (read !== undefined && this.#isCertain(decision)) {
+      const { canary, state: before } = read.record
+      const isChanging =
+        progress.kind === 'failed' && (before === 'changing' || canary !== undefined)
+      const log =
+        isChanging && progress.instance ? await lastLines(progress.instance, progress.reason) : []
+      const record = nextRecord(read.record, decision, log)
+      if (record !== undefined) {
+        operations.push({ kind: 'put', key: BLUEPRINTS + name, value: encodeRecord(record) })
+        const { failure, state: reached, wish } = record
+        if (isChanging)
+          report('warn', CHANGE_FAILED, { blueprint: name, ...failure, log: undefined })
+        else report('info', CHANGED, { blueprint: name, revision: wish.revision, state: reached })
+      }
+    }
+    if (operations.length === 0) return
+    await control.write(operations, { preconditions, requestId: newRequestId() })
+    // The records show the outcome.
+    await state.read()
+  }
+
+  /** A failure counts only when it has lasted for a while. */
+  #isCertain({ name, progress: { kind } }: Decision): boolean {
+    if (kind !== 'failed') {
+      this.#failingSince.delete(name)
+      return true
+    }
+    const since = this.#failingSince.get(name) ?? this.#clock.nowMs()
+    this.#failingSince.set(name, since)
+    return this.#clock.nowMs() - since >= FAILING_MS
+  }
+}
+
+const CHANGED = 'a blueprint has reached its new state'
+const CHANGE_FAILED = 'a change of a blueprint has failed'
+const NOT_CARRIED_OUT = 'a blueprint cannot be carried out'
+
+const LOOK_MS = 500
+
+/** For members without a report: they are down, or of a release that runs no applications. */
+const SETTLE_MS = 15_000
+
+const FAILING_MS = 1_500

@@ -1,0 +1,248 @@
+import type { NodeId } from '../../base/ids.ts'
+import type { Revision } from '../../base/port.ts'
+import {
+  type Fare,
+  type Host,
+  type Instance,
+  isHealthy,
+  minHealthyMsOf,
+  nextInstances,
+  type Progress,
+  progressOf,
+  Room,
+  type Situation,
+  type Wanted,
+} from '../../blueprint/index.ts'
+import { canarySlices, FAILED_MAX, withoutCanary } from '../deployments/canary.ts'
+import {
+  type Assignment,
+  type BlueprintRecord,
+  type Canary,
+  type DeployedSlice,
+  type Deployment,
+  type Failure,
+  sliceOf,
+  versionsIn,
+} from '../state/records.ts'
+
+/** A record of the control state as it was read. */
+export type Read<T> = { readonly record: T; readonly revision: Revision }
+
+/** The instances of one node, and the assignments that it knows. */
+export type NodeFares = {
+  /** By blueprint, the revision of the assignment that the node carries out. */
+  readonly seen: ReadonlyMap<string, Revision>
+  readonly fares: ReadonlyMap<string, Fare>
+}
+
+/** The state on which the instances of the cluster are decided. */
+export type World = {
+  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
+  readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  readonly hosts: readonly Host[]
+  readonly nodes: ReadonlyMap<NodeId, NodeFares>
+  /** Whether the infrastructure service runs. */
+  readonly isActive: (service: string) => boolean
+}
+
+/** The next step of one blueprint. */
+export type Decision = {
+  readonly name: string
+  /** Undefined when nothing is left of it. */
+  readonly assignment: Assignment | undefined
+  /** Of the canary if there is one. */
+  readonly progress: Progress & { readonly slice?: string }
+}
+
+/** When a node has been down for this long, others take over its instances. A restarting node is back by then and keeps them. */
+export const TAKEOVER_MS = 8_000
+
+/** The next step for every blueprint, including deleted ones with running instances. Pure: equal worlds give equal decisions. */
+export function decide(world: World): readonly Decision[] {
+  const names = new Set([...world.blueprints.keys(), ...world.assignments.keys()])
+  const room = new Room(world.hosts, occupants(world))
+  return [...names].sort().map((name) => decideOn(name, world, room))
+}
+
+function decideOn(name: string, world: World, room: Room): Decision {
+  const record = world.blueprints.get(name)?.record
+  const read = world.assignments.get(name)
+  const assigned = read?.record ?? { next: 1, instances: [] }
+  let { next } = assigned
+  const situationOf = (slice: string): Situation => ({
+    fareOf: (id) => fareOf(world, assigned.instances, id),
+    hasEnded: (instance) => hasEnded(instance, world, name),
+    isLost: ({ node }) => isLost(node, world),
+    room,
+    hasVersion: ({ build }) => sliceOf(record, build) !== undefined,
+    newId: () => `${name}.${slice}.${next++}`,
+  })
+  const wanted = record === undefined ? [] : desiredSlices(record)
+  const tried = desiredCanarySlices(record)
+  const isTried = ({ build }: Instance) => tried.some((it) => it.build === build)
+  const dropped = [...new Set(assigned.instances.map(({ slice }) => slice))]
+    .filter((slice) => !wanted.some((it) => it.slice === slice))
+    .map((slice): Wanted => ({ ...NOTHING, slice }))
+  // A missing service delays the start of slices that require it, but never stops any.
+  const isHeldBack = (version: Deployment | undefined) =>
+    version?.requires.some(({ service }) => !world.isActive(service)) ?? false
+  const step = (it: Wanted, current: readonly Instance[], isWaiting: boolean): Step => {
+    if (isWaiting) return { instances: current, progress: { kind: 'under-way' } }
+    const situation = situationOf(it.slice)
+    const instances = nextInstances(it, current, situation)
+    return { instances, progress: { ...progressOf(it, instances, situation), slice: it.slice } }
+  }
+  const steps = [...wanted, ...dropped].map((it) => {
+    const current = assigned.instances.filter((one) => one.slice === it.slice && !isTried(one))
+    return step(it, current, isHeldBack(record?.wish))
+  })
+  const staying = steps.flatMap((one) => one.instances).filter(({ isLeaving }) => !isLeaving)
+  const trials = tried.map((it) => {
+    const current = assigned.instances.filter(({ build }) => build === it.build)
+    const next = step(it, current, isHeldBack(record?.canary?.version))
+    const others = staying.filter(({ slice }) => slice === it.slice)
+    // What the version before suffers from too, such as a missing database, speaks against neither.
+    const isBlamed = others.length === 0 || others.some((one) => isHealthy(one, situationOf('')))
+    const isExcused = next.progress.kind === 'failed' && !isBlamed
+    return isExcused ? { ...next, progress: { kind: 'under-way' as const } } : next
+  })
+  const instances = [...steps, ...trials].flatMap((one) => one.instances)
+  const isOver = record === undefined && instances.length === 0
+  return {
+    name,
+    assignment: isOver ? undefined : { next, instances },
+    progress: progressOfAll(tried.length > 0 ? trials : steps),
+  }
+}
+
+/** Until a version is healthy, its instances have to stay healthy for a while to count. */
+function desiredSlices({ wish, good, state }: BlueprintRecord): readonly Wanted[] {
+  if (state === 'healthy') return wish.slices.map(wantedOf)
+  return wish.slices.map((slice) => ({
+    ...wantedOf(slice),
+    minHealthyMs: minHealthyMsOf(wish),
+    isNew: !good?.slices.some(({ build }) => build === slice.build),
+  }))
+}
+
+function desiredCanarySlices(record: BlueprintRecord | undefined): readonly Wanted[] {
+  if (record?.canary === undefined) return []
+  const { version, hasStarted } = record.canary
+  const minHealthyMs = minHealthyMsOf(version)
+  return canarySlices(record).map((slice) => {
+    return { ...wantedOf(slice), minHealthyMs, isNew: !hasStarted }
+  })
+}
+
+type Step = {
+  readonly instances: readonly Instance[]
+  readonly progress: Decision['progress']
+}
+
+function progressOfAll(steps: readonly Step[]): Decision['progress'] {
+  return (
+    steps.find(({ progress: { kind } }) => kind === 'failed')?.progress ??
+    steps.find(({ progress: { kind } }) => kind === 'under-way')?.progress ?? { kind: 'done' }
+  )
+}
+
+/** The target state of a removed slice. */
+const NOTHING = {
+  build: '',
+  instances: 0,
+  memoryBytes: 0,
+  java: undefined,
+  isSingleton: false,
+  hasData: false,
+}
+
+export function wantedOf(slice: DeployedSlice): Wanted {
+  const { name, build, instances, memoryBytes, isSingleton, hasData } = slice
+  const java = slice.java ?? slice.javaLeast
+  const isJavaExact = slice.java !== undefined
+  return { slice: name, build, instances, memoryBytes, java, isJavaExact, isSingleton, hasData }
+}
+
+/** The instances that take memory now, without those that have ended. */
+function occupants(world: World) {
+  return [...world.assignments].flatMap(([name, { record }]) => {
+    const { record: blueprint } = world.blueprints.get(name) ?? {}
+    const known = blueprint && versionsIn(blueprint).flatMap(({ slices }) => slices)
+    const left = record.instances.filter((it) => !it.isLeaving || !hasEnded(it, world, name))
+    return left.map(({ slice, build, node }) => {
+      const found =
+        known?.find((it) => it.build === build) ?? known?.find((it) => it.name === slice)
+      return { slice, build, node, memoryBytes: found?.memoryBytes ?? 0 }
+    })
+  })
+}
+
+function fareOf({ nodes }: World, instances: readonly Instance[], id: string): Fare | undefined {
+  const node = instances.find((instance) => instance.id === id)?.node
+  return node === undefined ? undefined : nodes.get(node)?.fares.get(id)
+}
+
+/** A report about an older assignment may predate the instance. */
+function hasEnded({ id, node }: Instance, world: World, name: string): boolean {
+  const { seen, fares } = world.nodes.get(node) ?? {}
+  const revision = world.assignments.get(name)?.revision ?? 0
+  return (seen?.get(name) ?? 0) >= revision && fares?.has(id) === false
+}
+
+/** A removed member never comes back. */
+function isLost(node: NodeId, { hosts }: World): boolean {
+  const host = hosts.find(({ id }) => id === node)
+  return host === undefined || host.downMs >= TAKEOVER_MS
+}
+
+/** The record after a decision; undefined when it does not change. */
+export function nextRecord(
+  record: BlueprintRecord,
+  { progress }: Decision,
+  log: readonly string[],
+): BlueprintRecord | undefined {
+  const { wish, good, state, failure, failed = [], canary } = record
+  if (progress.kind === 'under-way') return undefined
+  if (canary !== undefined) return afterTrial({ ...record, canary }, progress, log)
+  // A version that has stayed healthy once keeps running and is never rolled back automatically.
+  if (state === 'healthy') return undefined
+  if (progress.kind === 'done') {
+    // A failed version can become healthy later, for instance when its database is up.
+    const isOver = failure?.revision === wish.revision
+    const others = failed.filter((revision) => revision !== wish.revision)
+    const last = isOver ? undefined : failure
+    return { wish, good: wish, state: 'healthy', failure: last, failed: others }
+  }
+  if (state === 'failed') return undefined
+  const found = failureOf(wish, progress, log)
+  const known = [...failed, wish.revision].slice(-FAILED_MAX)
+  if (good === undefined || failure?.revision === wish.revision - 1) {
+    return { wish, good, state: 'failed', failure: failure ?? found, failed: known }
+  }
+  const restored = { ...good, revision: wish.revision + 1 }
+  return { wish: restored, good, state, failure: found, failed: known }
+}
+
+/** A canary is taken back whenever it crashes, and for want of room only before it has started. */
+function afterTrial(
+  record: BlueprintRecord & { readonly canary: Canary },
+  progress: Ended,
+  log: readonly string[],
+): BlueprintRecord | undefined {
+  const { canary } = record
+  if (progress.kind === 'failed') {
+    if (canary.hasStarted && progress.instance === undefined) return undefined
+    return { ...withoutCanary(record), failure: failureOf(canary.version, progress, log) }
+  }
+  return canary.hasStarted ? undefined : { ...record, canary: { ...canary, hasStarted: true } }
+}
+
+type Ended = Exclude<Decision['progress'], { readonly kind: 'under-way' }>
+
+function failureOf(
+  { revision }: Deployment,
+  { slice = '', instance, reason }: Extract<Ended, { readonly kind: 'failed' }>,
+  log: readonly string[],
+): Failure {
+  return { revision, slice, instance, reason, log }
+}

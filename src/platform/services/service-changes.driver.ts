@@ -1,0 +1,79 @@
+import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import type { Fares } from '../agent/status-reports.driver.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
+import type { ServiceRecord } from '../state/records.ts'
+import type { ServiceBook } from './service-store.driver.ts'
+import { advanced, jarsIn } from './service-change.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import { requiredBy } from '../agent/tasks.ts'
+
+export type ServiceChangesOptions = {
+  readonly book: ServiceBook
+  readonly state: PlatformState
+  readonly fares: Fares
+  readonly jars: JarFiles
+  readonly members: Pick<ClusterAdmin, 'status'>
+}
+
+/**
+ * Carries the changes of services on, step by step. Every voter would take the same steps; by convention the lowest one that is up does.
+ * Each node fetches the jars that it runs inside, so that it can start without the others.
+ */
+export class ServiceChanges {
+  readonly #options: ServiceChangesOptions
+  #isWorking = false
+  #isClosed = false
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(options: ServiceChangesOptions) {
+    this.#options = options
+    options.state.onChange(() => {
+      for (const { record } of options.state.records.services.values()) {
+        if (record.isInside) for (const { digest } of jarsIn(record)) void options.jars.path(digest)
+      }
+      void this.#work()
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    clearTimeout(this.#timer)
+  }
+
+  async #work(): Promise<void> {
+    const { book, state } = this.#options
+    const open = [...state.records.services].filter(([, { record }]) => record.next !== undefined)
+    if (this.#isWorking || this.#isClosed || open.length === 0) return
+    this.#isWorking = true
+    clearTimeout(this.#timer)
+    for (const [name] of this.#isMine() ? open : []) {
+      await book.change(name, (record) => record && this.#advance(name, record))
+    }
+    await state.read()
+    this.#isWorking = false
+    if (this.#isClosed) return
+    // Processes become healthy, and nodes come back, without a change of the records.
+    this.#timer = setTimeout(() => void this.#work(), LOOK_MS).unref()
+  }
+
+  #isMine(): boolean {
+    const { self, members, hasQuorum } = this.#options.members.status()
+    const leader = members.find(({ role, state }) => role === 'voter' && state !== 'down')
+    return hasQuorum && leader?.id === self
+  }
+
+  #advance(name: string, record: ServiceRecord): ServiceRecord | undefined {
+    const { fares, members, state } = this.#options
+    const all = members.status().members
+    return advanced(record, {
+      members: all.map(({ id, state }) => ({ id, isUp: state !== 'down' })),
+      isRequired: requiredBy(state.records).has(name),
+      fareOf: (node, digest) =>
+        fares
+          .instances()
+          .find((it) => it.node === node && it.build === digest && it.slice === name),
+    })
+  }
+}
+
+const LOOK_MS = 250

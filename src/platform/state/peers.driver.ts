@@ -1,0 +1,66 @@
+import type { MonotonicClock } from '../../base/clock.ts'
+import type { NodeId } from '../../base/ids.ts'
+import type { Result } from '../../base/result.ts'
+import { type CallFailure, Calls } from '../../cluster/wire/calls.driver.ts'
+import { INSTANCE_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
+import type { NodeReport } from './report.ts'
+
+/** What the platform's part of a node asks of that of another. A node that does not know a question gives no answer. */
+export type Question =
+  /** Here is how my instances fare. */
+  | { readonly kind: 'report'; readonly report: NodeReport }
+  /** I am there; `isBack`: after a break. */
+  | { readonly kind: 'greeting'; readonly isBack: boolean }
+  /** How do yours? */
+  | { readonly kind: 'tell' }
+  /** How do the servers of other repositories answer you? */
+  | { readonly kind: 'remotes' }
+  /** The blueprint was deleted with its data: delete what you have of it. */
+  | { readonly kind: 'delete-data'; readonly blueprint: string }
+  /** What have your instances written? */
+  | {
+      readonly kind: 'log'
+      readonly owner: string
+      readonly lines: number
+      readonly afterMs?: number | undefined
+    }
+
+/** Questions between the nodes about instances: JSON over a channel of their own. */
+export class PlatformPeers {
+  readonly #calls: Calls
+
+  /** Answers what others ask with `serve`: a JSON value, or undefined for a question that it does not know. */
+  constructor(
+    network: PeerNetwork,
+    serve: (from: NodeId, question: Question) => Promise<unknown> | undefined,
+    clock?: MonotonicClock,
+  ) {
+    this.#calls = new Calls({
+      network,
+      clock,
+      channel: INSTANCE_CHANNEL,
+      serve: (from, bytes) => serve(from, fromJson(bytes) as Question)?.then(toJson),
+    })
+  }
+
+  ask<T>(to: NodeId, question: Question, timeoutMs = ANSWER_MS): Promise<Result<T, CallFailure>> {
+    const decode = (answer: Uint8Array) => fromJson(answer) as T
+    return this.#calls.call(to, toJson(question), { timeoutMs, decode })
+  }
+
+  close(): void {
+    this.#calls.close()
+  }
+}
+
+/** An answer takes milliseconds; a node that does not give one by then is about to be found down. */
+const ANSWER_MS = 2_000
+
+function toJson(value: unknown): Uint8Array {
+  return Buffer.from(JSON.stringify(value ?? null))
+}
+
+/** Only nodes of the cluster reach this channel, so what comes is JSON. */
+function fromJson(bytes: Uint8Array): unknown {
+  return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString())
+}

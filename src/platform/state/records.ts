@@ -1,0 +1,161 @@
+/**
+ * The records of blueprints in the control state: small JSON texts with a format number. A node ignores formats that it does not
+ * know.
+ *
+ *     platform/blueprint/<name>     the applied blueprint, with resolved artifacts
+ *     platform/assignment/<name>    its instances and their nodes
+ *     platform/service/<name>       an infrastructure service: which version runs, and which is to run
+ *     platform/secret/<name>        a value for the variables or files of instances
+ *     platform/caches               which processes hold which caches
+ *     platform/route/<blueprint>/<slice>/<build>   the routes that its instances have registered
+ *     platform/routes               written with every change of who has which route, so that two at a time are noticed
+ */
+import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'
+import type { Blueprint, Instance, RegisteredRoute, SliceWish } from '../../blueprint/index.ts'
+
+/** A jar that is kept for as long as it may run, with its own reference, even if the artifact is deleted. */
+export type Jar = {
+  /** `groupId:artifactId:version`; of a SNAPSHOT, the build. */
+  readonly artifact: string
+  readonly digest: Digest
+  readonly reference: BlobReference
+  readonly sizeBytes: number
+}
+
+/** A slice as it runs. Instances of equal `build` are interchangeable. */
+export type DeployedSlice = SliceWish & {
+  readonly jar: Jar
+  /** A digest of everything that an instance can notice. */
+  readonly build: string
+  /** The least version of Java for its classes; undefined when it needs none. */
+  readonly javaLeast?: number | undefined
+  /** Nothing is known to need its port, so it counts as a worker if it opens none. */
+  readonly mayBeWorker?: true | undefined
+}
+
+/** One version of a blueprint that was applied. */
+export type Deployment = Omit<Blueprint, 'slices'> & {
+  /** Grows with each change, a rollback included. */
+  readonly revision: number
+  readonly slices: readonly DeployedSlice[]
+  readonly appliedMs: number
+  readonly by: string
+}
+
+/** A version that runs beside the wish and gets a share of its requests. */
+export type Canary = {
+  readonly version: Deployment
+  /** A whole number from 1 to 100. */
+  readonly percent: number
+  /** Whether all its instances were healthy at one time. */
+  readonly hasStarted: boolean
+}
+
+export type BlueprintRecord = {
+  readonly wish: Deployment
+  /** Only while the wish is healthy. */
+  readonly canary?: Canary | undefined
+  /** The last healthy version, which is restored when the wish does not become healthy. */
+  readonly good?: Deployment | undefined
+  readonly state: 'changing' | 'healthy' | 'failed'
+  /** Why the latest change has failed. */
+  readonly failure?: Failure | undefined
+  /**
+   * The revisions that did not become healthy, and canaries that were ended, of those that may still be kept: nobody wants to go back
+   * to one.
+   */
+  readonly failed?: readonly number[] | undefined
+}
+
+/** All versions that may have instances. */
+export function versionsIn({ wish, canary, good }: BlueprintRecord): readonly Deployment[] {
+  return [wish, canary?.version, good].filter((version) => version !== undefined)
+}
+
+/** The slice that instances of `build` run; undefined when no version has it any more. */
+export function sliceOf(
+  record: BlueprintRecord | undefined,
+  build: string,
+): DeployedSlice | undefined {
+  const versions = record === undefined ? [] : versionsIn(record)
+  return versions.flatMap(({ slices }) => slices).find((slice) => slice.build === build)
+}
+
+export type Failure = {
+  readonly revision: number
+  readonly slice: string
+  readonly instance?: string | undefined
+  readonly reason: string
+  /** The last lines of its log. */
+  readonly log: readonly string[]
+}
+
+export type Assignment = {
+  /** The number of the next instance. */
+  readonly next: number
+  readonly instances: readonly Instance[]
+}
+
+/** One version of an infrastructure service. */
+export type ServiceVersion = { readonly version: string; readonly jar: Jar }
+
+/** An infrastructure service: the version that runs, and the one that is to run. */
+export type ServiceRecord = {
+  /** It runs inside each node and changes when that restarts. All others are processes, on each node while a blueprint requires them. */
+  readonly isInside: boolean
+  /** What nodes run, and where they return to when the next version does not start. */
+  readonly current: ServiceVersion
+  readonly next?: ServiceChange | undefined
+  /** Why the last change has stopped. */
+  readonly failure?: ServiceFailure | undefined
+  /** Versions that were replaced, or did not start: nobody goes back to one unasked. */
+  readonly left?: readonly string[] | undefined
+}
+
+/** A version that replaces the current one, node by node. */
+export type ServiceChange = ServiceVersion & {
+  /** Those that run it. */
+  readonly nodes: readonly NodeId[]
+  /** The one that starts it now, beside the current version. */
+  readonly trying?: NodeId | undefined
+}
+
+export type ServiceFailure = {
+  readonly version: string
+  readonly node: NodeId
+  readonly reason: string
+}
+
+/** The routes of the instances of one build. */
+export type RoutesRecord = { readonly routes: readonly RegisteredRoute[] }
+
+export type SecretRecord = {
+  readonly value: string
+  /** The exact bytes, if they are no text that a variable can hold; then it can only be a file. */
+  readonly base64?: string | undefined
+  readonly changedMs: number
+}
+
+/** What all keys of the platform begin with. */
+export const PLATFORM = 'platform/'
+export const BLUEPRINTS = `${PLATFORM}blueprint/`
+export const ASSIGNMENTS = `${PLATFORM}assignment/`
+export const SERVICES = `${PLATFORM}service/`
+export const SECRETS = `${PLATFORM}secret/`
+export const CACHES = `${PLATFORM}caches`
+export const ROUTES = `${PLATFORM}route/`
+export const ROUTE_OWNERS = `${PLATFORM}routes`
+export const INSTANCE_KEY = `${PLATFORM}key`
+
+/** Raised when a newer Aether writes something that this one would misread; then this one leaves it alone. */
+const FORMAT = 1
+
+export function encodeRecord(record: object): string {
+  return JSON.stringify({ format: FORMAT, ...record })
+}
+
+/** What `encodeRecord` wrote: nobody else writes below these keys. Undefined for what a newer Aether wrote in another form. */
+export function decodeRecord<T extends object>(value: string): T | undefined {
+  const { format, ...record } = JSON.parse(value) as { readonly format: number }
+  return format === FORMAT ? (record as T) : undefined
+}

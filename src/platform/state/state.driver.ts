@@ -1,0 +1,123 @@
+import type { MonotonicClock } from '../../base/clock.ts'
+import type { ControlStore, Revision, Unavailable } from '../../base/port.ts'
+import { ok, type Result } from '../../base/result.ts'
+import type { CacheTable } from '../../cache/index.ts'
+import { ControlFollower } from '../../cluster/control/follower.driver.ts'
+import type { Read } from '../scheduler/scheduler.ts'
+import {
+  ASSIGNMENTS,
+  type Assignment,
+  BLUEPRINTS,
+  type BlueprintRecord,
+  CACHES,
+  decodeRecord,
+  INSTANCE_KEY,
+  PLATFORM,
+  ROUTE_OWNERS,
+  ROUTES,
+  type RoutesRecord,
+  SECRETS,
+  SERVICES,
+  type SecretRecord,
+  type ServiceRecord,
+} from './records.ts'
+
+/** All records of the platform at one moment, each kind by its names. */
+export type Records = {
+  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
+  readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  readonly services: ReadonlyMap<string, Read<ServiceRecord>>
+  readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
+  /** By `<blueprint>/<slice>/<build>`. */
+  readonly routes: ReadonlyMap<string, Read<RoutesRecord>>
+  /** When somebody last got or gave up a route; undefined until then. */
+  readonly routeOwners: Revision | undefined
+  /** Undefined until caches were used. */
+  readonly caches: Read<CacheTable> | undefined
+  /** From which the tokens of instances are made, in hex. There is one as soon as a blueprint was applied. */
+  readonly key: string | undefined
+}
+
+const NONE: Records = {
+  blueprints: new Map(),
+  assignments: new Map(),
+  services: new Map(),
+  secrets: new Map(),
+  routes: new Map(),
+  routeOwners: undefined,
+  caches: undefined,
+  key: undefined,
+}
+
+/** The platform's part of the control state on this node: read once, then updated by a watch. */
+export class PlatformState {
+  readonly #control: ControlStore
+  readonly #clock: MonotonicClock | undefined
+  #follower: ControlFollower | undefined
+  readonly #listeners: (() => void)[] = []
+  #records = NONE
+  #reads = 0
+  /** The latest read of which the records are. */
+  #latest = 0
+
+  constructor(control: ControlStore, clock?: MonotonicClock) {
+    this.#clock = clock
+    this.#control = control
+  }
+
+  get records(): Records {
+    return this.#records
+  }
+
+  /** `listener` is called whenever the records have changed. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Resolves when the records are known. */
+  open(worthAsking: () => Promise<void>): Promise<void> {
+    const follower = new ControlFollower({
+      control: this.#control,
+      worthAsking,
+      clock: this.#clock,
+    })
+    this.#follower = follower
+    return follower.follow(PLATFORM, async () => {
+      await follower.answer(() => this.read())
+    })
+  }
+
+  /** Reads the current records. */
+  async read(): Promise<Result<Records, Unavailable>> {
+    const read = ++this.#reads
+    const listed = await this.#control.list(PLATFORM)
+    if (!listed.ok) return listed
+    // A read that began later has a newer state.
+    if (read < this.#latest) return ok(this.#records)
+    this.#latest = read
+    const pick = <T extends object>(prefix: string) =>
+      new Map(
+        listed.value.flatMap(({ key, value, revision }): [string, Read<T>][] => {
+          if (!key.startsWith(prefix)) return []
+          const record = decodeRecord<T>(value)
+          return record === undefined ? [] : [[key.slice(prefix.length), { record, revision }]]
+        }),
+      )
+    this.#records = {
+      blueprints: pick(BLUEPRINTS),
+      assignments: pick(ASSIGNMENTS),
+      services: pick(SERVICES),
+      secrets: pick(SECRETS),
+      routes: pick(ROUTES),
+      routeOwners: listed.value.find(({ key }) => key === ROUTE_OWNERS)?.revision,
+      caches: pick<CacheTable>(CACHES).get(''),
+      key: listed.value.find(({ key }) => key === INSTANCE_KEY)?.value,
+    }
+    for (const listener of this.#listeners) listener()
+    return ok(this.#records)
+  }
+
+  close(): void {
+    this.#follower?.close()
+  }
+}

@@ -1,0 +1,150 @@
+import { type Line, TRUNK_PROTOCOL, type Trunk } from '../../calls/trunk.tcp.ts'
+import { connectTrunk } from '../../calls/trunk-connect.http.ts'
+import type { Passage } from '../proxy/response.http.ts'
+import { type Address, Connection, type Outcome } from './connection.tcp.ts'
+import { Ejection } from './ejection.ts'
+import type { Answered } from '../stats/traffic.ts'
+
+export type UpstreamOptions = {
+  /** For logs. */
+  readonly name: string
+  readonly address: Address
+  /** The router of another node, with all instances there. */
+  readonly isRouter: boolean
+  /** Called when the program has failed so often that it should be ejected. */
+  readonly failing: () => void
+}
+
+/** The connections to one program, each used for one request at a time. */
+export class Upstream {
+  readonly #options: UpstreamOptions
+  readonly #ejection = new Ejection()
+  #all: Connection[] = []
+  /** The last one was used last. */
+  #idle: Connection[] = []
+  #inFlight = 0
+  readonly #answered = { requests: 0, failures: 0 }
+  /** Undefined while the program has none, or is about to end. */
+  #trunk: Trunk | undefined
+  #isOpening = false
+
+  constructor(options: UpstreamOptions) {
+    this.#options = options
+  }
+
+  get name(): string {
+    return this.#options.name
+  }
+
+  get port(): number {
+    return this.#options.address.port
+  }
+
+  get isRouter(): boolean {
+    return this.#options.isRouter
+  }
+
+  /** Requests that have no answer yet. */
+  get inFlight(): number {
+    return this.#inFlight
+  }
+
+  /** Since it was known. */
+  get answered(): Omit<Answered, 'instance'> {
+    return this.#answered
+  }
+
+  get isEjected(): boolean {
+    return this.#ejection.isActive
+  }
+
+  /** Returns for how long. */
+  eject(): number {
+    return this.#ejection.begin()
+  }
+
+  /** Passes a request on and the answer back, both as they come. Never rejects. */
+  forward(passage: Passage): Promise<Outcome> {
+    this.#inFlight++
+    const trunk = this.#trunk
+    if (trunk === undefined) return (this.#takeIdle() ?? this.#connect()).forward(passage)
+    if (!isShort(passage)) return this.#connect().forward(passage)
+    return (this.#takeIdle() ?? this.#connect(trunk.open())).forward(passage)
+  }
+
+  /** To be called every `periodMs`. */
+  look(periodMs: number): void {
+    this.#ejection.look(periodMs)
+    for (const connection of this.#all) connection.look(periodMs)
+    this.#all = this.#all.filter(({ isOpen }) => isOpen)
+    this.#idle = this.#idle.filter(({ isOpen }) => isOpen)
+  }
+
+  closeIdle(): void {
+    for (const connection of this.#idle.splice(0)) connection.close()
+  }
+
+  /** Ends when the requests under way have their answers. */
+  close(): void {
+    this.closeIdle()
+    this.#trunk?.close()
+  }
+
+  #connect(to: Address | Line = this.#options.address): Connection {
+    const connection = new Connection(to, this.#release)
+    this.#all.push(connection)
+    return connection
+  }
+
+  #takeIdle(): Connection | undefined {
+    let connection = this.#idle.pop()
+    while (connection !== undefined && !connection.isIdle) connection = this.#idle.pop()
+    return connection
+  }
+
+  readonly #release = (connection: Connection, outcome: Outcome): void => {
+    this.#inFlight--
+    // If one connection was closed, the others are too, or will be soon.
+    if (outcome === 'no-answer') this.closeIdle()
+    const isOfUse = connection.isLine === (this.#trunk !== undefined)
+    if (connection.isIdle && isOfUse) this.#idle.push(connection)
+    else if (connection.isIdle) connection.close()
+    if (connection.head?.upgrade === TRUNK_PROTOCOL) void this.#openTrunk()
+    const hasFailed = this.#isFailure(outcome, connection.head?.status)
+    if (hasFailed === undefined) return
+    this.#answered.requests++
+    if (hasFailed) this.#answered.failures++
+    if (this.#ejection.note(hasFailed)) this.#options.failing()
+  }
+
+  /** The program has offered it. */
+  async #openTrunk(): Promise<void> {
+    if (this.#isOpening || this.#trunk !== undefined) return
+    this.#isOpening = true
+    const left = () => {
+      this.#trunk = undefined
+      this.closeIdle()
+    }
+    const trunk = await connectTrunk(this.#options.address, left)
+    this.#isOpening = false
+    if (!trunk?.isOpen) return
+    this.#trunk = trunk
+    this.closeIdle()
+  }
+
+  /** Undefined when it says nothing of the program: a client may leave, and a router is not to blame for the instances behind it. */
+  #isFailure(outcome: Outcome, status: number | undefined): boolean | undefined {
+    const { isRouter } = this.#options
+    if (outcome === 'answered') return status === undefined ? undefined : status >= 500 && !isRouter
+    if (outcome === 'not-taken') return true
+    return isRouter || outcome === 'no-json' || outcome === 'too-large' ? undefined : true
+  }
+}
+
+/** Longer bodies have a connection of their own, so that they hold up nobody. */
+const SHORT_BYTES = 64 * 1_024
+
+function isShort({ request, body, expects }: Passage): boolean {
+  if (body === undefined) return expects !== 'upgrade'
+  return Number(request.headers['content-length'] ?? Number.NaN) <= SHORT_BYTES
+}

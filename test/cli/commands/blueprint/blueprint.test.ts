@@ -1,0 +1,101 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { aether, startServer, temporaryDirectory } from '../../fixture.ts'
+
+const applied = { name: 'shop', revision: 2, appliedMs: 0, by: 'admin', slices: [] }
+const status = {
+  ...{ ...applied, state: 'healthy', requires: [], routes: [], urls: [], waitingFor: [] },
+  instances: [],
+  failure: { revision: 1, slice: 'web', reason: 'ended \u001b[2J', log: ['\u001b[31mred\u0007'] },
+}
+
+async function apply(answersFirst: (count: number) => boolean) {
+  const cwd = temporaryDirectory()
+  writeFileSync(join(cwd, 'shop.toml'), 'x')
+  let asked = 0
+  const { url } = await startServer(({ method }, response) => {
+    if (method === 'GET' && !answersFirst(++asked)) {
+      response.writeHead(500).end()
+      return true
+    }
+    response.end(JSON.stringify(method === 'POST' ? applied : status))
+    return true
+  })
+  return aether(['blueprint', 'apply', 'shop.toml'], { env: { AETHER_SERVER: url }, cwd })
+}
+
+test('apply goes on when the node that it asks is away for a moment', async () => {
+  const ran = await apply((count) => count > 2)
+  expect([ran.exitCode, ran.stdout]).toEqual([0, expect.stringContaining('revision 2 is healthy')])
+})
+
+test('apply waits until the services run that the blueprint requires', async () => {
+  const cwd = temporaryDirectory()
+  writeFileSync(join(cwd, 'shop.toml'), 'x')
+  const requires = [{ service: 'caching' }]
+  let asked = 0
+  const { url } = await startServer(({ method }, response) => {
+    const waitingFor = ++asked < 4 ? ['caching'] : []
+    response.end(JSON.stringify(method === 'POST' ? applied : { ...status, requires, waitingFor }))
+    return true
+  })
+  const ran = await aether(['blueprint', 'apply', 'shop.toml'], {
+    env: { AETHER_SERVER: url },
+    cwd,
+  })
+  expect([ran.exitCode, ran.stderr]).toEqual([0, expect.stringContaining('caching: ACTIVE')])
+  expect(ran.stdout).toMatch(/is healthy: it has no slices$/m)
+})
+
+test('what a program has written cannot steer the terminal', async () => {
+  const { stdout } = await apply(() => true)
+  expect(stdout).toContain('  | red')
+  expect(stdout).not.toMatch(/[^\P{Cc}\n]/u)
+})
+
+test('list shows which blueprints have a canary', async () => {
+  const canary = { revision: 3, percent: 10, slices: [] }
+  const blueprints = [{ ...status, canary }, status]
+  const { url } = await startServer((_, response) => {
+    response.end(JSON.stringify({ blueprints }))
+    return true
+  })
+  const { stdout } = await aether(['blueprint', 'list'], { env: { AETHER_SERVER: url } })
+  expect(stdout.split('\n').slice(1, 3)).toEqual([
+    expect.stringMatching(/healthy, revision 3 gets 10% /),
+    expect.stringMatching(/healthy {2,}0 of 0/),
+  ])
+})
+
+test('run takes jars', async () => {
+  const cwd = temporaryDirectory()
+  const ran = await aether(['run', 'hello.mjs'], { cwd })
+  expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('hello.mjs is no jar')])
+})
+
+test('run takes one jar, and names wrong options before it stores anything', async () => {
+  const cwd = temporaryDirectory()
+  const two = await aether(['run', 'a.jar', 'a-sources.jar'], { cwd })
+  expect([two.exitCode, two.stderr]).toEqual([2, expect.stringContaining('stand after --')])
+  const ran = await aether(['run', 'a.jar', '--start-timeout', 'soon', '--memory', 'x'], { cwd })
+  expect(ran.stderr).toMatch(/--memory: must be.*\n.*--start-timeout: must be/)
+})
+
+test.each([
+  ['one line\r\n', 'one line'],
+  ['-----BEGIN\nkey\n', '-----BEGIN\nkey\n'],
+  [Buffer.from([255, 0, 10]), Buffer.from([255, 0, 10])],
+])('the secret %j is stored as %j', async (stdin, stored) => {
+  const { url, requests } = await startServer((_, response) => {
+    response.end('{"name":"db","changedMs":1}')
+    return true
+  })
+  await aether(['secret', 'set', 'db'], { env: { AETHER_SERVER: url }, stdin })
+  await expect.poll(() => requests.at(-1).body).toEqual(Buffer.from(stored))
+})
+
+test('a secret without a value is refused', async () => {
+  const ran = await aether(['secret', 'set', 'db'], { stdin: '\n' })
+  expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('there was no value')])
+})

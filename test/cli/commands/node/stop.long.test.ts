@@ -1,0 +1,122 @@
+import { execFile } from 'node:child_process'
+import { cpSync, existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { describe, expect, test } from 'vitest'
+import { listProcesses } from '../../../../src/runner/system/process-table.process.ts'
+import { readRecord } from '../../../../src/runner/record.disk.ts'
+import { ClusterFixture } from '../../../fixture/cluster.ts'
+import { cleanEnvironment } from '../../../fixture/environment.ts'
+import { freePort } from '../../../fixture/port.ts'
+import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
+import { until } from '../../../platform/cluster/site.ts'
+import { aether, writeJar } from '../../fixture.ts'
+
+const LAUNCHER = join(import.meta.dirname, '../../bin/aether.mjs')
+
+/** A node in a directory of its own, with a router and an instance. */
+async function busyNode() {
+  const cwd = temporaryDirectory()
+  writeFileSync(join(cwd, 'aether.toml'), `[routing]\nport = ${await freePort()}\n`)
+  const server = await startServer({ data: join(cwd, 'data'), cwd })
+  const env = { AETHER_SERVER: server.url, AETHER_TOKEN: server.token }
+  const jar = await writeJar(cwd, 'app.jar', {
+    'META-INF/MANIFEST.MF': 'Slice-Artifact: com.acme:app:1.0\nSlice-Main: main.mjs\n\n',
+    'main.mjs': "export default { fetch: () => new Response('up') }",
+  })
+  const ran = await aether(['run', jar, '--min-healthy-time', '0'], { env, cwd })
+  expect(ran.exitCode, ran.stderr).toBe(0)
+  await until(() => readRecord(server.data).instances.length === 2)
+  const { runner, instances } = readRecord(server.data)
+  const pids = [server.pid, runner.pid, ...instances.map(({ pid }) => pid)]
+  const running = async () => (await listProcesses()).filter(({ pid }) => pids.includes(pid))
+  const address = /http:\S+\/app\//.exec(ran.stdout)[0]
+  return { server, cwd, env, runner, running, address }
+}
+
+/** In a process of its own, since the settings are those of the working directory. */
+async function stopIn(cwd: string, variables = {}): Promise<string> {
+  const env = { ...cleanEnvironment(), XDG_CONFIG_HOME: cwd, ...variables }
+  return (await promisify(execFile)(process.execPath, [LAUNCHER, 'stop'], { cwd, env })).stdout
+}
+
+describe.concurrent('aether stop', () => {
+  test('ends the server with all that it runs, for administrators only', {
+    tags: ['ci'],
+  }, async () => {
+    const { server, cwd, env, running, address } = await busyNode()
+    const made = await aether(['token', 'create', 'ci', '--role', 'deploy', '--json'], { env })
+    const { token } = JSON.parse(made.stdout)
+    const refused = await aether(['stop', '--token', token], { env })
+    expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('403') })
+    expect((await fetch(`${server.url}/api/v1/stop`, { method: 'POST' })).status).toBe(401)
+    expect(await running()).toHaveLength(4)
+
+    const stopped = await aether(['stop', '--json'], { env })
+    expect(await running()).toEqual([])
+    expect(JSON.parse(stopped.stdout)).toEqual({ url: server.url, stopped: true })
+    expect(await server.exited).toEqual({ code: 0, signal: null })
+    expect(server.output.stderr).toMatch(/"by":"admin".*stopping/)
+
+    await startServer({ data: server.data, cwd })
+    await until(async () => (await fetch(address).catch(() => undefined))?.status === 200)
+  })
+
+  test('finds the node of the working directory, whatever its port', async () => {
+    const { server, cwd, running } = await busyNode()
+    expect(await stopIn(cwd)).toBe(`the node of ${server.data} has stopped, with all that it ran\n`)
+    expect(await running()).toEqual([])
+    const again = await aether(['stop', '--data', server.data])
+    expect(again).toMatchObject({ exitCode: 0, stdout: `nothing runs on ${server.data}\n` })
+  })
+
+  test('ends what a node that was stopped as a service has left running', async () => {
+    const { server, cwd, env, running } = await busyNode()
+    await server.stop()
+    const elsewhere = { ...env, AETHER_SERVER: `http://127.0.0.1:${await freePort()}` }
+    await expect(stopIn(cwd, elsewhere)).rejects.toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining('aether stop --data'),
+    })
+    expect(await running()).toHaveLength(3)
+    expect(await stopIn(cwd, env)).toContain('the instances that it had left running have stopped')
+    expect(await running()).toEqual([])
+  })
+
+  test('ends a frozen runner too, and nothing for a copy of the data directory', async () => {
+    const { server, cwd, runner, running } = await busyNode()
+    const copy = join(cwd, 'copy')
+    for (const file of ['node-process.json', 'runner/processes.json']) {
+      cpSync(join(server.data, file), join(copy, file))
+    }
+    expect((await aether(['stop', '--data', copy])).stdout).toContain('nothing runs')
+    expect(await running()).toHaveLength(4)
+    process.kill(runner.pid, 'SIGSTOP')
+    expect(await aether(['stop', '--data', server.data])).toMatchObject({ exitCode: 0 })
+    expect(await running()).toEqual([])
+  })
+
+  test('ends a node that waits for a quorum', async ({ onTestFinished }) => {
+    const directory = temporaryDirectory()
+    const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory })
+    onTestFinished(() => cluster.close())
+    const node = cluster.node('n1')
+    await node.start()
+    await until(() => existsSync(join(node.data, 'node-process.json')))
+    const ended = node.ends()
+    const overHttp = await aether(['stop', '--server', node.origin, '--token', 'unknown'])
+    expect(overHttp).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('--data') })
+    expect(await aether(['stop', '--config', node.config])).toMatchObject({ exitCode: 0 })
+    expect(await ended).toEqual({ code: 0, signal: null })
+  })
+
+  test('names a directory that is missing, and flags that do not go together', async () => {
+    const data = join(temporaryDirectory(), 'missing')
+    expect(await aether(['stop', '--data', data])).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining(`${data}: there is no such file or directory`),
+    })
+    const server = `http://127.0.0.1:${await freePort()}`
+    expect((await aether(['stop', '--data', data, '--server', server])).exitCode).toBe(2)
+  })
+})

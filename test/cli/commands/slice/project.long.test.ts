@@ -1,0 +1,109 @@
+/** What `aether slice new` makes, as its author uses it. */
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+import { cleanEnvironment } from '../../../fixture/environment.ts'
+import { freePort } from '../../../fixture/port.ts'
+import { until } from '../../../platform/cluster/site.ts'
+import { temporaryDirectory } from '../../fixture.ts'
+
+const run = promisify(execFile)
+const ROOT = join(import.meta.dirname, '../../..')
+
+/** A new project; its packages are those of this checkout, but for the program that it brings. */
+async function newProject(program: string): Promise<string> {
+  const parent = temporaryDirectory()
+  await run(process.execPath, [program, 'slice', 'new', 'place-order'], { cwd: parent })
+  const project = join(parent, 'place-order')
+  const packages = join(project, 'node_modules')
+  mkdirSync(packages)
+  for (const name of readdirSync(join(ROOT, 'node_modules'))) {
+    symlinkSync(join(ROOT, 'node_modules', name), join(packages, name))
+  }
+  const [packed = ''] = readdirSync(join(project, 'vendor'))
+  await run('tar', ['-xzf', join(project, 'vendor', packed), '-C', packages])
+  renameSync(join(packages, 'package'), join(packages, 'aether'))
+  return project
+}
+
+function packedIn(project: string): readonly [string, string] {
+  const [name = ''] = readdirSync(join(project, 'vendor'))
+  return [name, readFileSync(join(project, 'vendor', name), 'base64')]
+}
+
+test('a new project has a green test and no errors, and its program makes the same one again', async () => {
+  const project = await newProject(join(ROOT, 'bin/aether.mjs'))
+  const { stdout } = await run(process.execPath, ['--test'], { cwd: project })
+  expect(stdout).toMatch(/pass 1\b/)
+  const compiler = join(ROOT, 'node_modules/typescript/bin/tsc')
+  await run(process.execPath, [compiler], { cwd: project })
+  const again = await newProject(join(project, 'node_modules/aether/bin/aether.mjs'))
+  expect(packedIn(again)).toEqual(packedIn(project))
+  await run(process.execPath, [join(ROOT, 'bin/aether.mjs'), 'slice', 'update'], { cwd: again })
+  expect(packedIn(again)).toEqual(packedIn(project))
+})
+
+test('an installation from Git packs itself too', async () => {
+  const installed = join(temporaryDirectory(), 'node_modules/aether')
+  for (const name of ['bin', 'lib/slice', 'scripts', 'src', 'package.json', 'LICENSE', 'README.md'])
+    cpSync(join(ROOT, name), join(installed, name), { recursive: true })
+  for (const name of readdirSync(join(ROOT, 'node_modules')))
+    symlinkSync(join(ROOT, 'node_modules', name), join(installed, '..', name))
+  const project = await newProject(join(installed, 'bin/aether.mjs'))
+  const { stdout } = await run(process.execPath, ['--test'], { cwd: project })
+  expect(stdout).toMatch(/pass 1\b/)
+})
+
+test('aether slice dev runs the slice again after each change, and ends all that it started', {
+  tags: ['ci'],
+}, async () => {
+  const project = await newProject(join(ROOT, 'bin/aether.mjs'))
+  const source = join(project, 'src/slice.ts')
+  const write = (text: string) =>
+    writeFileSync(source, `export default () => new Response('${text}')\n`)
+  write('one')
+  const url = `http://127.0.0.1:${await freePort()}`
+  const env = { ...cleanEnvironment(), AETHER_SERVER: url, XDG_CONFIG_HOME: project }
+  const child = spawn(process.execPath, [join(ROOT, 'bin/aether.mjs'), 'slice', 'dev'], {
+    cwd: project,
+    env,
+  })
+  const told = collect(child)
+  try {
+    await until(() => /running after.*Ctrl-C ends this/s.test(told()))
+    const address = /http:\/\/\S+\/place-order\//.exec(told())?.[0] ?? ''
+    const answer = async () => (await fetch(address)).text()
+    expect(await answer()).toBe('one')
+    write('two')
+    await until(async () => (await answer()) === 'two')
+    writeFileSync(source, 'export default () => new Response(;\n')
+    await until(() => /cannot be built.*slice\.ts:1:/s.test(told()))
+    expect(await answer()).toBe('two')
+    const ended = new Promise((resolve) => child.once('exit', resolve))
+    child.kill('SIGINT')
+    expect(await ended).toBe(0)
+    await expect(fetch(address)).rejects.toThrow()
+    await expect(fetch(url)).rejects.toThrow()
+  } catch (cause) {
+    console.log(told())
+    throw cause
+  } finally {
+    child.kill('SIGTERM')
+  }
+})
+
+function collect({ stdout, stderr }: ChildProcess): () => string {
+  let text = ''
+  for (const stream of [stdout, stderr]) stream?.on('data', (bytes) => (text += bytes))
+  return () => text
+}

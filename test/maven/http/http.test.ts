@@ -1,0 +1,70 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { type AddressInfo, connect } from 'node:net'
+import { expect, test } from 'vitest'
+import { MavenHttp } from '../../../src/maven/http/http.ts'
+import { Adoption } from '../../../src/maven/proxy/adoption.ts'
+import { RemoteStorage } from '../../../src/maven/proxy/remote-storage.ts'
+import { Repositories } from '../../../src/maven/repositories/repository.ts'
+import { blobOf, inPieces, readAll } from '../../conformance/blob-store.ts'
+import { openRepository } from '../fixture.ts'
+
+const MIB = 1_024 * 1_024
+/** More than the system takes of a connection that nobody reads. */
+const LARGE = { path: 'a/large/1/large-1.jar', bytes: blobOf(1, 24 * MIB).bytes }
+
+test.each([
+  ['a release', 'a/b/1/b-1.jar'],
+  ['a snapshot', 'a/b/1-SNAPSHOT/b-1-20240102.030405-1.jar'],
+])('the cache keeps the memory of %s until the client has taken it', async (_, path) => {
+  const parts = await openRepository('any', 3 * MIB)
+  const { blobs } = parts.store
+  const jar = blobOf(2, MIB)
+  expect(await parts.put(LARGE.path, inPieces(LARGE.bytes, MIB))).toBe('created')
+  expect(await parts.put(path, inPieces(jar.bytes, MIB))).toBe('created')
+  for (let read = 0; read < 2; read++) await readAll(blobs, jar.digest)
+  expect(blobs.cached(jar.digest)).toBeDefined()
+
+  const { type, versions, adminOnly } = parts.repository
+  const repositories = new Repositories({ r: { type, versions, adminOnly } })
+  const storage = new RemoteStorage({ ...parts, repositories, sleep: async () => {} })
+  const adoption = new Adoption({ ...parts, storage, repositories, uploadBytesMax: MIB })
+  const http = new MavenHttp({
+    serverId: 'here',
+    served: () => {},
+    ...parts,
+    repositories,
+    adoption,
+  })
+  const answers: (Promise<void> | undefined)[] = []
+  const server = createServer((request, response) => {
+    const principal = { name: 'anonymous', isAnonymous: true, may: () => true }
+    const exchange = { request, response, principal, requestId: '1', acceptBody() {}, refuse() {} }
+    answers.push(http.handle(exchange))
+  })
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1')
+  const get = (target: string) => `GET /repository/r/${target} HTTP/1.1\r\nHost: a\r\n\r\n`
+  client.write(get(LARGE.path) + get(path))
+  await once(client, 'readable')
+  await expect.poll(() => answers.length).toBe(2)
+  await answers[1]
+
+  /** Reads so many others that the jar is replaced, if it may be. */
+  const readOthers = async (seed: number) => {
+    for (let other = seed; other < seed + 5; other++) {
+      const { bytes, digest } = blobOf(other, MIB)
+      await blobs.put(inPieces(bytes, MIB))
+      for (let read = 0; read < 2; read++) await readAll(blobs, digest)
+    }
+  }
+  await readOthers(10)
+  expect(blobs.cached(jar.digest)).toBeDefined()
+  client.destroy()
+  await answers[0]
+  await readOthers(20)
+  expect(blobs.cached(jar.digest)).toBeUndefined()
+  server.close()
+  await parts.close()
+})

@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest'
+import { SCAN_LIMIT_MAX } from '../../../src/base/port.ts'
+import { listDirectory } from '../../../src/maven/read/listing.ts'
+import { openRepository } from '../fixture.ts'
+
+test('looks into a thousand directories at most, some at a time, and lists the others as they are', async () => {
+  const { repository, store, tree, reader, close } = await openRepository('release')
+  const names = Array.from({ length: 1_100 }, (_, i) => `${10_000 + i}`)
+  await Promise.all(names.map((name) => tree.add(repository.name, `group/${name}`)))
+  const scan = store.artifacts.scan.bind(store.artifacts)
+  let scans = 0
+  let underWay = 0
+  let most = 0
+  store.artifacts.scan = async (...range) => {
+    scans++
+    most = Math.max(most, ++underWay)
+    const page = await scan(...range)
+    underWay--
+    return page
+  }
+  const children = await listDirectory({ store, tree, reader }, repository, 'group')
+  const others = names.slice(1_000).map((name) => ({ name, isDirectory: true }))
+  expect(children).toEqual({ ok: true, value: others })
+  expect(scans).toBeLessThan(1_010)
+  expect(most).toBe(16)
+  await close()
+})
+
+test('lists a directory of several pages while files come into it', async () => {
+  const { repository, store, tree, reader, put, close } = await openRepository('release')
+  const names = Array.from({ length: SCAN_LIMIT_MAX + 1 }, (_, i) => `${10_000 + i}.txt`)
+  await Promise.all(names.map((name) => put(`notes/${name}`, name)))
+  const scan = store.artifacts.scan.bind(store.artifacts)
+  store.artifacts.scan = async (...range) => {
+    const page = await scan(...range)
+    const operation = { kind: 'put', sortKey: 'body:new', value: new Uint8Array() } as const
+    await store.write(store.artifacts, 'r/notes', [operation])
+    return page
+  }
+  const children = await listDirectory({ store, tree, reader }, repository, 'notes')
+  const listed = children.ok ? (children.value ?? []).map(({ name }) => name) : []
+  expect(listed).toEqual(expect.arrayContaining(names))
+  await close()
+})

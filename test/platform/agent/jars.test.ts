@@ -1,0 +1,42 @@
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { afterEach, expect, it, vi } from 'vitest'
+import { JarFiles } from '../../../src/platform/agent/jars.disk.ts'
+import { temporaryDirectory } from '../../fixture/server.ts'
+import { openBlobs } from '../../maven/fixture.ts'
+
+const MINUTE_MS = 60_000
+
+afterEach(() => void vi.useRealTimers())
+
+it('removes a jar with all that was made of it ten minutes after it was needed last', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  const { store, close } = await openBlobs()
+  const directory = temporaryDirectory()
+  const jars = new JarFiles(store, directory)
+  const stored = await Promise.all(
+    ['old', 'new'].map((text) => store.put(Readable.from([Buffer.from(text)]), {})),
+  )
+  const [old, current] = stored.map((it) => {
+    if (!it.ok) throw new Error(it.error.kind)
+    return it.value.digest
+  })
+  if (old === undefined || current === undefined) throw new Error('nothing was stored')
+  for (const digest of [old, current]) {
+    expect(await jars.path(digest)).toEqual({ ok: true, value: join(directory, `${digest}.jar`) })
+    mkdirSync(join(directory, digest, 'files'), { recursive: true })
+  }
+  writeFileSync(join(directory, `${'0'.repeat(64)}.jar.part`), 'of a process that was killed')
+  vi.advanceTimersByTime(9 * MINUTE_MS)
+  await jars.keep(new Set([current]))
+  expect(existsSync(join(directory, `${old}.jar`))).toBe(true)
+  vi.advanceTimersByTime(2 * MINUTE_MS)
+  await jars.keep(new Set([current]))
+  const left = [old, current, '0'.repeat(64)].flatMap((digest) =>
+    ['.jar', '/files', '.jar.part'].filter((end) => existsSync(join(directory, digest + end))),
+  )
+  expect(left).toEqual(['.jar', '/files'])
+  expect(existsSync(join(directory, `${current}.jar`))).toBe(true)
+  await close()
+})

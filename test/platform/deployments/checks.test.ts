@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest'
+import type { Blueprint } from '../../../src/blueprint/index.ts'
+import { changesOf } from '../../../src/platform/deployments/changes.ts'
+import { overreachOf, oversizeOf, unknownSecrets } from '../../../src/platform/deployments/checks.ts'
+import { PlatformWorld, slice } from '../world.ts'
+
+const web = slice({ env: { DB: 'secret:db' } })
+const world = new PlatformWorld(1)
+world.apply(web)
+const current = world.blueprint!.record.wish
+const routes = [{ method: undefined, path: '/web/*', slice: 'web' }]
+const record = { ...world.blueprint!.record, wish: { ...current, routes } }
+const records = {
+  blueprints: new Map([['shop', { record, revision: 1 }]]),
+  assignments: new Map(),
+  secrets: new Map([
+    ['db', { record: { value: 'x' } }],
+    ['keystore', { record: { base64: '/w==' } }],
+  ]),
+}
+
+function blueprint(change: Partial<Blueprint> = {}): Blueprint {
+  return { name: 'other', requires: [], slices: [web], routes, ...change }
+}
+
+test('a secret that is not there is named with the command that makes it', () => {
+  const slices = [slice({ env: { DB: 'secret:db', MAIL: 'secret:mail' } })]
+  expect(unknownSecrets(blueprint({ slices }), records)).toEqual([
+    {
+      path: ['slices', 'com.acme:web:1.0', 'env', 'MAIL'],
+      detail: expect.stringContaining('aether secret set mail'),
+    },
+  ])
+})
+
+test('a token that releases a blueprint changes versions, and nothing else', () => {
+  const ci = { by: 'ci', from: '', releases: 'shop' }
+  const shop = (change = {}) => blueprint({ name: 'shop', slices: [slice({ ...web, ...change })] })
+  expect(overreachOf(shop({ artifact: 'com.acme:web:2.0' }), ci, record.wish)).toBeUndefined()
+  expect(overreachOf(shop({ artifact: 'evil:web:2.0' }), ci, record.wish)).toMatch(/evil:web:2.0/)
+  expect(overreachOf(shop({ env: { A: 'secret:root' } }), ci, record.wish)).toMatch(/secret:root/)
+  const caching = { ...shop(), requires: [{ service: 'caching' }] }
+  expect(overreachOf(caching, ci, record.wish)).toMatch(/caching/)
+  const wider = { ...shop(), routes: [{ path: '/*', slice: 'web' }] }
+  expect(overreachOf(wider, ci, record.wish)).toMatch(/not used \/\* so far/)
+  const kept = { ...record.wish, routes: [{ path: '/a/*', slice: 'web', keepsPrefix: true }] }
+  const stripped = { ...kept, routes: [{ path: '/a/*', slice: 'web' }] }
+  expect(overreachOf(kept, ci, kept)).toBeUndefined()
+  expect(overreachOf(kept, ci, stripped)).toMatch(/not used \/a\/\* with keep_prefix so far/)
+  expect(overreachOf(stripped, ci, kept)).toMatch(/not used \/a\/\* so far/)
+  expect(overreachOf(blueprint(), ci, record.wish)).toMatch(/may release shop, not other/)
+  expect(overreachOf(shop(), ci, undefined)).toMatch(/administrator has to apply/)
+  expect(overreachOf(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
+})
+
+test('files may be secrets, and only they may be binary ones', () => {
+  const files = { 'a.p12': 'secret:keystore', 'b.pem': 'secret:key' }
+  const slices = [slice({ env: { STORE: 'secret:keystore' }, files })]
+  expect(unknownSecrets(blueprint({ slices }), records).map(({ detail }) => detail)).toEqual([
+    expect.stringContaining('use it in files'),
+    expect.stringContaining('aether secret set key'),
+  ])
+})
+
+test('a token that releases a blueprint changes neither files nor ports', () => {
+  const ci = { by: 'ci', from: '', releases: 'shop' }
+  const files = { 'a.yml': 'a: 1' }
+  const shop = (change) => blueprint({ name: 'shop', slices: [slice({ files, ...change })] })
+  const refusalOf = (change) => overreachOf(shop(change), ci, shop({}))
+  expect(refusalOf({ artifact: 'com.acme:web:2.0:all' })).toBeUndefined()
+  expect(refusalOf({ files: { ...files, key: 'secret:root' } })).toMatch(/files or ports of web/)
+  expect(refusalOf({ ports: ['admin'] })).toMatch(/files or ports of web/)
+})
+
+test('what would change is told slice by slice', () => {
+  const next = { slices: [slice({ ...web, instances: 5 }), slice({ name: 'job' })] }
+  expect(changesOf(current, next).map(({ slice, kind }) => [slice, kind])).toEqual([
+    ['web', 'scaled'],
+    ['job', 'new'],
+  ])
+  expect(changesOf(current, { slices: [slice({ build: 'v2' })] })[0]?.kind).toBe('replaced')
+  expect(changesOf(current, { slices: [] })[0]).toMatchObject({ kind: 'removed', instances: 0 })
+})
+
+test('more instances than a record takes are refused', () => {
+  const slices = (count: number) =>
+    Array.from({ length: count }, (_, at) => slice({ name: `s${at}`, instances: 100 }))
+  expect(oversizeOf({ name: 'shop', slices: slices(2) })).toBeUndefined()
+  expect(oversizeOf({ name: 'shop', slices: slices(4) })).toMatch(/^400 instances are more/)
+})

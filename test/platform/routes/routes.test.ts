@@ -1,0 +1,167 @@
+import { expect, test } from 'vitest'
+import type { NodeId } from '../../../src/base/ids.ts'
+import type { RegisteredRoute } from '../../../src/blueprint/index.ts'
+import {
+  ownedRoutes,
+  superfluousRoutes,
+  takenRoutes,
+  urlsOf,
+} from '../../../src/platform/routes/owned-routes.ts'
+import type { BlueprintRecord, DeployedSlice, Deployment } from '../../../src/platform/state/records.ts'
+import { type RoutingView, routesOf } from '../../../src/platform/routes/routes.ts'
+import { slice } from '../world.ts'
+
+const self = 'n1' as NodeId
+const SKILLS = { calls: true, hosts: true, prefixes: true }
+
+type Versions = Pick<BlueprintRecord, 'wish' | 'good' | 'canary'>
+
+function version(routes: Deployment['routes'], ...slices: readonly DeployedSlice[]): Deployment {
+  return { name: 'shop', requires: [], routes, slices, revision: 1, appliedMs: 0, by: '' }
+}
+
+/** Instances are `<slice>/<build>`, all healthy on this node; `registered` is by `<blueprint>/<slice>/<build>`. */
+function view(
+  blueprints: Readonly<Record<string, Versions>>,
+  registered: Readonly<Record<string, readonly RegisteredRoute[]>> = {},
+  instances: readonly string[] = [],
+): RoutingView {
+  const read = <T>(record: T) => ({ record, revision: 1 })
+  const placed = instances.map((name, at) => {
+    const [slice = '', build = ''] = name.split('/')
+    return { id: `${name} ${at}`, slice, build, node: self, isLeaving: false }
+  })
+  const fares = { state: 'healthy', port: 1, isNodeUp: true, blueprint: 'shop' } as const
+  const idle = { startedMs: 0, restarts: 0, memoryBytes: 0, cpuMs: 0 }
+  return {
+    self,
+    skills: SKILLS,
+    routerOf: () => undefined,
+    instances: placed.map((it) => ({ ...it, ...fares, ...idle })),
+    records: {
+      blueprints: new Map(
+        Object.entries(blueprints).map(([name, it]) => [name, read({ ...it, state: 'healthy' })]),
+      ),
+      assignments: new Map([['shop', read({ next: 1, instances: placed })]]),
+      routes: new Map(Object.entries(registered).map(([name, routes]) => [name, read({ routes })])),
+    },
+  }
+}
+
+/** Who answers each route. */
+function answers(given: RoutingView): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    routesOf(given).map(({ path, source, slice, targets }) => [
+      path,
+      [source, slice, ...targets.map(({ instance }) => instance)].join(' '),
+    ]),
+  )
+}
+
+const web = { path: '/web', slice: 'web' }
+const v1 = slice({ build: 'v1' })
+const v2 = slice({ build: 'v2' })
+
+test('an older router gets no route that it would misread', () => {
+  const call = { method: 'placeOrder', parameters: ['body'] }
+  const routes = [
+    { path: '/shop/*', slice: 'web' },
+    { path: '/orders/{id}', slice: 'web' },
+    { path: '/orders', method: 'POST', slice: 'web', call },
+    { path: '/hosted', host: 'shop.example', slice: 'web' },
+    { path: '/zipkin/*', slice: 'web', keepsPrefix: true as const },
+  ]
+  const own = { 'shop/web/v1': [{ path: '/files/*' }, { path: '/files' }] }
+  const given = view({ shop: { wish: version(routes, v1) } }, own)
+  const known = (skills: RoutingView['skills']) =>
+    routesOf({ ...given, skills }).map(({ path }) => path)
+  expect(known(SKILLS)).toEqual([...routes.map(({ path }) => path), '/files/*', '/files'])
+  expect(known({ calls: true, hosts: false, prefixes: false })).toEqual([
+    '/shop/*',
+    '/orders/{id}',
+    '/orders',
+    '/files',
+  ])
+  expect(known({ calls: false, hosts: false, prefixes: false })).toEqual(['/shop/*', '/files'])
+})
+
+test('only instances that have registered a route get its requests', () => {
+  const blueprints = {
+    shop: { wish: version([], v2), good: version([], v1) },
+  }
+  const own = { 'shop/web/v1': [{ path: '/old' }, web], 'shop/web/v2': [web, { path: '/new' }] }
+  expect(answers(view(blueprints, own, ['web/v1', 'web/v2']))).toEqual({
+    '/old': 'registered web web/v1 0',
+    '/web': 'registered web web/v1 0 web/v2 1',
+    '/new': 'registered web web/v2 1',
+  })
+  expect(answers(view(blueprints, own))['/new']).toBe('registered web')
+})
+
+test('what a build has registered is gone when nothing needs the build', () => {
+  const own = { 'shop/web/v1': [web] }
+  expect(answers(view({ shop: { wish: version([], v2) } }, own))).toEqual({})
+  expect(answers(view({}, own))).toEqual({})
+})
+
+test('a registered route takes over from [routing] when an instance can answer it', () => {
+  const blueprints = { shop: { wish: version([web], v2) } }
+  const own = { 'shop/web/v2': [web] }
+  expect(answers(view(blueprints, own, ['web/v1']))['/web']).toBe('blueprint web web/v1 0')
+  expect(answers(view(blueprints, own, ['web/v1', 'web/v2']))['/web']).toBe(
+    'registered web web/v2 1',
+  )
+  expect(answers(view(blueprints, own))['/web']).toBe('registered web')
+})
+
+test('a route that moves to another slice is answered all the time', () => {
+  const slices = [v2, slice({ name: 'next', build: 'n1' })]
+  const blueprints = { shop: { wish: version([], ...slices), good: version([], v1) } }
+  const own = { 'shop/web/v1': [web], 'shop/next/n1': [web] }
+  expect(answers(view(blueprints, own, ['web/v1']))['/web']).toBe('registered web web/v1 0')
+  expect(answers(view(blueprints, own, ['web/v1', 'next/n1']))['/web']).toBe(
+    'registered next next/n1 1',
+  )
+})
+
+test('a line of [routing] that somebody else has is refused, and the own one is not', () => {
+  const wish = version([web], v1)
+  const { records } = view({ shop: { wish } }, { 'shop/web/v1': [{ path: '/orders/{id}' }] })
+  const faults = (name: string, path: string, slice = 'web') =>
+    takenRoutes({ ...version([{ path, slice }], v1), name }, records).map((it) => it.detail)
+  expect(faults('other', '/web')).toEqual([
+    '/web belongs to the slice "web" of the blueprint "shop"',
+  ])
+  expect(faults('other', '/orders/{no}')).toEqual([
+    '/orders/{id} belongs to the slice "web" of the blueprint "shop"',
+  ])
+  expect(faults('shop', '/web')).toEqual([])
+  expect(faults('shop', '/orders/{id}')).toEqual([])
+  expect(faults('shop', '/orders/{id}', 'next')).toHaveLength(1)
+})
+
+test('lines of [routing] that slices register too are superfluous', () => {
+  const wish = version([web, { path: '/x', slice: 'web' }], v1)
+  const own = { 'shop/web/v1': [web, { path: '/a/{b}', host: 'a.example' }] }
+  const owned = ownedRoutes(view({ shop: { wish } }, own).records)
+  expect(superfluousRoutes(wish, owned)).toEqual(['/web'])
+  expect(urlsOf('shop', owned, 'http://127.0.0.1:8000')).toEqual([
+    'http://127.0.0.1:8000/web',
+    'http://127.0.0.1:8000/x',
+    'http://a.example:8000/a/{b}',
+  ])
+})
+
+test('a canary gets its share while both versions have instances', () => {
+  const routes = [{ path: '/shop/*', slice: 'web' }]
+  const [wish, next] = [version(routes, v1), version(routes, v2)]
+  const canary = { version: next, percent: 10, hasStarted: true }
+  const sharesWith = (...instances: string[]) =>
+    routesOf(view({ shop: { wish, canary } }, {}, instances)).map(({ targets, canary }) => [
+      targets.map(({ instance }) => instance),
+      canary && [canary.percent, ...canary.targets.map(({ instance }) => instance)],
+    ])
+  expect(sharesWith('web/v1', 'web/v2')).toEqual([[['web/v1 0'], [10, 'web/v2 1']]])
+  expect(sharesWith('web/v1')).toEqual([[['web/v1 0'], undefined]])
+  expect(sharesWith('web/v2')).toEqual([[['web/v2 0'], undefined]])
+})
