@@ -10,8 +10,8 @@ import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promise
 import { basename, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build } from 'esbuild'
-import { UNBUNDLED } from '../src/cli/own-package.ts'
 import { packJar } from '../src/cli/commands/slice/jar.ts'
+import { UNBUNDLED } from '../src/cli/own-package.ts'
 import { formatManifest, MANIFEST_PATH, SERVICE_GROUP } from '../src/slice/index.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))

@@ -11,7 +11,7 @@ export type Blueprint = {
   readonly name: string
   /** Infrastructure services that have to run first. */
   readonly requires: readonly Requirement[]
-  readonly slices: readonly SliceWish[]
+  readonly slices: readonly SliceSpec[]
   readonly routes: readonly Route[]
   /** How long instances stay healthy before this version is good; see `minHealthyMsOf`. */
   readonly minHealthyMs?: number | undefined
@@ -30,7 +30,7 @@ export type Requirement = {
   readonly range?: string | undefined
 }
 
-export type SliceWish = {
+export type SliceSpec = {
   /** From the artifactId; by it routes and other slices name it. */
   readonly name: string
   /** Its coordinates as they were written; see `parseSliceArtifact`. */
@@ -125,7 +125,7 @@ function routeTo(
   key: string,
   target: z.output<typeof RouteSettings>,
   file: z.output<typeof File>,
-  slices: readonly SliceWish[],
+  slices: readonly SliceSpec[],
 ): Route | Fault {
   const artifactIds = Object.keys(file.slices).flatMap((artifact) => artifact.split(':')[1] ?? [])
   const named = target.slice.replace(/^[^:]*/, (id) =>
@@ -146,7 +146,7 @@ function isSound<T extends object>(value: T | Fault): value is T {
 }
 
 /** Two versions of a slice in one blueprint could not be told apart. */
-function twice(slices: readonly (SliceWish | Fault)[]): Fault[] {
+function twice(slices: readonly (SliceSpec | Fault)[]): Fault[] {
   const seen = new Map<string, string>()
   return slices.flatMap((slice) => {
     if (isFault(slice)) return []

@@ -9,9 +9,9 @@ export {
   readBlueprintTable,
   type Written,
 } from './parse.ts'
+export * from './placer.ts'
 export { type RegisteredRoute, registeredRoutes } from './registered-route.ts'
 export * from './rollout.ts'
-export * from './placer.ts'
 export type { Route, RoutedCall } from './route.ts'
 export { type RoutePattern, routeKey, routeText } from './route-pattern.ts'
 export { tablesOf } from './understood.ts'

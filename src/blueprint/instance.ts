@@ -13,7 +13,7 @@ export type Instance = {
 }
 
 /** The state of an instance, as reported by its node. */
-export type Fare = {
+export type InstanceHealth = {
   readonly build: string
   readonly state: 'starting' | 'healthy' | 'unhealthy' | 'stopping' | 'waiting' | 'failed'
   /** How often it has crashed since it was assigned to the node. */

@@ -5,7 +5,7 @@ import type { Host, Instance, Wanted } from './instance.ts'
 export type Occupant = Pick<Instance, 'slice' | 'build' | 'node'> & { readonly memoryBytes: number }
 
 /** Tracks the free memory of nodes, and places instances. */
-export class Room {
+export class Placer {
   readonly #hosts: readonly Host[]
   readonly #occupants: Occupant[]
 

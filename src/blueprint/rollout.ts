@@ -1,15 +1,15 @@
-import type { Fare, Instance, Wanted } from './instance.ts'
-import type { Room } from './placer.ts'
+import type { Instance, InstanceHealth, Wanted } from './instance.ts'
+import type { Placer } from './placer.ts'
 
 /** The state on which the next step of a slice is decided. */
 export type Situation = {
   /** Undefined when its node has not reported it yet. */
-  readonly fareOf: (id: string) => Fare | undefined
+  readonly healthOf: (id: string) => InstanceHealth | undefined
   /** Whether the node of a leaving instance has confirmed that it has stopped. */
   readonly hasEnded: (instance: Instance) => boolean
   /** Whether its node has been down for so long that others take over. */
   readonly isLost: (instance: Instance) => boolean
-  readonly room: Room
+  readonly placer: Placer
   /** Whether it could start again. Nothing is left of versions that were replaced before all their instances were. */
   readonly hasVersion: (instance: Instance) => boolean
   readonly newId: () => string
@@ -91,10 +91,10 @@ function replaceBeside(
 const STEPS = 3
 
 /** Starts up to `count` instances, as far as there is room. */
-function start(wanted: Wanted, count: number, { room, newId }: Situation): Instance[] {
+function start(wanted: Wanted, count: number, { placer, newId }: Situation): Instance[] {
   const started: Instance[] = []
   while (started.length < count) {
-    const node = room.take(wanted)
+    const node = placer.take(wanted)
     if (node === undefined) break
     const { slice, build } = wanted
     started.push({ id: newId(), slice, build, node, isLeaving: false })
@@ -124,19 +124,22 @@ function leaving(instance: Instance, isLeaving: boolean): Instance {
 }
 
 /** Whether it takes requests, and as the build that it is to be. */
-export function isHealthy({ id, build }: Instance, { fareOf }: Pick<Situation, 'fareOf'>): boolean {
-  const fare = fareOf(id)
-  return fare?.state === 'healthy' && fare.build === build
+export function isHealthy(
+  { id, build }: Instance,
+  { healthOf }: Pick<Situation, 'healthOf'>,
+): boolean {
+  const health = healthOf(id)
+  return health?.state === 'healthy' && health.build === build
 }
 
 function isStable(instance: Instance, { minHealthyMs = 0 }: Wanted, situation: Situation): boolean {
-  const fare = situation.fareOf(instance.id)
-  return fare?.build === instance.build && hasStayedHealthy(fare, minHealthyMs)
+  const health = situation.healthOf(instance.id)
+  return health?.build === instance.build && hasStayedHealthy(health, minHealthyMs)
 }
 
 /** On an older node, which reports no time, being healthy is enough. */
 export function hasStayedHealthy(
-  { state, healthyMs }: Pick<Fare, 'state' | 'healthyMs'>,
+  { state, healthyMs }: Pick<InstanceHealth, 'state' | 'healthyMs'>,
   minHealthyMs: number,
 ): boolean {
   return state === 'healthy' && (healthyMs ?? minHealthyMs) >= minHealthyMs
@@ -156,18 +159,19 @@ export function progressOf(
 ): Progress {
   const renewed = current.filter(({ build, isLeaving }) => build === wanted.build && !isLeaving)
   for (const { id, build } of renewed) {
-    const fare = situation.fareOf(id)
-    if (fare?.build !== build || fare.state === 'healthy') continue
+    const health = situation.healthOf(id)
+    if (health?.build !== build || health.state === 'healthy') continue
     // A build that was healthy before may be waiting for the very change that is under way.
-    const hasRelapsed = fare.state === 'unhealthy' && wanted.isNew
-    const isHopeless = fare.state === 'failed' || fare.restarts >= CRASHES_MAX || hasRelapsed
-    if (isHopeless) return { kind: 'failed', instance: id, reason: fare.reason ?? 'it has crashed' }
+    const hasRelapsed = health.state === 'unhealthy' && wanted.isNew
+    const isHopeless = health.state === 'failed' || health.restarts >= CRASHES_MAX || hasRelapsed
+    if (isHopeless)
+      return { kind: 'failed', instance: id, reason: health.reason ?? 'it has crashed' }
   }
   const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
   if (healthy === wanted.instances && current.length === healthy) return { kind: 'done' }
   const isWaiting = current.length > renewed.length || healthy < renewed.length
   if (renewed.length >= wanted.instances || isWaiting) return { kind: 'under-way' }
-  return { kind: 'failed', instance: undefined, reason: situation.room.explain(wanted) }
+  return { kind: 'failed', instance: undefined, reason: situation.placer.explain(wanted) }
 }
 
 /** A single crash may have a passing cause, such as a database that is starting too. */

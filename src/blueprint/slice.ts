@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { parseSliceArtifact, sliceNameOf } from './artifact.ts'
-import type { Fault, SliceWish } from './blueprint.ts'
+import type { Fault, SliceSpec } from './blueprint.ts'
 import { Bytes, Duration } from './quantities.ts'
 
 /** Far more than a machine runs, so that typing errors are refused. */
@@ -67,7 +67,7 @@ export const SliceSettings = z.preprocess(
 )
 
 /** The slice under `key` of `[slices]`. */
-export function sliceOf(key: string, settings: z.output<typeof Settings>): SliceWish | Fault {
+export function sliceOf(key: string, settings: z.output<typeof Settings>): SliceSpec | Fault {
   const name = sliceNameOf(parseSliceArtifact(key)?.artifactId ?? '')
   if (name === '') {
     const detail = `"${key}" is not "groupId:artifactId:version", or that with ":classifier"`
@@ -97,7 +97,7 @@ export function sliceOf(key: string, settings: z.output<typeof Settings>): Slice
 }
 
 /** Settings of the slice that contradict each other. */
-export function contradictionsIn(slice: SliceWish): readonly Fault[] {
+export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
   const { artifact, instances, health, healthPort, ports = [], files = {} } = slice
   const faults: Fault[] = []
   const refuse = (detail: string, ...path: string[]) => {

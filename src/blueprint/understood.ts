@@ -1,4 +1,4 @@
-import { type Blueprint, minHealthyMsOf, type SliceWish } from './blueprint.ts'
+import { type Blueprint, minHealthyMsOf, type SliceSpec } from './blueprint.ts'
 import type { CacheConfig, CacheConfigs } from './caches.ts'
 import type { Route } from './route.ts'
 import { routeText } from './route-pattern.ts'
@@ -18,7 +18,7 @@ export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>>
   }
 }
 
-function settingsOf(slice: SliceWish): object {
+function settingsOf(slice: SliceSpec): object {
   const { memoryBytes, health, healthPort, env, args, config } = slice
   return {
     instances: slice.instances,

@@ -5,13 +5,13 @@ import { Administration } from './administration.driver.ts'
 import { type CacheReport, reportOf } from './administration.ts'
 import { CacheMetrics, type Metrics } from './cache-metrics.ts'
 import { Caches } from './caches.ts'
-import type { CachingTable, ClusterView } from './caching-table.ts'
-import { Group } from './replication/group.driver.ts'
-import { copyCommands } from './replication/index.ts'
 import { CacheFiles } from './persistent/cache-files.disk.ts'
 import { type ProcessUsage, Service } from './redis/index.ts'
 import { RedisServer } from './redis/server/server.tcp.ts'
+import { Group } from './replication/group.driver.ts'
+import { copyCommands } from './replication/index.ts'
 import { scriptGuards } from './script-guard.driver.ts'
+import type { CacheServiceConfig, ClusterView } from './service-config.ts'
 import { NOBODY, Users } from './users.ts'
 
 /** The context from the module host. */
@@ -87,7 +87,7 @@ export const slice = {
       anonymous: (from) => users.anonymous(from),
       nowMs,
     })
-    const take = (table: CachingTable) => {
+    const take = (table: CacheServiceConfig) => {
       key = table.key
       users.use(table)
       if (table.declared !== undefined) caches.registry.declare({ ...table.declared, [NOBODY]: {} })
@@ -172,7 +172,7 @@ function refusal(kind: string, message: string): Error {
  */
 async function follow(
   { platform, log }: Context,
-  take: (table: CachingTable) => void,
+  take: (table: CacheServiceConfig) => void,
   mode: 'once' | 'always',
   address?: string,
 ): Promise<void> {
@@ -188,7 +188,7 @@ async function follow(
       const question = { method: 'GET', path: `/api/v1/caches?${query}` }
       const { status, body } = await askNode(platform, question, AbortSignal.any(signals))
       if (status === 200) {
-        const table = JSON.parse(body) as CachingTable
+        const table = JSON.parse(body) as CacheServiceConfig
         version = table.version
         take(table)
         answeredMs = performance.now()

@@ -21,7 +21,7 @@ export type Bounds = {
 export type Removal = 'evicted' | 'expired'
 
 /** Whether items fit. `likely`: there is enough memory, but it may lie in gaps too small to use. */
-export type Room = 'certain' | 'likely' | 'none'
+export type Capacity = 'certain' | 'likely' | 'none'
 
 /** The entries that expire: how many, and when on average. */
 export type Expiries = { readonly count: number; readonly averageMs: number }
@@ -87,7 +87,7 @@ export interface Engine {
   /** Copies the value. */
   itemValueOf(item: Item): Uint8Array
   /** Whether the entry under this key, or a new one, may have `count` items more with so many bytes of keys and values in all. */
-  roomFor(key: Span, count: number, sizeBytes: number): Room
+  roomFor(key: Span, count: number, sizeBytes: number): Capacity
   /** Whether that is not `none`. */
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean
   /** Stores the item in place of any other, and evicts other entries when there is no room. False when that does not help: then nothing has changed. */

@@ -1,8 +1,8 @@
 export {
   type CacheMember,
+  type CachePlacement,
   type CachesReport,
-  type CacheTable,
   REPLICAS_MAX,
-} from './cache-table.ts'
-export type { CachingTable, ClusterView, KnownToken } from './caching-table.ts'
+} from './cache-placement.ts'
 export { folderOf } from './persistent/index.ts'
+export type { CacheServiceConfig, ClusterView, KnownToken } from './service-config.ts'

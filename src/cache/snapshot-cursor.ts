@@ -10,7 +10,7 @@ export type Visitor = {
  * Shows all entries of a cache, some at a time, while it changes. Whoever hears of every change in between, in order, has everything in the
  * end: an entry may be shown twice, and is never out of date.
  */
-export class Tour {
+export class SnapshotCursor {
   readonly #engine: Engine
   #cursor = 0
   #isAtEnd = false

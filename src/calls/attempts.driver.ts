@@ -1,10 +1,10 @@
-import { type Answer, isWorthAnother, LATE, type Outcome } from './link.driver.ts'
+import { isWorthAnother, LATE, type Outcome, type OutcomeCallback } from './link.driver.ts'
 import { turnMs } from './turn.driver.ts'
 
 /** Something that takes calls, with how many it has yet to answer. */
 export type Target = {
   readonly waiting: number
-  call(method: string, body: string | Uint8Array, waitMs: number, answer: Answer): void
+  call(method: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void
 }
 
 export type Wanted = {
@@ -21,7 +21,7 @@ export type Wanted = {
 export function callOneOf(
   groups: readonly (readonly Target[])[],
   { method, body, endMs }: Wanted,
-  answer: Answer,
+  answer: OutcomeCallback,
   exhausted: (last: Outcome | undefined) => void,
 ): void {
   let tried = NONE

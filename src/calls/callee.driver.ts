@@ -3,7 +3,7 @@ import type { Call, Method } from 'aether/slice'
 import { CALL_BYTES_MAX, type CallFailure } from './failure.ts'
 import { isFrameBody } from './frames.driver.ts'
 import { MALFORMED, parse } from './json.ts'
-import { type Answer, type Outcome, unsent } from './link.driver.ts'
+import { type Outcome, type OutcomeCallback, unsent } from './link.driver.ts'
 import { turnMs } from './turn.driver.ts'
 
 export type CalleeOptions = {
@@ -29,7 +29,7 @@ export class Callee {
   }
 
   /** Runs a method, for a caller that waits `waitMs`. Input and result are JSON, or empty for `undefined`. */
-  call(name: string, input: string, waitMs: number, answer: Answer): void {
+  call(name: string, input: string, waitMs: number, answer: OutcomeCallback): void {
     const { methods, failed } = this.#options
     const method = Object.hasOwn(methods, name) ? methods[name] : undefined
     if (method === undefined) {

@@ -7,7 +7,13 @@ import { CALL_BYTES_MAX, CALL_MS, CALL_MS_MAX, type CallFailure } from './failur
 import { isFrameBody } from './frames.driver.ts'
 import { Instance } from './instance.tcp.ts'
 import { MALFORMED, parse } from './json.ts'
-import { type Answer, type CallLink, type Outcome, type Places, unsent } from './link.driver.ts'
+import {
+  type CallLink,
+  type Outcome,
+  type OutcomeCallback,
+  type Places,
+  unsent,
+} from './link.driver.ts'
 import { turnMs } from './turn.driver.ts'
 
 /**
@@ -109,12 +115,17 @@ class Node {
     void this.#connect()
   }
 
-  call(name: string, body: string, endMs: number, answer: Answer): void {
+  call(name: string, body: string, endMs: number, answer: OutcomeCallback): void {
     if (this.#link?.isOpen) this.#link.call(name, body, endMs - turnMs(), answer)
     else void this.#callAfterwards(name, body, endMs, answer)
   }
 
-  async #callAfterwards(name: string, body: string, endMs: number, answer: Answer): Promise<void> {
+  async #callAfterwards(
+    name: string,
+    body: string,
+    endMs: number,
+    answer: OutcomeCallback,
+  ): Promise<void> {
     let refusal: Outcome = unsent('timeout', 'there was no time left')
     while (performance.now() < endMs) {
       this.#connecting ??= this.#connect()

@@ -1,5 +1,5 @@
 import { connectLink } from './connect.tcp.ts'
-import { type Answer, type CallLink, unsent } from './link.driver.ts'
+import { type CallLink, type OutcomeCallback, unsent } from './link.driver.ts'
 import { postCall } from './post.http.ts'
 
 /** An instance on this machine as its callers reach it: by frames if it knows them, else by plain HTTP. */
@@ -19,7 +19,7 @@ export class Instance {
     return this.#posted + (this.#link?.waiting ?? 0)
   }
 
-  call(method: string, body: string | Uint8Array, waitMs: number, answer: Answer): void {
+  call(method: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void {
     if (this.#link?.isOpen) this.#link.call(method, body, waitMs, answer)
     else void this.#callAfterwards(method, body, performance.now() + waitMs, answer)
   }
@@ -33,7 +33,7 @@ export class Instance {
     method: string,
     body: string | Uint8Array,
     endMs: number,
-    answer: Answer,
+    answer: OutcomeCallback,
   ): Promise<void> {
     if (!this.#isPlain) {
       this.#connecting ??= this.#connect()

@@ -10,9 +10,9 @@ export type Outcome<Body = Uint8Array | string> =
   | { readonly ok: false; readonly error: CallFailure; readonly mayRepeat: boolean }
 
 /** Takes the outcome of a call, once. A callback costs a fraction of a promise, and a call between nodes has several. */
-export type Answer = (outcome: Outcome) => void
+export type OutcomeCallback = (outcome: Outcome) => void
 
-export type Serve = (name: string, body: Buffer, waitMs: number, answer: Answer) => void
+export type Serve = (name: string, body: Buffer, waitMs: number, answer: OutcomeCallback) => void
 
 export type LinkOptions = {
   /** Sends the bytes after all before them; they never change again. Each piece holds whole frames. */
@@ -75,7 +75,7 @@ export class CallLink {
   }
 
   /** `answer` is called at the latest a moment after `waitMs`; before this returns only when the call cannot be sent. */
-  call(name: string, body: string | Uint8Array, waitMs: number, answer: Answer): void {
+  call(name: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void {
     if (this.#isClosed) {
       answer(unsent('no-instance', 'it has left'))
       return
@@ -229,7 +229,7 @@ type Waiting = {
   readonly number: number
   readonly name: string
   readonly endMs: number
-  readonly answer: Answer
+  readonly answer: OutcomeCallback
 }
 
 /** Whether another instance may be asked, after it has become known that this one gives no result. */

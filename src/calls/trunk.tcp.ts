@@ -169,7 +169,7 @@ export class Line extends Duplex {
     this.bytesRead += bytes.length
     this.#taken += bytes.length
     // What has to wait does not keep the bytes of other lines.
-    if (this.push(this.readableFlowing ? bytes : Buffer.from(bytes))) this.#tellTaken()
+    if (this.push(this.readableFlowing ? bytes : Buffer.from(bytes))) this.#acknowledge()
   }
 
   /** The other side has taken so much. */
@@ -181,7 +181,7 @@ export class Line extends Duplex {
   }
 
   override _read(): void {
-    this.#tellTaken()
+    this.#acknowledge()
   }
 
   override _write(chunk: string | Buffer, encoding: BufferEncoding, done: () => void): void {
@@ -209,7 +209,7 @@ export class Line extends Duplex {
     else this.#waiting = () => this.#pass(cut(chunk, part.length), done)
   }
 
-  #tellTaken(): void {
+  #acknowledge(): void {
     if (this.#taken < WINDOW_BYTES / 2) return
     this.#send(KIND.taken, this.#taken, '')
     this.#taken = 0

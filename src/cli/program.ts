@@ -1,20 +1,20 @@
 import { Command, CommanderError } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { keptToken } from './client/kept-tokens.ts'
+import type { Outcome, Report, Session, StartFlags, Surroundings } from './client/session.ts'
 import { defineBackup } from './commands/backup/command.ts'
 import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
 import { defineCluster } from './commands/cluster/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
-import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
-import { keptToken } from './client/kept-tokens.ts'
 import { defineMirror } from './commands/mirror/command.ts'
-import { numberFlag } from './input/number-flag.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
-import type { Outcome, Report, Session, StartFlags, Surroundings } from './client/session.ts'
 import { defineSliceCommands } from './commands/slice/command.ts'
 import { defineToken } from './commands/token/token.ts'
+import { numberFlag } from './input/number-flag.ts'
+import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
 
 /**
  * Runs one command line and returns its exit code. With `--json` stdout gets one JSON document with the result or the error.
@@ -156,7 +156,9 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .option('--packaging <packaging>', 'of a generated POM; needed for one beside a classifier')
     .option('--pom <file>', 'use this POM')
     .action((jars: string[], flags: DeployFlags) =>
-      run(async (session) => (await import('./commands/deploy/deploy-all.ts')).deployAll(jars, flags, session)),
+      run(async (session) =>
+        (await import('./commands/deploy/deploy-all.ts')).deployAll(jars, flags, session),
+      ),
     )
   program
     .command('import <directory>')
@@ -174,7 +176,9 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .command('versions <group:artifact>')
     .description('list the versions of an artifact, ascending')
     .action((artifact: string) =>
-      run(async (session) => (await import('./commands/resolve/versions.ts')).versions(artifact, session)),
+      run(async (session) =>
+        (await import('./commands/resolve/versions.ts')).versions(artifact, session),
+      ),
     )
   program
     .command('why <group:artifact:version>')
@@ -195,7 +199,9 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     )
     .option('-o, --output <file>', 'file to write; - is stdout')
     .action((text: string, { output }: { output?: string }) =>
-      run(async (session) => (await import('./commands/resolve/resolve.ts')).resolve(text, output, session)),
+      run(async (session) =>
+        (await import('./commands/resolve/resolve.ts')).resolve(text, output, session),
+      ),
     )
 }
 

@@ -1,5 +1,5 @@
 import type { CallError, CallErrorKind, Condition, DurableMap, Entry } from 'aether/slice'
-import type { Answer } from '../slice/ask-node.http.ts'
+import type { NodeResponse } from '../slice/ask-node.http.ts'
 import { contextError } from './context-error.ts'
 import { detailIn, type NodeClient } from './node-client.http.ts'
 
@@ -64,7 +64,7 @@ export class HttpMap<Value> implements DurableMap<Value> {
     throw contextError('refused-input', `a key is text of 1 to ${KEY_BYTES_MAX} bytes`)
   }
 
-  #failure(answer: Answer): CallError {
+  #failure(answer: NodeResponse): CallError {
     const kind = KINDS[answer.status] ?? 'refused-input'
     return contextError(kind, `map '${this.#name}': ${detailIn(answer)}`)
   }
@@ -86,6 +86,6 @@ function headersOf(condition: Condition | undefined): Readonly<Record<string, st
   return { 'If-Match': `"${condition.ifVersion}"` }
 }
 
-function versionIn({ headers }: Answer): string {
+function versionIn({ headers }: NodeResponse): string {
   return headers.etag?.replaceAll('"', '') ?? ''
 }

@@ -31,7 +31,7 @@ export async function findJavas(
   const paths = [...new Set(real)].flatMap((path) =>
     path === undefined || (isForOthers && !isOpenToOthers(path)) ? [] : path,
   )
-  const found = (await Promise.all(paths.map(lookAt))).flatMap((java) => java ?? [])
+  const found = (await Promise.all(paths.map(inspect))).flatMap((java) => java ?? [])
   return found
     .filter(({ version }, i) => found.findIndex((other) => other.version === version) === i)
     .sort((a, b) => b.version - a.version)
@@ -61,9 +61,9 @@ function isOpenToOthers(path: string): boolean {
 const OTHERS_MAY_PASS = 0o001
 
 /** Undefined for what does not run. */
-async function lookAt(path: string): Promise<Java | undefined> {
+async function inspect(path: string): Promise<Java | undefined> {
   try {
-    const version = (await toldByRelease(path)) ?? (await toldByItself(path))
+    const version = (await versionInReleaseFile(path)) ?? (await versionByRunning(path))
     return version === undefined ? undefined : { path, version }
   } catch {
     return undefined
@@ -71,13 +71,13 @@ async function lookAt(path: string): Promise<Java | undefined> {
 }
 
 /** Reads the file `release`, which every Java has; starting Java takes 50 ms and more. */
-async function toldByRelease(path: string): Promise<number | undefined> {
+async function versionInReleaseFile(path: string): Promise<number | undefined> {
   const file = join(dirname(dirname(path)), 'release')
   const text = await readFile(file, 'utf8').catch(() => '')
   return majorIn(/^JAVA_VERSION="(.*)"/m.exec(text)?.[1])
 }
 
-async function toldByItself(path: string): Promise<number | undefined> {
+async function versionByRunning(path: string): Promise<number | undefined> {
   const { stderr } = await promisify(execFile)(path, ['-version'], { timeout: ANSWER_MS })
   return majorIn(/version "(.*?)"/.exec(stderr)?.[1])
 }

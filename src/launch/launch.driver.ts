@@ -58,7 +58,7 @@ export async function prepareLaunch(
   const work = await makePrivateDirectory(join(home, `work-${user?.uid ?? 'node'}`), user)
   await chmod(home, 0o755)
   const cwd = data ?? (instance ? await makeWorkingDirectory(home, instance, user) : work)
-  const place: Place = { files: join(home, 'files'), home, work, cwd }
+  const place: LaunchPaths = { files: join(home, 'files'), home, work, cwd }
   const start = await startOf(program.value, options, place)
   if (!start.ok) return start
   return ok({
@@ -82,7 +82,7 @@ export async function prepareLaunch(
 /** The instances of a slice are prepared at the same time. */
 const inspections = new SingleFlight<Result<Program, JarRefusal>>()
 
-type Place = {
+type LaunchPaths = {
   /** The contents of the jar. */
   readonly files: string
   readonly home: string
@@ -96,7 +96,7 @@ type Start = Pick<PreparedLaunch, 'command' | 'args' | 'env'>
 async function startOf(
   program: Program,
   options: LaunchOptions,
-  place: Place,
+  place: LaunchPaths,
 ): Promise<Result<Start, JarRefusal>> {
   try {
     return program.kind === 'java'
@@ -110,7 +110,7 @@ async function startOf(
 async function startJava(
   program: JavaProgram,
   options: LaunchOptions,
-  place: Place,
+  place: LaunchPaths,
 ): Promise<Result<Start, JarRefusal>> {
   const { memoryBytes, env, args, user } = options
   const { javaLeast, usesPlay } = program
@@ -138,7 +138,7 @@ type JavaProgram = Extract<Program, { kind: 'java' }>
 /** Play refuses to start beside the RUNNING_PID that a crash has left. */
 const NO_PID_FILE = ['-Dpidfile.path=/dev/null']
 
-async function jarToRun({ nested, isWar }: JavaProgram, jar: string, place: Place) {
+async function jarToRun({ nested, isWar }: JavaProgram, jar: string, place: LaunchPaths) {
   // Unpacking only saves time.
   if (nested !== undefined) return extractNested(jar, nested, place.files).catch(() => jar)
   if (!isWar) return jar
@@ -176,7 +176,7 @@ function describeMissing(
 async function startModule(
   { main, artifact }: Extract<Program, { kind: 'module' }>,
   options: LaunchOptions,
-  { files, work, cwd }: Place,
+  { files, work, cwd }: LaunchPaths,
 ): Promise<Result<Start, JarRefusal>> {
   const { jar, digest, config, env, args, memoryBytes } = options
   await extractAll(jar, files)

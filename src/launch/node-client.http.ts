@@ -2,7 +2,7 @@ import { Agent, type AgentOptions } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { currentCall } from '../calls/callee.driver.ts'
-import { type Answer, type Asked, askNode, type OwnNode } from '../slice/ask-node.http.ts'
+import { type Asked, askNode, type NodeResponse, type OwnNode } from '../slice/ask-node.http.ts'
 import { contextError } from './context-error.ts'
 
 /** The node's HTTP interface for one instance. While the node restarts, requests wait for it. */
@@ -15,7 +15,7 @@ export class NodeClient {
   }
 
   /** Rejects with a `CallError` when there is no answer. Only what was not sent, or reads only, is sent again. */
-  async ask(asked: Asked): Promise<Answer> {
+  async ask(asked: Asked): Promise<NodeResponse> {
     const endMs = performance.now() + Math.min(WAIT_MS, currentCall()?.remainingMs ?? WAIT_MS)
     for (;;) {
       const answer = await this.send(asked, endMs - performance.now()).catch((cause) => cause)
@@ -33,13 +33,13 @@ export class NodeClient {
   }
 
   /** Once; rejects when there is no answer. */
-  send(asked: Asked, waitMs: number): Promise<Answer> {
+  send(asked: Asked, waitMs: number): Promise<NodeResponse> {
     return askNode(this.#node, asked, AbortSignal.timeout(Math.max(1, Math.ceil(waitMs))))
   }
 }
 
 /** Why the node refuses. */
-export function detailIn({ status, body }: Answer): string {
+export function detailIn({ status, body }: NodeResponse): string {
   const { detail = `the node answers with ${status}` } = body.startsWith('{')
     ? JSON.parse(body)
     : {}

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Log, Route } from 'aether/slice'
 import { RouteRegistry } from '#route-registry'
-import type { Answer } from '../slice/ask-node.http.ts'
+import type { NodeResponse } from '../slice/ask-node.http.ts'
 import { contextError } from './context-error.ts'
 import { detailIn, NodeClient } from './node-client.http.ts'
 
@@ -20,10 +20,10 @@ export function registeredRoutes(log: Log): RouteRegistry {
     if (answer.status !== 204) throw contextError('refused-input', detailIn(answer))
     if (answer.connection === connection) return
     connection = answer.connection
-    connection.once('close', tellAgain)
+    connection.once('close', registerAgain)
   }
 
-  async function tellAgain(): Promise<void> {
+  async function registerAgain(): Promise<void> {
     await sleep(PAUSE_MS, undefined, { ref: false })
     await registry
       .repeat()
@@ -31,7 +31,7 @@ export function registeredRoutes(log: Log): RouteRegistry {
   }
 
   /** Waits for a node that is away or not ready. */
-  async function answerFor(body: string): Promise<Answer> {
+  async function answerFor(body: string): Promise<NodeResponse> {
     const put = { method: 'PUT', path: `/api/v1/self/${PORT}/routes`, body }
     for (let attempt = 1; ; attempt++) {
       const answer = await node.send(put, ANSWER_MS).catch((cause: Error) => cause)

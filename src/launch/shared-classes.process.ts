@@ -89,8 +89,8 @@ async function makeArchive(
 
 /** The class list of a program that has started completely; undefined when there is none within an hour. */
 async function completeList(work: string, key: string): Promise<string | undefined> {
-  for (let i = 0; i < LOOKS_MAX; i++) {
-    await sleep(LOOK_MS, undefined, { ref: false })
+  for (let i = 0; i < POLLS_MAX; i++) {
+    await sleep(POLL_INTERVAL_MS, undefined, { ref: false })
     for (const name of await listsIn(work, key)) {
       const path = join(work, name)
       const { size, mtimeMs } = await stat(path)
@@ -142,8 +142,8 @@ const QUIET = '-Xlog:cds=off\n-Xlog:cds+dynamic=off'
 
 const LIST = '.classes'
 
-const LOOK_MS = 5_000
-const LOOKS_MAX = 720
+const POLL_INTERVAL_MS = 5_000
+const POLLS_MAX = 720
 /** A program that has loaded nothing new for so long has started, also on a busy machine. */
 const QUIET_MS = 15_000
 

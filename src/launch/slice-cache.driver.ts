@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cache, CacheOptions, CacheStats, Duration, TtlOption } from 'aether/slice'
 import { parseDuration } from '../base/quantity.ts'
-import { RedisConnection } from '../cache/redis/protocol/connection.tcp.ts'
 import { type Argument, ReplyError, type ReplyValue } from '../cache/redis/index.ts'
+import { RedisConnection } from '../cache/redis/protocol/connection.tcp.ts'
 import { contextError } from './context-error.ts'
 
 /** Who uses the cache. */

@@ -3,21 +3,21 @@ import * as z from 'zod/mini'
 import { assert } from '../base/assert.ts'
 import { ok } from '../base/result.ts'
 import { defineMethod, defineSlice, type Principal, type SliceContext } from '../slice/index.ts'
-import { ArtifactSearch } from './read/artifact-search.ts'
-import { ComponentHttp } from './http/component.http.ts'
-import { Deployer } from './deploy/deployer.ts'
-import { FactSource } from './metadata/facts.ts'
-import { MavenHttp } from './http/http.ts'
-import { JsonService } from './json-service.ts'
 import { Mirror, mirrorMethods } from './bundles/index.ts'
 import { recorded } from './bundles/recorder.http.ts'
+import { Deployer } from './deploy/deployer.ts'
+import { ComponentHttp } from './http/component.http.ts'
+import { MavenHttp } from './http/http.ts'
+import { JsonService } from './json-service.ts'
+import { FactSource } from './metadata/facts.ts'
 import { decompress } from './proxy/decompress.driver.ts'
 import { Adoption, ArtifactSources, Ownership, ProxyCache, RemoteStorage } from './proxy/index.ts'
+import { ArtifactSearch } from './read/artifact-search.ts'
 import { type FoundFile, Reader } from './read/reader.ts'
 import { Repositories } from './repositories/repository.ts'
-import { RepositoryBook } from './repositories/repository-registry.ts'
-import { ArtifactService } from './service.ts'
+import { RepositoryRegistry } from './repositories/repository-registry.ts'
 import { type ArtifactSettings, settings } from './repositories/settings.ts'
+import { ArtifactService } from './service.ts'
 import { ArtifactStore } from './store/store.ts'
 import { Tree } from './store/tree.ts'
 
@@ -31,7 +31,7 @@ let service: ArtifactService | undefined
 let jsonService: JsonService | undefined
 let proxies: ProxyCache | undefined
 let storage: RemoteStorage | undefined
-let book: RepositoryBook | undefined
+let registry: RepositoryRegistry | undefined
 let mirror: Mirror | undefined
 let sources: ArtifactSources | undefined
 let search: ArtifactSearch | undefined
@@ -121,8 +121,8 @@ export const slice = defineSlice({
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (home: string) => proxies?.forget(home)
     const anyIn = (repository: string) => explained().anyIn(repository)
-    book = new RepositoryBook({ ...context, repositories, sleep, refresh, anyIn })
-    await book.open()
+    registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn })
+    await registry.open()
     void storage.run()
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts })
@@ -150,8 +150,8 @@ export const slice = defineSlice({
     proxies = undefined
     await storage?.close()
     storage = undefined
-    book?.close()
-    book = undefined
+    registry?.close()
+    registry = undefined
     sources = undefined
     search = undefined
   },
@@ -172,9 +172,9 @@ function outside(): ProxyCache {
   return proxies
 }
 
-function known(): RepositoryBook {
-  assert(book !== undefined, 'artifact-repo is called outside of its ACTIVE state')
-  return book
+function known(): RepositoryRegistry {
+  assert(registry !== undefined, 'artifact-repo is called outside of its ACTIVE state')
+  return registry
 }
 
 function explained(): ArtifactSources {

@@ -1,4 +1,7 @@
 /** The part of the Maven rules that clients of a repository need too. The service itself is loaded from its jar. */
+
+export { parseMetadataHint } from './metadata/metadata-hint.ts'
+export { renderMetadata } from './metadata/metadata-xml.ts'
 export {
   CHECKSUM_ALGORITHMS,
   type ChecksumAlgorithm,
@@ -12,8 +15,6 @@ export {
   parseCoordinates,
 } from './model/coordinates.ts'
 export { METADATA_FILE, parseLayout } from './model/layout.ts'
-export { parseMetadataHint } from './metadata/metadata-hint.ts'
-export { renderMetadata } from './metadata/metadata-xml.ts'
 export { checkPath, encodePath } from './model/path.ts'
 export { escapeXml, type PomFacts, parsePom, synthesizePom } from './model/pom.ts'
 export { baseVersionOf, isSnapshot, sortVersions } from './model/version.ts'

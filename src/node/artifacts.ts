@@ -6,41 +6,41 @@ import { err, ok, type Result } from '../base/result.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Artifacts, Bundled, Opened } from '../platform/services/services.driver.ts'
-import { isSoon } from '../platform/state/wait-for-feature.driver.ts'
+import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import { isSameName } from '../slice/index.ts'
 import { readSliceJar } from '../slice/jar.disk.ts'
-import type { SourceBook } from './api/artifact-api.ts'
-import type { MirrorBook } from './api/mirror-api.ts'
+import type { SourceClient } from './api/artifact-api.ts'
+import type { MirrorClient } from './api/mirror-api.ts'
 import type { KeySettings } from './api/mirror-keys.ts'
-import type { SearchBook } from './api/page.ts'
-import type { RepositoryBook, RepositoryRefusal } from './api/repository-api.ts'
+import type { SearchClient } from './api/page.ts'
+import type { RepositoryClient, RepositoryRefusal } from './api/repository-api.ts'
 
 type Refused = RepositoryRefusal
 
 /** The repositories and the mirror for administrators. `isKnownByAll` says whether all nodes know a feature. */
-export function booksOf(
+export function clientsOf(
   repository: HostedSlice,
   isKnownByAll: Cluster['isKnownByAll'],
   keys: Omit<KeySettings, 'isKnownByAll'>,
 ): {
-  readonly repositories: RepositoryBook & SourceBook & SearchBook
-  readonly mirror: MirrorBook
+  readonly repositories: RepositoryClient & SourceClient & SearchClient
+  readonly mirror: MirrorClient
   readonly keys: KeySettings
 } {
   return {
-    keys: { ...keys, isKnownByAll: () => isSoon(() => isKnownByAll('mirror-keys')) },
+    keys: { ...keys, isKnownByAll: () => waitForFeature(() => isKnownByAll('mirror-keys')) },
     repositories: repositoriesOf(repository, isKnownByAll),
     mirror: mirrorOf(repository, () => isKnownByAll('mirrors')),
   }
 }
 
 /** What is carried into closed networks. No build is recorded while a node would not note what it gives out. */
-function mirrorOf(repository: HostedSlice, isKnownByAll: () => boolean): MirrorBook {
+function mirrorOf(repository: HostedSlice, isKnownByAll: () => boolean): MirrorClient {
   const call = <T>(method: string, input: object = {}) => callOf<T>(repository, method, input)
   return {
     sites: () => call('mirrorSites'),
     open: async (site) =>
-      (await isSoon(isKnownByAll)) ? call('mirrorOpen', { site }) : err(MIXED_CLUSTER),
+      (await waitForFeature(isKnownByAll)) ? call('mirrorOpen', { site }) : err(MIXED_CLUSTER),
     next: (site) => call('mirrorNext', { site }),
     again: (site) => call('mirrorAgain', { site }),
     sent: (manifest) => call('mirrorSent', { manifest }),
@@ -90,10 +90,10 @@ export async function remotesOf(repository: HostedSlice): Promise<unknown> {
 function repositoriesOf(
   repository: HostedSlice,
   isKnownByAll: Cluster['isKnownByAll'],
-): RepositoryBook & SourceBook & SearchBook {
+): RepositoryClient & SourceClient & SearchClient {
   const call = (method: string, input: object) => callOf<unknown>(repository, method, input)
   const callIfKnown = async (method: string, input: object, settings: object = {}) =>
-    (await isSoon(() => isKnownByAll(featureOf(settings))))
+    (await waitForFeature(() => isKnownByAll(featureOf(settings))))
       ? call(method, input)
       : err(MIXED_CLUSTER)
   return {

@@ -4,7 +4,7 @@ import type { RequestId } from '../base/ids.ts'
 import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
-import { TokenBook } from './access/token-store.ts'
+import { TokenStore } from './access/token-store.ts'
 import { RestartRequests } from './api/restart-requests.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
 import type { HttpServer } from './http/server.ts'
@@ -30,7 +30,7 @@ export type BringUpParts = {
 export class BringUp {
   /** Followed from the moment at which the control state answers. */
   readonly restarts: RestartRequests
-  readonly tokens: TokenBook
+  readonly tokens: TokenStore
   readonly backups: NodeBackups
   readonly #parts: BringUpParts
   readonly #versions: SliceVersions
@@ -43,7 +43,7 @@ export class BringUp {
     this.backups = parts.backups
     const { cluster, http, newRequestId, boot } = parts
     const worthAsking = () => this.#untilAnswering()
-    this.tokens = new TokenBook({
+    this.tokens = new TokenStore({
       control: cluster.control,
       newRequestId,
       use: (tokens) => http.useTokens(tokens),

@@ -17,7 +17,7 @@ export function callsOf(
     ...cluster,
     self: cluster.members.status().self,
     isKnown: () => platform.isKnown,
-    view: () => ({ records: platform.state.records, reports: platform.fares.reports }),
+    view: () => ({ records: platform.state.records, reports: platform.statusReports.reports }),
     inside(service, caller) {
       if (service !== repository.name) return undefined
       return {

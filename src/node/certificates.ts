@@ -10,7 +10,7 @@ import {
 } from './certificate-files.ts'
 
 /** New files are in use when they were the same at two looks, since those of one certificate are replaced one after the other. */
-const LOOK_MS = 5_000
+const POLL_INTERVAL_MS = 5_000
 
 /** The certificates for the router, which follow their files. One that becomes unusable is replaced only by one that is not. */
 export class Certificates {
@@ -27,7 +27,7 @@ export class Certificates {
   static async open(
     places: readonly string[],
     report: Report,
-    lookMs = LOOK_MS,
+    lookMs = POLL_INTERVAL_MS,
   ): Promise<Certificates> {
     const files: PemFile[] = []
     for (const place of places) files.push(...(await filesOf(place)))
@@ -56,7 +56,7 @@ export class Certificates {
     this.#seenVersion = version
     this.#current = current
     if (places.length === 0) return
-    this.#timer = setInterval(() => void this.#look(), lookMs).unref()
+    this.#timer = setInterval(() => void this.#poll(), lookMs).unref()
   }
 
   get current(): readonly Certificate[] {
@@ -67,7 +67,7 @@ export class Certificates {
     clearInterval(this.#timer)
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     try {
       const files = (await Promise.all(this.#places.map(pemFilesIn))).flat()
       const version = versionOf(files)

@@ -20,8 +20,8 @@ import { type OperationParts, operationListener } from './api/operation.ts'
 import { pageHandler } from './api/page.ts'
 import { noted } from './api/platform-api.ts'
 import { remotesIn } from './api/remote-summary.ts'
-import type { Place } from './api/shown-url.ts'
-import { artifactsOf, booksOf, bundledServices, compareVersions, remotesOf } from './artifacts.ts'
+import type { PublicAddress } from './api/shown-url.ts'
+import { artifactsOf, bundledServices, clientsOf, compareVersions, remotesOf } from './artifacts.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import { cachingOf, cachingPort } from './caching.ts'
@@ -163,7 +163,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     platform,
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
-    ...booksOf(slices.named('artifact-repo'), cluster.isKnownByAll, config.mirror),
+    ...clientsOf(slices.named('artifact-repo'), cluster.isKnownByAll, config.mirror),
     newRequestId,
   }
   http.mount(API_MOUNT, apiHandler(shown))
@@ -247,7 +247,7 @@ function httpOf(
 }
 
 /** Under which addresses readers know the node. */
-function placeOf({ host, hosts, pathPrefix }: Config): Place {
+function placeOf({ host, hosts, pathPrefix }: Config): PublicAddress {
   const guard = new Guard(host, hosts)
   return { knows: (name) => guard.knows(name), pathPrefix }
 }

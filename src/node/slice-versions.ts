@@ -63,7 +63,7 @@ export class SliceVersions {
         if (settled.error !== said) log.warn({ reason: settled.error }, NOT_STORED)
         said = settled.error
       }
-      await this.#pause(said === '' ? LOOK_MS : RETRY_MS)
+      await this.#pause(said === '' ? POLL_INTERVAL_MS : RETRY_MS)
     }
   }
 
@@ -120,15 +120,15 @@ export class SliceVersions {
         throw new Error(found.error.detail)
       }
       if (attempt === 1) log.warn({ digest, reason: found.error.detail }, NOT_THERE)
-      await this.#pause(LOOK_MS)
+      await this.#pause(POLL_INTERVAL_MS)
     }
   }
 
   async #read(name: string): Promise<ServiceRecord | undefined> {
     while (!this.#closing.signal.aborted) {
-      const found = await this.#parts.platform.services.book.read(name)
+      const found = await this.#parts.platform.services.store.read(name)
       if (found.ok) return found.value
-      await this.#pause(LOOK_MS)
+      await this.#pause(POLL_INTERVAL_MS)
     }
     return undefined
   }
@@ -136,12 +136,12 @@ export class SliceVersions {
   /** Writes it down before anything else happens: otherwise the same would happen again after a crash. */
   async #note(name: string, change: (record: ServiceRecord) => ServiceRecord): Promise<void> {
     while (!this.#closing.signal.aborted) {
-      const written = await this.#parts.platform.services.book.change(
+      const written = await this.#parts.platform.services.store.change(
         name,
         (record) => record && change(record),
       )
       if (written.ok) return
-      await this.#pause(LOOK_MS)
+      await this.#pause(POLL_INTERVAL_MS)
     }
   }
 
@@ -161,5 +161,5 @@ const TRIALS_MAX = 2
 
 /** Nodes that start together find each other within seconds. */
 const FETCH_MS = 30_000
-const LOOK_MS = 200
+const POLL_INTERVAL_MS = 200
 const RETRY_MS = 5_000

@@ -2,7 +2,12 @@ import { setFlagsFromString } from 'node:v8'
 import type { Logger } from 'pino'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
-import { ownIdentity, recordNode, releaseCgroup, stopRunner } from '../platform/agent/shutdown.process.ts'
+import {
+  ownIdentity,
+  recordNode,
+  releaseCgroup,
+  stopRunner,
+} from '../platform/agent/shutdown.process.ts'
 import { welcome } from './api/welcome.ts'
 import { readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
@@ -49,7 +54,7 @@ const COUNT_BUFFERS_AS_HEAP = '--external-memory-accounted-in-global-limit'
 const SAME_SIGNAL_MS = 1_000
 
 /** How long the last message may take, since there may be no reader. */
-const FAREWELL_MS = 1_000
+const CLOSE_GRACE_MS = 1_000
 
 /**
  * Runs a node in this process until a signal, until it is asked to stop or to restart, or until its
@@ -188,7 +193,7 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   if (!(end.cause instanceof AetherError)) logger.fatal({ err: end.cause }, 'the node has to stop')
   else if (isUp) logger.fatal({ reason: end.cause.message }, 'the node has to stop')
   await log.close()
-  setTimeout(() => process.exit(EXIT_FAILED), FAREWELL_MS)
+  setTimeout(() => process.exit(EXIT_FAILED), CLOSE_GRACE_MS)
   options.stderr.write(`aether: ${explain(end.cause)}\n`, () => process.exit(EXIT_FAILED))
   return new Promise(() => {})
 }

@@ -1,21 +1,21 @@
 import { bytesOfHex } from '../base/bytes.ts'
 import type { NodeId, RequestId } from '../base/ids.ts'
 import type { ControlStore } from '../base/port.ts'
-import type { CachesReport, CacheTable, ClusterView } from '../cache/index.ts'
+import type { CachePlacement, CachesReport, ClusterView } from '../cache/index.ts'
 import type { ClusterAdmin } from '../cluster/membership/index.ts'
-import { isReturning, type LiveCaches, nextCacheTable } from './cache-placement.ts'
-import { CACHING } from './caching.ts'
-import type { Fares } from './agent/status-reports.driver.ts'
 import { makeInstanceToken, serviceOwner } from './agent/instance-token.ts'
+import type { StatusReports } from './agent/status-reports.driver.ts'
+import { SERVICE_OWNER } from './agent/tasks.ts'
+import { isReturning, type LiveCaches, nextCachePlacement } from './cache-placement.ts'
+import { CACHING } from './caching.ts'
 import { CACHES, encodeRecord } from './state/records.ts'
 import type { PlatformState } from './state/state.driver.ts'
-import { SERVICE_OWNER } from './agent/tasks.ts'
 
-export type CacheKeeperOptions = {
+export type CachePlacementControllerOptions = {
   readonly control: ControlStore
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly state: PlatformState
-  readonly fares: Fares
+  readonly statusReports: StatusReports
   readonly newRequestId: () => RequestId
   readonly isAlone: boolean
 }
@@ -24,8 +24,8 @@ export type CacheKeeperOptions = {
  * Keeps the table of the caches right: every voter would write the same; by convention the lowest one that is up does. Does nothing while
  * no process of the caches runs.
  */
-export class CacheKeeper {
-  readonly #options: CacheKeeperOptions
+export class CachePlacementController {
+  readonly #options: CachePlacementControllerOptions
   readonly #timer: NodeJS.Timeout
   #isWriting = false
   /** Since when each node is down. */
@@ -35,23 +35,23 @@ export class CacheKeeper {
   /** What the process on this node has said last. */
   own: CachesReport | undefined
 
-  constructor(options: CacheKeeperOptions) {
+  constructor(options: CachePlacementControllerOptions) {
     this.#options = options
-    this.#timer = setInterval(() => this.#look(), LOOK_MS).unref()
+    this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
   }
 
   /** The committed table, as this node knows it. */
-  get table(): CacheTable | undefined {
+  get table(): CachePlacement | undefined {
     return this.#options.state.records.caches?.record
   }
 
   /** What the process of this node has to know of the others; undefined when there can be none. */
   view(): ClusterView | undefined {
-    const { fares, members, state, isAlone } = this.#options
+    const { statusReports, members, state, isAlone } = this.#options
     if (isAlone) return undefined
     const { self, members: all } = members.status()
     const addresses = all.flatMap(({ id }) => {
-      const address = fares.hostReport(id)?.caches?.address
+      const address = statusReports.hostReport(id)?.caches?.address
       return address === undefined ? [] : [[id, address] as const]
     })
     const secret = makeInstanceToken(bytesOfHex(state.records.key ?? ''), serviceOwner(PEERS))
@@ -62,15 +62,15 @@ export class CacheKeeper {
   told(report: CachesReport): void {
     if (JSON.stringify(report) === JSON.stringify(this.own)) return
     this.own = report
-    this.#options.fares.say()
+    this.#options.statusReports.publish()
   }
 
   close(): void {
     clearInterval(this.#timer)
   }
 
-  #look(): void {
-    const { members, fares, state, isAlone } = this.#options
+  #poll(): void {
+    const { members, statusReports, state, isAlone } = this.#options
     if (isAlone || this.#isWriting || !state.records.services.has(CACHING)) return
     const { self, members: all, hasQuorum } = members.status()
     const first = all.find(({ role, state }) => role === 'voter' && state !== 'down')
@@ -81,9 +81,9 @@ export class CacheKeeper {
     if (performance.now() - (this.#returningMs ?? Number.NEGATIVE_INFINITY) < RETURN_MS) return
     const epoch = this.table?.epoch ?? 0
     const isSettled = live.every(
-      ({ node }) => (fares.hostReport(node as NodeId)?.caches?.settled ?? 0) >= epoch,
+      ({ node }) => (statusReports.hostReport(node as NodeId)?.caches?.settled ?? 0) >= epoch,
     )
-    const next = nextCacheTable(this.table, live, isSettled)
+    const next = nextCachePlacement(this.table, live, isSettled)
     if (next !== undefined) void this.#write(next)
   }
 
@@ -92,19 +92,19 @@ export class CacheKeeper {
    * reach it; one whose node stays away is left out, since it learns of no new members.
    */
   #live(): readonly LiveCaches[] {
-    const { fares, members } = this.#options
+    const { statusReports, members } = this.#options
     const healthy = new Set(
-      fares.instances().flatMap(({ blueprint, slice, state, node, isNodeUp }) => {
+      statusReports.instances().flatMap(({ blueprint, slice, state, node, isNodeUp }) => {
         const isOurs = blueprint === SERVICE_OWNER && slice === CACHING && state === 'healthy'
         return isOurs && isNodeUp ? node : []
       }),
     )
     const reached = new Set(
-      [...healthy].flatMap((node) => fares.hostReport(node)?.caches?.reached ?? []),
+      [...healthy].flatMap((node) => statusReports.hostReport(node)?.caches?.reached ?? []),
     )
     const known = new Map(this.table?.members.map(({ node, boot }) => [node, boot]))
     return members.status().members.flatMap(({ id, state }): LiveCaches[] => {
-      const { caches, zone } = fares.hostReport(id) ?? {}
+      const { caches, zone } = statusReports.hostReport(id) ?? {}
       if (caches === undefined) return []
       if (state !== 'down') this.#downMs.delete(id)
       else if (!this.#downMs.has(id)) this.#downMs.set(id, performance.now())
@@ -115,7 +115,7 @@ export class CacheKeeper {
     })
   }
 
-  async #write(table: CacheTable): Promise<void> {
+  async #write(table: CachePlacement): Promise<void> {
     const { control, state, newRequestId } = this.#options
     this.#isWriting = true
     const revision = state.records.caches?.revision ?? 'absent'
@@ -136,4 +136,4 @@ const PEERS = `${CACHING}.peers`
 const RETURN_MS = 20_000
 
 /** The caches of a process that has ended are away for this long at least. */
-const LOOK_MS = 100
+const POLL_INTERVAL_MS = 100

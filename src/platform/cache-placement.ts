@@ -1,5 +1,5 @@
 import type { NodeId } from '../base/ids.ts'
-import { type CacheMember, type CacheTable, REPLICAS_MAX } from '../cache/index.ts'
+import { type CacheMember, type CachePlacement, REPLICAS_MAX } from '../cache/index.ts'
 import { plan } from '../cluster/partition/index.ts'
 
 export type LiveCaches = CacheMember & {
@@ -11,11 +11,11 @@ export type LiveCaches = CacheMember & {
  * The next table, for the processes that live now; undefined while the current one is right. Who holds a cache goes on to hold it, and the
  * longest lead: newcomers have nothing yet. When all are complete, the caches go to where the planner wants them.
  */
-export function nextCacheTable(
-  current: CacheTable | undefined,
+export function nextCachePlacement(
+  current: CachePlacement | undefined,
   live: readonly LiveCaches[],
   isSettled: boolean,
-): CacheTable | undefined {
+): CachePlacement | undefined {
   if (live.length === 0) return undefined
   const colocatesDatabases = live.every(({ canColocate }) => canColocate) || undefined
   const isSwitching = current !== undefined && current.colocatesDatabases !== colocatesDatabases
@@ -25,10 +25,10 @@ export function nextCacheTable(
 }
 
 function nextRows(
-  current: CacheTable | undefined,
+  current: CachePlacement | undefined,
   live: readonly LiveCaches[],
   isSettled: boolean,
-): CacheTable | undefined {
+): CachePlacement | undefined {
   const members = live.map(({ node, boot }) => ({ node, boot }))
   const isSame = current !== undefined && keysOf(current.members).join() === keysOf(members).join()
   if (isSame && (current.target === undefined || !isSettled)) return undefined
@@ -50,7 +50,10 @@ function nextRows(
  * Whether all processes are new, and some nodes have none yet: who comes first may lack what others have in their files, and would begin
  * without it.
  */
-export function isReturning(current: CacheTable | undefined, live: readonly LiveCaches[]): boolean {
+export function isReturning(
+  current: CachePlacement | undefined,
+  live: readonly LiveCaches[],
+): boolean {
   const isThere = new Set(live.map(({ node }) => node))
   const members = current?.members ?? []
   const goesOn = keysOf(members).some((key) => keysOf(live).includes(key))

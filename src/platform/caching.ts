@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import { bytesOfHex } from '../base/bytes.ts'
-import type { CachingTable, ClusterView, KnownToken } from '../cache/index.ts'
-import type { Read } from './scheduler/scheduler.ts'
+import type { CacheServiceConfig, ClusterView, KnownToken } from '../cache/index.ts'
 import { makeInstanceToken, serviceOwner } from './agent/instance-token.ts'
+import type { Read } from './scheduler/scheduler.ts'
 import type { BlueprintRecord } from './state/records.ts'
 
 type Records = {
@@ -14,18 +14,18 @@ type Records = {
 export const CACHING = 'caching'
 
 /** Whether the instances of a blueprint get the address of their caches. */
-export function usesCaches({ requires }: Pick<BlueprintRecord['wish'], 'requires'>): boolean {
+export function usesCaches({ requires }: Pick<BlueprintRecord['desired'], 'requires'>): boolean {
   return requires.some(({ service }) => service === CACHING)
 }
 
 /** What the process of the caches on each node is told. `tokens` are those that people have made. */
-export function cachingTable(
+export function cacheServiceConfig(
   { blueprints, key: secret = '' }: Records,
   tokens: readonly KnownToken[],
   cluster?: ClusterView,
-): CachingTable {
+): CacheServiceConfig {
   const key = bytesOfHex(secret)
-  const users = [...blueprints].filter(([, { record }]) => usesCaches(record.wish))
+  const users = [...blueprints].filter(([, { record }]) => usesCaches(record.desired))
   const instances = users.map(([blueprint]) => {
     const digest = sha256(makeInstanceToken(key, blueprint))
     return { digest, name: `instance of ${blueprint}`, blueprint, isOfInstances: true }
@@ -33,7 +33,7 @@ export function cachingTable(
   const table = {
     tokens: [...tokens, ...instances],
     declared: Object.fromEntries(
-      users.map(([name, { record }]) => [name, record.wish.caches ?? {}]),
+      users.map(([name, { record }]) => [name, record.desired.caches ?? {}]),
     ),
     cluster,
     key: makeInstanceToken(key, serviceOwner(`${CACHING}.administration`)),

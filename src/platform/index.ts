@@ -6,14 +6,12 @@ export {
   nameOfTraffic,
   type RouteTraffic,
 } from '../routing/index.ts'
-export { cachingTable, usesCaches } from './caching.ts'
+export { serviceOwner } from './agent/instance-token.ts'
+export { cacheServiceConfig, usesCaches } from './caching.ts'
 export type { SliceChange } from './deployments/changes.ts'
 export type { Author } from './deployments/checks.ts'
-export { serviceOwner } from './agent/instance-token.ts'
 export type { BlueprintStatus, Service } from './deployments/overview.ts'
-export { type ServiceRecord, sliceOf } from './state/records.ts'
 export type { PlatformRefusal } from './refusal.ts'
-export type { InstanceReport } from './state/report.ts'
 export {
   type ListedRoute,
   listedRoutes,
@@ -22,3 +20,5 @@ export {
   testRoute,
 } from './routes/route-list.ts'
 export { taken, takenBack } from './services/service-change.ts'
+export { type ServiceRecord, sliceOf } from './state/records.ts'
+export type { InstanceReport } from './state/report.ts'

@@ -14,16 +14,20 @@ import type { InstanceSpec } from '../runner/index.ts'
 import { runnerDirectory } from '../runner/paths.disk.ts'
 import { Agent } from './agent/agent.driver.ts'
 import { AnsweredRequests } from './agent/answered-requests.ts'
-import { CacheKeeper } from './cache-placement-controller.driver.ts'
-import { Coordinator } from './scheduler/reconciler.driver.ts'
-import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
-import { Fares } from './agent/status-reports.driver.ts'
-import { PlatformHistory } from './deployments/history.driver.ts'
-import { memoryForInstances, userObstacle } from './agent/host.process.ts'
+import { memoryForInstances, reasonForNoUsers } from './agent/host.process.ts'
 import { isInstanceToken, ownerOfToken } from './agent/instance-token.ts'
 import { JarFiles } from './agent/jars.disk.ts'
 import { InstanceLogs } from './agent/logs.driver.ts'
-import { Mandate } from './agent/node-lease.driver.ts'
+import { NodeLease } from './agent/node-lease.driver.ts'
+import { deleteDataOf, Preparation, type PreparationOptions } from './agent/preparation.driver.ts'
+import { ownerOfSocket } from './agent/socket-owner.disk.ts'
+import { StatusReports } from './agent/status-reports.driver.ts'
+import { digestsIn, LEASE_MS, leaseMsOf, mayOverlap } from './agent/tasks.ts'
+import { isSliceUser } from './agent/users.disk.ts'
+import { CachePlacementController } from './cache-placement-controller.driver.ts'
+import { SliceMaps } from './calls/slice-maps.driver.ts'
+import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
+import { PlatformHistory } from './deployments/history.driver.ts'
 import {
   type BlueprintStatus,
   type InstanceView,
@@ -31,20 +35,16 @@ import {
   statusesOf,
   type View,
 } from './deployments/overview.ts'
-import { PlatformPeers, type Question } from './state/peers.driver.ts'
-import { deleteDataOf, Preparation, type PreparationOptions } from './agent/preparation.driver.ts'
-import { type RemoteReports, remoteReports } from './remotes.driver.ts'
-import type { InstanceReport, NodeReport } from './state/report.ts'
-import { RouteBook } from './routes/route-registry.driver.ts'
-import { RouteTables } from './routes/route-tables.driver.ts'
 import { Secrets } from './deployments/secrets.driver.ts'
+import { type RemoteReports, remoteReports } from './remotes.driver.ts'
+import { RouteRegistry } from './routes/route-registry.driver.ts'
+import { RouteTables } from './routes/route-tables.driver.ts'
+import { Reconciler } from './scheduler/reconciler.driver.ts'
 import { ServiceChanges } from './services/service-changes.driver.ts'
 import { type Artifacts, type Bundled, Services } from './services/services.driver.ts'
-import { SliceMaps } from './calls/slice-maps.driver.ts'
-import { ownerOfSocket } from './agent/socket-owner.disk.ts'
+import { PlatformPeers, type Question } from './state/peers.driver.ts'
+import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
-import { digestsIn, LEASE_MS, leaseMsOf, mayOverlap } from './agent/tasks.ts'
-import { isSliceUser } from './agent/users.disk.ts'
 
 export type PlatformOptions = {
   readonly self: NodeId
@@ -86,21 +86,21 @@ export class Platform {
   readonly secrets: Secrets
   readonly history: PlatformHistory
   readonly logs: InstanceLogs
-  readonly fares: Fares
-  readonly caches: CacheKeeper
+  readonly statusReports: StatusReports
+  readonly caches: CachePlacementController
   readonly state: PlatformState
   readonly maps: SliceMaps
   readonly answered = new AnsweredRequests()
-  readonly registered: RouteBook
+  readonly registered: RouteRegistry
   readonly routes: RouteTables
   /** Whether this node has heard of the instances of the cluster since it has started. */
   isKnown = false
   readonly #options: PlatformOptions
   readonly #peers: PlatformPeers
   readonly #agent: Agent
-  readonly #coordinator: Coordinator
+  readonly #reconciler: Reconciler
   readonly #serviceChanges: ServiceChanges
-  readonly #mandate: Mandate
+  readonly #nodeLease: NodeLease
   #runner: Runner | undefined
   #tidying: NodeJS.Timeout | undefined
   #javas: readonly number[] | undefined
@@ -113,21 +113,25 @@ export class Platform {
   constructor(options: PlatformOptions) {
     const { control, members, blobs, directory, newRequestId, report } = options
     this.#options = options
-    this.#withoutUsers = userObstacle([process.execPath, import.meta.filename, directory])
+    this.#withoutUsers = reasonForNoUsers([process.execPath, import.meta.filename, directory])
     this.jars = new JarFiles(blobs, join(directory, 'jars'))
     this.state = new PlatformState(control)
     this.#peers = new PlatformPeers(options.network, (from, question) =>
       this.#answer(from, question),
     )
-    this.fares = new Fares({
+    this.statusReports = new StatusReports({
       members,
       peers: this.#peers,
       isKnownByAll: options.isKnownByAll,
       report: () => this.#report(),
-      look: () => this.#findJavas(),
-      changed: () => this.#coordinator.look(),
+      findJavas: () => this.#findJavas(),
+      changed: () => this.#reconciler.reconcile(),
     })
-    this.caches = new CacheKeeper({ ...options, state: this.state, fares: this.fares })
+    this.caches = new CachePlacementController({
+      ...options,
+      state: this.state,
+      statusReports: this.statusReports,
+    })
     const preparation = new Preparation({
       ...options,
       state: this.state,
@@ -142,33 +146,28 @@ export class Platform {
       isBusy: (id) => this.#isBusy(id),
       // On a single node nobody takes over, so instances keep running until it is back.
       outlivesNodeMs: (task) => (options.isAlone ? undefined : leaseMsOf(task)),
-      changed: () => this.fares.say(),
+      changed: () => this.statusReports.publish(),
     })
-    this.#mandate = new Mandate({
-      ...options,
-      greet: async (id, isBack) => {
-        // A late answer still counts for what has the longer lease.
-        const timeoutMs = isBack ? undefined : LEASE_MS
-        return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
-      },
-      read: async () => (await this.state.read()).ok,
-      renewed: () => this.#runner?.repeat(),
-    })
+    this.#nodeLease = this.#createNodeLease()
     this.logs = new InstanceLogs({ directory, peers: this.#peers, others: () => this.#others() })
     this.history = new PlatformHistory(options.map, newRequestId)
     this.maps = new SliceMaps(options.map, newRequestId)
     this.services = new Services({ ...options, ...this })
-    this.#serviceChanges = new ServiceChanges({ ...this, book: this.services.book, members })
+    this.#serviceChanges = new ServiceChanges({ ...this, store: this.services.store, members })
     this.secrets = new Secrets({ control, state: this.state, newRequestId })
-    this.registered = new RouteBook({ ...options, state: this.state })
-    this.routes = new RouteTables({ ...options, state: this.state, fares: this.fares })
-    this.#coordinator = new Coordinator({
+    this.registered = new RouteRegistry({ ...options, state: this.state })
+    this.routes = new RouteTables({
+      ...options,
+      state: this.state,
+      statusReports: this.statusReports,
+    })
+    this.#reconciler = new Reconciler({
       control,
       members,
       report,
       newRequestId,
       state: this.state,
-      fares: this.fares,
+      statusReports: this.statusReports,
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
       tidy: () => this.registered.tidy(),
       lastLines: (id, reason) => this.logs.excerpt(id, LINES_OF_FAILURE, reason),
@@ -180,13 +179,27 @@ export class Platform {
     })
   }
 
+  #createNodeLease(): NodeLease {
+    return new NodeLease({
+      isAlone: this.#options.isAlone,
+      members: this.#options.members,
+      sendHeartbeat: async (id, isBack) => {
+        // A late answer still counts for what has the longer lease.
+        const timeoutMs = isBack ? undefined : LEASE_MS
+        return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
+      },
+      read: async () => (await this.state.read()).ok,
+      renewed: () => this.#runner?.repeat(),
+    })
+  }
+
   /** Resolves when this node knows its instances. `worthAsking` resolves when the control state may answer. */
   async open(worthAsking: () => Promise<void>): Promise<void> {
     await this.state.open(worthAsking)
     // Instances from before a restart of this node keep running, and have to be known before anything is decided.
     if (existsSync(runnerDirectory(this.#options.directory))) await this.#connect()
     this.#agent.update()
-    if (this.state.records.blueprints.size > 0) await this.fares.ask()
+    if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
     this.isKnown = true
     const tidy = () => void this.jars.keep(digestsIn(this.state.records))
     this.#tidying = setInterval(tidy, TIDY_MS).unref()
@@ -237,7 +250,7 @@ export class Platform {
     this.#isBusy = (id) => busy.has(id)
     if (address === this.#router) return
     this.#router = address
-    this.fares.say()
+    this.statusReports.publish()
   }
 
   /** The node is about to stop: answers all waiting requests. */
@@ -253,10 +266,10 @@ export class Platform {
   /** Leaves the instances to their runner, or stops them with this node. */
   async close(endsInstances: boolean): Promise<void> {
     clearInterval(this.#tidying)
-    this.#coordinator.close()
+    this.#reconciler.close()
     this.caches.close()
     this.#serviceChanges.close()
-    this.#mandate.close()
+    this.#nodeLease.close()
     this.#agent.close()
     this.state.close()
     this.#peers.close()
@@ -270,8 +283,8 @@ export class Platform {
     return {
       ...{ blueprints, assignments, routes, isActive },
       hasFailed: (name) => this.services.lifecycleOf(name) === 'FAILED',
-      isLost: (node) => !this.fares.isReached(node),
-      reports: this.fares.instances(),
+      isLost: (node) => !this.statusReports.isReached(node),
+      reports: this.statusReports.instances(),
       router: this.#router,
     }
   }
@@ -290,12 +303,12 @@ export class Platform {
   #connecting: Promise<Runner> | undefined
 
   #connect(): Promise<Runner> {
-    if (this.#connecting === undefined) this.#mandate.open()
+    if (this.#connecting === undefined) this.#nodeLease.open()
     this.#connecting ??= Runner.connect({
       directory: this.#options.directory,
       onState: (statuses) => this.#agent.told(statuses),
-      isCurrent: () => this.#mandate.holds,
-      heardAgoMs: () => this.#mandate.heardAgoMs,
+      isCurrent: () => this.#nodeLease.holds,
+      heardAgoMs: () => this.#nodeLease.heardAgoMs,
       mayOverlap,
       onFailure: (reason) => this.#options.report('warn', RUNNER_FAILED, { reason }),
     }).then(
@@ -314,13 +327,11 @@ export class Platform {
   #answer(from: NodeId, question: Question): Promise<unknown> | undefined {
     switch (question.kind) {
       case 'report':
-        this.fares.heard(question.report)
+        this.statusReports.heard(question.report)
         return Promise.resolve(null)
       case 'greeting':
-        this.fares.met(from)
-        return question.isBack
-          ? this.#coordinator.settled().then(() => null)
-          : Promise.resolve(null)
+        this.statusReports.noteHeartbeat(from)
+        return question.isBack ? this.#reconciler.settled().then(() => null) : Promise.resolve(null)
       case 'tell':
         return this.#findJavas().then(() => this.#report())
       case 'remotes':
@@ -360,7 +371,7 @@ export class Platform {
   /** Nodes that are down keep what they have of it. */
   async #deleteData(blueprint: string): Promise<void> {
     while (this.state.records.assignments.has(blueprint) && !this.stopping.aborted) {
-      await sleep(LOOK_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
     // It may have been applied anew meanwhile.
     if (this.stopping.aborted || this.state.records.blueprints.has(blueprint)) return
@@ -383,7 +394,7 @@ const LINES_OF_FAILURE = 20
 /** Jars that nothing needs are removed so often. */
 const TIDY_MS = 5 * 60_000
 
-const LOOK_MS = 200
+const POLL_INTERVAL_MS = 200
 
 const DATA_LEFT = 'the data of a deleted blueprint could not be removed'
 const RUNNER_FAILED = 'the process that runs instances has failed and is started again'

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { askNode } from '../slice/ask-node.http.ts'
-import type { RouteTable } from './table/route-table.ts'
 import { HttpRouter } from './proxy/router.http.ts'
+import type { RouteTable } from './table/route-table.ts'
 
 /** The context from the module host. */
 type Context = {
@@ -33,7 +33,7 @@ export const slice = {
     await follow(context, router, origin, 'once')
     await listenWithTls(context, router)
     void follow(context, router, origin, 'always')
-    telling = setInterval(() => void tellTraffic(context, router), TELL_MS)
+    telling = setInterval(() => void reportTraffic(context, router), REPORT_INTERVAL_MS)
   },
 
   async stop(): Promise<void> {
@@ -98,14 +98,14 @@ const ANSWER_MS = 35_000
 const RETRY_MS = 250
 
 /** For the node's `/metrics`, which Prometheus usually reads every 15 s. What fails is told the next time. */
-async function tellTraffic({ platform }: Context, from: HttpRouter | undefined): Promise<void> {
+async function reportTraffic({ platform }: Context, from: HttpRouter | undefined): Promise<void> {
   const asked = {
     method: 'PUT',
     path: `/api/v1/self/${process.env['PORT']}/traffic`,
     body: JSON.stringify({ run: RUN, ...from?.traffic }),
   }
-  await askNode(platform, asked, AbortSignal.timeout(TELL_MS)).catch(() => undefined)
+  await askNode(platform, asked, AbortSignal.timeout(REPORT_INTERVAL_MS)).catch(() => undefined)
 }
 
-const TELL_MS = 5_000
+const REPORT_INTERVAL_MS = 5_000
 const RUN = randomUUID()

@@ -1,6 +1,4 @@
-export type { Certificate, Edge } from './table/edge.ts'
 export { parseTarget } from './proxy/request-target.ts'
-export { type Route, RouteFinder, type RouteTable, type Target } from './table/route-table.ts'
 export {
   type Answered,
   addTraffic,
@@ -8,3 +6,5 @@ export {
   nameOfTraffic,
   type RouteTraffic,
 } from './stats/traffic.ts'
+export type { Certificate, Edge } from './table/edge.ts'
+export { type Route, RouteFinder, type RouteTable, type Target } from './table/route-table.ts'

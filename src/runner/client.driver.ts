@@ -40,7 +40,7 @@ export class Runner {
     const late = new AbortController()
     await Promise.race([
       runner.#connect(),
-      sleep(GREETING_MS, undefined, late).catch(() => undefined),
+      sleep(HEARTBEAT_MS, undefined, late).catch(() => undefined),
     ])
     late.abort()
     return runner
@@ -175,4 +175,4 @@ const SILENCE_MS = 30_000
 const QUIT_TIMEOUT_MS = 15_000
 
 /** A node does not wait longer for a runner that is stopped. */
-const GREETING_MS = 2_000
+const HEARTBEAT_MS = 2_000

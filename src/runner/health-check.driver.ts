@@ -1,9 +1,9 @@
-import { listeningPorts } from './system/listening-ports.disk.ts'
 import type { Ports } from './placeholders.ts'
 import { PortDiagnosis } from './port-diagnosis.ts'
 import { probe } from './probe.tcp.ts'
 import type { InstanceSpec } from './protocol.ts'
 import type { Health } from './supervisor.ts'
+import { listeningPorts } from './system/listening-ports.disk.ts'
 
 /** The processes of an instance now, and the processor time that they have used. */
 export type Activity = { readonly pids: readonly number[]; readonly cpuMs: number }

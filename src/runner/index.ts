@@ -1,3 +1,3 @@
-export type { Identity as ProcessIdentity } from './system/family.ts'
 export type { LogLine } from './logs/log-line.ts'
 export type { InstanceSpec, InstanceState, InstanceStatus } from './protocol.ts'
+export type { Identity as ProcessIdentity } from './system/family.ts'

@@ -1,21 +1,21 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Cgroup } from './system/cgroup.disk.ts'
-import type { CgroupTree } from './system/cgroup-tree.process.ts'
-import { familyOf, type Identity, type ProcessEntry } from './system/family.ts'
 import { HealthCheck } from './health-check.driver.ts'
 import { removeFiles, writeFiles } from './instance-files.process.ts'
 import type { Listeners } from './listeners.tcp.ts'
 import type { LogWriter } from './logs/log-writer.disk.ts'
 import { environmentOf, type Ports, withPorts } from './placeholders.ts'
 import { portsFor } from './port-choice.ts'
-import { putLast, weighSession } from './system/priority.process.ts'
 import { freePort } from './probe.tcp.ts'
-import { listProcesses, memoryOf } from './system/process-table.process.ts'
 import type { InstanceSpec } from './protocol.ts'
-import { setprivPrefix } from './system/setpriv.process.ts'
 import type { Health, Usage } from './supervisor.ts'
+import { Cgroup } from './system/cgroup.disk.ts'
+import type { CgroupTree } from './system/cgroup-tree.process.ts'
+import { familyOf, type Identity, type ProcessEntry } from './system/family.ts'
+import { putLast, weighSession } from './system/priority.process.ts'
+import { listProcesses, memoryOf } from './system/process-table.process.ts'
+import { setprivPrefix } from './system/setpriv.process.ts'
 
 /** One process of an instance with its child processes, in a session of its own. */
 export class InstanceProcess {
@@ -72,8 +72,8 @@ export class InstanceProcess {
     const { spec } = this
     const ports = await this.#choosePorts(before, taken)
     if (ports === undefined) return 'cannot start: all ports are in use'
-    const obstacle = obstacleTo(spec)
-    if (obstacle !== undefined) return obstacle
+    const reason = reasonNotToStart(spec)
+    if (reason !== undefined) return reason
     try {
       await writeFiles(spec, ports)
       if (this.#isUnwanted) return 'was ended before it started'
@@ -233,7 +233,7 @@ function launch(spec: InstanceSpec, ports: Ports, sockets: readonly number[]): C
 }
 
 /** Checked here, since the system's error would name the wrong file or come from `setpriv`. */
-function obstacleTo({ command, cwd }: InstanceSpec): string | undefined {
+function reasonNotToStart({ command, cwd }: InstanceSpec): string | undefined {
   if (!existsSync(command)) return `cannot start: there is no ${command}`
   if (!statSync(cwd, { throwIfNoEntry: false })?.isDirectory()) {
     return `cannot start: there is no directory ${cwd}`

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { BoundSocket } from 'node:net'
-import type { ListenWish } from './protocol.ts'
+import type { ListenSpec } from './protocol.ts'
 
 type Listener = { readonly socket: BoundSocket; users: number }
 
@@ -14,29 +14,29 @@ export class Listeners {
   readonly #open = new Map<string, Promise<Listener>>()
 
   /** Opens the sockets, or gives those that are open; rejects when one has no free port. Call `leave` once for each success. */
-  async join(wish: ListenWish): Promise<readonly number[]> {
-    const joined: Place[] = []
+  async join(spec: ListenSpec): Promise<readonly number[]> {
+    const joined: ListenAddress[] = []
     const files: number[] = []
     try {
-      for (const place of placesIn(wish)) {
-        files.push(await this.#join(place))
-        joined.push(place)
+      for (const address of addressesIn(spec)) {
+        files.push(await this.#join(address))
+        joined.push(address)
       }
       return files
     } catch (cause) {
-      for (const place of joined) await this.#leave(place)
+      for (const address of joined) await this.#leave(address)
       throw cause
     }
   }
 
   /** Closes the sockets that nobody else uses. */
-  async leave(wish: ListenWish): Promise<void> {
-    for (const place of placesIn(wish)) await this.#leave(place)
+  async leave(spec: ListenSpec): Promise<void> {
+    for (const address of addressesIn(spec)) await this.#leave(address)
   }
 
-  async #join(place: Place): Promise<number> {
-    const key = JSON.stringify(place)
-    const opening = this.#open.get(key) ?? open(place)
+  async #join(address: ListenAddress): Promise<number> {
+    const key = JSON.stringify(address)
+    const opening = this.#open.get(key) ?? open(address)
     this.#open.set(key, opening)
     try {
       const listener = await opening
@@ -48,8 +48,8 @@ export class Listeners {
     }
   }
 
-  async #leave(place: Place): Promise<void> {
-    const key = JSON.stringify(place)
+  async #leave(address: ListenAddress): Promise<void> {
+    const key = JSON.stringify(address)
     const listener = await this.#open.get(key)
     if (listener === undefined || --listener.users > 0) return
     this.#open.delete(key)
@@ -57,14 +57,14 @@ export class Listeners {
   }
 }
 
-type Place = Pick<ListenWish, 'host' | 'ports'>
+type ListenAddress = Pick<ListenSpec, 'host' | 'ports'>
 
-function placesIn({ host, ports, tlsPorts }: ListenWish): readonly Place[] {
+function addressesIn({ host, ports, tlsPorts }: ListenSpec): readonly ListenAddress[] {
   return [{ host, ports }, ...(tlsPorts === undefined ? [] : [{ host, ports: tlsPorts }])]
 }
 
 /** On the first port that is free. */
-async function open({ host, ports }: Place): Promise<Listener> {
+async function open({ host, ports }: ListenAddress): Promise<Listener> {
   const { address } = await lookup(host)
   for (const port of ports) {
     const socket = bind(address, port)

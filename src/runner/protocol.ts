@@ -30,7 +30,7 @@ export type InstanceSpec = {
   /** The user to run as, only for a runner that is root; the runner's own user if absent. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined
   /** Where it takes connections from outside, if it does: on sockets that it finds as its files from 3 on; `LISTEN_FDS` is their number. */
-  readonly listen?: ListenWish | undefined
+  readonly listen?: ListenSpec | undefined
   /** Of the program with all that it starts. Beyond it, it is killed. */
   readonly memoryBytes: number
   /** A path for which it answers GET with 2xx or 3xx while it is well. Without one it is enough that its port accepts connections. */
@@ -54,7 +54,7 @@ type InstanceFile =
   | { readonly path: string; readonly base64: string }
 
 /** The first free one of these ports. */
-export type ListenWish = {
+export type ListenSpec = {
   readonly host: string
   readonly ports: readonly number[]
   /** For a second socket, likewise. A runner of 0.2.0 opens none. */

@@ -1,7 +1,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Identity } from './system/family.ts'
 import { runnerDirectory } from './paths.disk.ts'
+import type { Identity } from './system/family.ts'
 
 /** Who belongs to a data directory: its runner, and all that its instances have started. Outlives them, so that nothing is lost. */
 export type ProcessRecord = {

@@ -1,6 +1,4 @@
 import { hash } from 'node:crypto'
-import type { CgroupTree } from './system/cgroup-tree.process.ts'
-import type { ProcessEntry } from './system/family.ts'
 import { InstanceProcess } from './instance.process.ts'
 import { Listeners } from './listeners.tcp.ts'
 import { removeOldLogs } from './logs/log-retention.disk.ts'
@@ -9,6 +7,8 @@ import { logDirectory } from './paths.disk.ts'
 import type { Ports } from './placeholders.ts'
 import type { InstanceSpec, InstanceStatus } from './protocol.ts'
 import { type RunnerEffect, type RunnerInput, Supervisor } from './supervisor.ts'
+import type { CgroupTree } from './system/cgroup-tree.process.ts'
+import type { ProcessEntry } from './system/family.ts'
 import { Watch } from './watch.driver.ts'
 
 /** Carries out what the `Supervisor` decides: processes, their logs and ports, time. */

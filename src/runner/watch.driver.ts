@@ -1,9 +1,9 @@
 import { availableParallelism } from 'node:os'
-import type { ProcessEntry } from './system/family.ts'
 import type { InstanceProcess } from './instance.process.ts'
+import type { Usage } from './supervisor.ts'
+import type { ProcessEntry } from './system/family.ts'
 import { Pressure } from './system/pressure.ts'
 import { listProcesses } from './system/process-table.process.ts'
-import type { Usage } from './supervisor.ts'
 
 export type WatchEvents = {
   /** All processes of all instances. */
@@ -30,7 +30,7 @@ export class Watch {
   changed(): void {
     this.#rounds = ROUNDS_A_LIST - 1
     this.#pressure.rise()
-    if (this.#running.size > 0) this.#timer ??= setInterval(() => this.#look(), LOOK_MS)
+    if (this.#running.size > 0) this.#timer ??= setInterval(() => this.#poll(), POLL_INTERVAL_MS)
   }
 
   close(): void {
@@ -38,7 +38,7 @@ export class Watch {
     this.#timer = undefined
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#running.size === 0) this.close()
     this.#rounds++
     if (this.#rounds % ROUNDS_A_LIST === 0) void this.#list()
@@ -68,7 +68,7 @@ export class Watch {
 }
 
 /** A program that takes memory as fast as it can gets some hundred MB between two looks. */
-const LOOK_MS = 100
+const POLL_INTERVAL_MS = 100
 
 /** Listing all processes of a machine takes milliseconds. */
 const ROUNDS_A_LIST = 10

@@ -13,7 +13,7 @@ export type Asked = {
   readonly body?: string
 }
 
-export type Answer = {
+export type NodeResponse = {
   readonly status: number
   readonly headers: IncomingHttpHeaders
   readonly body: string
@@ -26,7 +26,7 @@ export function askNode(
   { url, token, agent }: OwnNode,
   { method, path, headers, body }: Asked,
   signal: AbortSignal,
-): Promise<Answer> {
+): Promise<NodeResponse> {
   const send = url.startsWith('https:') ? secureRequest : request
   return new Promise((resolve, reject) => {
     // The path stays apart, since a URL would lose the keys `.` and `..`.

@@ -12,9 +12,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   cluster: ['base', 'storage'],
   slice: ['base'],
   runner: ['base'],
-  mirror: ['base'],
+  'bundle-format': ['base'],
   backup: ['base'],
-  maven: ['base', 'slice', 'mirror'],
+  maven: ['base', 'slice', 'bundle-format'],
   routing: ['base', 'slice', 'calls'],
   cache: ['base', 'slice'],
   bootstrap: ['base', 'slice'],
@@ -40,10 +40,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'bootstrap',
     'platform',
     'calls',
-    'mirror',
+    'bundle-format',
     'backup',
   ],
-  cli: ['base', 'slice', 'maven', 'blueprint', 'node', 'mirror', 'backup'],
+  cli: ['base', 'slice', 'maven', 'blueprint', 'node', 'bundle-format', 'backup'],
 }
 
 /**
@@ -100,7 +100,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
     in: [
       'slice',
       'maven',
-      'mirror',
+      'bundle-format',
       'routing',
       'cache',
       'bootstrap',
@@ -134,8 +134,10 @@ function refuseFile(from: string, to: string): string | undefined {
   }
   const room = refuseRoom(from, to)
   if (room !== undefined) return room
-  // A file sees its own folder and the folders around it; what is in another one it sees through the index.
-  const isWithin = posix.dirname(from).startsWith(posix.dirname(to))
+  // Inside `cluster` a file sees its own folder and those around it; elsewhere its whole top folder.
+  const isWithin =
+    fromFolder === toFolder &&
+    (fromFolder !== 'cluster' || posix.dirname(from).startsWith(posix.dirname(to)))
   const isOpen = isWithin || toFolder === 'base' || posix.basename(to) === 'index.ts'
   // An index has only pure code, or every pure file that imports it would reach I/O; I/O files meet by name.
   if (isOpen || (isIoFile(from) && isIoFile(to))) return undefined
@@ -178,8 +180,8 @@ test.each([
   ['src/storage/a.ts', '../cluster/index.ts', 'storage may import only base'],
   ['src/cluster/membership/a.ts', '../../slice/index.ts', 'cluster may import only base, storage'],
   ['src/slice/a.ts', '../storage/index.ts', 'slice may import only base'],
-  ['src/maven/a.ts', '../cluster/index.ts', 'maven may import only base, slice, mirror'],
-  ['src/maven/a.ts', '../cache/index.ts', 'maven may import only base, slice, mirror'],
+  ['src/maven/a.ts', '../cluster/index.ts', 'maven may import only base, slice, bundle-format'],
+  ['src/maven/a.ts', '../cache/index.ts', 'maven may import only base, slice, bundle-format'],
   ['src/node/a.ts', '../maven/index.ts', 'node may import only'],
   ['src/node/a.ts', '../cli/index.ts', 'node may import only'],
   ['src/cli/a.ts', '../storage/index.ts', 'cli may import only'],

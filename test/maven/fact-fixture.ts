@@ -1,7 +1,7 @@
 import fc from 'fast-check'
+import type { FileFact } from '../../src/maven/metadata/metadata.ts'
 import { artifactPath } from '../../src/maven/model/coordinates.ts'
 import { parseLayout } from '../../src/maven/model/layout.ts'
-import type { FileFact } from '../../src/maven/metadata/metadata.ts'
 import { baseVersionOf } from '../../src/maven/model/version.ts'
 
 export const APP = { groupId: 'g', artifactId: 'a' }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
+import { SnapshotBuilds } from '../../src/maven/model/snapshot.ts'
 import { Repositories } from '../../src/maven/repositories/repository.ts'
 import { ArtifactService } from '../../src/maven/service.ts'
-import { SnapshotBuilds } from '../../src/maven/model/snapshot.ts'
 import { openRepository } from './fixture.ts'
 
 test('calls the file of a SNAPSHOT what its coordinates do', async () => {

@@ -5,7 +5,7 @@ import { Certificates } from '../../src/node/certificates.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 
 const FIXTURES = join(import.meta.dirname, '../fixture/tls')
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 
 const open: Certificates[] = []
 afterEach(() => {
@@ -20,7 +20,7 @@ async function follow(...places: string[]) {
   const log: string[] = []
   const report = (level: string, _: string, detail: object) =>
     log.push(`${level} ${JSON.stringify(detail)}`)
-  const certificates = await Certificates.open(places, report, LOOK_MS)
+  const certificates = await Certificates.open(places, report, POLL_INTERVAL_MS)
   open.push(certificates)
   return { certificates, log }
 }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { ClusterStatus } from '../../src/cluster/membership/index.ts'
-import { TAKEOVER_MS } from '../../src/platform/scheduler/scheduler.ts'
-import { Mandate } from '../../src/platform/agent/node-lease.driver.ts'
+import { NodeLease } from '../../src/platform/agent/node-lease.driver.ts'
 import { LEASE_MS, leaseMsOf, mayOverlap, type Task } from '../../src/platform/agent/tasks.ts'
+import { TAKEOVER_MS } from '../../src/platform/scheduler/scheduler.ts'
 import type { InstanceSpec } from '../../src/runner/index.ts'
 import { LeaseRenewal } from '../../src/runner/lease-renewal.ts'
 import { type RunnerInput, Supervisor } from '../../src/runner/supervisor.ts'
@@ -36,36 +36,37 @@ class Lease {
   readonly #heardMs = new Map<NodeId, number>()
   #downMs: number | undefined
   /** Where the singleton is to run, and what the node knows of that. */
-  #wish: Wish = { home: self, revision: 0 }
-  #known = this.#wish
+  #desired: Wish = { home: self, revision: 0 }
+  #known = this.#desired
   /** As the runner knows it. */
   #agoMs = 0
   readonly #supervisor = new Supervisor(0)
-  readonly #mandate: Mandate
+  readonly #nodeLease: NodeLease
   readonly #renewal: LeaseRenewal
   #tick: { cancel(): void } | undefined
 
   constructor(random: Random) {
     this.#random = random
     const members = [self, ...others].map((id) => ({ id, role: 'voter', state: 'up' }))
-    this.#mandate = new Mandate({
+    this.#nodeLease = new NodeLease({
       clock: this.clock,
       isAlone: false,
       members: { status: () => ({ self, members }) as object as ClusterStatus },
-      greet: async (id, isBack) => (await this.#ask(id, isBack ? 2_000 : LEASE_MS)) !== undefined,
+      sendHeartbeat: async (id, isBack) =>
+        (await this.#ask(id, isBack ? 2_000 : LEASE_MS)) !== undefined,
       read: async () => {
-        const wish = await this.#ask(others[0], 2_000)
-        if (wish !== undefined) this.#learn(wish)
-        return wish !== undefined
+        const desired = await this.#ask(others[0], 2_000)
+        if (desired !== undefined) this.#learn(desired)
+        return desired !== undefined
       },
       renewed: () => this.#renewal.sendList(),
     })
-    this.#mandate.open()
+    this.#nodeLease.open()
     const isCurrent = () => {
-      this.#agoMs = this.#mandate.heardAgoMs
-      return this.#mandate.holds
+      this.#agoMs = this.#nodeLease.heardAgoMs
+      return this.#nodeLease.holds
     }
-    const heardAgoMs = () => this.#mandate.heardAgoMs
+    const heardAgoMs = () => this.#nodeLease.heardAgoMs
     this.#renewal = new LeaseRenewal({ isCurrent, heardAgoMs, mayOverlap }, this.clock)
     this.#renewal.setInstances([JOB, WEB])
     this.#renewal.connected((message) => this.#step(message))
@@ -82,8 +83,8 @@ class Lease {
     const untilMs = this.clock.nowMs() + timeoutMs
     if (await this.#pass(id)) {
       this.#heardMs.set(id, this.clock.nowMs())
-      const wish = this.#wish
-      if ((await this.#pass(id)) && this.clock.nowMs() < untilMs) return wish
+      const desired = this.#desired
+      if ((await this.#pass(id)) && this.clock.nowMs() < untilMs) return desired
     }
     await this.clock.sleep(Math.max(0, untilMs - this.clock.nowMs()))
     return undefined
@@ -97,12 +98,12 @@ class Lease {
 
   /** Heartbeats there, changes of the control state back. */
   #beat(): void {
-    const wish = this.#wish
+    const desired = this.#desired
     for (const id of others) {
       void this.#pass(id).then((hasPassed) => {
         if (!hasPassed) return
         this.#heardMs.set(id, this.clock.nowMs())
-        this.#learn(wish)
+        this.#learn(desired)
       })
     }
   }
@@ -112,22 +113,22 @@ class Lease {
     const isDown = others.every((id) => nowMs - (this.#heardMs.get(id) ?? 0) >= FOUND_DOWN_MS)
     this.#downMs = isDown ? (this.#downMs ?? nowMs) : undefined
     const isLost = this.#downMs !== undefined && nowMs - this.#downMs >= TAKEOVER_MS
-    const isHere = this.#wish.home === self
+    const isHere = this.#desired.home === self
     if (isLost && isHere) this.#move(others[0])
     // The other one has ended, for whatever reason.
     if (!isDown && !isHere && this.#random.chance(0.005)) this.#move(self)
-    if (this.#wish.home !== self && this.#running.has('job')) this.faults.push(`two at ${nowMs}`)
+    if (this.#desired.home !== self && this.#running.has('job')) this.faults.push(`two at ${nowMs}`)
   }
 
   #move(home: NodeId): void {
-    this.#wish = { home, revision: this.#wish.revision + 1 }
+    this.#desired = { home, revision: this.#desired.revision + 1 }
     this.moves++
   }
 
-  #learn(wish: Wish): void {
-    if (wish.revision <= this.#known.revision) return
-    this.#known = wish
-    this.#renewal.setInstances(wish.home === self ? [JOB, WEB] : [WEB])
+  #learn(desired: Wish): void {
+    if (desired.revision <= this.#known.revision) return
+    this.#known = desired
+    this.#renewal.setInstances(desired.home === self ? [JOB, WEB] : [WEB])
   }
 
   #step(input: RunnerInput): void {

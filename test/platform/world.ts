@@ -1,7 +1,12 @@
 import type { BlobReference, Digest, NodeId } from '../../src/base/ids.ts'
-import type { Fare, Instance } from '../../src/blueprint/index.ts'
+import type { Instance, InstanceHealth } from '../../src/blueprint/index.ts'
 import { withoutCanary, withVersion } from '../../src/platform/deployments/canary.ts'
-import { decide, nextRecord, type Read, type World } from '../../src/platform/scheduler/scheduler.ts'
+import {
+  decide,
+  nextRecord,
+  type Read,
+  type World,
+} from '../../src/platform/scheduler/scheduler.ts'
 import {
   type Assignment,
   type BlueprintRecord,
@@ -22,7 +27,9 @@ type Machine = {
   readonly memoryBytes: number
   readonly processes: Map<string, Process>
   /** What the others know of it: as it was a tick ago. */
-  said: { readonly seen: Map<string, number>; readonly fares: Map<string, Fare> } | undefined
+  published:
+    | { readonly seen: Map<string, number>; readonly statuses: Map<string, InstanceHealth> }
+    | undefined
 }
 
 export type SliceOptions = Partial<Omit<DeployedSlice, 'name'>> & { readonly name?: string }
@@ -68,7 +75,7 @@ export class PlatformWorld {
       downMs: 0,
       memoryBytes: memoryMegabytes * MEGABYTE,
       processes: new Map(),
-      said: undefined,
+      published: undefined,
     }))
   }
 
@@ -96,8 +103,16 @@ export class PlatformWorld {
     const before = this.blueprint?.record
     const versions = before === undefined ? [] : versionsIn(before)
     const revision = 1 + Math.max(0, ...versions.map((version) => version.revision))
-    const wish = { name: 'shop', requires: [], routes: [], slices, revision, appliedMs: 0, by: '' }
-    const planned = withVersion(before, wish, percent)
+    const desired = {
+      name: 'shop',
+      requires: [],
+      routes: [],
+      slices,
+      revision,
+      appliedMs: 0,
+      by: '',
+    }
+    const planned = withVersion(before, desired, percent)
     if (!planned.ok) throw new Error(planned.error.detail)
     this.blueprint = { record: planned.value, revision: ++this.#revision }
   }
@@ -203,7 +218,9 @@ export class PlatformWorld {
       hosts: this.machines.map(({ id, downMs, memoryBytes }) => ({
         ...{ id, downMs, memoryBytes, isReserved: false, javas: [17] },
       })),
-      nodes: new Map(this.machines.flatMap(({ id, said }) => (said ? [[id, said]] : []))),
+      nodes: new Map(
+        this.machines.flatMap(({ id, published }) => (published ? [[id, published]] : [])),
+      ),
       isActive: () => true,
     }
   }
@@ -229,9 +246,11 @@ export class PlatformWorld {
       if (isLeaving || machine.processes.has(id)) continue
       machine.processes.set(id, { build, ticks: 0, restarts: 0, leavingTicks: 0 })
     }
-    machine.said = {
+    machine.published = {
       seen: new Map(this.assignment ? [['shop', this.assignment.revision]] : []),
-      fares: new Map([...machine.processes].map(([id, process]) => [id, this.#fareOf(process)])),
+      statuses: new Map(
+        [...machine.processes].map(([id, process]) => [id, this.#healthOf(process)]),
+      ),
     }
   }
 
@@ -243,7 +262,7 @@ export class PlatformWorld {
     return process.ticks >= START_TICKS && !this.#isBad(process) && !isSick(process)
   }
 
-  #fareOf(process: Process): Fare {
+  #healthOf(process: Process): InstanceHealth {
     const { build, restarts } = process
     return {
       build,

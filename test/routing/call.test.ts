@@ -52,7 +52,13 @@ afterAll(() => {
   void router.close()
 })
 
-type Answer = { status: number; url?: string; headers?: object; body?: string; detail?: string }
+type ProxyResponse = {
+  status: number
+  url?: string
+  headers?: object
+  body?: string
+  detail?: string
+}
 
 async function ask(
   method: string,
@@ -60,7 +66,7 @@ async function ask(
   body?: string | Buffer,
   headers = {},
   to = port,
-): Promise<Answer> {
+): Promise<ProxyResponse> {
   const type = body === undefined ? {} : { 'Content-Type': 'application/json' }
   const answer = await fetch(`http://127.0.0.1:${to}${path}`, {
     ...{ method, headers: { ...type, ...headers } },

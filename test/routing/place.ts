@@ -7,8 +7,8 @@ import {
   type Socket,
 } from 'node:net'
 import { text as textOf } from 'node:stream/consumers'
-import type { Route } from '../../src/routing/table/route-table.ts'
 import { HttpRouter } from '../../src/routing/proxy/router.http.ts'
+import type { Route } from '../../src/routing/table/route-table.ts'
 import { SEED } from '../fixture/seed.ts'
 import { seededRandom } from '../twin/random.ts'
 
@@ -87,10 +87,15 @@ export class Place {
   }
 }
 
-type Answer = { status: number; headers: IncomingHttpHeaders; body: string }
+type ProxyResponse = { status: number; headers: IncomingHttpHeaders; body: string }
 
 /** Sends a request without a body, with its path as it is written. */
-export function ask(port: number, path: string, headers = {}, method = 'GET'): Promise<Answer> {
+export function ask(
+  port: number,
+  path: string,
+  headers = {},
+  method = 'GET',
+): Promise<ProxyResponse> {
   return new Promise((resolve, reject) => {
     request({ host: '127.0.0.1', port, path, method, headers, agent: false }, (response) => {
       const { statusCode: status = 0, headers } = response
@@ -104,38 +109,38 @@ export function ask(port: number, path: string, headers = {}, method = 'GET'): P
 export class Client {
   readonly socket: Socket
   #received = ''
-  #look = () => {}
+  #tick = () => {}
 
   constructor(socket: Socket) {
     this.socket = socket
     socket.on('error', () => {})
     socket.on('data', (bytes) => {
       this.#received += bytes.toString('latin1')
-      this.#look()
+      this.#tick()
     })
-    socket.on('close', () => this.#look())
+    socket.on('close', () => this.#tick())
   }
 
   /** Resolves with all that has come once it has this in it; rejects when the connection ends before. */
   until(part: string): Promise<string> {
     return new Promise((resolve, reject) => {
-      this.#look = () => {
+      this.#tick = () => {
         if (this.#received.includes(part)) {
-          this.#look = () => {}
+          this.#tick = () => {}
           resolve(this.#received)
         } else if (this.socket.closed) reject(new Error(`ended after ${this.#received}`))
       }
-      this.#look()
+      this.#tick()
     })
   }
 
   /** Resolves with all that has come when the router closes the connection. */
   ended(): Promise<string> {
     return new Promise((resolve) => {
-      this.#look = () => {
+      this.#tick = () => {
         if (this.socket.closed) resolve(this.#received)
       }
-      this.#look()
+      this.#tick()
     })
   }
 }

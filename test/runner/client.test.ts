@@ -5,12 +5,12 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { Level } from 'level'
 import { aroundEach, expect, test } from 'vitest'
-import type { Identity } from '../../src/runner/system/family.ts'
 import type { InstanceSpec, LogLine } from '../../src/runner/index.ts'
 import { readLog } from '../../src/runner/logs/log-file.disk.ts'
 import { sendMessage } from '../../src/runner/messages.tcp.ts'
 import { logDirectory, socketPath } from '../../src/runner/paths.disk.ts'
 import { killRunner, startRunner } from '../../src/runner/start.process.ts'
+import type { Identity } from '../../src/runner/system/family.ts'
 import {
   afterThisTest,
   connectNode,

@@ -1,6 +1,6 @@
 import { callAt } from './calls.ts'
 import { Closure, type Evaluate, type EvaluateAll, type Frame, TailCall } from './closure.ts'
-import { index, type Place } from './operators.ts'
+import { index, type OperandSite } from './operators.ts'
 import type { Site } from './run.ts'
 import { listOf, type Value } from './values.ts'
 
@@ -34,7 +34,7 @@ export function callNode(of: Evaluate, args: List, site: Site, subject: string):
   }
 }
 
-export function methodNode(of: Evaluate, args: List, site: Site, place: Place): EvaluateAll {
+export function methodNode(of: Evaluate, args: List, site: Site, place: OperandSite): EvaluateAll {
   const subject = `method '${site.name}'`
   return (frame) => {
     const self = of(frame)

@@ -10,7 +10,7 @@ import {
   RETURN,
 } from './closure.ts'
 import { binaryNode, unaryNode } from './operator-nodes.ts'
-import { type Place, setIndex } from './operators.ts'
+import { type OperandSite, setIndex } from './operators.ts'
 import { ENTRY_STEPS, type Site, TABLE_STEPS } from './run.ts'
 import {
   blockNode,
@@ -368,7 +368,7 @@ function nameOf(expression: Expression): string {
   }
 }
 
-function placeOf(line: number, left: Expression, right = left): Place {
+function placeOf(line: number, left: Expression, right = left): OperandSite {
   return { line, left: nameOf(left), right: nameOf(right) }
 }
 

@@ -9,13 +9,18 @@ import {
   joined,
   lengthOf,
   negated,
-  type Place,
+  type OperandSite,
   remainder,
 } from './operators.ts'
 import { isTrue } from './values.ts'
 
 /** What evaluates an operator with two operands. */
-export function binaryNode(sign: string, left: Evaluate, right: Evaluate, place: Place): Evaluate {
+export function binaryNode(
+  sign: string,
+  left: Evaluate,
+  right: Evaluate,
+  place: OperandSite,
+): Evaluate {
   if (sign === 'and') {
     return (frame) => {
       const value = left(frame)
@@ -64,7 +69,7 @@ function arithmetic(
   computation: Computation,
   left: Evaluate,
   right: Evaluate,
-  place: Place,
+  place: OperandSite,
 ): Evaluate {
   switch (sign) {
     case '+':
@@ -100,7 +105,7 @@ function arithmetic(
   }
 }
 
-export function unaryNode(sign: string, of: Evaluate, place: Place): Evaluate {
+export function unaryNode(sign: string, of: Evaluate, place: OperandSite): Evaluate {
   if (sign === 'not') return (frame) => !isTrue(of(frame))
   if (sign === '#') return (frame) => lengthOf(frame.run, of(frame), place)
   return (frame) => negated(frame.run, of(frame), place)

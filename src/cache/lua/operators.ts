@@ -5,9 +5,9 @@ import { Table } from './table.ts'
 import { firstOf, isTrue, typeOf, type Value } from './values.ts'
 
 /** Where an operator is, and what its operands are called there: `local 'a'`, or nothing. */
-export type Place = { readonly line: number; readonly left: string; readonly right: string }
+export type OperandSite = { readonly line: number; readonly left: string; readonly right: string }
 
-export function index(run: Run, of: Value, key: Value, place: Place): Value {
+export function index(run: Run, of: Value, key: Value, place: OperandSite): Value {
   let from = of
   for (let round = 0; round < CHAIN_MAX; round++) {
     let handler: Value
@@ -26,7 +26,7 @@ export function index(run: Run, of: Value, key: Value, place: Place): Value {
   throw run.fault('loop in gettable', place.line)
 }
 
-export function setIndex(run: Run, of: Value, key: Value, value: Value, place: Place): void {
+export function setIndex(run: Run, of: Value, key: Value, value: Value, place: OperandSite): void {
   let into = of
   for (let round = 0; round < CHAIN_MAX; round++) {
     let handler: Value
@@ -94,7 +94,7 @@ export function computed(
   { handler, compute }: Computation,
   left: Value,
   right: Value,
-  place: Place,
+  place: OperandSite,
 ): Value {
   const a = numberOf(left)
   const b = numberOf(right)
@@ -105,7 +105,7 @@ export function computed(
   throw refusal(run, 'perform arithmetic on', wrong, subject, place.line)
 }
 
-export function joined(run: Run, left: Value, right: Value, place: Place): Value {
+export function joined(run: Run, left: Value, right: Value, place: OperandSite): Value {
   const a = joinable(left)
   const b = joinable(right)
   if (a !== undefined && b !== undefined) {
@@ -167,12 +167,12 @@ function incomparable(run: Run, left: Value, right: Value, line = 0): never {
   throw run.fault(`attempt to compare ${both}`, line)
 }
 
-export function lengthOf(run: Run, value: Value, place: Place): Value {
+export function lengthOf(run: Run, value: Value, place: OperandSite): Value {
   if (typeof value === 'string' || value instanceof Table) return value.length
   throw refusal(run, 'get length of', value, place.left, place.line)
 }
 
-export function negated(run: Run, value: Value, place: Place): Value {
+export function negated(run: Run, value: Value, place: OperandSite): Value {
   const number = numberOf(value)
   if (number !== undefined) return -number
   const handler = metamethod(run, value, '__unm')

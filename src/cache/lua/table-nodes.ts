@@ -1,11 +1,11 @@
 import type { List } from './call-nodes.ts'
 import type { Evaluate, Execute } from './closure.ts'
 import { NEXT } from './closure.ts'
-import { index, type Place, setIndex, store } from './operators.ts'
+import { index, type OperandSite, setIndex, store } from './operators.ts'
 import { Table } from './table.ts'
 import type { Value } from './values.ts'
 
-export function indexNode(of: Evaluate, key: Evaluate, place: Place): Evaluate {
+export function indexNode(of: Evaluate, key: Evaluate, place: OperandSite): Evaluate {
   return (frame) => {
     const table = of(frame)
     const name = key(frame)
@@ -15,11 +15,16 @@ export function indexNode(of: Evaluate, key: Evaluate, place: Place): Evaluate {
 }
 
 /** With a name, as in `a.b`. */
-export function fieldNode(of: Evaluate, name: Value, place: Place): Evaluate {
+export function fieldNode(of: Evaluate, name: Value, place: OperandSite): Evaluate {
   return (frame) => index(frame.run, of(frame), name, place)
 }
 
-export function setIndexNode(of: Evaluate, key: Evaluate, value: Evaluate, place: Place): Execute {
+export function setIndexNode(
+  of: Evaluate,
+  key: Evaluate,
+  value: Evaluate,
+  place: OperandSite,
+): Execute {
   return (frame) => {
     const table = of(frame)
     const name = key(frame)

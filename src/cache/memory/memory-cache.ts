@@ -1,5 +1,6 @@
 import type {
   Bounds,
+  Capacity,
   Counts,
   Engine,
   Entry,
@@ -7,7 +8,6 @@ import type {
   Item,
   Kind,
   Removal,
-  Room,
   Span,
 } from '../engine.ts'
 import { compareKey, isFitting, readFrom, wordsOf, writeInto } from './blocks.ts'
@@ -82,7 +82,7 @@ export class MemoryCache implements Engine {
   }
 
   peek(key: Span): Entry {
-    return this.#look(key, this.#hashOf(key))
+    return this.#lookUp(key, this.#hashOf(key))
   }
 
   kindOf(entry: Entry): Kind {
@@ -169,7 +169,7 @@ export class MemoryCache implements Engine {
     return this.#memory.items.valueOf(item)
   }
 
-  roomFor(key: Span, count: number, sizeBytes: number): Room {
+  roomFor(key: Span, count: number, sizeBytes: number): Capacity {
     if (!this.canHold(key.end - key.start, 0)) return 'none'
     const memory = this.#memory
     const { bytesMax = Number.POSITIVE_INFINITY } = this.#bounds
@@ -243,7 +243,7 @@ export class MemoryCache implements Engine {
     const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
     const size = keySize + valueSize
     const hash = this.#hashOf(key)
-    const before = this.#look(key, hash)
+    const before = this.#lookUp(key, hash)
     const { arena, items, keys } = this.#memory
     const content = this.#content
     const priority = this.#hasPriorities ? priorityOf(key, valueSize, expiryMs) : NORMAL
@@ -262,7 +262,7 @@ export class MemoryCache implements Engine {
     this.#words[entry + OWNER] = this.#content.number
     writeInto(arena, entry, HEAD_WORDS, 0, key)
     // To make room for itself it may have been evicted.
-    const old = before === 0 ? 0 : this.#look(key, hash)
+    const old = before === 0 ? 0 : this.#lookUp(key, hash)
     this.#fill(entry, keySize, value, kind, expiryMs)
     content.add(entry, priority, wordsOf(arena, entry), old)
     keys.add(entry)
@@ -275,7 +275,7 @@ export class MemoryCache implements Engine {
     return hashOf(key, seed ^ this.#content.number, secret)
   }
 
-  #look(key: Span, hash: number): Entry {
+  #lookUp(key: Span, hash: number): Entry {
     const words = this.#words
     const size = key.end - key.start
     let entry = this.#memory.keys.first(hash)

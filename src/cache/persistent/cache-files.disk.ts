@@ -20,7 +20,7 @@ export class CacheFiles implements Journals {
   constructor(directory: string, warn: (reason: string) => void) {
     this.#directory = directory
     this.#warn = warn
-    this.#timer = setInterval(() => this.#look(), LOOK_MS).unref()
+    this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
   }
 
   open(name: string, cache: () => NamedCache | undefined): Journal {
@@ -80,8 +80,8 @@ export class CacheFiles implements Journals {
     registry.learn(saved.name, { settings: saved.settings, uses: [], version: saved.version })
   }
 
-  #look(): void {
-    for (const journal of this.#journals.values()) journal.look()
+  #poll(): void {
+    for (const journal of this.#journals.values()) journal.poll()
   }
 
   #paths(): readonly string[] {
@@ -95,4 +95,4 @@ export class CacheFiles implements Journals {
 }
 
 /** What a power cut may take. */
-const LOOK_MS = 1_000
+const POLL_INTERVAL_MS = 1_000

@@ -3,8 +3,8 @@
  * all.
  */
 import { crc32 } from '../../base/hash.ts'
-import type { History } from '../replication/index.ts'
 import type { Kind, Span } from '../engine.ts'
+import type { History } from '../replication/index.ts'
 
 /** Takes what a file says, in order. */
 export type FrameReader = {

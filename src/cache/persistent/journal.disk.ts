@@ -1,6 +1,6 @@
 import type { Kind, Span } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
-import { Tour } from '../snapshot-cursor.ts'
+import { SnapshotCursor } from '../snapshot-cursor.ts'
 import { FRAME_BYTES, Frame } from './frame.ts'
 import { FrameFile } from './frame-file.disk.ts'
 import type { Journal } from './journaled-cache.ts'
@@ -29,7 +29,7 @@ export class CacheJournal implements Journal {
   #file: FrameFile | undefined
   #next: FrameFile | undefined
   /** Fills the next file. */
-  #tour: Tour | undefined
+  #cursor: SnapshotCursor | undefined
   #said: Said | undefined
   #hasFailed = false
   #isClosed = false
@@ -64,7 +64,7 @@ export class CacheJournal implements Journal {
 
   rename(key: Span, next: Span): void {
     if (this.#isTaking()) this.#frame.rename(key, next)
-    if (this.#next !== undefined) this.#tour?.renamed(next)
+    if (this.#next !== undefined) this.#cursor?.renamed(next)
   }
 
   putItem(key: Span, item: Span, value: Span): void {
@@ -96,7 +96,7 @@ export class CacheJournal implements Journal {
   }
 
   /** Call it every second. */
-  look(): void {
+  poll(): void {
     const cache = this.#options.cache()
     if (cache === undefined) return
     if (this.#file?.isDeleted) {
@@ -168,21 +168,21 @@ export class CacheJournal implements Journal {
     this.#attempt(() => {
       this.#next = FrameFile.create(`${this.#options.path}${NEXT}`)
       this.#said = undefined
-      this.#tour = new Tour(cache.engine)
-      this.#fill(cache, this.#next, this.#tour)
+      this.#cursor = new SnapshotCursor(cache.engine)
+      this.#fill(cache, this.#next, this.#cursor)
     })
   }
 
   /** Adds entries as they are now, some at a time. Later changes follow them. */
-  #fill(cache: NamedCache, next: FrameFile, tour: Tour): void {
+  #fill(cache: NamedCache, next: FrameFile, cursor: SnapshotCursor): void {
     if (this.#next !== next) return
     this.write()
     const frame = new Frame()
     let isGoingOn = true
-    while (isGoingOn && frame.sizeBytes < FILL_BYTES) isGoingOn = tour.next(frame)
+    while (isGoingOn && frame.sizeBytes < FILL_BYTES) isGoingOn = cursor.next(frame)
     this.#attempt(() => {
       next.append(frame.take(cache))
-      if (isGoingOn) setTimeout(() => this.#fill(cache, next, tour), FILL_MS)
+      if (isGoingOn) setTimeout(() => this.#fill(cache, next, cursor), FILL_MS)
       else
         void next.sync().then(
           () => this.#replace(next),
@@ -215,7 +215,7 @@ export class CacheJournal implements Journal {
   #fail({ message }: Error): void {
     this.#options.warn(message)
     this.#hasFailed = true
-    this.#looksLeft = RETRY_LOOKS
+    this.#looksLeft = RETRY_POLLS
     this.#attempt(() => this.#deleteFiles())
   }
 
@@ -244,4 +244,4 @@ const FILL_BYTES = 1_024 ** 2
 const FILL_MS = 5
 
 /** A minute, in which somebody may make room on the disk. */
-const RETRY_LOOKS = 60
+const RETRY_POLLS = 60

@@ -1,6 +1,6 @@
 import type { Span } from '../engine.ts'
-import type { Client } from './server/client.ts'
 import { Collection, EMPTY } from './collections/collection.ts'
+import type { Client } from './server/client.ts'
 
 /**
  * Puts a collection for these items in place of whatever is under the key, for the caller to fill; without items nothing is there any more. Undefined, and

@@ -1,10 +1,10 @@
 import type { Claim } from '../claims.ts'
 import type { Kind, Span } from '../engine.ts'
 import type { Changes, NamedCache } from '../named-cache.ts'
-import type { RedisConnection } from '../redis/protocol/connection.tcp.ts'
 import { type Argument, ReplyError } from '../redis/index.ts'
+import type { RedisConnection } from '../redis/protocol/connection.tcp.ts'
 import type { CacheDescription } from '../settings.ts'
-import { Tour, type Visitor } from '../snapshot-cursor.ts'
+import { SnapshotCursor, type Visitor } from '../snapshot-cursor.ts'
 
 type Clock = { readonly nowMs: number }
 
@@ -110,10 +110,10 @@ export class Copies implements Changes {
       let before = backlog()
       const finish = (hasEnded: boolean) => {
         clearTimeout(timer)
-        this.#progress.delete(look)
+        this.#progress.delete(poll)
         resolve(hasEnded)
       }
-      const look = () => {
+      const poll = () => {
         if (isDone()) finish(true)
       }
       const timer = setTimeout(() => {
@@ -122,8 +122,8 @@ export class Copies implements Changes {
         before = left
         timer.refresh()
       }, CONFIRM_MS)
-      this.#progress.add(look)
-      look()
+      this.#progress.add(poll)
+      poll()
     })
   }
 
@@ -142,7 +142,7 @@ export class Copies implements Changes {
 
   rename(key: Span, next: Span): void {
     this.#send('rename', key, next)
-    for (const { tour } of this.#copies.values()) tour.renamed(next)
+    for (const { cursor } of this.#copies.values()) cursor.renamed(next)
   }
 
   putItem(key: Span, item: Span, value: Span): void {
@@ -191,7 +191,7 @@ export class Copies implements Changes {
   }
 
   #notify(): void {
-    for (const look of this.#progress) look()
+    for (const poll of this.#progress) poll()
   }
 }
 
@@ -201,7 +201,7 @@ export class Copy {
   readonly #cache: NamedCache
   readonly #clock: Clock
   readonly #progress: () => void
-  readonly tour: Tour
+  readonly cursor: SnapshotCursor
   sent = 0
   answered = 0
   isComplete = false
@@ -218,7 +218,7 @@ export class Copy {
     this.#cache = cache
     this.#clock = clock
     this.#progress = progress
-    this.tour = new Tour(cache.engine)
+    this.cursor = new SnapshotCursor(cache.engine)
     const { name, epoch: changed, number } = cache
     link?.request(['aether.begin', name, epoch, changed, number, aboutOf(cache)], (reply) => {
       if (reply instanceof ReplyError) this.hasFailed = true
@@ -289,7 +289,7 @@ export class Copy {
     const { link } = this
     if (link?.isOpen !== true || this.hasFailed) return
     while (link.waitingBytes < FILL_BYTES) {
-      if (this.tour.next(this.#visitor)) continue
+      if (this.cursor.next(this.#visitor)) continue
       link.request(
         ['aether.end', this.#cache.name, this.#cache.epoch, this.#cache.number],
         (it) => {

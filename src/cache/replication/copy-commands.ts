@@ -1,5 +1,5 @@
 import { reportOf } from '../administration.ts'
-import type { CacheTable } from '../cache-table.ts'
+import type { CachePlacement } from '../cache-placement.ts'
 import type { Caches } from '../caches.ts'
 import { copyInto, copyItemInto, deleteFrom, deleteItemFrom, renameIn } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
@@ -9,7 +9,7 @@ import type { History } from './history.ts'
 
 export type CopyParts = {
   readonly caches: Caches
-  readonly table: () => CacheTable | undefined
+  readonly table: () => CachePlacement | undefined
   /** The caches that this process leads. */
   readonly led: () => readonly NamedCache[]
   readonly heardFrom: (node: string, epoch: number) => number

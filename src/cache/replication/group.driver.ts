@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type CachesReport, type CacheTable, holdersOf, unitOf } from '../cache-table.ts'
+import { type CachePlacement, type CachesReport, holdersOf, unitOf } from '../cache-placement.ts'
 import type { Caches } from '../caches.ts'
-import type { ClusterView } from '../caching-table.ts'
 import type { NamedCache } from '../named-cache.ts'
-import { type Argument, type Place, type Places, ReplyError } from '../redis/index.ts'
+import { type Argument, type Location, type Locations, ReplyError } from '../redis/index.ts'
+import type { ClusterView } from '../service-config.ts'
 import { DATABASES, isDatabase, spaceOf } from '../settings.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
@@ -20,7 +20,7 @@ export type GroupOptions = {
 }
 
 /** The part of this process in the caches of the cluster: which it leads, and which it keeps copies of. */
-export class Group implements Places {
+export class Group implements Locations {
   readonly boot = randomBytes(8).toString('hex')
   readonly #options: GroupOptions
   readonly #peers = new Map<string, Peer>()
@@ -45,14 +45,14 @@ export class Group implements Places {
     this.#view = view
     this.#leadership = new Leadership(view.self)
     this.use(view)
-    this.#timer = setInterval(() => this.#look(), LOOK_MS).unref()
+    this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
   }
 
   get secret(): string {
     return this.#view.secret
   }
 
-  get table(): CacheTable | undefined {
+  get table(): CachePlacement | undefined {
     return this.#leadership.table
   }
 
@@ -68,7 +68,7 @@ export class Group implements Places {
   }
 
   /** Takes a table from the node or from another process. */
-  adopt(table: CacheTable): void {
+  adopt(table: CachePlacement): void {
     if (!this.#leadership.adopt(table, performance.now())) return
     this.#placed.clear()
     this.#announced.clear()
@@ -82,7 +82,7 @@ export class Group implements Places {
     this.#connect()
     // In the same order as all changes before, which ends them.
     for (const peer of this.#peers.values()) peer.beat()
-    this.#look()
+    this.#poll()
   }
 
   /** Another process asks whether this one is there, and says which table it has. */
@@ -93,7 +93,7 @@ export class Group implements Places {
     return own
   }
 
-  placeOf(name: string): Place {
+  placeOf(name: string): Location {
     const placed = this.#placedAs(name)
     if (placed === undefined) return 'nowhere'
     const { unit, leader } = placed
@@ -259,7 +259,7 @@ export class Group implements Places {
   }
 
   /** Takes over what has become free, and mends copies whose connection was lost. */
-  #look(): void {
+  #poll(): void {
     for (const cache of this.led()) {
       this.#options.caches.applySettings(cache)
       this.#spread(cache)
@@ -310,11 +310,11 @@ export class Group implements Places {
 /** The death of a node takes no cache with it, unless its settings say otherwise. */
 const REPLICAS = 2
 
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 /** A process that is there answers in a millisecond, unless it runs a long script. */
 const ANSWER_MS = 2_000
 
-function addressOf(text = ''): Exclude<Place, string> | undefined {
+function addressOf(text = ''): Exclude<Location, string> | undefined {
   const cut = text.lastIndexOf(':')
   return cut < 0 ? undefined : { host: text.slice(0, cut), port: Number(text.slice(cut + 1)) }
 }

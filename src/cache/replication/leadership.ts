@@ -1,4 +1,4 @@
-import type { CacheMember, CacheTable } from '../cache-table.ts'
+import type { CacheMember, CachePlacement } from '../cache-placement.ts'
 
 /**
  * Whether this process may answer for the caches that it leads. Pure; times are of any clock that never goes back.
@@ -9,7 +9,7 @@ import type { CacheMember, CacheTable } from '../cache-table.ts'
  */
 export class Leadership {
   readonly #self: string
-  #table: CacheTable | undefined
+  #table: CachePlacement | undefined
   /** For each node, when the last question was asked that it has answered without knowing better. */
   readonly #heardMs = new Map<string, number>()
   readonly #confirmed = new Map<string, number>()
@@ -22,12 +22,12 @@ export class Leadership {
     this.#self = self
   }
 
-  get table(): CacheTable | undefined {
+  get table(): CachePlacement | undefined {
     return this.#table
   }
 
   /** False for one that is not newer. */
-  adopt(table: CacheTable, nowMs: number): boolean {
+  adopt(table: CachePlacement, nowMs: number): boolean {
     const before = this.#table
     if (table.epoch <= (before?.epoch ?? 0)) return false
     const isThere = (member: CacheMember) => table.members.some((it) => isSame(it, member))

@@ -1,6 +1,6 @@
-import type { CacheTable } from '../cache-table.ts'
-import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
+import type { CachePlacement } from '../cache-placement.ts'
 import { proofOf, ReplyError, type ReplyValue } from '../redis/index.ts'
+import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
 import { LEASE_MS } from './leadership.ts'
 
 export type PeerOptions = {
@@ -14,7 +14,7 @@ export type PeerOptions = {
   /** It has answered a question of that time, and uses the table of this epoch. */
   readonly heard: (epoch: number, askedMs: number) => void
   /** It has a newer table. */
-  readonly table: (table: CacheTable) => void
+  readonly table: (table: CachePlacement) => void
   /** It can be asked, for the first time or again. */
   readonly met: (link: RedisConnection) => void
 }
@@ -33,8 +33,8 @@ export class Peer {
   constructor(options: PeerOptions) {
     this.#options = options
     this.address = options.address
-    this.#timer = setInterval(() => this.#look(), BEAT_MS).unref()
-    this.#look()
+    this.#timer = setInterval(() => this.#poll(), BEAT_MS).unref()
+    this.#poll()
   }
 
   /** Undefined while it is not reached. A new object after each loss. */
@@ -73,7 +73,7 @@ export class Peer {
     this.#connection?.close()
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#connection === undefined) void this.#connect()
     else this.beat()
   }

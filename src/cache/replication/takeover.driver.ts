@@ -44,7 +44,7 @@ async function historyOf(name: string, epoch: number, peer: Peer): Promise<Found
     if (reply instanceof Uint8Array) return { peer, history: JSON.parse(`${Buffer.from(reply)}`) }
     // A process of an older version does not know the question.
     if (reply instanceof ReplyError && reply.message.includes('unknown command')) return undefined
-    await sleep(LOOK_MS)
+    await sleep(POLL_INTERVAL_MS)
   }
   return undefined
 }
@@ -62,7 +62,7 @@ async function fetchFrom(peer: Peer, cache: NamedCache, self: string): Promise<b
     if (cache.copiedCount > count) grownMs = performance.now()
     count = cache.copiedCount
     if (!peer.isReached || performance.now() - grownMs > SILENCE_MS) return false
-    await sleep(LOOK_MS)
+    await sleep(POLL_INTERVAL_MS)
   }
   return true
 }
@@ -71,4 +71,4 @@ async function fetchFrom(peer: Peer, cache: NamedCache, self: string): Promise<b
 const ANSWER_MS = 2_000
 /** For the largest value, over a network of 30 Mbit/s. */
 const SILENCE_MS = 5_000
-const LOOK_MS = 5
+const POLL_INTERVAL_MS = 5

@@ -17,7 +17,7 @@ const TIMEOUT_MS = 120_000
 
 const BUSY: ReadonlySet<number> = new Set([429, 502, 503, 504])
 
-type Answer = {
+type UploadResponse = {
   readonly statusCode: number
   readonly statusMessage: string
   readonly body: string
@@ -64,7 +64,7 @@ export class SmallUploads {
   /** What to tell the user, and how long to wait if another attempt may help. */
   #judge(
     url: string,
-    answer: Answer | NodeJS.ErrnoException,
+    answer: UploadResponse | NodeJS.ErrnoException,
   ): { readonly result: Result<boolean, Failure>; readonly pauseMs?: number } {
     if (answer instanceof Error) {
       const { code = '', message } = answer
@@ -82,7 +82,7 @@ export class SmallUploads {
     url: string,
     bytes: Uint8Array,
     headers: Readonly<Record<string, string>>,
-  ): Promise<Answer> {
+  ): Promise<UploadResponse> {
     const { request } = url.startsWith('https:') ? https : http
     return new Promise((resolve, reject) => {
       const sent = request(url, {
@@ -107,7 +107,7 @@ export class SmallUploads {
 /** Refusals are short. */
 const BODY_LENGTH_MAX = 64 * 1_024
 
-async function answerIn(answer: IncomingMessage): Promise<Answer> {
+async function answerIn(answer: IncomingMessage): Promise<UploadResponse> {
   const { statusCode = 0, statusMessage = '', headers } = answer
   let body = ''
   for await (const piece of answer.setEncoding('utf8')) {

@@ -2,10 +2,10 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { err, ok, type Result } from '../../base/result.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../../maven/index.ts'
-import { type Failure, refused } from '../output/failure.ts'
-import { GRADLE, homeOf, installationOf, MAVEN, type Variables } from './installations.ts'
 import { readFromJar } from '../commands/deploy/jar.ts'
 import { parseProperties } from '../input/properties.ts'
+import { type Failure, refused } from '../output/failure.ts'
+import { GRADLE, homeOf, installationOf, MAVEN, type Variables } from './installations.ts'
 
 const CENTRAL = 'central'
 

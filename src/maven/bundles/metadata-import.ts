@@ -1,14 +1,14 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Manifest, PluginName } from '../../bundle-format/index.ts'
-import { bytesOf } from '../store/content.ts'
 import type { Deployer } from '../deploy/deployer.ts'
-import { METADATA_FILE } from '../model/layout.ts'
 import { type Metadata, mergeMetadata } from '../metadata/metadata.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { renderMetadata } from '../metadata/metadata-xml.ts'
-import type { Adoption } from '../proxy/index.ts'
+import { METADATA_FILE } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
+import type { Adoption } from '../proxy/index.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import { bytesOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
 type MetadataImportParts = {

@@ -3,18 +3,18 @@ import { ok, type Result } from '../../base/result.ts'
 import { type Frame, type Listed, type Manifest, nameOf } from '../../bundle-format/index.ts'
 import { defineMethod, type Slice, type SliceContext } from '../../slice/index.ts'
 import type { Deployer } from '../deploy/deployer.ts'
-import { type MetadataPath, parseLayout } from '../model/layout.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
+import { type MetadataPath, parseLayout } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
 import type { Adoption } from '../proxy/index.ts'
 import type { Reader } from '../read/reader.ts'
-import type { Refusal } from '../model/refusal.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { ArrivalBook } from './arrival-book.ts'
+import { ArrivalStore } from './arrival-store.ts'
 import { MetadataImport } from './metadata-import.ts'
 import { PartExport } from './part-export.ts'
 import { PartImport } from './part-import.ts'
 import { SiteAnswers } from './site-answers.ts'
-import { SiteBook } from './site-book.ts'
+import { SiteStore } from './site-store.ts'
 import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksum.ts'
 
 type MirrorParts = Pick<SliceContext, 'map' | 'blobs' | 'newRequestId'> &
@@ -43,17 +43,17 @@ export type Missing = {
 
 /** Carries files into closed networks. One side notes what sites need and fills parts, the other takes parts in. */
 export class Mirror {
-  readonly sites: SiteBook
+  readonly sites: SiteStore
   readonly answers: SiteAnswers
   readonly export: PartExport
   readonly import: PartImport
-  readonly #arrivals: ArrivalBook
+  readonly #arrivals: ArrivalStore
   readonly #parts: MirrorParts
 
   constructor(parts: MirrorParts) {
     this.#parts = parts
-    this.#arrivals = new ArrivalBook(parts)
-    this.sites = new SiteBook(parts)
+    this.#arrivals = new ArrivalStore(parts)
+    this.sites = new SiteStore(parts)
     this.answers = new SiteAnswers(parts.store)
     this.export = new PartExport({ ...parts, sites: this.sites, answers: this.answers })
     this.import = new PartImport({

@@ -1,7 +1,7 @@
 import type { PartFile } from '../../bundle-format/index.ts'
 import { parseLayout } from '../model/layout.ts'
-import type { Repositories } from '../repositories/repository.ts'
 import { isSnapshot } from '../model/version.ts'
+import type { Repositories } from '../repositories/repository.ts'
 
 /** What has to change about the repositories here, so that builds find the files of a part. */
 export type NeededRepositories = {

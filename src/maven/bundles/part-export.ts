@@ -13,21 +13,21 @@ import {
   renderSet,
   type Withdrawn,
 } from '../../bundle-format/index.ts'
-import { bytesOf, pieces } from '../store/content.ts'
-import { artifactPath } from '../model/coordinates.ts'
-import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
 import { isMainFile } from '../metadata/metadata.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
-import type { FoundFile, Reader } from '../read/reader.ts'
+import { artifactPath } from '../model/coordinates.ts'
+import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
+import type { FoundFile, Reader } from '../read/reader.ts'
 import type { Repositories, Repository } from '../repositories/repository.ts'
+import { bytesOf, pieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { PomAbout } from './pom-about.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
-import type { Sent, Site, SiteBook } from './site-book.ts'
+import type { Sent, Site, SiteStore } from './site-store.ts'
 
 type PartExportParts = {
-  readonly sites: SiteBook
+  readonly sites: SiteStore
   readonly answers: SiteAnswers
   readonly repositories: Repositories
   readonly reader: Reader
@@ -41,7 +41,7 @@ const PART_BYTES_MAX = 1_024 * 1_024 * 1_024
 const STOCK_AGE_MS_MAX = 10 * 60_000
 
 /** Files that are looked up, and perhaps fetched, at the same time. */
-const LOOKS_MAX = 8
+const LOOKUPS_MAX = 8
 
 /** A part that is ready to be signed and sent. */
 export type NextPart = {
@@ -172,9 +172,9 @@ export class PartExport {
     const present = new Map<string, Present>()
     const gone: string[] = []
     const prefixes: PluginName[] = []
-    for (let at = 0; at < wanted.length; at += LOOKS_MAX) {
-      const names = wanted.slice(at, at + LOOKS_MAX)
-      const looks = await Promise.all(names.map((name) => this.#look(name)))
+    for (let at = 0; at < wanted.length; at += LOOKUPS_MAX) {
+      const names = wanted.slice(at, at + LOOKUPS_MAX)
+      const looks = await Promise.all(names.map((name) => this.#lookUp(name)))
       for (const [index, looked] of looks.entries()) {
         if (!looked.ok) {
           if (!IS_GONE.has(looked.error.kind)) return looked
@@ -193,7 +193,7 @@ export class PartExport {
   }
 
   /** A wanted file, or the prefixes of plugins in wanted metadata. */
-  async #look(name: string): Promise<Result<Present | Prefixes, Refusal>> {
+  async #lookUp(name: string): Promise<Result<Present | Prefixes, Refusal>> {
     const slash = name.indexOf('/')
     const repository = this.#parts.repositories.find(name.slice(0, slash))
     if (!repository.ok) return repository

@@ -11,12 +11,12 @@ import { interrupted } from '../deploy/intake.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { checkPath } from '../model/path.ts'
-import { type Adoption, declareAbsent } from '../proxy/index.ts'
-import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { type Adoption, declareAbsent } from '../proxy/index.ts'
 import { checkVersionPolicy, type Repositories } from '../repositories/repository.ts'
-import type { ArtifactStore, Place, StoredFile } from '../store/store.ts'
-import type { ArrivalBook } from './arrival-book.ts'
+import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
+import type { ArrivalStore } from './arrival-store.ts'
 import type { MetadataImport } from './metadata-import.ts'
 import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
 
@@ -26,7 +26,7 @@ type PartImportParts = {
   readonly metadata: MetadataImport
   readonly deployer: Deployer
   readonly adoption: Adoption
-  readonly arrivals: ArrivalBook
+  readonly arrivals: ArrivalStore
 }
 
 /** What a part would change here. Files are named by their place in its manifest. */
@@ -51,7 +51,7 @@ const WRITES_MAX = 64
 const BUNDLE_PUBLISHER = 'bundle for '
 
 /** Files looked up at the same time. */
-const LOOKS_MAX = 64
+const LOOKUPS_MAX = 64
 
 /** Takes in the parts of bundles, in any order and any number of times. */
 export class PartImport {
@@ -78,9 +78,9 @@ export class PartImport {
     const refused: { name: string; why: string }[] = []
     const withdrawn: string[] = []
     const { files, createdMs } = manifest
-    for (let at = 0; at < files.length; at += LOOKS_MAX) {
-      const some = files.slice(at, at + LOOKS_MAX)
-      const looks = await Promise.all(some.map((file) => this.#look(file, isOutdated(file))))
+    for (let at = 0; at < files.length; at += LOOKUPS_MAX) {
+      const some = files.slice(at, at + LOOKUPS_MAX)
+      const looks = await Promise.all(some.map((file) => this.#lookUp(file, isOutdated(file))))
       for (const [index, looked] of looks.entries()) {
         const file = some[index] as PartFile
         const name = nameOf(file)
@@ -163,7 +163,7 @@ export class PartImport {
    * Undefined when the file is lacking; refuses when it cannot be taken in. `isOutdated`: a later
    * part has announced other bytes for it.
    */
-  async #look(
+  async #lookUp(
     file: PartFile,
     isOutdated: boolean,
   ): Promise<Result<StoredFile | undefined, Refusal>> {
@@ -248,7 +248,7 @@ function refuse(
   return { ok: false, error: refusal(kind, detail) }
 }
 
-function placeOf({ repository, path }: Pick<PartFile, 'repository' | 'path'>): Place {
+function placeOf({ repository, path }: Pick<PartFile, 'repository' | 'path'>): RecordKey {
   return { partitionKey: `${repository}/${parseLayout(path).home}`, path }
 }
 

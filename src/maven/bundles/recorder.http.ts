@@ -1,8 +1,8 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Exchange, HttpHandler } from '../../slice/index.ts'
+import { refuse } from '../http/problem.http.ts'
 import { type ChecksumPath, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl } from '../model/path.ts'
-import { refuse } from '../http/problem.http.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { Mirror } from './mirror.ts'
 

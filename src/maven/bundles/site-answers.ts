@@ -3,12 +3,12 @@ import { sha256Hex } from '../../base/hash.ts'
 import { VALUE_BYTES_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { ANSWERS_BYTES_MAX, type Manifest, type VersionList } from '../../bundle-format/index.ts'
-import { type ArtifactPath, parseLayout } from '../model/layout.ts'
-import type { FileRecord } from '../store/record.ts'
-import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { resolvableVersions } from '../metadata/resolvable-versions.ts'
+import { type ArtifactPath, parseLayout } from '../model/layout.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import type { FileRecord } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { eachEntry } from './site-book.ts'
+import { eachEntry } from './site-store.ts'
 
 /** What a part says besides its files, so that builds get the answers that they got here. */
 export type Answers = Pick<Manifest, 'absent' | 'versions' | 'plugins'>

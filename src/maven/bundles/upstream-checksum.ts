@@ -5,8 +5,8 @@ import type { Remotes } from '../../slice/index.ts'
 import { parseChecksumFile } from '../model/checksum.ts'
 import { parseLayout } from '../model/layout.ts'
 import { checkPath, encodePath } from '../model/path.ts'
-import { isBelow, reasonNotToAsk } from '../proxy/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { isBelow, reasonNotToAsk } from '../proxy/index.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 
 export type UpstreamChecksumParts = {

@@ -1,9 +1,9 @@
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { AnnouncedSums } from './announced-sums.ts'
-import { pieces, readRefusal } from '../store/content.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { pieces, readRefusal } from '../store/content.ts'
+import type { AnnouncedSums } from './announced-sums.ts'
 
 type Known = {
   readonly sizeBytes: number

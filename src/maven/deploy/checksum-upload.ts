@@ -1,18 +1,18 @@
 import { text } from '../../base/bytes.ts'
 import type { Condition, MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { isNamed } from '../metadata/metadata.ts'
 import { CHECKSUM_FILE_BYTES_MAX, parseChecksumFile } from '../model/checksum.ts'
-import { checksumOf } from '../store/content.ts'
-import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
-import { readBody } from './intake.ts'
 import type { ArtifactPath, ChecksumPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
-import { isNamed } from '../metadata/metadata.ts'
-import { claimsKey, encodeClaims, encodeRecord, type FileRecord } from '../store/record.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { isRecent } from './replacement.ts'
 import { literalUploads } from '../model/snapshot.ts'
-import type { Place, StoredFile } from '../store/store.ts'
+import { checksumOf } from '../store/content.ts'
+import { claimsKey, encodeClaims, encodeRecord, type FileRecord } from '../store/record.ts'
+import type { RecordKey, StoredFile } from '../store/store.ts'
+import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
+import { readBody } from './intake.ts'
+import { isRecent } from './replacement.ts'
 
 const ATTEMPTS_MAX = 20
 
@@ -69,7 +69,7 @@ export class ChecksumUpload implements Upload {
   }
 
   /** The file has not arrived yet, since parallel clients and proxies reorder. It is checked against this when it does. */
-  async #hold(place: Place, claimed: string): Promise<Result<Stored | 'changed', Refusal>> {
+  async #hold(place: RecordKey, claimed: string): Promise<Result<Stored | 'changed', Refusal>> {
     const held = await this.#parts.store.claims(place)
     if (!held.ok) return held
     const { claims, condition } = held.value
@@ -82,7 +82,7 @@ export class ChecksumUpload implements Upload {
 
   /** Records that a checksum has matched. */
   async #vouch(
-    place: Place,
+    place: RecordKey,
     { record, version }: StoredFile,
     sum: string,
   ): Promise<Result<Stored | 'changed', Refusal>> {
@@ -103,7 +103,7 @@ export class ChecksumUpload implements Upload {
 
   async #refuse(
     target: ArtifactPath | OtherPath,
-    place: Place,
+    place: RecordKey,
     { record, version }: StoredFile,
     mismatch: string,
   ): Promise<Result<Stored | 'changed', Refusal>> {
@@ -138,7 +138,7 @@ export class ChecksumUpload implements Upload {
     return ok(isNamed([record], mark) || !isRecent(record, files, nowMs))
   }
 
-  async #actual(place: Place, stored: StoredFile): Promise<Result<string, Refusal>> {
+  async #actual(place: RecordKey, stored: StoredFile): Promise<Result<string, Refusal>> {
     const { algorithm } = this.#request.layout
     const { record } = stored
     const known = record.sums[algorithm]
@@ -155,9 +155,9 @@ export class ChecksumUpload implements Upload {
    * way.
    */
   async #awaiting(
-    earlier: readonly Place[],
+    earlier: readonly RecordKey[],
     claimed: string,
-  ): Promise<Result<readonly [Place, StoredFile] | undefined, Refusal>> {
+  ): Promise<Result<readonly [RecordKey, StoredFile] | undefined, Refusal>> {
     const { publisher, layout } = this.#request
     for (const place of earlier) {
       const found = await this.#parts.store.file(place)
@@ -177,9 +177,9 @@ export class ChecksumUpload implements Upload {
    */
   async #placesOf(
     target: ArtifactPath | OtherPath,
-  ): Promise<Result<readonly [Place, ...Place[]], Refusal>> {
+  ): Promise<Result<readonly [RecordKey, ...RecordKey[]], Refusal>> {
     const { name } = this.#request.repository
-    const placeOf = (path: string): Place => ({ partitionKey: `${name}/${target.home}`, path })
+    const placeOf = (path: string): RecordKey => ({ partitionKey: `${name}/${target.home}`, path })
     if (target.kind !== 'artifact' || target.snapshot?.kind !== 'literal') {
       return ok([placeOf(target.path)])
     }
@@ -193,7 +193,7 @@ export class ChecksumUpload implements Upload {
   }
 
   async #write(
-    place: Place,
+    place: RecordKey,
     outcome: Stored['outcome'],
     operations: readonly MapOperation[],
   ): Promise<Result<Stored | 'changed', Refusal>> {
@@ -204,7 +204,7 @@ export class ChecksumUpload implements Upload {
   }
 }
 
-function putRecord(place: Place, record: FileRecord, condition: Condition): MapOperation {
+function putRecord(place: RecordKey, record: FileRecord, condition: Condition): MapOperation {
   return { kind: 'put', sortKey: place.path, value: encodeRecord(record), condition }
 }
 

@@ -1,15 +1,20 @@
 import { utf8 } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { checksumExtension } from '../model/checksum.ts'
-import { bytesOf, sumsOf } from '../store/content.ts'
-import { artifactPath, type Coordinates, type FileKind, parseCoordinates } from '../model/coordinates.ts'
-import type { Deployer, Stored, UploadRequest } from './deployer.ts'
-import type { Content } from './intake.ts'
+import {
+  artifactPath,
+  type Coordinates,
+  type FileKind,
+  parseCoordinates,
+} from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from '../model/pom.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { checkVersionPolicy } from '../repositories/repository.ts'
+import { bytesOf, sumsOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Deployer, Stored, UploadRequest } from './deployer.ts'
+import type { Content } from './intake.ts'
 
 export type ComponentParts = { readonly deployer: Deployer; readonly store: ArtifactStore }
 

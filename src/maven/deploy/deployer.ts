@@ -1,17 +1,17 @@
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { ChecksumUpload } from './checksum-upload.ts'
-import { pieces } from '../store/content.ts'
 import type { FileKind } from '../model/coordinates.ts'
 import { checkFileName } from '../model/file-name.ts'
+import { isStoredAsNamed, type LayoutPath, parseLayout } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
+import { pieces } from '../store/content.ts'
+import { Remover, type RemoverParts } from '../store/remover.ts'
+import { ChecksumUpload } from './checksum-upload.ts'
 import { FileUpload } from './file-upload.ts'
 import { type Content, takeIn } from './intake.ts'
-import { isStoredAsNamed, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { MetadataUpload } from './metadata-upload.ts'
 import { notConditional, type Precondition } from './precondition.ts'
-import type { Refusal } from '../model/refusal.ts'
-import { Remover, type RemoverParts } from '../store/remover.ts'
-import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
 
 export type DeployerParts = RemoverParts & {
   readonly remover: Remover

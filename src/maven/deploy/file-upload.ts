@@ -2,17 +2,16 @@ import type { Digest } from '../../base/ids.ts'
 import type { Condition, MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { isSameVersion } from '../../base/write-version.ts'
+import { newestTimeMs } from '../metadata/metadata.ts'
 import { CHECKSUM_ALGORITHMS, type ChecksumAlgorithm } from '../model/checksum.ts'
-import { bytesOf, checksumOf, type Source } from '../store/content.ts'
 import { artifactPath } from '../model/coordinates.ts'
-import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
 import { isAmbiguous } from '../model/file-kind.ts'
-import { type Content, digestOf, takeIn, tooLarge } from './intake.ts'
 import type { ArtifactPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
-import { newestTimeMs } from '../metadata/metadata.ts'
 import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
-import { checkPrecondition } from './precondition.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { nextSnapshotBuild, timestampedVersion } from '../model/snapshot.ts'
+import { bytesOf, checksumOf, type Source } from '../store/content.ts'
 import {
   bodyKey,
   type Claims,
@@ -21,10 +20,11 @@ import {
   type FileRecord,
   isQuarantined,
 } from '../store/record.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactStore, HeldClaims, RecordKey, StoredFile } from '../store/store.ts'
+import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
+import { type Content, digestOf, takeIn, tooLarge } from './intake.ts'
+import { checkPrecondition } from './precondition.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
-import { nextSnapshotBuild, timestampedVersion } from '../model/snapshot.ts'
-import type { ArtifactStore, HeldClaims, Place, StoredFile } from '../store/store.ts'
 
 /** Writers of one key conflict only for as long as they overlap; more rounds than this mean that something is wrong. */
 const ATTEMPTS_MAX = 64
@@ -178,7 +178,7 @@ export class FileUpload implements Upload {
   }
 
   async #write(
-    place: Place,
+    place: RecordKey,
     content: Content,
     packaging: string | undefined,
     { existing, checks, held, timeMs }: Decided,
@@ -276,7 +276,7 @@ export class FileUpload implements Upload {
 
 /** Writes the record with its body, if the existing one is still there. */
 export function recordOperations(
-  place: Place,
+  place: RecordKey,
   record: FileRecord,
   source: Source,
   existing: StoredFile | undefined,
@@ -313,7 +313,7 @@ async function fileAt(
   return allowed.ok ? found : allowed
 }
 
-function placeOf(request: UploadOf<ArtifactPath | OtherPath>, path: string): Place {
+function placeOf(request: UploadOf<ArtifactPath | OtherPath>, path: string): RecordKey {
   return { partitionKey: `${request.repository.name}/${request.layout.home}`, path }
 }
 

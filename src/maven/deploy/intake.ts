@@ -4,9 +4,9 @@ import { concat } from '../../base/bytes.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
 import type { BlobStore, PartialBlob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { type Source, sumsOf } from '../store/content.ts'
 import { INLINE_BODY_BYTES_MAX, type Sums } from '../store/record.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 
 /** A body that has arrived whole. Small ones come as bytes; large ones are in the blob store, durable. */
 export type Content = {

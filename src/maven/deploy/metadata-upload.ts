@@ -2,11 +2,7 @@ import { utf8 } from '../../base/bytes.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { endingOf } from '../model/coordinates.ts'
-import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
 import type { ArtifactFacts } from '../metadata/facts.ts'
-import { FileKinds } from '../model/file-kind.ts'
-import type { MetadataPath } from '../model/layout.ts'
 import {
   type FileFact,
   isNamed,
@@ -14,13 +10,17 @@ import {
   newestTimeMs,
   type PluginPrefix,
 } from '../metadata/metadata.ts'
-import { readMetadataBody } from './metadata-body.ts'
 import { type MetadataHint, parseMetadataHint } from '../metadata/metadata-hint.ts'
-import { completeKey, encodeMark } from '../store/record.ts'
+import { endingOf } from '../model/coordinates.ts'
+import { FileKinds } from '../model/file-kind.ts'
+import type { MetadataPath } from '../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { isFinished, timestampedVersion } from '../model/snapshot.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
 import type { XmlRefusal } from '../model/xml.ts'
+import { completeKey, encodeMark } from '../store/record.ts'
+import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
+import { readMetadataBody } from './metadata-body.ts'
 
 /** Each is an entry of its group's directory, with the artifactId in its key. Real ones have some hundred bytes. */
 const PLUGIN_BYTES_MAX = 1_024

@@ -4,8 +4,8 @@
  */
 import { err, ok, type Result } from '../../base/result.ts'
 import { namesEtag } from '../http/conditional.ts'
-import { type FileRecord, isQuarantined } from '../store/record.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { type FileRecord, isQuarantined } from '../store/record.ts'
 
 /** The request's headers as they came; at least one of them did. */
 export type Precondition = {

@@ -5,12 +5,12 @@
  */
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { DeployerParts, UploadOf } from './deployer.ts'
+import { type FileFact, isNamed, newestTimeMs, type VersionMark } from '../metadata/metadata.ts'
 import type { ArtifactPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
-import { type FileFact, isNamed, newestTimeMs, type VersionMark } from '../metadata/metadata.ts'
-import { completeKey, type FileRecord, isQuarantined } from '../store/record.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { completeKey, type FileRecord, isQuarantined } from '../store/record.ts'
+import type { DeployerParts, UploadOf } from './deployer.ts'
 
 /** No deploy pauses this long between two files of one version. */
 const PAUSE_MS_MAX = 60 * 60_000

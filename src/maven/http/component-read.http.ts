@@ -1,15 +1,15 @@
 import { ownValue } from '../../base/own-value.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
-import { sendBytes } from './response.http.ts'
 import { artifactPath } from '../model/coordinates.ts'
-import { generatedHead } from './head.http.ts'
 import { parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
-import type { Reader } from '../read/reader.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
-import { hostedOf, type Repositories, type Repository } from '../repositories/repository.ts'
 import { isSnapshot } from '../model/version.ts'
+import type { Reader } from '../read/reader.ts'
+import { hostedOf, type Repositories, type Repository } from '../repositories/repository.ts'
+import { generatedHead } from './head.http.ts'
+import { sendBytes } from './response.http.ts'
 
 export type ReadParts = { readonly repositories: Repositories; readonly reader: Reader }
 

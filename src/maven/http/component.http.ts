@@ -4,13 +4,13 @@ import busboy from 'busboy'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
-import { bodyOf } from './body.http.ts'
-import { type ReadParts, readOfNexus } from './component-read.http.ts'
 import { type ComponentParts, ComponentUpload } from '../deploy/component-upload.ts'
 import { interrupted } from '../deploy/intake.ts'
 import { notConditional, preconditionOf } from '../deploy/precondition.ts'
-import { refuse } from './problem.http.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { bodyOf } from './body.http.ts'
+import { type ReadParts, readOfNexus } from './component-read.http.ts'
+import { refuse } from './problem.http.ts'
 
 /** Enough for twenty files with their fields. Files of up to 64 KiB are in memory until the form has ended. */
 const PARTS_MAX = 64

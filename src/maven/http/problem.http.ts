@@ -2,7 +2,10 @@ import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange, Problem } from '../../slice/index.ts'
 import type { Refusal, RefusalKind } from '../model/refusal.ts'
 
-type Answer = { readonly problem: Problem; readonly headers: Readonly<Record<string, string>> }
+type ProblemResponse = {
+  readonly problem: Problem
+  readonly headers: Readonly<Record<string, string>>
+}
 
 /** How long a client should wait before it tries again: a failover takes about as long. */
 const RETRY_AFTER_S = 3
@@ -42,7 +45,7 @@ export function refuse(exchange: Exchange, why: Refusal): void {
   exchange.refuse(problem, isAnswer ? NOT_A_FAILURE : headers)
 }
 
-function problemOf(refusal: Refusal): Answer {
+function problemOf(refusal: Refusal): ProblemResponse {
   const { status, title } = STATUS[refusal.kind]
   return { problem: { status, title, detail: refusal.detail }, headers: headersOf(refusal) }
 }

@@ -3,12 +3,12 @@ import { TLSSocket } from 'node:tls'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobReader, BlobStore, ByteRange } from '../../base/port.ts'
 import type { Exchange } from '../../slice/index.ts'
-import { type Decision, decide } from './conditional.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { SharedBody } from '../proxy/index.ts'
 import { readRefusal } from '../store/content.ts'
+import { type Decision, decide } from './conditional.ts'
 import type { Head } from './head.http.ts'
 import { NOT_A_FAILURE } from './problem.http.ts'
-import type { SharedBody } from '../proxy/index.ts'
-import type { Refusal } from '../model/refusal.ts'
 
 /** Answers with bytes in memory; honours conditions and ranges. */
 export function sendBytes(exchange: Exchange, head: Head, bytes: Uint8Array): void {

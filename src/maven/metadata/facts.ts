@@ -2,7 +2,7 @@ import type { MapOperation, Version, Written } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import { parseLayout } from '../model/layout.ts'
-import type { FileFact, VersionMark } from './metadata.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import {
   completeVersion,
   decodeMark,
@@ -10,8 +10,8 @@ import {
   type FileRecord,
   isQuarantined,
 } from '../store/record.ts'
-import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
+import type { FileFact, VersionMark } from './metadata.ts'
 
 /** Everything needed to derive an artifact's metadata. Never modified, so the object identifies the state. */
 export type ArtifactFacts = {

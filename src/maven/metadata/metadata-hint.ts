@@ -1,6 +1,13 @@
 import { ok, type Result } from '../../base/result.ts'
+import {
+  childrenOf,
+  parseXml,
+  textOf,
+  textsOf,
+  type XmlElement,
+  type XmlRefusal,
+} from '../model/xml.ts'
 import type { Metadata, PluginPrefix, SnapshotBuild, SnapshotVersion } from './metadata.ts'
-import { childrenOf, parseXml, textOf, textsOf, type XmlElement, type XmlRefusal } from '../model/xml.ts'
 
 /** Reads a `maven-metadata.xml` from outside: a client's upload, or another repository's. */
 export function parseMetadataHint(bytes: Uint8Array): Result<MetadataHint, XmlRefusal> {

@@ -1,5 +1,5 @@
-import { endingOf, type FileKind } from './coordinates.ts'
 import { compareText, type FileFact } from '../metadata/metadata.ts'
+import { endingOf, type FileKind } from './coordinates.ts'
 
 /**
  * Classifier and extension of an artifact's files. A name such as `app-1.0-disk.img.gz` can be split in several ways, and clients

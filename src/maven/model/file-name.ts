@@ -3,12 +3,12 @@
  * URL: `curl -T app.jar …/com/acme/app/1.0`.
  */
 import { err, ok, type Result } from '../../base/result.ts'
-import { type OtherPath, partitionKeyOf } from './layout.ts'
 import { isDirectory } from '../read/listing.ts'
-import { type Refusal, refusal } from './refusal.ts'
 import type { HostedRepository } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { type OtherPath, partitionKeyOf } from './layout.ts'
+import { type Refusal, refusal } from './refusal.ts'
 
 type Parts = { readonly store: ArtifactStore; readonly tree: Tree }
 

@@ -142,7 +142,7 @@ type Resolved = Pick<RequestPath, 'segments' | 'isDirectory' | 'isResolved'>
 
 /**
  * The decoded segments, the repository first, without `.`, `..` and empty ones, which build tools leave in URLs that they join
- * (`book/.//index.html`). Slashes in a row count as one. Dropped segments have to obey the rules too, so that no proxy can have
+ * (`registry/.//index.html`). Slashes in a row count as one. Dropped segments have to obey the rules too, so that no proxy can have
  * read another path: only some programs recognise an encoded dot segment.
  */
 function resolve(rawPath: string): Result<Resolved, PathRefusal> {

@@ -7,10 +7,8 @@
  * Builds are ordered by their timestamps. A timestamp in the future, from a client whose clock is ahead, counts as the time of
  * arrival. Build numbers cannot order them: they start again with each client that may not read the metadata.
  */
-import { endingOf, type FileKind } from './coordinates.ts'
+
 import type { ArtifactFacts } from '../metadata/facts.ts'
-import { FileKinds } from './file-kind.ts'
-import type { ArtifactPath, SnapshotName } from './layout.ts'
 import {
   compareText,
   type FileFact,
@@ -24,6 +22,9 @@ import {
   type SnapshotVersion,
   type VersionMark,
 } from '../metadata/metadata.ts'
+import { endingOf, type FileKind } from './coordinates.ts'
+import { FileKinds } from './file-kind.ts'
+import type { ArtifactPath, SnapshotName } from './layout.ts'
 
 /** The builds of one `-SNAPSHOT` version in one state of the records; quarantined files are ignored. */
 export class SnapshotBuilds {

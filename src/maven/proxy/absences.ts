@@ -12,7 +12,7 @@ export class Absences {
   readonly #known = new Map<string, Absence>()
 
   /** How many times in a row the remote did not have the file; 0 when that is too long ago. */
-  looksInVain(key: string, nowMs: number): number {
+  countMiss(key: string, nowMs: number): number {
     const known = this.#known.get(key)
     if (known === undefined) return 0
     const believedMs = Math.min(BELIEVED_MS * 2 ** (known.looks - 1), BELIEVED_MS_MAX)

@@ -1,17 +1,22 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { type AnnouncedSums, CheckedBody } from '../deploy/announced-sums.ts'
-import { CHECKSUM_ALGORITHMS } from '../model/checksum.ts'
-import { bytesOf } from '../store/content.ts'
 import type { Stored } from '../deploy/deployer.ts'
 import { recordOperations } from '../deploy/file-upload.ts'
 import { type Content, takeIn } from '../deploy/intake.ts'
-import { type ArtifactPath, type MetadataPath, type OtherPath, parseLayout } from '../model/layout.ts'
-import { isImmutable } from '../model/media-type.ts'
 import { METADATA_BYTES_MAX, parseMetadataHint } from '../metadata/metadata-hint.ts'
-import type { FileRecord, Origin } from '../store/record.ts'
+import { CHECKSUM_ALGORITHMS } from '../model/checksum.ts'
+import {
+  type ArtifactPath,
+  type MetadataPath,
+  type OtherPath,
+  parseLayout,
+} from '../model/layout.ts'
+import { isImmutable } from '../model/media-type.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
-import type { ArtifactStore, Place, StoredFile } from '../store/store.ts'
+import { bytesOf } from '../store/content.ts'
+import type { FileRecord, Origin } from '../store/record.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { END_BYTES, flawByForm } from './arrival.ts'
 import { START_BYTES } from './error-page.ts'
@@ -42,7 +47,7 @@ export type Adoptee = {
 type Adopting = {
   readonly proxy: ProxyRepository
   readonly layout: ArtifactPath | MetadataPath | OtherPath
-  readonly place: Place
+  readonly place: RecordKey
   readonly existing: StoredFile | undefined
   readonly origin: Origin
 }

@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
+import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
 import { type ArtifactPath, METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { membersOf, proxiesOf, type Repositories } from '../repositories/repository.ts'

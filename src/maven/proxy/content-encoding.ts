@@ -4,9 +4,9 @@
  * that the uploader gave. The checksum decides, and without one the file's name.
  */
 import { err, ok, type Result } from '../../base/result.ts'
-import { bytesOf, pieces } from '../store/content.ts'
 import { type Content, takeIn } from '../deploy/intake.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { bytesOf, pieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { algorithmsOf, type ExpectedSums, flawBySums } from './arrival.ts'
 import { isErrorPage, START_BYTES } from './error-page.ts'

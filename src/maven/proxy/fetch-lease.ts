@@ -1,13 +1,13 @@
 import type { Condition, Version } from '../../base/port.ts'
 import { isSameVersion } from '../../base/write-version.ts'
-import type { ArtifactStore, Place } from '../store/store.ts'
+import type { ArtifactStore, RecordKey } from '../store/store.ts'
 
 /** A fetch that takes longer tells other nodes. Most are over by then. */
-const TELL_AFTER_MS = 250
+const ANNOUNCE_AFTER_MS = 250
 const RENEW_MS = 2_000
 
 /** While another node fetches a file, this one looks so often whether it is here. */
-const LOOK_MS = 100
+const POLL_INTERVAL_MS = 100
 
 /** The node that fetched has died, or is cut off. */
 const SILENCE_MS_MAX = 10_000
@@ -35,7 +35,7 @@ export class FetchLeases {
 
   /** Does `fetch`, unless another node is at it; then its outcome is that there may be a copy now. */
   async share<Outcome>(
-    place: Place,
+    place: RecordKey,
     fetch: () => Promise<Outcome>,
   ): Promise<Outcome | 'may-be-here'> {
     const waited = await this.#wait(place)
@@ -52,28 +52,29 @@ export class FetchLeases {
   }
 
   /** Returns a dead node's lease that was taken over; undefined when there is none to take. */
-  async #wait(place: Place): Promise<Version | undefined | 'may-be-here'> {
+  async #wait(place: RecordKey): Promise<Version | undefined | 'may-be-here'> {
     const { store, sleep } = this.#parts
     let last: Version | undefined
     let silenceMs = 0
-    for (let waitedMs = 0; waitedMs < WAIT_MS_MAX; waitedMs += LOOK_MS) {
+    for (let waitedMs = 0; waitedMs < WAIT_MS_MAX; waitedMs += POLL_INTERVAL_MS) {
       const found = await store.tree.get(place.partitionKey, keyOf(place))
       if (!found.ok) return undefined
       if (found.value === undefined) return last === undefined ? undefined : 'may-be-here'
       const { version } = found.value
-      silenceMs = last !== undefined && isSameVersion(last, version) ? silenceMs + LOOK_MS : 0
+      silenceMs =
+        last !== undefined && isSameVersion(last, version) ? silenceMs + POLL_INTERVAL_MS : 0
       last = version
       if (silenceMs >= SILENCE_MS_MAX) {
         const taken = await this.#write(place, version)
         if (taken !== undefined) return taken
       }
-      await sleep(LOOK_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
     return undefined
   }
 
-  async #renew(place: Place, lease: Lease): Promise<void> {
-    await this.#parts.sleep(TELL_AFTER_MS)
+  async #renew(place: RecordKey, lease: Lease): Promise<void> {
+    await this.#parts.sleep(ANNOUNCE_AFTER_MS)
     while (lease.isHeld) {
       lease.written = lease.written.then((before) => this.#write(place, before ?? 'absent'))
       if ((await lease.written) === undefined) return
@@ -81,7 +82,7 @@ export class FetchLeases {
     }
   }
 
-  async #write(place: Place, condition: Condition): Promise<Version | undefined> {
+  async #write(place: RecordKey, condition: Condition): Promise<Version | undefined> {
     const { store } = this.#parts
     const written = await store.write(store.tree, place.partitionKey, [
       { kind: 'put', sortKey: keyOf(place), value: NOTHING, condition },
@@ -89,7 +90,7 @@ export class FetchLeases {
     return written.ok ? written.value.version : undefined
   }
 
-  async #remove(place: Place, condition: Version): Promise<void> {
+  async #remove(place: RecordKey, condition: Version): Promise<void> {
     const { store } = this.#parts
     await store.write(store.tree, place.partitionKey, [
       { kind: 'delete', sortKey: keyOf(place), condition },
@@ -100,6 +101,6 @@ export class FetchLeases {
 type Lease = { isHeld: boolean; written: Promise<Version | undefined> }
 
 /** Beside the directories below this one; no name contains a colon. */
-function keyOf({ path }: Place): string {
+function keyOf({ path }: RecordKey): string {
   return `fetch:${path}`
 }

@@ -1,6 +1,6 @@
 import { encodePath } from '../model/path.ts'
-import { isFileKey } from '../store/record.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { isFileKey } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 

@@ -6,10 +6,10 @@ import type { ProxyRepository } from '../repositories/repository.ts'
 import type { Verdict } from './ownership.ts'
 
 /** Undefined when the upstream has no such file. */
-type Answer = Result<Metadata | undefined, Refusal>
+type MetadataResult = Result<Metadata | undefined, Refusal>
 
 type Sources = {
-  readonly read: (proxy: ProxyRepository) => Promise<Answer>
+  readonly read: (proxy: ProxyRepository) => Promise<MetadataResult>
   readonly hasCopy: (proxy: ProxyRepository) => Promise<boolean>
   /** Resolves when a client has waited long enough for additions to what is cached. */
   readonly deadline: () => Promise<void>
@@ -44,12 +44,12 @@ export async function collectMetadata(
 const LATE = refusal('unavailable', 'Another server is slow to answer. Try again.')
 
 /** Without any metadata a failure counts, since it must not become "not found". */
-function merge(answers: readonly Answer[]): Result<readonly Metadata[], Refusal> {
+function merge(answers: readonly MetadataResult[]): Result<readonly Metadata[], Refusal> {
   const found = answers.flatMap((answer) => (answer.ok ? (answer.value ?? []) : []))
   return found.length > 0 ? ok(found) : (answers.find(isFailure) ?? ok([]))
 }
 
 /** An upstream that has asked us for the same file has nothing to add. */
-function isFailure(answer: Answer): answer is Extract<Answer, { ok: false }> {
+function isFailure(answer: MetadataResult): answer is Extract<MetadataResult, { ok: false }> {
   return !answer.ok && answer.error.kind !== 'looped'
 }

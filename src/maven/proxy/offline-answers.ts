@@ -1,15 +1,15 @@
 import { OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { bytesOf } from '../store/content.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
-import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { type FileFact, isMainFile, type Metadata, mergeMetadata } from '../metadata/metadata.ts'
+import { isPom, resolvableVersions } from '../metadata/resolvable-versions.ts'
+import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import type { ProxyRepository } from '../repositories/repository.ts'
-import { isPom, resolvableVersions } from '../metadata/resolvable-versions.ts'
 import { SnapshotBuilds } from '../model/snapshot.ts'
-import type { ArtifactStore, Place } from '../store/store.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+import { bytesOf } from '../store/content.ts'
+import type { ArtifactStore, RecordKey } from '../store/store.ts'
 
 type OfflineParts = { readonly store: ArtifactStore; readonly facts: FactSource }
 
@@ -87,7 +87,7 @@ export class OfflineAnswers {
   }
 
   /** A relocation counts as `pom`: it has no main file either. */
-  async #packagingOf(place: Place): Promise<Result<string | undefined, Refusal>> {
+  async #packagingOf(place: RecordKey): Promise<Result<string | undefined, Refusal>> {
     const { store } = this.#parts
     const found = await store.file(place)
     if (!found.ok) return found

@@ -36,7 +36,7 @@ export type Spared = {
 }
 
 /** The most children of a group that are searched for an artifact of ours. */
-const LOOKS_MAX = 50
+const LOOKUPS_MAX = 50
 
 /** Groups with files of remotes that are remembered, since none ever loses its directory. */
 const SHARED_MAX = 10_000
@@ -133,7 +133,7 @@ export class Ownership {
       const isThere = await tree.has(name, group)
       if (!isThere.ok) return isThere
       if (!isThere.value) continue
-      const children = await tree.directories(name, group, LOOKS_MAX)
+      const children = await tree.directories(name, group, LOOKUPS_MAX)
       if (!children.ok) return children
       for (const child of children.value) {
         const known = await this.#parts.facts.of(name, `${group}/${child}`)
@@ -172,7 +172,7 @@ export class Ownership {
     }
     const module = IVY_MODULE.exec(home)?.[1]
     if (module === undefined) return ok(false)
-    const children = await this.#parts.tree.directories(repository, module, LOOKS_MAX)
+    const children = await this.#parts.tree.directories(repository, module, LOOKUPS_MAX)
     return children.ok ? ok(children.value.some((name) => /^\d/.test(name))) : children
   }
 

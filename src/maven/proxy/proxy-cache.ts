@@ -1,23 +1,23 @@
 import { concat } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { bytesOf } from '../store/content.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
-import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
-import { isDirectory } from '../read/listing.ts'
-import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
 import type { Metadata } from '../metadata/metadata.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
-import type { FoundFile } from '../read/reader.ts'
-import type { Sums } from '../store/record.ts'
+import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
+import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import type { SnapshotDirectory } from '../model/snapshot.ts'
+import { isDirectory } from '../read/listing.ts'
+import type { FoundFile } from '../read/reader.ts'
 import {
   type ProxyRepository,
   proxiesOf,
   type Repositories,
   type Repository,
 } from '../repositories/repository.ts'
-import type { SnapshotDirectory } from '../model/snapshot.ts'
+import { bytesOf } from '../store/content.ts'
+import type { Sums } from '../store/record.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import { collectMetadata } from './metadata-sources.ts'
 import { OfflineAnswers } from './offline-answers.ts'

@@ -3,10 +3,10 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { encodePath } from '../model/path.ts'
-import type { Sums } from '../store/record.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
-import type { Place, StoredFile } from '../store/store.ts'
+import type { Sums } from '../store/record.ts'
+import type { RecordKey, StoredFile } from '../store/store.ts'
 import { Absences } from './absences.ts'
 import { type ArrivingFile, Fetch } from './arriving-file.ts'
 import type { Decompress } from './content-encoding.ts'
@@ -156,7 +156,7 @@ export class RemoteCopies {
     const key = keyOf(proxy, path)
     // When there was a file before, one missing answer is not enough.
     const isGone = (looks: number) => looks >= (copy === undefined ? 1 : 2)
-    const known = this.#absences.looksInVain(key, this.#clock.nowMs())
+    const known = this.#absences.countMiss(key, this.#clock.nowMs())
     if (known > 0) return ok(!isGone(known))
     const ask = () => this.#ask(proxy, path, copy, fetch)
     const isShared = copy === undefined && proxy.via === undefined && !hasWaited
@@ -177,7 +177,7 @@ export class RemoteCopies {
     return fetched.value === 'unchanged' ? this.#confirm(placeOf(proxy, path)) : ok(true)
   }
 
-  async #confirm(place: Place): Promise<Result<boolean, Refusal>> {
+  async #confirm(place: RecordKey): Promise<Result<boolean, Refusal>> {
     const checkedMs = this.#clock.nowMs()
     const noted = await this.#parts.store.changeFile(place, (record) =>
       record.origin === undefined
@@ -243,7 +243,7 @@ const STOPPING = new Error('the node stops')
 const LOOPED = refusal('looped', 'This server was asked by the one that it would have to ask.')
 
 /** Where the copy of a remote file is. */
-export function placeOf({ name }: ProxyRepository, { home, path }: RemotePath): Place {
+export function placeOf({ name }: ProxyRepository, { home, path }: RemotePath): RecordKey {
   return { partitionKey: `${name}/${home}`, path }
 }
 

@@ -4,9 +4,9 @@ import type { RemoteAnswer } from '../../slice/index.ts'
 import { recordOperations } from '../deploy/file-upload.ts'
 import { type Content, type IntakeLimits, takeIn } from '../deploy/intake.ts'
 import { METADATA_BYTES_MAX } from '../metadata/metadata-hint.ts'
-import { type FileRecord, INLINE_BODY_BYTES_MAX, type Origin, type Sums } from '../store/record.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import type { ArtifactStore, Place, StoredFile } from '../store/store.ts'
+import { type FileRecord, INLINE_BODY_BYTES_MAX, type Origin, type Sums } from '../store/record.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { algorithmsOf, areDifferent, type ExpectedSums, flawBySums } from './arrival.ts'
 import type { ArrivingFile } from './arriving-file.ts'
@@ -45,7 +45,7 @@ type IntakeParts = {
 
 /** A file that a remote sends. */
 export type Arriving = Requested & {
-  readonly place: Place
+  readonly place: RecordKey
   /** The copy that it replaces. */
   readonly existing: StoredFile | undefined
   /** Clients can read the file from now on: a large one, or one for which the disk has no room. */

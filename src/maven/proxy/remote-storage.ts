@@ -3,10 +3,10 @@ import type { Condition } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
-import { evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
-import type { ArtifactStore, Place, StoredFile } from '../store/store.ts'
+import { evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { ExpectedSums } from './arrival.ts'
 
@@ -31,7 +31,7 @@ const NOTE_AFTER_MS = 1_000
 
 /** Counting corrects what crashes have left out. */
 const TIDY_PERIOD_MS = 24 * 60 * 60_000
-const LOOK_PERIOD_MS = 10 * 60_000
+const POLL_INTERVAL_MS = 10 * 60_000
 
 /** Room for the files of the next builds, so that not every one of them has to evict. */
 const KEPT_SHARE = 0.9
@@ -52,7 +52,7 @@ const USAGE_KEY = 'usage:'
 export class RemoteStorage {
   readonly #parts: RemoteStorageParts
   readonly #added = new Map<string, Usage>()
-  readonly #used = new Map<string, Place>()
+  readonly #used = new Map<string, RecordKey>()
   #isWaiting = false
   /** Ends when all that was begun has. */
   #work: Promise<void> = Promise.resolve()
@@ -65,7 +65,7 @@ export class RemoteStorage {
   /** Counts the files now and then, until this is closed. */
   async run(): Promise<void> {
     while (!this.#isClosed) {
-      await this.#parts.sleep(LOOK_PERIOD_MS)
+      await this.#parts.sleep(POLL_INTERVAL_MS)
       for (const proxy of this.#proxies()) {
         await this.#inTurn(() => this.#tidyIfDue(proxy, TIDY_PERIOD_MS))
       }
@@ -86,7 +86,7 @@ export class RemoteStorage {
   }
 
   /** A client got the file. Cheap; it is written down at most once in `USE_PERIOD_MS`. */
-  use(place: Place, { record }: StoredFile): void {
+  use(place: RecordKey, { record }: StoredFile): void {
     if (this.#parts.store.nowMs() - usedMs(record) < USE_PERIOD_MS) return
     if (this.#used.size >= USES_MAX) return
     this.#used.set(`${place.partitionKey} ${place.path}`, place)
@@ -94,7 +94,7 @@ export class RemoteStorage {
   }
 
   /** The checksums that a file had when it was evicted; empty if it never was. */
-  async evicted({ partitionKey, path }: Place): Promise<Result<ExpectedSums, Refusal>> {
+  async evicted({ partitionKey, path }: RecordKey): Promise<Result<ExpectedSums, Refusal>> {
     const found = await this.#parts.store.artifacts.get(partitionKey, evictedKey(path))
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) return ok({})
@@ -142,7 +142,7 @@ export class RemoteStorage {
       }))
       const proxy = this.#proxies().find((each) => each.name === name)
       const isFull = noted.ok && isAbove(noted.value, proxy)
-      if (isFull && proxy !== undefined) await this.#tidyIfDue(proxy, LOOK_PERIOD_MS)
+      if (isFull && proxy !== undefined) await this.#tidyIfDue(proxy, POLL_INTERVAL_MS)
     }
   }
 
@@ -209,7 +209,7 @@ export class RemoteStorage {
     return ok({ files, bytes, oldest: oldestOf(found) })
   }
 
-  async #evict(place: Place, { record, version }: StoredFile): Promise<boolean> {
+  async #evict(place: RecordKey, { record, version }: StoredFile): Promise<boolean> {
     const { store } = this.#parts
     const { sha256, sha1 } = record.sums
     const sums = utf8(JSON.stringify({ sha256, sha1 }))
@@ -257,7 +257,7 @@ export class RemoteStorage {
   }
 }
 
-type Cached = { readonly place: Place; readonly stored: StoredFile }
+type Cached = { readonly place: RecordKey; readonly stored: StoredFile }
 
 const NOTHING: Usage = { files: 0, bytes: 0 }
 const UNKNOWN: KnownUsage = { ...NOTHING, tidiedMs: 0 }

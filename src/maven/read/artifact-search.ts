@@ -1,9 +1,9 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { FactSource } from '../metadata/facts.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { sortVersions } from '../model/version.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import type { Tree } from '../store/tree.ts'
-import { sortVersions } from '../model/version.ts'
 
 type ArtifactSearchParts = {
   readonly repositories: Repositories
@@ -32,7 +32,7 @@ export type Findings = {
 const FOUND_MAX = 30
 
 /** Directories without files, of groups or deleted artifacts, are skipped; not more of them than this. */
-const LOOKS_MAX = 100
+const LOOKUPS_MAX = 100
 
 /** Some 200 bytes each, and looked through in some 20 ms. */
 const HOMES_MAX = 50_000
@@ -79,7 +79,7 @@ export class ArtifactSearch {
     const artifacts: FoundArtifact[] = []
     let looks = 0
     for (const { home } of matching) {
-      if (artifacts.length === FOUND_MAX || looks === LOOKS_MAX) break
+      if (artifacts.length === FOUND_MAX || looks === LOOKUPS_MAX) break
       looks += 1
       const found = await this.#describe(home, known.get(home)?.repositories ?? [])
       if (!found.ok) return found

@@ -2,12 +2,12 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { checksumExtension } from '../model/checksum.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
-import type { Reader } from './reader.ts'
-import { decodeRecord, isQuarantined } from '../store/record.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
+import { decodeRecord, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import type { Reader } from './reader.ts'
 
 export type Child = { readonly name: string; readonly isDirectory: boolean }
 
@@ -18,13 +18,13 @@ type ListingParts = {
 }
 
 /** The most directories to search for a file below one. After that it is listed without knowing, which does no harm. */
-const LOOKS_MAX = 100
+const LOOKUPS_MAX = 100
 
 /** The most directories of a listing that are searched, which takes some tenths of a second. The others are listed unseen. */
-const LOOKED_INTO_MAX = 1_000
+const DIRECTORY_READS_MAX = 1_000
 
 /** In a cluster most searches ask another node. Other clients wait behind no more than these. */
-const LOOKED_INTO_AT_ONCE = 16
+const DIRECTORY_READS_AT_ONCE = 16
 
 /**
  * The readable children of a directory over all members, directories first; undefined when the directory is empty or
@@ -135,10 +135,10 @@ async function thoseThatLead(
   directory: string,
   names: readonly string[],
 ): Promise<Result<readonly string[], Refusal>> {
-  const leading = names.slice(LOOKED_INTO_MAX)
-  const lookedInto = names.slice(0, LOOKED_INTO_MAX)
-  for (let at = 0; at < lookedInto.length; at += LOOKED_INTO_AT_ONCE) {
-    const looks = lookedInto.slice(at, at + LOOKED_INTO_AT_ONCE).map(async (name) => {
+  const leading = names.slice(DIRECTORY_READS_MAX)
+  const lookedInto = names.slice(0, DIRECTORY_READS_MAX)
+  for (let at = 0; at < lookedInto.length; at += DIRECTORY_READS_AT_ONCE) {
+    const looks = lookedInto.slice(at, at + DIRECTORY_READS_AT_ONCE).map(async (name) => {
       return { name, leads: await leadsSomewhere(parts, member, under(directory, name)) }
     })
     for (const { name, leads } of await Promise.all(looks)) {
@@ -156,13 +156,13 @@ async function leadsSomewhere(
   directory: string,
 ): Promise<Result<boolean, Refusal>> {
   const left = [directory]
-  for (let looks = 0; looks < LOOKS_MAX; looks++) {
+  for (let looks = 0; looks < LOOKUPS_MAX; looks++) {
     const path = left.pop()
     if (path === undefined) return ok(false)
     const page = await store.artifacts.scan(`${member.name}/${path}`, `${path}/`, { limit: 1 })
     if (!page.ok) return err(storeRefusal(page.error))
     if (page.value.entries.length > 0) return ok(true)
-    const below = await tree.directories(member.name, path, LOOKS_MAX)
+    const below = await tree.directories(member.name, path, LOOKUPS_MAX)
     if (!below.ok) return below
     left.push(...below.value.map((name) => under(path, name)))
   }

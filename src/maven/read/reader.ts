@@ -1,9 +1,17 @@
 import { createHash } from 'node:crypto'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { ChecksumAlgorithm } from '../model/checksum.ts'
-import { checksumOf, type Source } from '../store/content.ts'
+import { isFinal } from '../deploy/replacement.ts'
 import { Derived } from '../metadata/derived.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
+import {
+  artifactMetadata,
+  groupMetadata,
+  type Metadata,
+  mergeMetadata,
+  parseTime,
+} from '../metadata/metadata.ts'
+import { renderMetadata } from '../metadata/metadata-xml.ts'
+import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import {
   type ArtifactPath,
   type ChecksumPath,
@@ -13,21 +21,19 @@ import {
   type OtherPath,
   parseLayout,
 } from '../model/layout.ts'
-import {
-  artifactMetadata,
-  groupMetadata,
-  type Metadata,
-  mergeMetadata,
-  parseTime,
-} from '../metadata/metadata.ts'
-import { renderMetadata } from '../metadata/metadata-xml.ts'
-import type { ArrivingFile, ProxyCache } from '../proxy/index.ts'
-import { isQuarantined } from '../store/record.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { isFinal } from '../deploy/replacement.ts'
-import { hostedOf, type Member, membersOf, proxiesOf, type Repository } from '../repositories/repository.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
-import type { ArtifactStore, Place, StoredFile } from '../store/store.ts'
+import type { ArrivingFile, ProxyCache } from '../proxy/index.ts'
+import {
+  hostedOf,
+  type Member,
+  membersOf,
+  proxiesOf,
+  type Repository,
+} from '../repositories/repository.ts'
+import { checksumOf, type Source } from '../store/content.ts'
+import { isQuarantined } from '../store/record.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 
 export type ReaderParts = {
@@ -40,7 +46,7 @@ export type ReaderParts = {
 
 /** A stored file. `stored` is the same object while the record is unchanged, so derived values can be cached with it. */
 export type FoundFile = {
-  readonly place: Place
+  readonly place: RecordKey
   readonly stored: StoredFile
   /** Nobody can replace it any more. */
   readonly isFinal: boolean
@@ -262,7 +268,7 @@ export class Reader {
   }
 
   /** Whether nobody can replace the file any more, as far as this node knows. */
-  #isFinal(place: Place, layout: ArtifactPath | OtherPath, stored: StoredFile): boolean {
+  #isFinal(place: RecordKey, layout: ArtifactPath | OtherPath, stored: StoredFile): boolean {
     const isArtifact = layout.kind === 'artifact'
     if (this.#final.has(stored) || (isArtifact && layout.snapshot !== undefined)) return true
     const { store } = this.#parts

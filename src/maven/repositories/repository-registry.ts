@@ -5,7 +5,7 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Repositories, RepositorySettings } from './repository.ts'
 import { checkAdded, complete, type GivenRepository } from './settings.ts'
 
-export type RepositoryBookParts = {
+export type RepositoryRegistryParts = {
   readonly control: ControlStore
   readonly repositories: Repositories
   readonly newRequestId: () => RequestId
@@ -54,12 +54,12 @@ const WATCHED = 'repository'
 const RETRY_MS = 100
 
 /** The repositories that were added or changed by command. The control state holds them, so all nodes have the same ones. */
-export class RepositoryBook {
-  readonly #parts: RepositoryBookParts
+export class RepositoryRegistry {
+  readonly #parts: RepositoryRegistryParts
   #changes: AsyncIterator<ControlChange> | undefined
   #isClosed = false
 
-  constructor(parts: RepositoryBookParts) {
+  constructor(parts: RepositoryRegistryParts) {
     this.#parts = parts
   }
 

@@ -4,8 +4,8 @@ import type { Digest } from '../../base/ids.ts'
 import type { BlobStore, ByteRange, Corrupt, Missing, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
-import type { Sums } from './record.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { Sums } from './record.ts'
 
 /** Where a file's bytes are: in memory, or in the blob store. */
 export type Source =

@@ -12,9 +12,9 @@
 import { assert } from '../../base/assert.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
+import type { VersionMark } from '../metadata/metadata.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import type { FileKind } from '../model/coordinates.ts'
-import type { VersionMark } from '../metadata/metadata.ts'
 
 /** Small bodies live in the map: one durable write instead of a blob, its manifest and the record. */
 export const INLINE_BODY_BYTES_MAX = 64 * 1_024

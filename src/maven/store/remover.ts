@@ -1,13 +1,13 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import type { FactSource } from '../metadata/facts.ts'
-import { isStoredAsNamed, type LayoutPath, parseLayout } from '../model/layout.ts'
-import { type FileFact, isMainFile } from '../metadata/metadata.ts'
 import { checkPrecondition, notConditional, type Precondition } from '../deploy/precondition.ts'
-import { completeKey, isFileKey } from './record.ts'
+import type { FactSource } from '../metadata/facts.ts'
+import { type FileFact, isMainFile } from '../metadata/metadata.ts'
+import { isStoredAsNamed, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import type { HostedRepository } from '../repositories/repository.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
-import type { ArtifactStore, Place, StoredFile } from './store.ts'
+import type { HostedRepository } from '../repositories/repository.ts'
+import { completeKey, isFileKey } from './record.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from './store.ts'
 import type { Tree } from './tree.ts'
 
 /** Each round means that another request has changed the file; more than this mean that something is wrong. */
@@ -124,7 +124,7 @@ export class Remover {
   /** Forgets what clients have said about deleted files: that a version is complete, and that an artifact is a plugin. */
   async #forget(
     repository: HostedRepository,
-    removed: readonly Place[],
+    removed: readonly RecordKey[],
   ): Promise<Result<void, Refusal>> {
     const { facts, store, tree } = this.#parts
     const layouts = Map.groupBy(
@@ -176,7 +176,7 @@ export class Remover {
 }
 
 /** An entry to remove with its record as it was read; a client's mark has none. */
-type Removal = { readonly place: Place; readonly stored: StoredFile | undefined }
+type Removal = { readonly place: RecordKey; readonly stored: StoredFile | undefined }
 
 /** The versions, and builds of a SNAPSHOT, that a client may have named for this file. */
 function versionsOf(layout: LayoutPath): readonly string[] {

@@ -16,8 +16,9 @@ import type {
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareWriteVersions } from '../../base/write-version.ts'
-import type { Source } from './content.ts'
 import type { VersionMark } from '../metadata/metadata.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { Source } from './content.ts'
 import {
   bodyKey,
   type Claims,
@@ -29,7 +30,6 @@ import {
   encodeRecord,
   type FileRecord,
 } from './record.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 
 /** Each round means that another request has changed the file; more than this mean that something is wrong. */
 const ATTEMPTS_MAX = 20
@@ -53,7 +53,7 @@ type Kept = Pick<FileRecord, 'sums'> & { readonly reference?: BlobReference }
 export type HeldClaims = { readonly claims: Claims; readonly condition: Condition }
 
 /** Where a file is kept: all keys of one artifact share a partition key. */
-export type Place = { readonly partitionKey: string; readonly path: string }
+export type RecordKey = { readonly partitionKey: string; readonly path: string }
 
 /**
  * The artifact records, typed. An unchanged record gives the same `StoredFile` object, so that derived values can be cached with
@@ -85,20 +85,20 @@ export class ArtifactStore {
   }
 
   /** The record at exactly this path; undefined when there is none. */
-  async file(place: Place): Promise<Result<StoredFile | undefined, Refusal>> {
+  async file(place: RecordKey): Promise<Result<StoredFile | undefined, Refusal>> {
     const found = await this.artifacts.get(place.partitionKey, place.path)
     if (!found.ok) return err(storeRefusal(found.error))
     return ok(found.value === undefined ? undefined : this.decode(found.value))
   }
 
   /** The same from the local replica, without asking other nodes. It may be outdated. */
-  known({ partitionKey, path }: Place): StoredFile | undefined {
+  known({ partitionKey, path }: RecordKey): StoredFile | undefined {
     const found = this.artifacts.peek(partitionKey, path)
     return found && this.decode(found)
   }
 
   /** The local copy of a small file's bytes. They belong to the record if `known` still returns it, since one write made both. */
-  knownBody({ partitionKey, path }: Place, { version }: StoredFile): Uint8Array | undefined {
+  knownBody({ partitionKey, path }: RecordKey, { version }: StoredFile): Uint8Array | undefined {
     const body = this.artifacts.peek(partitionKey, bodyKey(path))
     return body === undefined || compareWriteVersions(body.version, version) > 0
       ? undefined
@@ -115,7 +115,7 @@ export class ArtifactStore {
   }
 
   /** Where the bytes of this file are. */
-  async sourceOf(place: Place, stored: StoredFile): Promise<Result<Source, Refusal>> {
+  async sourceOf(place: RecordKey, stored: StoredFile): Promise<Result<Source, Refusal>> {
     const { record, version } = stored
     if (!record.inline) return ok({ kind: 'blob', digest: record.sums.sha256 })
     const known = this.known(place) === stored ? this.knownBody(place, stored) : undefined
@@ -134,7 +134,7 @@ export class ArtifactStore {
    * when `change` returns undefined.
    */
   async changeFile(
-    place: Place,
+    place: RecordKey,
     change: (record: FileRecord) => FileRecord | undefined,
   ): Promise<Result<void, Refusal>> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -154,7 +154,7 @@ export class ArtifactStore {
 
   /** When a client's metadata last named this version of the file's artifact, and the condition that this is unchanged. */
   async mark(
-    { partitionKey }: Place,
+    { partitionKey }: RecordKey,
     version: string,
   ): Promise<Result<{ mark: VersionMark | undefined; condition: Condition }, Refusal>> {
     const found = await this.artifacts.get(partitionKey, markKey(partitionKey, version))
@@ -164,13 +164,13 @@ export class ArtifactStore {
   }
 
   /** The same from the local replica. */
-  knownMark({ partitionKey }: Place, version: string): VersionMark | undefined {
+  knownMark({ partitionKey }: RecordKey, version: string): VersionMark | undefined {
     const found = this.artifacts.peek(partitionKey, markKey(partitionKey, version))
     return found && decodeMark(version, found.value)
   }
 
   /** The checksums that arrived before the file. */
-  async claims({ partitionKey, path }: Place): Promise<Result<HeldClaims, Refusal>> {
+  async claims({ partitionKey, path }: RecordKey): Promise<Result<HeldClaims, Refusal>> {
     const found = await this.artifacts.get(partitionKey, claimsKey(path))
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) return ok({ claims: {}, condition: 'absent' })
@@ -187,7 +187,7 @@ export class ArtifactStore {
 
   /** Removes the file with its body and checksums, if its record meets the condition, and does what `further` says. */
   async removeFile(
-    { partitionKey, path }: Place,
+    { partitionKey, path }: RecordKey,
     condition?: Condition,
     further: readonly MapOperation[] = [],
   ): Promise<Result<void, WriteError>> {

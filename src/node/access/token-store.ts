@@ -22,13 +22,13 @@ import {
  * The tokens of the cluster on this node: read once and then updated by a watch, so that no request waits for the control state.
  * While the node is cut off, the last known ones count.
  */
-export class TokenBook {
-  readonly #options: TokenBookOptions
+export class TokenStore {
+  readonly #options: TokenStoreOptions
   readonly #follower: ControlFollower
   /** All tokens, as they were read last. */
   known: readonly StoredToken[] = []
 
-  constructor(options: TokenBookOptions) {
+  constructor(options: TokenStoreOptions) {
     this.#options = options
     this.#follower = new ControlFollower(options)
   }
@@ -147,7 +147,7 @@ export class TokenBook {
   }
 }
 
-export type TokenBookOptions = FollowerOptions & {
+export type TokenStoreOptions = FollowerOptions & {
   readonly newRequestId: () => RequestId
   /** Called with all tokens. */
   readonly use: (tokens: readonly StoredToken[]) => void

@@ -4,19 +4,19 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange, HttpHandler } from '../../slice/index.ts'
-import type { TokenBook } from '../access/token-store.ts'
+import type { TokenStore } from '../access/token-store.ts'
 import { sendJson } from '../http/json.ts'
 import { type Answered, methodNotAllowed, notFound } from './api-refusal.ts'
-import { type SourceBook, serveArtifact } from './artifact-api.ts'
+import { type SourceClient, serveArtifact } from './artifact-api.ts'
 import { serveCaches } from './cache-api.ts'
 import { serveCall } from './call-api.ts'
 import { ClusterApi } from './cluster-api.ts'
 import { controlApi } from './control-api.ts'
 import { mapApi } from './map-api.ts'
-import { MirrorApi, type MirrorBook } from './mirror-api.ts'
+import { MirrorApi, type MirrorClient } from './mirror-api.ts'
 import type { KeySettings } from './mirror-keys.ts'
 import { noted, PlatformApi } from './platform-api.ts'
-import { RepositoryApi, type RepositoryBook } from './repository-api.ts'
+import { RepositoryApi, type RepositoryClient } from './repository-api.ts'
 import type { RestartRequests } from './restart-requests.ts'
 import { type SelfParts, serveSelf } from './self-api.ts'
 import { SliceMapApi } from './slice-map-api.ts'
@@ -32,12 +32,12 @@ export type ApiParts = SelfParts & {
   readonly restarts: RestartRequests
   /** Ends this node and all that it runs, on behalf of a principal. */
   readonly requestStop: (by: string) => void
-  readonly tokens: TokenBook
+  readonly tokens: TokenStore
   readonly backups: { serve(exchange: Exchange, rest: string): Answered }
   readonly calls: PlatformCalls
-  readonly mirror: MirrorBook
+  readonly mirror: MirrorClient
   readonly keys: KeySettings
-  readonly repositories: RepositoryBook & SourceBook
+  readonly repositories: RepositoryClient & SourceClient
   readonly newRequestId: () => RequestId
 }
 

@@ -9,7 +9,7 @@ import { type RepositoryRefusal, refusalOf } from './repository-api.ts'
 type Answer = Promise<Result<unknown, RepositoryRefusal>>
 
 /** What the repository's slice knows of the sources of artifacts. */
-export type SourceBook = {
+export type SourceClient = {
   /** Where `groupId:artifactId:version` comes from, for who resolves it through `repository`. */
   readonly explain: (repository: string, artifact: string) => Answer
   /** Has `groupId:artifactId` looked for anew. */
@@ -20,7 +20,7 @@ export type SourceBook = {
 export async function serveArtifact(
   exchange: Exchange,
   path: string,
-  sources: SourceBook,
+  sources: SourceClient,
 ): Promise<ApiRefusal | undefined> {
   const { request, response, principal } = exchange
   const { pathname, searchParams } = new URL(path, 'http://artifacts')

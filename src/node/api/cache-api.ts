@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
-import { cachingTable, serviceOwner, usesCaches } from '../../platform/index.ts'
+import { cacheServiceConfig, serviceOwner, usesCaches } from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange } from '../../slice/index.ts'
-import type { TokenBook } from '../access/token-store.ts'
+import type { TokenStore } from '../access/token-store.ts'
 import { sendJson } from '../http/json.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 import { type ApiRefusal, methodNotAllowed, notFound } from './api-refusal.ts'
@@ -13,7 +13,7 @@ import { decodedKey } from './client-write.ts'
 export type CacheParts = {
   readonly platform: Platform
   readonly calls: PlatformCalls
-  readonly tokens: TokenBook
+  readonly tokens: TokenStore
 }
 
 /**
@@ -36,11 +36,11 @@ export async function serveCaches(
   const method = METHODS[`${request.method} ${name.value === '' ? 'all' : 'one'}`]
   if (method === undefined) return methodNotAllowed(name.value === '' ? 'GET' : 'GET, DELETE')
   const { records } = parts.platform.state
-  if (![...records.blueprints.values()].some(({ record }) => usesCaches(record.wish))) {
+  if (![...records.blueprints.values()].some(({ record }) => usesCaches(record.desired))) {
     const detail = 'there are no caches, because no blueprint requires "caching"'
     return { problem: { status: 404, title: 'Not found', detail, next: HOW_TO_REQUIRE } }
   }
-  const { key } = cachingTable(records, [])
+  const { key } = cacheServiceConfig(records, [])
   const body = JSON.stringify({ key, name: name.value })
   const outcome = await parts.calls.ask(principal, `caching/${method}`, body, ANSWER_MS)
   if (!outcome.ok) {
@@ -70,7 +70,7 @@ async function tell(
   const report = asked.get('report')
   if (report !== null) platform.caches.told(JSON.parse(report))
   const look = () =>
-    cachingTable(
+    cacheServiceConfig(
       platform.state.records,
       tokens.known.flatMap(({ digest, principal }) => {
         const isAdministrator = principal.may('administer')
@@ -83,10 +83,10 @@ async function tell(
   const endMs = performance.now() + WAIT_MS
   while (look().version === asked.get('after') && performance.now() < endMs) {
     if (response.destroyed || platform.stopping.aborted) break
-    await sleep(LOOK_MS)
+    await sleep(POLL_INTERVAL_MS)
   }
   sendJson(response, 200, look())
 }
 
 const WAIT_MS = 25_000
-const LOOK_MS = 100
+const POLL_INTERVAL_MS = 100

@@ -21,9 +21,9 @@ import type { RestartRequests } from './restart-requests.ts'
  */
 export class ClusterApi {
   readonly #admin: ClusterAdmin
-  readonly #restarts: Pick<RestartRequests, 'wish'>
+  readonly #restarts: Pick<RestartRequests, 'request'>
 
-  constructor(admin: ClusterAdmin, restarts: Pick<RestartRequests, 'wish'>) {
+  constructor(admin: ClusterAdmin, restarts: Pick<RestartRequests, 'request'>) {
     this.#admin = admin
     this.#restarts = restarts
   }
@@ -80,8 +80,8 @@ export class ClusterApi {
     if (member === undefined) return restartRefusal(node, { kind: 'not-a-member', members: ids })
     const boot = body.boot ?? member.vitals?.boot
     if (member.state === 'down' || boot === undefined) return restartRefusal(node, { kind: 'down' })
-    const wished = await this.#restarts.wish(node, boot, ids)
-    if (!wished.ok) return restartRefusal(node, wished.error)
+    const requested = await this.#restarts.request(node, boot, ids)
+    if (!requested.ok) return restartRefusal(node, requested.error)
     sendJson(exchange.response, 202, { node, boot })
     return undefined
   }

@@ -19,7 +19,7 @@ import {
 import type { Platform } from '../../platform/platform.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Action, Exchange } from '../../slice/index.ts'
-import type { TokenBook } from '../access/token-store.ts'
+import type { TokenStore } from '../access/token-store.ts'
 import { sendJson } from '../http/json.ts'
 import { readJson } from '../http/request-body.ts'
 import {
@@ -47,7 +47,7 @@ type NextPart = {
 type Answer<T> = Promise<Result<T, RepositoryRefusal>>
 
 /** The mirror as the artifact service has it. */
-export type MirrorBook = {
+export type MirrorClient = {
   readonly sites: () => Answer<readonly object[]>
   readonly open: (site: string) => Answer<void>
   readonly next: (site: string) => Answer<NextPart | undefined>
@@ -61,8 +61,8 @@ export type MirrorBook = {
 }
 
 type MirrorParts = MirrorKeysParts & {
-  readonly mirror: MirrorBook
-  readonly tokens: TokenBook
+  readonly mirror: MirrorClient
+  readonly tokens: TokenStore
   readonly platform: Pick<Platform, 'remotes'>
 }
 

@@ -4,10 +4,10 @@ import { type Context, Hono } from 'hono'
 import type { Authenticator } from '../access/authenticator.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
-import { type Place, shownUrl } from './shown-url.ts'
+import { type PublicAddress, shownUrl } from './shown-url.ts'
 import { welcome } from './welcome.ts'
 
-export type OperationParts = Place & {
+export type OperationParts = PublicAddress & {
   readonly metrics: NodeMetrics
   /** Why the node cannot serve now; undefined when it can. */
   readonly notReady: () => string | undefined

@@ -3,7 +3,7 @@ import { showBytes } from '../../base/quantity.ts'
 import type { ClusterStatus } from '../../cluster/membership/index.ts'
 import type { BlueprintStatus } from '../../platform/index.ts'
 import type { Principal } from '../../slice/index.ts'
-import { SCRIPT, STYLE } from './page-look.ts'
+import { SCRIPT, STYLE } from './page-style.ts'
 import type { RemoteSummaries, RemoteSummary } from './remote-summary.ts'
 import type { Snippet } from './welcome.ts'
 

@@ -6,24 +6,24 @@ import type { Platform } from '../../platform/platform.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange, HttpHandler, Principal } from '../../slice/index.ts'
 import type { Authenticator } from '../access/authenticator.ts'
-import { POLICY } from './page-look.ts'
+import { POLICY } from './page-style.ts'
 import { deniedPage, type Shown, type Start, searchPage, startPage } from './page-view.ts'
 import { summarise } from './remote-summary.ts'
 import type { RepositoryRefusal } from './repository-api.ts'
-import { type Place, shownUrl } from './shown-url.ts'
+import { type PublicAddress, shownUrl } from './shown-url.ts'
 import { snippetsOf } from './welcome.ts'
 
-export type PageParts = Place & {
+export type PageParts = PublicAddress & {
   readonly authenticator: Authenticator
   /** Why the node cannot serve now; undefined when it can. */
   readonly notReady: () => string | undefined
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly platform: Pick<Platform, 'remotes' | 'statuses'>
-  readonly repositories: SearchBook & { readonly list: () => Promise<Result<unknown, unknown>> }
+  readonly repositories: SearchClient & { readonly list: () => Promise<Result<unknown, unknown>> }
 }
 
 /** What the repository's slice finds. */
-export type SearchBook = {
+export type SearchClient = {
   readonly search: (text: string) => Promise<Result<unknown, RepositoryRefusal>>
 }
 

@@ -184,7 +184,12 @@ async function apply({ exchange, search, platform }: Call): Promise<ApiRefusal |
   const applied = await platform.deployments.apply(bytes, authorOf(exchange), { isDryRun, percent })
   if (!applied.ok) return refusalOf(applied.error)
   const { changes, superfluous, notes, settings } = applied.value
-  const told = { changes, superfluous, settings, notes: [...notes, ...platform.fares.notes()] }
+  const told = {
+    changes,
+    superfluous,
+    settings,
+    notes: [...notes, ...platform.statusReports.notes()],
+  }
   const summary = { ...summaryOf(applied.value), ...told }
   return answer(exchange, summary, isDryRun ? 200 : 202)
 }

@@ -19,7 +19,7 @@ type Answer = Promise<Result<unknown, RepositoryRefusal>>
 type Settings = Readonly<Record<string, unknown>>
 
 /** The repositories as their slice has them; what it gives out is passed on. */
-export type RepositoryBook = {
+export type RepositoryClient = {
   readonly list: () => Answer
   readonly add: (name: string, settings: Settings) => Answer
   readonly change: (name: string, changes: Settings) => Answer
@@ -34,11 +34,11 @@ type Note = (exchange: Exchange, action: string, subject: string) => Promise<voi
 
 /** The repositories over HTTP, for administrators: all are listed, and those that no node declares can be changed. */
 export class RepositoryApi {
-  readonly #repositories: RepositoryBook
+  readonly #repositories: RepositoryClient
   readonly #note: Note
 
   /** `note` records who has changed what. */
-  constructor(repositories: RepositoryBook, note: Note) {
+  constructor(repositories: RepositoryClient, note: Note) {
     this.#repositories = repositories
     this.#note = note
   }

@@ -28,7 +28,7 @@ export class RestartRequests {
    * Asks the process `boot` of `node`, one of the `members`, to restart; ok when that is committed. Refused while another member
    * is restarting.
    */
-  async wish(
+  async request(
     node: NodeId,
     boot: string,
     members: readonly NodeId[],
@@ -37,7 +37,7 @@ export class RestartRequests {
     for (;;) {
       const found = await control.get(KEY)
       if (!found.ok) return found
-      const pending = wishOf(found.value)
+      const pending = requestOf(found.value)
       if (pending?.node === node && pending.boot === boot) return ok(undefined)
       const other = members.find((id) => id !== node && id === pending?.node)
       if (other !== undefined) return err({ kind: 'other-restart', node: other })
@@ -54,21 +54,21 @@ export class RestartRequests {
 
   /** Reads the requests for this node until `close`; resolves when the earlier ones are known. */
   follow(): Promise<void> {
-    return this.#follower.follow(KEY, () => this.#look())
+    return this.#follower.follow(KEY, () => this.#poll())
   }
 
   /** Whether this process replaces one that was asked to restart. */
   async isFulfilled(): Promise<boolean> {
     const { self, boot } = this.#options
     const read = await this.#follower.answer((control) => control.get(KEY))
-    const wish = read?.ok ? wishOf(read.value) : undefined
-    return wish?.node === self && wish.boot !== boot
+    const request = read?.ok ? requestOf(read.value) : undefined
+    return request?.node === self && request.boot !== boot
   }
 
   /** Call it when this node is ready: removes the request that has restarted it. */
   async ready(): Promise<void> {
     this.#isReady = true
-    await this.#look()
+    await this.#poll()
   }
 
   /** Stops following requests. */
@@ -76,13 +76,13 @@ export class RestartRequests {
     this.#follower.close()
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { self, boot } = this.#options
     const read = await this.#follower.answer((control) => control.get(KEY))
     if (!read?.ok) return
-    const wish = wishOf(read.value)
-    if (read.value === undefined || wish?.node !== self) return
-    if (wish.boot === boot) this.#grant()
+    const request = requestOf(read.value)
+    if (read.value === undefined || request?.node !== self) return
+    if (request.boot === boot) this.#grant()
     else if (this.#isReady) await this.#remove(read.value)
   }
 
@@ -110,13 +110,13 @@ const KEY = 'cluster/restart'
 
 const FORMAT = 1
 
-const Wish = z.object({ format: z.literal(FORMAT), node: z.string(), boot: z.string() })
+const RestartRequest = z.object({ format: z.literal(FORMAT), node: z.string(), boot: z.string() })
 
 /** Undefined for a form that this version does not understand. */
-function wishOf(entry: ControlEntry | undefined): z.infer<typeof Wish> | undefined {
+function requestOf(entry: ControlEntry | undefined): z.infer<typeof RestartRequest> | undefined {
   if (entry === undefined) return undefined
   try {
-    return Wish.safeParse(JSON.parse(entry.value)).data
+    return RestartRequest.safeParse(JSON.parse(entry.value)).data
   } catch {
     return undefined
   }

@@ -72,7 +72,7 @@ async function sendTable(
   const isNews = () => platform.isKnown && table().version !== after
   while (!isNews() && performance.now() < deadline) {
     if (exchange.response.destroyed || platform.stopping.aborted) break
-    await sleep(LOOK_MS)
+    await sleep(POLL_INTERVAL_MS)
     if (platform.isKnown && (busy.size > 0 || isAwaited())) break
   }
   if (!platform.isKnown) return unanswered(STARTING, 'aether cluster status')
@@ -93,4 +93,4 @@ const STARTING = {
 } as const
 
 const ROUTES_MS = 25_000
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50

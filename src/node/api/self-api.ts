@@ -45,7 +45,7 @@ export async function serveSelf(
     ? readReport(ReportedTraffic, given, (traffic) => {
         routeMetrics.report(instance.id, traffic)
         platform.answered.report(instance.id, traffic.answered)
-        platform.fares.say()
+        platform.statusReports.publish()
       })
     : readReport(ReportedMetrics, given, (metrics) => sliceMetrics.report(instance.id, metrics))
   if (reported !== undefined) return reported

@@ -6,7 +6,7 @@ export type Asked = {
   readonly headers: IncomingHttpHeaders
 }
 
-export type Place = {
+export type PublicAddress = {
   /** Whether the node is known under a host, which may have a port. */
   readonly knows: (host: string) => boolean
   /** The default path of the node behind proxies. Empty, or with a slash in front and none behind. */
@@ -18,7 +18,7 @@ export type Place = {
  * and HAProxy when configured. Anybody can send these headers, so this is for display only, and a host is shown only if it is
  * ours.
  */
-export function shownUrl({ url, headers }: Asked, { knows, pathPrefix }: Place): string {
+export function shownUrl({ url, headers }: Asked, { knows, pathPrefix }: PublicAddress): string {
   const direct = new URL(url)
   const forwarded = forwardedOf(headers)
   const protocol = forwarded.scheme === undefined ? direct.protocol : `${forwarded.scheme}:`

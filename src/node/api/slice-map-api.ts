@@ -15,7 +15,7 @@ import { ValueApi } from './value-api.ts'
  */
 export class SliceMapApi {
   readonly #maps: SliceMaps
-  readonly #values: ValueApi<Place, Version>
+  readonly #values: ValueApi<EntryKey, Version>
 
   constructor(maps: SliceMaps, newRequestId: () => RequestId) {
     this.#maps = maps
@@ -76,13 +76,13 @@ export class SliceMapApi {
   }
 }
 
-type Place = { readonly owner: string; readonly sortKey: string }
+type EntryKey = { readonly owner: string; readonly sortKey: string }
 
 const MAP = /^[a-z0-9][a-z0-9-]{0,62}$/
 const NAME_RULE = 'The name of a map has lowercase letters, digits and dashes, 63 at most.'
 
 /** `<owner>/<map>/<key>`, where the key may have slashes. */
-function placeOf(target: string): Result<Place, ApiRefusal> {
+function placeOf(target: string): Result<EntryKey, ApiRefusal> {
   const [, owner = '', map = '', encoded = ''] = /^([^/]*)\/([^/]*)\/(.+)$/s.exec(target) ?? []
   if (!MAP.test(map)) return err(badRequest(NAME_RULE))
   const key = decodedKey(encoded)

@@ -2,7 +2,7 @@ import * as z from 'zod'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { Role, TokenName } from '../access/token.ts'
-import type { TokenBook } from '../access/token-store.ts'
+import type { TokenStore } from '../access/token-store.ts'
 import { sendJson } from '../http/json.ts'
 import { readJson } from '../http/request-body.ts'
 import {
@@ -16,9 +16,9 @@ import {
 
 /** The tokens over HTTP, for administrators. A change is answered when it is committed and effective on this node. */
 export class TokenApi {
-  readonly #tokens: TokenBook
+  readonly #tokens: TokenStore
 
-  constructor(tokens: TokenBook) {
+  constructor(tokens: TokenStore) {
     this.#tokens = tokens
   }
 

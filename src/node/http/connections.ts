@@ -16,7 +16,7 @@ const OVERDUE: Problem = {
 }
 
 /** A request that has to end may finish by itself within this time; it may be the one that has caused this. */
-const FAREWELL_MS = 1_000
+const CLOSE_GRACE_MS = 1_000
 
 /** The most further requests that a client may send before it has its answer; they wait, and take some kilobytes each. */
 const PIPELINED_MAX = 100
@@ -93,7 +93,7 @@ export class Connections {
       if (exchange === undefined || !isUnwanted(exchange.request)) continue
       setTimeout(() => {
         if (connection.exchange === exchange) socket.destroy()
-      }, FAREWELL_MS).unref()
+      }, CLOSE_GRACE_MS).unref()
     }
   }
 }

@@ -4,7 +4,7 @@ import type { Logger } from 'pino'
 import { AetherError } from '../../base/fault.ts'
 
 /** How often the files are checked. Certificates are renewed weeks before they expire. */
-const LOOK_MS = 60_000
+const POLL_INTERVAL_MS = 60_000
 
 export type Tls = { readonly cert: Buffer; readonly key: Buffer }
 
@@ -18,7 +18,7 @@ export class TlsIdentity {
   #follower: () => void = () => {}
 
   /** Rejects with `tls-refused` when the files are unusable. `lookMs`: how often they are checked. */
-  constructor(files: TlsFiles, logger: Logger, lookMs = LOOK_MS) {
+  constructor(files: TlsFiles, logger: Logger, lookMs = POLL_INTERVAL_MS) {
     this.#files = files
     this.#logger = logger
     this.#current = read(files)

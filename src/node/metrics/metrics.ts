@@ -19,7 +19,7 @@ export class NodeMetrics {
     const registers = [this.#registry]
     collectDefaultMetrics({
       register: this.#registry,
-      eventLoopMonitoringPrecision: EVENT_LOOP_LOOK_MS,
+      eventLoopMonitoringPrecision: EVENT_LOOP_SAMPLE_MS,
     })
     new Gauge({
       name: 'aether_build_info',
@@ -115,7 +115,7 @@ export class NodeMetrics {
 const RECENT_MAX = 1_000
 
 /** Each sample wakes the process up: the default of 10 ms takes a fifth of an idle node's processor time. */
-const EVENT_LOOP_LOOK_MS = 100
+const EVENT_LOOP_SAMPLE_MS = 100
 
 /** A client may send any method; only these become labels. */
 const KNOWN_METHODS = new Set(['GET', 'HEAD', 'PUT', 'POST', 'DELETE', 'OPTIONS', 'PATCH'])

@@ -122,7 +122,7 @@ export class Agent {
 
   #updateLater(): void {
     this.#timer?.cancel()
-    this.#timer = this.#clock.after(LOOK_MS, () => this.update())
+    this.#timer = this.#clock.after(POLL_INTERVAL_MS, () => this.update())
   }
 
   /** Undefined for an instance that does not run yet, or no longer. */
@@ -165,7 +165,7 @@ export class Agent {
     const now = this.#clock.nowMs()
     const since = this.#leaving.get(id) ?? now
     this.#leaving.set(id, since)
-    if (now - since < TOLD_MS) return false
+    if (now - since < REPORT_WAIT_MS) return false
     return !this.#options.isBusy(id) || now - since >= DRAIN_MAX_MS
   }
 
@@ -229,8 +229,8 @@ function reportOfStranger(status: InstanceStatus): InstanceReport {
 }
 
 function reportOf(status: InstanceStatus, blueprint: string, slice: string): InstanceReport {
-  const { revision, ...fares } = status
-  return { ...fares, blueprint, slice, build: buildIn(revision) }
+  const { revision, ...rest } = status
+  return { ...rest, blueprint, slice, build: buildIn(revision) }
 }
 
 /** The runner also replaces an instance when its user changes, and a service when its settings or its node's address change. */
@@ -251,12 +251,12 @@ const PREPARING = 'its jar is being fetched and made ready'
 const GRACE_MS = 10_000
 
 /** By then every router has heard that it gets no more requests. */
-const TOLD_MS = 1_000
+const REPORT_WAIT_MS = 1_000
 
 /** A download that takes longer is cut off. */
 const DRAIN_MAX_MS = 30_000
 
-const LOOK_MS = 100
+const POLL_INTERVAL_MS = 100
 
 /** After a jar could not be fetched or prepared. */
 const RETRY_MS = 5_000

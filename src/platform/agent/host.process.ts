@@ -21,7 +21,7 @@ const OWN_PART = 0.25
  * Why instances cannot run as users of their own on this node, in words; undefined when they can. Only root may start a program as
  * another user, and that user has to reach the program: `paths` are what it needs.
  */
-export function userObstacle(paths: readonly string[]): string | undefined {
+export function reasonForNoUsers(paths: readonly string[]): string | undefined {
   if (process.platform !== 'linux') return 'only Linux supports separate users'
   if (process.getuid?.() !== 0) return 'the node was not started by root'
   for (const path of paths) {

@@ -3,12 +3,12 @@ import type { NodeId } from '../../base/ids.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 
-export type MandateOptions = {
+export type NodeLeaseOptions = {
   /** No other node ever takes over what this one runs. */
   readonly isAlone: boolean
   readonly members: Pick<ClusterAdmin, 'status'>
   /** Tells a member that this node is there; `isBack`: after a break. Resolves with whether it has answered. */
-  readonly greet: (member: NodeId, isBack: boolean) => Promise<boolean>
+  readonly sendHeartbeat: (member: NodeId, isBack: boolean) => Promise<boolean>
   /** Reads what this node is to run; resolves with whether that worked. */
   readonly read: () => Promise<boolean>
   /** It holds again, and what this node is to run is known. */
@@ -22,8 +22,8 @@ export type MandateOptions = {
  * excuses stalls of this node. After an interruption nothing starts until the coordinator knows that this node is back and the
  * records have been read again.
  */
-export class Mandate {
-  readonly #options: MandateOptions
+export class NodeLease {
+  readonly #options: NodeLeaseOptions
   readonly #clock: MonotonicClock
   /** When the last greeting that the member has answered was sent. */
   readonly #heardMs = new Map<NodeId, number>()
@@ -33,15 +33,15 @@ export class Mandate {
   #isRenewing = false
   #timer: Timer | undefined
 
-  constructor(options: MandateOptions) {
+  constructor(options: NodeLeaseOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
   }
 
   open(): void {
     if (this.#options.isAlone) return
-    this.#timer = this.#clock.every(GREETING_MS, () => this.#greet())
-    this.#greet()
+    this.#timer = this.#clock.every(HEARTBEAT_MS, () => this.#sendHeartbeat())
+    this.#sendHeartbeat()
   }
 
   get holds(): boolean {
@@ -63,7 +63,7 @@ export class Mandate {
     this.#timer?.cancel()
   }
 
-  #greet(): void {
+  #sendHeartbeat(): void {
     if (!this.#isHeard()) {
       this.#isKnown = false
       this.#breaks++
@@ -73,7 +73,7 @@ export class Mandate {
     // The first member of a cluster that is to grow.
     if (others.length === 0 && !this.#isKnown) void this.#renew()
     for (const { id } of others) {
-      void this.#options.greet(id, false).then((hasAnswered) => {
+      void this.#options.sendHeartbeat(id, false).then((hasAnswered) => {
         if (!hasAnswered) return
         this.#heardMs.set(id, Math.max(sentMs, this.#heardMs.get(id) ?? NEVER))
         if (!this.#isKnown) void this.#renew()
@@ -87,7 +87,7 @@ export class Mandate {
     const breaks = this.#breaks
     // By convention the lowest voter that is up moves instances; without this node that is the lowest of the others.
     const mover = this.#others().find(({ state }) => state !== 'down')
-    const isMet = mover === undefined || (await this.#options.greet(mover.id, true))
+    const isMet = mover === undefined || (await this.#options.sendHeartbeat(mover.id, true))
     const isRead = isMet && (await this.#options.read())
     this.#isRenewing = false
     if (!isRead || breaks !== this.#breaks || !this.#isHeard()) return
@@ -105,7 +105,7 @@ export class Mandate {
   }
 }
 
-const GREETING_MS = 500
+const HEARTBEAT_MS = 500
 const NEVER = Number.NEGATIVE_INFINITY
 
 /** A greeting may take half a second. What may exist only once depends on this: see `SINGLETON_LEASE_MS`. */

@@ -5,13 +5,13 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { folderOf } from '../../cache/index.ts'
 import { prepareLaunch } from '../../launch/launch.driver.ts'
 import type { InstanceSpec } from '../../runner/index.ts'
-import type { Launch } from './agent.driver.ts'
 import { CACHING, redisVariables, usesCaches } from '../caching.ts'
 import { usesProgramSettings } from '../deployments/checks.ts'
 import { settingsOf } from '../deployments/instance-settings.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import type { Launch } from './agent.driver.ts'
 import { makeInstanceToken, serviceOwner } from './instance-token.ts'
 import type { JarFiles } from './jars.disk.ts'
-import type { PlatformState } from '../state/state.driver.ts'
 import { SERVICE_OWNER, type Task } from './tasks.ts'
 import { SliceUsers, type User } from './users.disk.ts'
 
@@ -73,12 +73,12 @@ export class Preparation {
     const isService = blueprint === SERVICE_OWNER
     const owner = isService ? serviceOwner(slice.name) : blueprint
     const token = makeInstanceToken(Buffer.from(key, 'hex'), owner)
-    const wish = blueprints.get(blueprint)?.record.wish
+    const desired = blueprints.get(blueprint)?.record.desired
     const redis = `redis://default:${token}@127.0.0.1:${this.#options.cachingPort()}`
     const given = settingsOf(slice, secrets)
     if (!given.ok) return given
     const { files, verbatimEnv } = given.value
-    const caches = wish !== undefined && usesCaches(wish) ? redisVariables(redis) : {}
+    const caches = desired !== undefined && usesCaches(desired) ? redisVariables(redis) : {}
     const user = this.#options.hasUsers ? this.#users.of(`${owner}.${slice.name}`) : undefined
     const data = slice.hasData ? join(directory, 'instances', id, 'data') : undefined
     if (data !== undefined) makeDataDirectory(data, user)

@@ -3,26 +3,26 @@ import type { NodeId } from '../../base/ids.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Host } from '../../blueprint/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import type { NodeFares } from '../scheduler/scheduler.ts'
+import type { NodeStatuses } from '../scheduler/scheduler.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import type { HostReport, InstanceReport, NodeReport } from '../state/report.ts'
 
-export type FaresOptions = {
+export type StatusReportsOptions = {
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly peers: PlatformPeers
   readonly isKnownByAll: (feature: 'instances') => boolean
   /** This node's own. */
   readonly report: () => NodeReport
   /** Resolves when this node knows which versions of Java it has, which is checked only when needed. */
-  readonly look: () => Promise<void>
+  readonly findJavas: () => Promise<void>
   /** Called after each new report. */
   readonly changed: () => void
   readonly clock?: MonotonicClock
 }
 
 /** The state of all instances of the cluster, from the latest report of each node. */
-export class Fares {
-  readonly #options: FaresOptions
+export class StatusReports {
+  readonly #options: StatusReportsOptions
   readonly #clock: MonotonicClock
   readonly #reports = new Map<NodeId, NodeReport>()
   /** Since when a member is not up, by this process's clock. */
@@ -30,27 +30,27 @@ export class Fares {
   /** Every member that there was since this process has started. */
   readonly #known = new Set<NodeId>()
   #latest: readonly NodeReport[] | undefined
-  #said = ''
+  #published = ''
 
-  constructor(options: FaresOptions) {
+  constructor(options: StatusReportsOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
   }
 
   /** Sends this node's report to the others, if it has changed. */
-  say(): void {
+  publish(): void {
     const report = this.#options.report()
     this.#keep(report)
     const text = JSON.stringify(report)
     // No blueprint exists until all nodes support `instances`. The report stays unsent until then.
-    if (text === this.#said || !this.#options.isKnownByAll('instances')) return
-    this.#said = text
+    if (text === this.#published || !this.#options.isKnownByAll('instances')) return
+    this.#published = text
     for (const id of this.#others()) void this.#options.peers.ask(id, { kind: 'report', report })
     this.#options.changed()
   }
 
   /** A node marked down sent a heartbeat: restart its takeover timer. */
-  met(id: NodeId): void {
+  noteHeartbeat(id: NodeId): void {
     if (this.#downSince.has(id)) this.#downSince.set(id, this.#clock.nowMs())
   }
 
@@ -61,8 +61,8 @@ export class Fares {
 
   /** Asks all nodes that are up. Resolves when each has answered or taken too long. */
   async ask(): Promise<void> {
-    await this.#options.look()
-    this.say()
+    await this.#options.findJavas()
+    this.publish()
     const answers = this.#others().map((id) =>
       this.#options.peers.ask<NodeReport>(id, { kind: 'tell' }),
     )
@@ -114,15 +114,15 @@ export class Fares {
     return [...members, ...removed].map(({ id, state, vitals }) => {
       if (state !== 'down') this.#downSince.delete(id)
       else if (!this.#downSince.has(id)) this.#downSince.set(id, now)
-      const said = this.#reports.get(id)?.host
+      const published = this.#reports.get(id)?.host
       const since = this.#downSince.get(id)
       return {
         id,
-        zone: said?.zone,
+        zone: published?.zone,
         downMs: since === undefined ? 0 : Math.max(1, now - since),
         isReserved: state === 'leaving' || vitals?.isFull === true,
-        memoryBytes: said?.memoryBytes ?? 0,
-        javas: said?.javas ?? [],
+        memoryBytes: published?.memoryBytes ?? 0,
+        javas: published?.javas ?? [],
       }
     })
   }
@@ -138,13 +138,13 @@ export class Fares {
     })
   }
 
-  nodes(): ReadonlyMap<NodeId, NodeFares> {
+  nodes(): ReadonlyMap<NodeId, NodeStatuses> {
     return new Map(
       [...this.#reports].map(([id, { seen, instances }]) => [
         id,
         {
           seen: new Map(Object.entries(seen)),
-          fares: new Map(instances.map((it) => [it.id, it])),
+          statuses: new Map(instances.map((it) => [it.id, it])),
         },
       ]),
     )

@@ -4,6 +4,7 @@ import type { Instance } from '../../blueprint/index.ts'
 import type { InstanceSpec } from '../../runner/index.ts'
 import { CACHING } from '../caching.ts'
 import type { Read } from '../scheduler/scheduler.ts'
+import { jarsIn, versionsOn } from '../services/service-change.ts'
 import {
   type Assignment,
   type BlueprintRecord,
@@ -12,7 +13,6 @@ import {
   sliceOf,
   versionsIn,
 } from '../state/records.ts'
-import { jarsIn, versionsOn } from '../services/service-change.ts'
 
 /** One instance that this node is to run. */
 export type Task = {

@@ -2,11 +2,11 @@ import type { NodeId } from '../../base/ids.ts'
 import { nearest } from '../../base/nearest.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { CallFailure } from '../../calls/index.ts'
+import { SERVICE_OWNER } from '../agent/tasks.ts'
 import { canarySlices } from '../deployments/canary.ts'
 import type { Read } from '../scheduler/scheduler.ts'
 import type { Assignment, BlueprintRecord } from '../state/records.ts'
 import type { InstanceReport, NodeReport } from '../state/report.ts'
-import { SERVICE_OWNER } from '../agent/tasks.ts'
 
 /** A slice that can be called, with the healthy instances that take its calls. */
 export type Callee = {
@@ -54,7 +54,7 @@ export class CallNames {
       ),
     )
     const slices = [...blueprints].flatMap(([blueprint, { record }]) =>
-      [...record.wish.slices, ...canarySlices(record)].map(
+      [...record.desired.slices, ...canarySlices(record)].map(
         ({ name }) => [blueprint, name] as const,
       ),
     )

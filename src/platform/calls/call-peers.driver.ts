@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/ids.ts'
-import { type Answer, CallLink, type Serve, unsent } from '../../calls/link.driver.ts'
+import { CallLink, type OutcomeCallback, type Serve, unsent } from '../../calls/link.driver.ts'
 import { CALL_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
 import type { CallsOptions } from './calls.driver.ts'
 
@@ -26,7 +26,13 @@ export class CallPeers {
     })
   }
 
-  call(to: NodeId, name: string, body: string | Uint8Array, waitMs: number, answer: Answer): void {
+  call(
+    to: NodeId,
+    name: string,
+    body: string | Uint8Array,
+    waitMs: number,
+    answer: OutcomeCallback,
+  ): void {
     if (!this.#isKnownByAll('calls')) answer(unsent('no-instance', MIXED_CLUSTER))
     else if (this.#network.isConnected(to)) this.#peerOf(to).link.call(name, body, waitMs, answer)
     else answer(unsent('no-instance', `${to} cannot be reached`))

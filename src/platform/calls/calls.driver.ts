@@ -5,9 +5,9 @@ import { callOneOf, type Target } from '../../calls/attempts.driver.ts'
 import { acceptLink } from '../../calls/connect.tcp.ts'
 import { Instance } from '../../calls/instance.tcp.ts'
 import {
-  type Answer,
   type CallLink,
   type Outcome,
+  type OutcomeCallback,
   type Places,
   type Serve,
   unsent,
@@ -15,9 +15,9 @@ import {
 import { turnMs } from '../../calls/turn.driver.ts'
 import type { PeerNetwork } from '../../cluster/wire/index.ts'
 import type { Principal } from '../../slice/index.ts'
+import { SERVICE_OWNER } from '../agent/tasks.ts'
 import { type Callee, CallNames, type CallView } from './call-names.ts'
 import { CallPeers } from './call-peers.driver.ts'
-import { SERVICE_OWNER } from '../agent/tasks.ts'
 
 export type CallsOptions = {
   readonly self: NodeId
@@ -73,7 +73,7 @@ export class PlatformCalls {
     name: string,
     body: string | Uint8Array,
     waitMs: number,
-    answer: Answer,
+    answer: OutcomeCallback,
   ): void {
     const route = this.#routeOf(principal, name)
     if ('ok' in route) {
@@ -111,7 +111,7 @@ export class PlatformCalls {
       text: '',
     })
     this.#tell()
-    this.#telling ??= setInterval(() => this.#tell(), TELL_MS)
+    this.#telling ??= setInterval(() => this.#tell(), REPORT_INTERVAL_MS)
   }
 
   /** Takes no more calls; resolves when those under way were answered, or after a while. */
@@ -122,7 +122,7 @@ export class PlatformCalls {
     for (const link of this.#links.keys()) link.leave()
     const endMs = performance.now() + ANSWER_MS
     while ((this.#links.size > 0 || this.#peers.serving > 0) && performance.now() < endMs) {
-      await sleep(LOOK_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
     for (const { socket } of this.#links.values()) socket.destroy()
     for (const instance of this.#instances.values()) instance.close()
@@ -130,7 +130,7 @@ export class PlatformCalls {
 
   /** A call of another node to an instance that it knows to be here: `<instance>/<method>`. */
   readonly #serveHere: Serve = (name, body, waitMs, answer) => {
-    this.#look()
+    this.#currentNames()
     const cut = name.indexOf('/')
     const port = this.#ports.get(name.slice(0, cut))
     if (port === undefined) answer(unsent('no-instance', 'it has left'))
@@ -138,7 +138,7 @@ export class PlatformCalls {
   }
 
   #routeOf(principal: Principal, name: string): Route | Outcome {
-    const names = this.#look()
+    const names = this.#currentNames()
     const { instanceOf = '' } = principal
     const known = this.#routes.get(instanceOf)?.get(name)
     if (known !== undefined) return known
@@ -182,7 +182,7 @@ export class PlatformCalls {
     return unsent('no-instance', `no instance of ${slice} is healthy; ${see}`)
   }
 
-  #look(): CallNames {
+  #currentNames(): CallNames {
     const view = this.#options.view()
     const isSame = view.records === this.#view.records && view.reports === this.#view.reports
     if (isSame) return this.#names
@@ -228,7 +228,7 @@ export class PlatformCalls {
       this.#telling = undefined
       return
     }
-    const names = this.#look()
+    const names = this.#currentNames()
     for (const [link, caller] of this.#links) {
       if (caller.told === names) continue
       caller.told = names
@@ -259,7 +259,7 @@ class RemoteInstance implements Target {
     this.#id = id
   }
 
-  call(method: string, body: string | Uint8Array, waitMs: number, answer: Answer): void {
+  call(method: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void {
     this.waiting++
     this.#peers.call(this.#node, `${this.#id}/${method}`, body, waitMs, (outcome) => {
       this.waiting--
@@ -285,8 +285,8 @@ const NOTHING = { blueprints: new Map(), assignments: new Map(), services: new M
 const ROUTES_MAX = 1_000
 
 /** Sooner than an instance that leaves is ended. */
-const TELL_MS = 100
-const LOOK_MS = 10
+const REPORT_INTERVAL_MS = 100
+const POLL_INTERVAL_MS = 10
 
 /** Longer calls are cut off when this node stops. */
 const ANSWER_MS = 10_000

@@ -2,28 +2,29 @@ import { randomBytes } from 'node:crypto'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import type { PlatformRefusal } from '../refusal.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   BLUEPRINTS,
   type BlueprintRecord,
+  encodeBlueprintRecord,
   encodeRecord,
   INSTANCE_KEY,
   ROUTE_OWNERS,
 } from '../state/records.ts'
-import type { PlatformRefusal } from '../refusal.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 
-export type BlueprintBookOptions = {
+export type BlueprintStoreOptions = {
   readonly control: ControlStore
   readonly state: PlatformState
   readonly newRequestId: () => RequestId
 }
 
 /** Changes the records of blueprints, of which the coordinator may take its next step at any time. */
-export class BlueprintBook {
-  readonly #options: BlueprintBookOptions
+export class BlueprintStore {
+  readonly #options: BlueprintStoreOptions
 
-  constructor(options: BlueprintBookOptions) {
+  constructor(options: BlueprintStoreOptions) {
     this.#options = options
   }
 
@@ -49,7 +50,7 @@ export class BlueprintBook {
       const operations: ControlOperation[] = [
         after === undefined
           ? { kind: 'delete', key }
-          : { kind: 'put', key, value: encodeRecord(after) },
+          : { kind: 'put', key, value: encodeBlueprintRecord(after) },
       ]
       const preconditions: ControlPrecondition[] = [{ key, revision: found?.revision ?? 'absent' }]
       if (read.value.key === undefined) {
@@ -57,7 +58,7 @@ export class BlueprintBook {
         preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })
       }
       if (after !== undefined && routesIn(after) !== routesIn(found?.record)) {
-        const [taken] = takenRoutes(after.wish, read.value)
+        const [taken] = takenRoutes(after.desired, read.value)
         if (taken !== undefined) return err({ kind: 'conflict', detail: taken.detail })
         operations.push({ kind: 'put', key: ROUTE_OWNERS, value: encodeRecord({}) })
         preconditions.push({ key: ROUTE_OWNERS, revision: read.value.routeOwners ?? 'absent' })
@@ -77,7 +78,7 @@ export type Changed = {
 }
 
 function routesIn(record: BlueprintRecord | undefined): string {
-  return JSON.stringify(record?.wish.routes ?? [])
+  return JSON.stringify(record?.desired.routes ?? [])
 }
 
 /** The coordinator changes a record a few times in the course of a change, and slices that start register routes. */

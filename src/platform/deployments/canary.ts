@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 import type { PlatformRefusal } from '../refusal.ts'
+import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 
 /**
  * The slices of a canary that differ from those beside it, each with so many instances as its share of the requests needs. All others
@@ -9,7 +9,7 @@ import type { PlatformRefusal } from '../refusal.ts'
 export function canarySlices(record: BlueprintRecord | undefined): readonly DeployedSlice[] {
   if (record?.canary === undefined) return []
   const { version, percent } = record.canary
-  return changedSlices(record.wish, version).map((slice) => {
+  return changedSlices(record.desired, version).map((slice) => {
     return { ...slice, instances: Math.ceil((slice.instances * percent) / 100) }
   })
 }
@@ -22,18 +22,18 @@ export function withVersion(
 ): Result<BlueprintRecord, PlatformRefusal> {
   const { failed } = record === undefined ? {} : withoutCanary(record, version)
   if (percent === undefined) {
-    const good = record?.state === 'healthy' ? record.wish : record?.good
-    return ok({ wish: version, good, state: 'changing', failed })
+    const good = record?.state === 'healthy' ? record.desired : record?.good
+    return ok({ desired: version, good, state: 'changing', failed })
   }
   if (record?.state !== 'healthy') {
     const why = record === undefined ? 'does not run yet' : 'is not healthy'
     return err(refusal(`${version.name} ${why}, and a canary runs beside a healthy version`))
   }
-  const { wish, canary } = record
-  const changed = changedSlices(wish, version)
+  const { desired, canary } = record
+  const changed = changedSlices(desired, version)
   if (changed.length === 0) return err(refusal(`all slices of ${version.name} run as they are`))
   for (const { name } of changed) {
-    const both = [...changed, ...wish.slices].filter((slice) => slice.name === name)
+    const both = [...changed, ...desired.slices].filter((slice) => slice.name === name)
     const isSingleton = both.some((slice) => slice.isSingleton)
     if (!isSingleton && !both.some(({ hasData }) => hasData)) continue
     const why = isSingleton ? 'is a singleton' : 'has data'
@@ -42,7 +42,7 @@ export function withVersion(
   // Only its share changes.
   const kept = canary !== undefined && isSame(canary.version, version) ? canary.version : version
   return ok({
-    wish,
+    desired,
     state: 'healthy',
     canary: { version: kept, percent, hasStarted: false },
     failed,

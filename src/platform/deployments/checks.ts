@@ -3,10 +3,10 @@ import {
   type Blueprint,
   type Fault,
   type Host,
-  Room,
+  Placer,
   type Route,
   routeText,
-  type SliceWish,
+  type SliceSpec,
 } from '../../blueprint/index.ts'
 import { type Read, wantedOf } from '../scheduler/scheduler.ts'
 import type {
@@ -37,7 +37,7 @@ export function secretOf(value: string): string | undefined {
 }
 
 /** The secrets that a slice uses, each with the path of its setting. Those of `env` come first. */
-export function secretsIn({ artifact, env, files = {} }: SliceWish) {
+export function secretsIn({ artifact, env, files = {} }: SliceSpec) {
   return Object.entries({ env, files }).flatMap(([setting, values]) =>
     Object.entries(values).flatMap(([key, value]) => {
       const secret = secretOf(value)
@@ -70,7 +70,7 @@ export function notText(secret: string): string {
 }
 
 /** Whether nodes and runners of an older release would start the slice wrongly. */
-export function usesProgramSettings({ files, ports, isWorker }: SliceWish): boolean {
+export function usesProgramSettings({ files, ports, isWorker }: SliceSpec): boolean {
   return files !== undefined || ports !== undefined || isWorker === true
 }
 
@@ -100,7 +100,7 @@ export function overreachOf(
   if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
     return `[caches] of ${name} differs: an administrator has to apply that`
   }
-  const accessOf = (slice: SliceWish | undefined) => JSON.stringify([slice?.files, slice?.ports])
+  const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
   const changed = slices.find((slice) => {
     return accessOf(slice) !== accessOf(current.slices.find((old) => old.name === slice.name))
   })
@@ -124,23 +124,23 @@ function withoutVersion(artifact: string): string {
  * versions are kept, with some lines of log, and during a change there are a third more instances.
  */
 export function oversizeOf(
-  wish: Pick<Deployment, 'name' | 'slices'>,
-  running = wish.slices,
+  desired: Pick<Deployment, 'name' | 'slices'>,
+  running = desired.slices,
 ): string | undefined {
-  const bytes = utf8(JSON.stringify(wish)).length
-  if (bytes > WISH_BYTES_MAX) {
-    const sizes = `${Math.ceil(bytes / 1_024)} KB, of ${WISH_BYTES_MAX / 1_024} KB`
-    return `its ${wish.slices.length} slices take ${sizes} that one blueprint may have: split it into several`
+  const bytes = utf8(JSON.stringify(desired)).length
+  if (bytes > DEPLOYMENT_BYTES_MAX) {
+    const sizes = `${Math.ceil(bytes / 1_024)} KB, of ${DEPLOYMENT_BYTES_MAX / 1_024} KB`
+    return `its ${desired.slices.length} slices take ${sizes} that one blueprint may have: split it into several`
   }
   const instances = running.reduce((sum, slice) => sum + slice.instances, 0)
   const entries = running.map(
-    ({ name, instances }) => instances * (wish.name.length + 2 * name.length + ENTRY_BYTES),
+    ({ name, instances }) => instances * (desired.name.length + 2 * name.length + ENTRY_BYTES),
   )
   if (entries.reduce((sum, size) => sum + size, 0) <= ENTRIES_BYTES_MAX) return undefined
   return `${instances} instances are more than one blueprint may have: split it into several`
 }
 
-const WISH_BYTES_MAX = 22 * 1_024
+const DEPLOYMENT_BYTES_MAX = 22 * 1_024
 /** An instance in an assignment, without the names in it; a node's has 63 characters at most. */
 const ENTRY_BYTES = 170
 const ENTRIES_BYTES_MAX = 48 * 1_024
@@ -155,18 +155,18 @@ export function misfits(
   const others = [...assignments].filter(([other]) => other !== name)
   const occupants = others.flatMap(([other, { record }]) =>
     record.instances.map(({ slice, build, node }) => {
-      const known = blueprints.get(other)?.record.wish.slices.find((it) => it.name === slice)
+      const known = blueprints.get(other)?.record.desired.slices.find((it) => it.name === slice)
       return { slice, build, node, memoryBytes: known?.memoryBytes ?? 0 }
     }),
   )
-  const room = new Room(hosts, occupants)
+  const placer = new Placer(hosts, occupants)
   return slices.flatMap((slice) => {
     const wanted = wantedOf(slice)
     for (let count = 0; count < slice.instances; count++) {
-      if (room.take(wanted) !== undefined) continue
+      if (placer.take(wanted) !== undefined) continue
       const which =
         slice.instances === 1 ? '' : `instance ${count + 1} of ${slice.instances} has no place: `
-      return [{ path: ['slices', slice.artifact], detail: which + room.explain(wanted) }]
+      return [{ path: ['slices', slice.artifact], detail: which + placer.explain(wanted) }]
     }
     return []
   })

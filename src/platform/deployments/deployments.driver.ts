@@ -9,7 +9,20 @@ import {
   type Written,
 } from '../../blueprint/index.ts'
 import type { Report } from '../../cluster/index.ts'
-import { BlueprintBook, unavailable } from './blueprint-store.driver.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
+import type { PlatformRefusal } from '../refusal.ts'
+import { routeFeaturesOf, takenRoutes } from '../routes/owned-routes.ts'
+import type { Artifacts, Services } from '../services/services.driver.ts'
+import {
+  type BlueprintRecord,
+  type DeployedSlice,
+  type Deployment,
+  versionsIn,
+} from '../state/records.ts'
+import type { PlatformState, Records } from '../state/state.driver.ts'
+import { waitForFeature } from '../state/wait-for-feature.driver.ts'
+import { BlueprintStore, unavailable } from './blueprint-store.driver.ts'
 import { canarySlices, isSame, withoutCanary, withVersion } from './canary.ts'
 import {
   type Author,
@@ -19,25 +32,17 @@ import {
   unknownSecrets,
   usesProgramSettings,
 } from './checks.ts'
-import type { Fares } from '../agent/status-reports.driver.ts'
 import type { Past, PlatformHistory } from './history.driver.ts'
-import type { JarFiles } from '../agent/jars.disk.ts'
 import { KeptJars } from './kept-jars.driver.ts'
-import { type Outlook, outlookOf } from './plan.driver.ts'
-import { routeFeaturesOf, takenRoutes } from '../routes/owned-routes.ts'
-import { type BlueprintRecord, type DeployedSlice, type Deployment, versionsIn } from '../state/records.ts'
-import type { PlatformRefusal } from '../refusal.ts'
-import type { Artifacts, Services } from '../services/services.driver.ts'
+import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { resolveSlice } from './slice-resolver.driver.ts'
-import { isSoon } from '../state/wait-for-feature.driver.ts'
-import type { PlatformState, Records } from '../state/state.driver.ts'
 
 export type DeploymentsOptions = {
   readonly control: ControlStore
   readonly blobs: BlobStore
   readonly jars: JarFiles
   readonly state: PlatformState
-  readonly fares: Fares
+  readonly statusReports: StatusReports
   readonly history: PlatformHistory
   readonly services: Services
   readonly artifacts: Artifacts
@@ -48,7 +53,7 @@ export type DeploymentsOptions = {
   readonly report: Report
 }
 
-export type Applied = Deployment & Outlook
+export type Applied = Deployment & DeploymentPlan
 
 /**
  * Applies, rolls back and deletes blueprints. Everything is checked before anything is written, and all faults are reported
@@ -57,12 +62,12 @@ export type Applied = Deployment & Outlook
 export class Deployments {
   readonly #options: DeploymentsOptions
   readonly #kept: KeptJars
-  readonly #book: BlueprintBook
+  readonly #store: BlueprintStore
 
   constructor(options: DeploymentsOptions) {
     this.#options = options
     this.#kept = new KeptJars(options.blobs, options.artifacts)
-    this.#book = new BlueprintBook(options)
+    this.#store = new BlueprintStore(options)
   }
 
   /**
@@ -79,7 +84,7 @@ export class Deployments {
   ): Promise<Result<Applied, PlatformRefusal>> {
     const { isKnownByAll } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
-    if (!(await isSoon(() => isKnownByAll(feature)))) return err(MIXED_CLUSTER[feature])
+    if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(MIXED_CLUSTER[feature])
     const { written: parsed, faults } = examineBlueprint(file)
     const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: NOT_UNDERSTOOD, faults })
     if (parsed === undefined) return invalid
@@ -91,12 +96,12 @@ export class Deployments {
     const { deployment, records } = checked.value
     const { slices } = deployment
     const release = () => this.#kept.release(slices.map(({ jar }) => jar))
-    const told = await outlookOf(admitted.value, deployment, records, this.#options.jars)
+    const told = await planDeployment(admitted.value, deployment, records, this.#options.jars)
     if (isDryRun) {
       await release()
       return ok({ ...deployment, ...told })
     }
-    const written = await this.#wish(deployment, text, author, percent)
+    const written = await this.#desired(deployment, text, author, percent)
     if (written.ok) {
       const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
       await this.#note(action, written.value, author)
@@ -122,7 +127,7 @@ export class Deployments {
     if (lacking !== undefined) return err(MIXED_CLUSTER[lacking])
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
-    const current = read.value.blueprints.get(blueprint.name)?.record.wish
+    const current = read.value.blueprints.get(blueprint.name)?.record.desired
     const overreach = overreachOf(blueprint, author, current)
     return overreach === undefined ? ok(current) : err({ kind: 'forbidden', detail: overreach })
   }
@@ -134,27 +139,35 @@ export class Deployments {
     { by }: Author,
     { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
   ): Promise<Result<{ deployment: Deployment; records: Records }, PlatformRefusal>> {
-    const { services, fares, state, jars } = this.#options
+    const { services, statusReports, state, jars } = this.#options
     const required = await services.ensure(blueprint.requires, isDryRun || fileFaults.length > 0)
     if (!required.ok && !['invalid', 'not-found'].includes(required.error.kind)) return required
-    await fares.ask()
+    await statusReports.ask()
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const records = read.value
     const { secrets } = records
-    const resolution = { blueprint, kept: this.#kept, jars, secrets, running: fares.instances() }
+    const resolution = {
+      blueprint,
+      kept: this.#kept,
+      jars,
+      secrets,
+      running: statusReports.instances(),
+    }
     const resolved = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
     const slices = resolved.flatMap((slice) => (slice.ok ? slice.value : []))
     const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
     const planned = withVersion(records.blueprints.get(blueprint.name)?.record, deployment, percent)
-    const running = planned.ok ? [...planned.value.wish.slices, ...canarySlices(planned.value)] : []
+    const running = planned.ok
+      ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
+      : []
     const tooLarge = oversizeOf(deployment, running)
     const found = [
       ...resolved.flatMap((slice) => (slice.ok ? [] : slice.error)),
       ...unknownSecrets(blueprint, records),
       ...takenRoutes(deployment, records),
       ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
-      ...misfits(blueprint.name, running, records, fares.hosts()),
+      ...misfits(blueprint.name, running, records, statusReports.hosts()),
     ]
     const located = found.map(({ path, detail }) => ({ line: lineOf(path), detail }))
     const faults = inOrder([...fileFaults, ...located])
@@ -168,21 +181,21 @@ export class Deployments {
 
   /** Has the canary replace the version beside it. */
   async promote(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
-    const promoted = await this.#book.change(name, (found) => {
+    const promoted = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
       if (found.canary === undefined) {
         const next = 'aether blueprint apply <file> --canary 10%'
         return err({ kind: 'conflict', detail: `${name} has no canary`, next })
       }
       const { version } = found.canary
-      const overreach = overreachOf(version, author, found.wish)
+      const overreach = overreachOf(version, author, found.desired)
       if (overreach !== undefined) return err({ kind: 'forbidden', detail: overreach })
       return withVersion(found, version, undefined)
     })
     if (!promoted.ok) return promoted
-    const { wish } = promoted.value.after as BlueprintRecord
-    await this.#note('promote', wish, author)
-    return ok(wish)
+    const { desired } = promoted.value.after as BlueprintRecord
+    await this.#note('promote', desired, author)
+    return ok(desired)
   }
 
   /**
@@ -204,11 +217,11 @@ export class Deployments {
     if (!kept.ok) return err(unavailable(kept.error.reason))
     const failed = new Set(current.failed)
     const earlier = kept.value.filter(
-      (past) => !isSame(past, current.wish) && !failed.has(past.revision),
+      (past) => !isSame(past, current.desired) && !failed.has(past.revision),
     )
     const past =
       revision === undefined
-        ? earlier.findLast((it) => it.revision < current.wish.revision)
+        ? earlier.findLast((it) => it.revision < current.desired.revision)
         : kept.value.find((it) => it.revision === revision)
     if (past === undefined) {
       const detail =
@@ -234,7 +247,7 @@ export class Deployments {
       slices.push({ ...slice, jar: jar.value })
     }
     const again = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
-    const written = await this.#wish(again, text, author)
+    const written = await this.#desired(again, text, author)
     if (written.ok)
       await this.#note('rollback', written.value, author, `to revision ${past.revision}`)
     else if (written.error.kind !== 'outcome-unknown') await release()
@@ -250,22 +263,22 @@ export class Deployments {
     const { history, deleteData, report } = this.#options
     // Read before the deletion: a blueprint that is applied again right after it has versions of its own.
     const kept = await history.versions(name)
-    const written = await this.#book.change(name, (found) => {
+    const written = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
-      const keeper = found.wish.slices.find(({ hasData }) => hasData)
-      if (keeper === undefined || withData) return ok(undefined)
-      const detail = `${keeper.name} has data, which would be deleted with ${name}`
+      const stateful = found.desired.slices.find(({ hasData }) => hasData)
+      if (stateful === undefined || withData) return ok(undefined)
+      const detail = `${stateful.name} has data, which would be deleted with ${name}`
       const next = `aether blueprint delete ${name} --data, or apply it with fewer slices`
       return err({ kind: 'conflict', detail, next })
     })
     if (!written.ok) return written
-    const { wish } = written.value.before as BlueprintRecord
-    await this.#note('delete', wish, author)
+    const { desired } = written.value.before as BlueprintRecord
+    await this.#note('delete', desired, author)
     // What overloads the nodes has to go even if they cannot tell all its versions.
     if (kept.ok) this.#later(this.#forget(kept.value))
     else report('warn', NOT_FORGOTTEN, { blueprint: name, reason: kept.error.reason })
     if (withData) deleteData(name)
-    return ok(wish)
+    return ok(desired)
   }
 
   /** For a name that no blueprint has. */
@@ -276,21 +289,21 @@ export class Deployments {
   }
 
   async #endCanary(name: string, author: Author): Promise<Result<Deployment, PlatformRefusal>> {
-    const ended = await this.#book.change(name, (found) => {
+    const ended = await this.#store.change(name, (found) => {
       if (found === undefined) return err(this.unknown(name))
-      const overreach = overreachOf(found.wish, author, found.wish)
+      const overreach = overreachOf(found.desired, author, found.desired)
       return overreach === undefined
         ? ok(withoutCanary(found))
         : err({ kind: 'forbidden', detail: overreach })
     })
     if (!ended.ok) return ended
-    const { wish } = ended.value.after as BlueprintRecord
-    await this.#note('rollback', wish, author, 'of the canary')
-    return ok(wish)
+    const { desired } = ended.value.after as BlueprintRecord
+    await this.#note('rollback', desired, author, 'of the canary')
+    return ok(desired)
   }
 
   /** Writes the wish or the canary as the next revision, with its text into the history. */
-  async #wish(
+  async #desired(
     deployment: Omit<Deployment, 'revision'>,
     text: string,
     author: Author,
@@ -300,8 +313,8 @@ export class Deployments {
     const { name } = deployment
     const kept = await history.versions(name)
     if (!kept.ok) return err(unavailable(kept.error.reason))
-    const written = await this.#book.change(name, (found) => {
-      const overreach = overreachOf(deployment, author, found?.wish)
+    const written = await this.#store.change(name, (found) => {
+      const overreach = overreachOf(deployment, author, found?.desired)
       if (overreach !== undefined) return err({ kind: 'forbidden', detail: overreach })
       const known = [...(found === undefined ? [] : versionsIn(found)), ...kept.value]
       const revision = 1 + Math.max(0, ...known.map((version) => version.revision))
@@ -309,7 +322,7 @@ export class Deployments {
     })
     if (!written.ok) return written
     const after = written.value.after as BlueprintRecord
-    const version = after.canary?.version ?? after.wish
+    const version = after.canary?.version ?? after.desired
     if (version.slices !== deployment.slices) return ok(version)
     if (!(await history.keep({ ...version, text }))) report('warn', NOT_KEPT, { blueprint: name })
     this.#later(this.#forgetOld(kept.value, versionsIn(after)))

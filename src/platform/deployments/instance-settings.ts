@@ -1,9 +1,9 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import type { SliceWish } from '../../blueprint/index.ts'
+import type { SliceSpec } from '../../blueprint/index.ts'
 import type { InstanceSpec } from '../../runner/index.ts'
-import { notText, secretOf, secretsIn } from './checks.ts'
 import type { Read } from '../scheduler/scheduler.ts'
 import type { SecretRecord } from '../state/records.ts'
+import { notText, secretOf, secretsIn } from './checks.ts'
 
 export type InstanceSettings = {
   readonly env: Readonly<Record<string, string>>
@@ -14,7 +14,7 @@ export type InstanceSettings = {
 
 /** The variables and files of a slice, with the values of its secrets. */
 export function settingsOf(
-  slice: SliceWish,
+  slice: SliceSpec,
   secrets: ReadonlyMap<string, Read<SecretRecord>>,
 ): Result<InstanceSettings, { readonly detail: string }> {
   for (const { secret, setting } of secretsIn(slice)) {

@@ -1,8 +1,8 @@
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { parseSliceArtifact } from '../../blueprint/index.ts'
-import type { Jar } from '../state/records.ts'
 import type { Artifacts } from '../services/services.driver.ts'
+import type { Jar } from '../state/records.ts'
 
 /**
  * The jars of blueprints in the blob store. Each kept version has references of its own, so that later deploys and deletes in the

@@ -1,9 +1,13 @@
 import type { NodeId } from '../../base/ids.ts'
 import { minHealthyMsOf, type Requirement, type Route } from '../../blueprint/index.ts'
 import type { SliceState } from '../../slice/index.ts'
-import { canarySlices } from './canary.ts'
+import {
+  ownedRoutes,
+  type RouteRecords,
+  superfluousRoutes,
+  urlsOf,
+} from '../routes/owned-routes.ts'
 import type { Read } from '../scheduler/scheduler.ts'
-import { ownedRoutes, type RouteRecords, superfluousRoutes, urlsOf } from '../routes/owned-routes.ts'
 import {
   type Assignment,
   type BlueprintRecord,
@@ -13,6 +17,7 @@ import {
   sliceOf,
 } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
+import { canarySlices } from './canary.ts'
 
 /** The summary of a blueprint. */
 export type BlueprintSummary = {
@@ -121,7 +126,7 @@ export function instancesOf(view: View): readonly InstanceView[] {
   const reports = new Map(view.reports.map((report) => [`${report.node} ${report.id}`, report]))
   const places = new Set(assigned.map(({ node, id }) => `${node} ${id}`))
   const given = assigned.map(({ id, node, blueprint, slice, build, isLeaving }): Told => {
-    const { build: _, ...told } = reports.get(`${node} ${id}`) ?? UNTOLD
+    const { build: _, ...told } = reports.get(`${node} ${id}`) ?? UNREPORTED
     const state = view.isLost(node) ? 'lost' : isLeaving ? 'leaving' : told.state
     return {
       ...told,
@@ -164,7 +169,7 @@ const LIFECYCLE: Readonly<Record<Told['state'], SliceState>> = {
   lost: 'FAILED',
 }
 
-const UNTOLD = {
+const UNREPORTED = {
   build: '',
   state: 'starting',
   port: 0,
@@ -190,22 +195,22 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
     const own = instances.filter(({ blueprint }) => blueprint === name)
     const record = view.blueprints.get(name)?.record
     if (record === undefined) return { ...NOTHING, name, instances: own }
-    const { wish, state, failure, canary } = record
+    const { desired, state, failure, canary } = record
     const slices = summariesOf(
-      wish.slices,
+      desired.slices,
       own.filter(({ isCanary = false }) => !isCanary),
     )
     const tried = summariesOf(
       canarySlices(record),
       own.filter(({ isCanary = false }) => isCanary),
     )
-    const latest = canary?.version ?? wish
+    const latest = canary?.version ?? desired
     const isWhole = slices.every(({ healthy, wanted }) => healthy >= wanted)
-    const { revision, appliedMs, by, requires, routes } = wish
+    const { revision, appliedMs, by, requires, routes } = desired
     const waitingFor = requires.flatMap(({ service }) => (view.isActive(service) ? [] : service))
     return {
       urls: view.router === undefined ? [] : urlsOf(name, owned, view.router),
-      superfluous: superfluousRoutes(wish, owned),
+      superfluous: superfluousRoutes(desired, owned),
       ...{ name, revision, appliedMs, by, requires, routes, slices, failure, waitingFor },
       failedServices: waitingFor.filter(view.hasFailed),
       instances: own,

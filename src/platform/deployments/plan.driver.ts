@@ -1,12 +1,12 @@
 import { tablesOf } from '../../blueprint/index.ts'
 import { lackedMethods } from '../../launch/module-methods.disk.ts'
-import { changesOf, type SliceChange } from './changes.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import { ownedRoutes, type RouteRecords, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Deployment } from '../state/records.ts'
+import { changesOf, type SliceChange } from './changes.ts'
 
 /** What a new version of a blueprint means. */
-export type Outlook = {
+export type DeploymentPlan = {
   readonly changes: readonly SliceChange[]
   /** As in `BlueprintStatus`, as far as slices have registered their routes already. */
   readonly superfluous: readonly string[]
@@ -16,12 +16,12 @@ export type Outlook = {
   readonly notes: readonly string[]
 }
 
-export async function outlookOf(
+export async function planDeployment(
   current: Deployment | undefined,
   next: Deployment,
   records: RouteRecords,
   jars: JarFiles,
-): Promise<Outlook> {
+): Promise<DeploymentPlan> {
   return {
     changes: changesOf(current, next),
     superfluous: superfluousRoutes(next, ownedRoutes(records)),

@@ -2,10 +2,10 @@ import { isUtf8 } from 'node:buffer'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { secretsIn } from './checks.ts'
-import { encodeRecord, SECRETS, versionsIn } from '../state/records.ts'
 import type { PlatformRefusal } from '../refusal.ts'
+import { encodeRecord, SECRETS, versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { secretsIn } from './checks.ts'
 
 /** The public part of a secret; only instances get its value. */
 export type Secret = { readonly name: string; readonly changedMs: number }
@@ -76,7 +76,7 @@ export class Secrets {
         .flatMap(secretsIn)
         .some(({ secret, setting }) => secret === name && setting === (where ?? setting)),
     )
-    return user?.record.wish.name
+    return user?.record.desired.name
   }
 
   async #write(

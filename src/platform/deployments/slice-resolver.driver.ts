@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Blueprint, Fault, SliceWish } from '../../blueprint/index.ts'
+import type { Blueprint, Fault, SliceSpec } from '../../blueprint/index.ts'
 import { inspectJar } from '../../launch/jar.disk.ts'
-import { CACHING, usesCaches } from '../caching.ts'
-import { secretOf } from './checks.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
-import type { KeptJars } from './kept-jars.driver.ts'
+import { CACHING, usesCaches } from '../caching.ts'
 import type { DeployedSlice } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import type { Records } from '../state/state.driver.ts'
+import { secretOf } from './checks.ts'
+import type { KeptJars } from './kept-jars.driver.ts'
 
 /** What the slices of a blueprint are resolved against. */
 export type Resolution = {
@@ -22,7 +22,7 @@ export type Resolution = {
 
 /** Resolves the slice's jar and keeps it from now on, or returns why it cannot run. */
 export async function resolveSlice(
-  slice: SliceWish,
+  slice: SliceSpec,
   { blueprint, kept, jars, secrets, running }: Resolution,
 ): Promise<Result<DeployedSlice, Fault>> {
   const path = ['slices', slice.artifact]
@@ -43,7 +43,7 @@ export async function resolveSlice(
 
 /** A version that hangs before it listens must not pass as a worker and replace one that does. */
 function needsPort(
-  { name, health, args, env, files = {} }: SliceWish,
+  { name, health, args, env, files = {} }: SliceSpec,
   blueprint: Blueprint,
   running: readonly InstanceReport[],
 ): boolean {
@@ -59,7 +59,7 @@ function needsPort(
 
 /** A digest of everything that an instance can notice, including changed secrets. */
 export function buildOf(
-  { instances, isSingleton, isSticky, ...slice }: SliceWish,
+  { instances, isSingleton, isSticky, ...slice }: SliceSpec,
   digest: Digest,
   secrets: Records['secrets'],
   hasCaches: boolean,

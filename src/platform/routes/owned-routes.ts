@@ -40,7 +40,7 @@ export type RouteRecords = {
 /** All routes, those of `[routing]` first. */
 export function ownedRoutes(records: RouteRecords): readonly OwnedRoute[] {
   const written = [...records.blueprints].flatMap(([blueprint, { record }]) =>
-    record.wish.routes.map((route) => ({
+    record.desired.routes.map((route) => ({
       ...route,
       blueprint,
       source: 'blueprint' as const,
@@ -56,8 +56,8 @@ function registered(records: RouteRecords): Iterable<OwnedRoute> {
   for (const [name, { record }] of records.routes) {
     const [blueprint = '', slice = '', build = ''] = name.split('/')
     if (!mayRun(records, blueprint, build)) continue
-    const { wish, canary } = records.blueprints.get(blueprint)?.record ?? {}
-    const wanted = [...(wish?.slices ?? []), ...(canary?.version.slices ?? [])]
+    const { desired, canary } = records.blueprints.get(blueprint)?.record ?? {}
+    const wanted = [...(desired?.slices ?? []), ...(canary?.version.slices ?? [])]
     const isWanted = wanted.some((it) => it.build === build)
     for (const route of record.routes) {
       const key = `${blueprint}/${slice} ${routeKey(route)}`
@@ -147,9 +147,9 @@ export function routeFeaturesOf({
 }
 
 /** The lines of `[routing]` that others have already. */
-export function takenRoutes(wish: Deployment, records: RouteRecords): Fault[] {
-  const { name, routes } = wish
-  const record: BlueprintRecord = { wish: { ...wish, routes: [] }, state: 'changing' }
+export function takenRoutes(desired: Deployment, records: RouteRecords): Fault[] {
+  const { name, routes } = desired
+  const record: BlueprintRecord = { desired: { ...desired, routes: [] }, state: 'changing' }
   const blueprints = new Map(records.blueprints).set(name, { record, revision: 0 })
   const owned = ownedRoutes({ ...records, blueprints })
   return routes.flatMap((route) => {

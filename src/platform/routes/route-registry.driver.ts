@@ -3,13 +3,13 @@ import type { ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { type RegisteredRoute, registeredRoutes } from '../../blueprint/index.ts'
-import { mayRun, ownedRoutes, rivalOf, rivalText } from './owned-routes.ts'
-import { ASSIGNMENTS, BLUEPRINTS, encodeRecord, ROUTE_OWNERS, ROUTES } from '../state/records.ts'
 import type { PlatformRefusal } from '../refusal.ts'
-import { isSoon } from '../state/wait-for-feature.driver.ts'
+import { ASSIGNMENTS, BLUEPRINTS, encodeRecord, ROUTE_OWNERS, ROUTES } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { waitForFeature } from '../state/wait-for-feature.driver.ts'
+import { mayRun, ownedRoutes, rivalOf, rivalText } from './owned-routes.ts'
 
-export type RouteBookOptions = {
+export type RouteRegistryOptions = {
   readonly control: ControlStore
   readonly state: PlatformState
   readonly newRequestId: () => RequestId
@@ -24,12 +24,12 @@ export type Registrar = {
 }
 
 /** The routes that instances register, in the control state. */
-export class RouteBook {
-  readonly #options: RouteBookOptions
+export class RouteRegistry {
+  readonly #options: RouteRegistryOptions
   /** Each write changes the same key, so those of one node take turns. */
   readonly #turns = new Semaphore(1, WAITING_MAX)
 
-  constructor(options: RouteBookOptions) {
+  constructor(options: RouteRegistryOptions) {
     this.#options = options
   }
 
@@ -40,7 +40,8 @@ export class RouteBook {
   async register(registrar: Registrar, given: unknown): Promise<Result<void, PlatformRefusal>> {
     const routes = registeredRoutes(given)
     if (!routes.ok) return err({ kind: 'invalid', detail: routes.error })
-    if (!(await isSoon(() => this.#options.isKnownByAll('routes')))) return err(MIXED_CLUSTER)
+    if (!(await waitForFeature(() => this.#options.isKnownByAll('routes'))))
+      return err(MIXED_CLUSTER)
     return (await this.#turns.take(() => this.#replace(registrar, routes.value))) ?? err(BUSY)
   }
 

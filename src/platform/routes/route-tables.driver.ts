@@ -2,15 +2,15 @@ import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeId } from '../../base/ids.ts'
 import type { Edge, RouteTable } from '../../routing/index.ts'
-import type { Fares } from '../agent/status-reports.driver.ts'
 import { makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
-import { type PlacedRoute, placedRoutes, type RouterSkills, routesOf } from './routes.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { type PlacedRoute, placedRoutes, type RouterSkills, routesOf } from './routes.ts'
 
 export type RouteTablesOptions = {
   readonly self: NodeId
   readonly state: PlatformState
-  readonly fares: Fares
+  readonly statusReports: StatusReports
   /** What the router needs beside its routes: the same object until it changes. */
   readonly edge: () => Edge
 }
@@ -28,10 +28,10 @@ export class RouteTables {
 
   /** The same table until something changes: a router that waits for that is answered within milliseconds, so this is called often. */
   for(skills: RouterSkills): RouteTable {
-    const { state, fares, edge } = this.#options
-    const up = fares.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
+    const { state, statusReports, edge } = this.#options
+    const up = statusReports.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
     const { calls, hosts, prefixes } = skills
-    const causes = [state.records, fares.reports, edge(), up.join(), calls, hosts, prefixes]
+    const causes = [state.records, statusReports.reports, edge(), up.join(), calls, hosts, prefixes]
     const latest = this.#latest
     if (latest?.causes.every((cause, at) => cause === causes[at])) return latest.table
     const table = this.#make(skills)
@@ -53,7 +53,7 @@ export class RouteTables {
     ) {
       // It has ended, and asks when it is back.
       if (performance.now() > deadline) this.#taken = undefined
-      await sleep(LOOK_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 
@@ -73,16 +73,16 @@ export class RouteTables {
   }
 
   #view(skills: RouterSkills) {
-    const { self, state, fares } = this.#options
+    const { self, state, statusReports } = this.#options
     return {
       ...{ self, skills },
       records: state.records,
-      instances: fares.instances(),
-      routerOf: (node: NodeId) => fares.hostReport(node)?.router,
+      instances: statusReports.instances(),
+      routerOf: (node: NodeId) => statusReports.hostReport(node)?.router,
     }
   }
 }
 
 /** A router that is there takes news within milliseconds. */
 const TAKEN_MS = 1_000
-const LOOK_MS = 10
+const POLL_INTERVAL_MS = 10

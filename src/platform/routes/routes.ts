@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
 import { routeKey } from '../../blueprint/index.ts'
 import type { Route, Target } from '../../routing/index.ts'
-import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import type { InstanceReport } from '../state/report.ts'
+import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import { sharesOf } from './route-shares.ts'
 
 /** What a router can carry out, since it may be older than its node: it gets no route that it would misread. */
@@ -50,7 +50,7 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
     )
     const record = view.records.blueprints.get(route.blueprint)?.record
     const shares = sharesOf(own, record)
-    const isSticky = record?.wish.slices.find(({ name }) => name === route.slice)?.isSticky
+    const isSticky = record?.desired.slices.find(({ name }) => name === route.slice)?.isSticky
     const rank = rankOf(owned, shares.targets)
     const key = routeKey(route)
     const found = { route: { ...route, ...shares, isSticky }, key, rank }

@@ -4,16 +4,16 @@ import type { ControlOperation, ControlPrecondition, ControlStore } from '../../
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import { type Decision, decide, nextRecord, type World } from './scheduler.ts'
-import type { Fares } from '../agent/status-reports.driver.ts'
-import { ASSIGNMENTS, BLUEPRINTS, encodeRecord } from '../state/records.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
+import { ASSIGNMENTS, BLUEPRINTS, encodeBlueprintRecord, encodeRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { type Decision, decide, nextRecord, type World } from './scheduler.ts'
 
-export type CoordinatorOptions = {
+export type ReconcilerOptions = {
   readonly control: ControlStore
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly state: PlatformState
-  readonly fares: Fares
+  readonly statusReports: StatusReports
   readonly isActive: World['isActive']
   /** Removes what earlier versions of blueprints have left in the control state. */
   readonly tidy: () => Promise<void>
@@ -27,8 +27,8 @@ export type CoordinatorOptions = {
  * Turns blueprints into instances on nodes, step by step. Every voter would decide the same; by convention the lowest one that is
  * up writes. A write fails if the records have changed since the decision.
  */
-export class Coordinator {
-  readonly #options: CoordinatorOptions
+export class Reconciler {
+  readonly #options: ReconcilerOptions
   readonly #clock: MonotonicClock
   #isWorking = false
   #stepped = Promise.resolve()
@@ -42,16 +42,16 @@ export class Coordinator {
   readonly #faults = new Map<string, string>()
   readonly #timer: Timer
 
-  constructor(options: CoordinatorOptions) {
+  constructor(options: ReconcilerOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
-    options.state.onChange(() => this.look())
+    options.state.onChange(() => this.reconcile())
     // Instances also move without an event, when a node stays down.
-    this.#timer = this.#clock.every(LOOK_MS, () => this.look())
+    this.#timer = this.#clock.every(POLL_INTERVAL_MS, () => this.reconcile())
   }
 
   /** Call it when something has changed that may affect instances. */
-  look(): void {
+  reconcile(): void {
     this.#isDue = true
     if (!this.#isWorking) void this.#work()
   }
@@ -108,7 +108,7 @@ export class Coordinator {
     }
     this.#firstLookMs ??= this.#clock.nowMs()
     if (this.#clock.nowMs() - this.#firstLookMs >= SETTLE_MS) return true
-    const known = this.#options.fares.nodes()
+    const known = this.#options.statusReports.nodes()
     if (members.every(({ id }) => known.has(id))) return true
     this.#ask()
     return false
@@ -118,15 +118,21 @@ export class Coordinator {
   #ask(): void {
     if (this.#isAsking) return
     this.#isAsking = true
-    void this.#options.fares.ask().finally(() => {
+    void this.#options.statusReports.ask().finally(() => {
       this.#isAsking = false
     })
   }
 
   #world(): World {
-    const { fares, state, isActive } = this.#options
+    const { statusReports, state, isActive } = this.#options
     const { blueprints, assignments } = state.records
-    return { blueprints, assignments, hosts: fares.hosts(), nodes: fares.nodes(), isActive }
+    return {
+      blueprints,
+      assignments,
+      hosts: statusReports.hosts(),
+      nodes: statusReports.nodes(),
+      isActive,
+    }
   }
 
   async #carryOut(decision: Decision, world: World): Promise<void> {
@@ -153,11 +159,16 @@ export class Coordinator {
         isChanging && progress.instance ? await lastLines(progress.instance, progress.reason) : []
       const record = nextRecord(read.record, decision, log)
       if (record !== undefined) {
-        operations.push({ kind: 'put', key: BLUEPRINTS + name, value: encodeRecord(record) })
-        const { failure, state: reached, wish } = record
+        operations.push({
+          kind: 'put',
+          key: BLUEPRINTS + name,
+          value: encodeBlueprintRecord(record),
+        })
+        const { failure, state: reached, desired } = record
         if (isChanging)
           report('warn', CHANGE_FAILED, { blueprint: name, ...failure, log: undefined })
-        else report('info', CHANGED, { blueprint: name, revision: wish.revision, state: reached })
+        else
+          report('info', CHANGED, { blueprint: name, revision: desired.revision, state: reached })
       }
     }
     if (operations.length === 0) return
@@ -182,7 +193,7 @@ const CHANGED = 'a blueprint has reached its new state'
 const CHANGE_FAILED = 'a change of a blueprint has failed'
 const NOT_CARRIED_OUT = 'a blueprint cannot be carried out'
 
-const LOOK_MS = 500
+const POLL_INTERVAL_MS = 500
 
 /** For members without a report: they are down, or of a release that runs no applications. */
 const SETTLE_MS = 15_000

@@ -1,15 +1,15 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
 import {
-  type Fare,
   type Host,
   type Instance,
+  type InstanceHealth,
   isHealthy,
   minHealthyMsOf,
   nextInstances,
+  Placer,
   type Progress,
   progressOf,
-  Room,
   type Situation,
   type Wanted,
 } from '../../blueprint/index.ts'
@@ -29,10 +29,10 @@ import {
 export type Read<T> = { readonly record: T; readonly revision: Revision }
 
 /** The instances of one node, and the assignments that it knows. */
-export type NodeFares = {
+export type NodeStatuses = {
   /** By blueprint, the revision of the assignment that the node carries out. */
   readonly seen: ReadonlyMap<string, Revision>
-  readonly fares: ReadonlyMap<string, Fare>
+  readonly statuses: ReadonlyMap<string, InstanceHealth>
 }
 
 /** The state on which the instances of the cluster are decided. */
@@ -40,7 +40,7 @@ export type World = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
   readonly hosts: readonly Host[]
-  readonly nodes: ReadonlyMap<NodeId, NodeFares>
+  readonly nodes: ReadonlyMap<NodeId, NodeStatuses>
   /** Whether the infrastructure service runs. */
   readonly isActive: (service: string) => boolean
 }
@@ -60,20 +60,20 @@ export const TAKEOVER_MS = 8_000
 /** The next step for every blueprint, including deleted ones with running instances. Pure: equal worlds give equal decisions. */
 export function decide(world: World): readonly Decision[] {
   const names = new Set([...world.blueprints.keys(), ...world.assignments.keys()])
-  const room = new Room(world.hosts, occupants(world))
-  return [...names].sort().map((name) => decideOn(name, world, room))
+  const placer = new Placer(world.hosts, occupants(world))
+  return [...names].sort().map((name) => decideOn(name, world, placer))
 }
 
-function decideOn(name: string, world: World, room: Room): Decision {
+function decideOn(name: string, world: World, placer: Placer): Decision {
   const record = world.blueprints.get(name)?.record
   const read = world.assignments.get(name)
   const assigned = read?.record ?? { next: 1, instances: [] }
   let { next } = assigned
   const situationOf = (slice: string): Situation => ({
-    fareOf: (id) => fareOf(world, assigned.instances, id),
+    healthOf: (id) => healthOf(world, assigned.instances, id),
     hasEnded: (instance) => hasEnded(instance, world, name),
     isLost: ({ node }) => isLost(node, world),
-    room,
+    placer,
     hasVersion: ({ build }) => sliceOf(record, build) !== undefined,
     newId: () => `${name}.${slice}.${next++}`,
   })
@@ -94,7 +94,7 @@ function decideOn(name: string, world: World, room: Room): Decision {
   }
   const steps = [...wanted, ...dropped].map((it) => {
     const current = assigned.instances.filter((one) => one.slice === it.slice && !isTried(one))
-    return step(it, current, isHeldBack(record?.wish))
+    return step(it, current, isHeldBack(record?.desired))
   })
   const staying = steps.flatMap((one) => one.instances).filter(({ isLeaving }) => !isLeaving)
   const trials = tried.map((it) => {
@@ -116,11 +116,11 @@ function decideOn(name: string, world: World, room: Room): Decision {
 }
 
 /** Until a version is healthy, its instances have to stay healthy for a while to count. */
-function desiredSlices({ wish, good, state }: BlueprintRecord): readonly Wanted[] {
-  if (state === 'healthy') return wish.slices.map(wantedOf)
-  return wish.slices.map((slice) => ({
+function desiredSlices({ desired, good, state }: BlueprintRecord): readonly Wanted[] {
+  if (state === 'healthy') return desired.slices.map(wantedOf)
+  return desired.slices.map((slice) => ({
     ...wantedOf(slice),
-    minHealthyMs: minHealthyMsOf(wish),
+    minHealthyMs: minHealthyMsOf(desired),
     isNew: !good?.slices.some(({ build }) => build === slice.build),
   }))
 }
@@ -177,16 +177,20 @@ function occupants(world: World) {
   })
 }
 
-function fareOf({ nodes }: World, instances: readonly Instance[], id: string): Fare | undefined {
+function healthOf(
+  { nodes }: World,
+  instances: readonly Instance[],
+  id: string,
+): InstanceHealth | undefined {
   const node = instances.find((instance) => instance.id === id)?.node
-  return node === undefined ? undefined : nodes.get(node)?.fares.get(id)
+  return node === undefined ? undefined : nodes.get(node)?.statuses.get(id)
 }
 
 /** A report about an older assignment may predate the instance. */
 function hasEnded({ id, node }: Instance, world: World, name: string): boolean {
-  const { seen, fares } = world.nodes.get(node) ?? {}
+  const { seen, statuses } = world.nodes.get(node) ?? {}
   const revision = world.assignments.get(name)?.revision ?? 0
-  return (seen?.get(name) ?? 0) >= revision && fares?.has(id) === false
+  return (seen?.get(name) ?? 0) >= revision && statuses?.has(id) === false
 }
 
 /** A removed member never comes back. */
@@ -201,26 +205,26 @@ export function nextRecord(
   { progress }: Decision,
   log: readonly string[],
 ): BlueprintRecord | undefined {
-  const { wish, good, state, failure, failed = [], canary } = record
+  const { desired, good, state, failure, failed = [], canary } = record
   if (progress.kind === 'under-way') return undefined
   if (canary !== undefined) return afterTrial({ ...record, canary }, progress, log)
   // A version that has stayed healthy once keeps running and is never rolled back automatically.
   if (state === 'healthy') return undefined
   if (progress.kind === 'done') {
     // A failed version can become healthy later, for instance when its database is up.
-    const isOver = failure?.revision === wish.revision
-    const others = failed.filter((revision) => revision !== wish.revision)
+    const isOver = failure?.revision === desired.revision
+    const others = failed.filter((revision) => revision !== desired.revision)
     const last = isOver ? undefined : failure
-    return { wish, good: wish, state: 'healthy', failure: last, failed: others }
+    return { desired, good: desired, state: 'healthy', failure: last, failed: others }
   }
   if (state === 'failed') return undefined
-  const found = failureOf(wish, progress, log)
-  const known = [...failed, wish.revision].slice(-FAILED_MAX)
-  if (good === undefined || failure?.revision === wish.revision - 1) {
-    return { wish, good, state: 'failed', failure: failure ?? found, failed: known }
+  const found = failureOf(desired, progress, log)
+  const known = [...failed, desired.revision].slice(-FAILED_MAX)
+  if (good === undefined || failure?.revision === desired.revision - 1) {
+    return { desired, good, state: 'failed', failure: failure ?? found, failed: known }
   }
-  const restored = { ...good, revision: wish.revision + 1 }
-  return { wish: restored, good, state, failure: found, failed: known }
+  const restored = { ...good, revision: desired.revision + 1 }
+  return { desired: restored, good, state, failure: found, failed: known }
 }
 
 /** A canary is taken back whenever it crashes, and for want of room only before it has started. */

@@ -4,11 +4,11 @@
  * Pure: every step is one write to the record, so that a change goes on wherever it was interrupted.
  */
 import type { Digest, NodeId } from '../../base/ids.ts'
-import { type Fare, hasStayedHealthy } from '../../blueprint/index.ts'
+import { hasStayedHealthy, type InstanceHealth } from '../../blueprint/index.ts'
 import type { Jar, ServiceRecord, ServiceVersion } from '../state/records.ts'
 
 /** The record after somebody has asked for `version`: again after a failure, or to return to the current one. */
-export function wished(record: ServiceRecord, version: ServiceVersion): ServiceRecord {
+export function withNext(record: ServiceRecord, version: ServiceVersion): ServiceRecord {
   const { failure: _, next, ...rest } = record
   if (record.current.jar.digest === version.jar.digest) return rest
   const isSame = next?.jar.digest === version.jar.digest
@@ -52,13 +52,13 @@ export type Surroundings = {
   /** Whether a blueprint needs it. */
   readonly isRequired: boolean
   /** How its process fares on a node; undefined while that is unknown. */
-  readonly fareOf: (node: NodeId, digest: Digest) => Fare | undefined
+  readonly healthOf: (node: NodeId, digest: Digest) => InstanceHealth | undefined
 }
 
 /** The record after the next step of a change; undefined when there is none now. */
 export function advanced(
   record: ServiceRecord,
-  { members, isRequired, fareOf }: Surroundings,
+  { members, isRequired, healthOf }: Surroundings,
 ): ServiceRecord | undefined {
   const { next, failure, isInside } = record
   // With no node up, none would be waited for, and a version that never ran would become current.
@@ -70,12 +70,13 @@ export function advanced(
   if (isInside || failure !== undefined) return undefined
   const trying = waiting.find(({ id }) => id === next.trying)?.id
   if (trying === undefined) return { ...record, next: { ...next, trying: waiting[0]?.id } }
-  const fare = fareOf(trying, next.jar.digest)
-  if (fare === undefined) return undefined
-  if (hasStayedHealthy(fare, MIN_HEALTHY_MS)) return taken(record, trying)
-  if (fare.state === 'healthy') return undefined
-  const isHopeless = ['failed', 'unhealthy'].includes(fare.state) || fare.restarts >= CRASHES_MAX
-  return isHopeless ? takenBack(record, trying, fare.reason ?? 'it has crashed') : undefined
+  const health = healthOf(trying, next.jar.digest)
+  if (health === undefined) return undefined
+  if (hasStayedHealthy(health, MIN_HEALTHY_MS)) return taken(record, trying)
+  if (health.state === 'healthy') return undefined
+  const isHopeless =
+    ['failed', 'unhealthy'].includes(health.state) || health.restarts >= CRASHES_MAX
+  return isHopeless ? takenBack(record, trying, health.reason ?? 'it has crashed') : undefined
 }
 
 function completed(record: ServiceRecord): ServiceRecord {

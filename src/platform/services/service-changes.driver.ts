@@ -1,16 +1,16 @@
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import type { Fares } from '../agent/status-reports.driver.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
-import type { ServiceRecord } from '../state/records.ts'
-import type { ServiceBook } from './service-store.driver.ts'
-import { advanced, jarsIn } from './service-change.ts'
-import type { PlatformState } from '../state/state.driver.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { requiredBy } from '../agent/tasks.ts'
+import type { ServiceRecord } from '../state/records.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import { advanced, jarsIn } from './service-change.ts'
+import type { ServiceStore } from './service-store.driver.ts'
 
 export type ServiceChangesOptions = {
-  readonly book: ServiceBook
+  readonly store: ServiceStore
   readonly state: PlatformState
-  readonly fares: Fares
+  readonly statusReports: StatusReports
   readonly jars: JarFiles
   readonly members: Pick<ClusterAdmin, 'status'>
 }
@@ -41,19 +41,19 @@ export class ServiceChanges {
   }
 
   async #work(): Promise<void> {
-    const { book, state } = this.#options
+    const { store, state } = this.#options
     const open = [...state.records.services].filter(([, { record }]) => record.next !== undefined)
     if (this.#isWorking || this.#isClosed || open.length === 0) return
     this.#isWorking = true
     clearTimeout(this.#timer)
     for (const [name] of this.#isMine() ? open : []) {
-      await book.change(name, (record) => record && this.#advance(name, record))
+      await store.change(name, (record) => record && this.#advance(name, record))
     }
     await state.read()
     this.#isWorking = false
     if (this.#isClosed) return
     // Processes become healthy, and nodes come back, without a change of the records.
-    this.#timer = setTimeout(() => void this.#work(), LOOK_MS).unref()
+    this.#timer = setTimeout(() => void this.#work(), POLL_INTERVAL_MS).unref()
   }
 
   #isMine(): boolean {
@@ -63,17 +63,17 @@ export class ServiceChanges {
   }
 
   #advance(name: string, record: ServiceRecord): ServiceRecord | undefined {
-    const { fares, members, state } = this.#options
+    const { statusReports, members, state } = this.#options
     const all = members.status().members
     return advanced(record, {
       members: all.map(({ id, state }) => ({ id, isUp: state !== 'down' })),
       isRequired: requiredBy(state.records).has(name),
-      fareOf: (node, digest) =>
-        fares
+      healthOf: (node, digest) =>
+        statusReports
           .instances()
           .find((it) => it.node === node && it.build === digest && it.slice === name),
     })
   }
 }
 
-const LOOK_MS = 250
+const POLL_INTERVAL_MS = 250

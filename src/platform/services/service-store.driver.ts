@@ -4,17 +4,17 @@ import { ok, type Result } from '../../base/result.ts'
 import { decodeRecord, encodeRecord, SERVICES, type ServiceRecord } from '../state/records.ts'
 import { jarsIn } from './service-change.ts'
 
-export type ServiceBookOptions = {
+export type ServiceStoreOptions = {
   readonly control: ControlStore
   readonly blobs: BlobStore
   readonly newRequestId: () => RequestId
 }
 
 /** The records of infrastructure services. */
-export class ServiceBook {
-  readonly #options: ServiceBookOptions
+export class ServiceStore {
+  readonly #options: ServiceStoreOptions
 
-  constructor(options: ServiceBookOptions) {
+  constructor(options: ServiceStoreOptions) {
     this.#options = options
   }
 

@@ -4,14 +4,14 @@ import type { BlobStore, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Requirement } from '../../blueprint/index.ts'
 import { SERVICE_GROUP, type SliceState } from '../../slice/index.ts'
-import type { Fares } from '../agent/status-reports.driver.ts'
-import { lifecycleOf, type Service } from '../deployments/overview.ts'
-import { type Jar, SERVICES, type ServiceRecord, type ServiceVersion } from '../state/records.ts'
-import type { PlatformRefusal } from '../refusal.ts'
-import { ServiceBook } from './service-store.driver.ts'
-import { rebuilt, wished } from './service-change.ts'
-import type { PlatformState } from '../state/state.driver.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { SERVICE_OWNER } from '../agent/tasks.ts'
+import { lifecycleOf, type Service } from '../deployments/overview.ts'
+import type { PlatformRefusal } from '../refusal.ts'
+import { type Jar, SERVICES, type ServiceRecord, type ServiceVersion } from '../state/records.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import { rebuilt, withNext } from './service-change.ts'
+import { ServiceStore } from './service-store.driver.ts'
 
 /** The artifacts of the repository, as the platform reads and writes them. */
 export type Artifacts = {
@@ -48,7 +48,7 @@ export type ServicesOptions = {
   readonly control: ControlStore
   readonly blobs: BlobStore
   readonly newRequestId: () => RequestId
-  readonly fares: Fares
+  readonly statusReports: StatusReports
   readonly state: PlatformState
   readonly artifacts: Artifacts
   /** Those beside this program, read when they are needed. */
@@ -60,18 +60,18 @@ export type ServicesOptions = {
 
 /** The infrastructure services: which there are, and which version of each runs. */
 export class Services {
-  readonly book: ServiceBook
+  readonly store: ServiceStore
   readonly #options: ServicesOptions
 
   constructor(options: ServicesOptions) {
     this.#options = options
-    this.book = new ServiceBook(options)
+    this.store = new ServiceStore(options)
   }
 
   /** How the service fares; undefined when it does not run. It runs on every node, and is there as soon as one of them has it. */
   lifecycleOf(name: string): SliceState | undefined {
     if (name === INSIDE) return 'ACTIVE'
-    const found = this.#options.fares
+    const found = this.#options.statusReports
       .instances()
       .filter((it) => it.blueprint === SERVICE_OWNER && it.slice === name && it.isNodeUp)
       .map(lifecycleOf)
@@ -160,13 +160,13 @@ export class Services {
    */
   async settle(version: string, bytes: AsyncIterable<Uint8Array>): Promise<Result<void, string>> {
     const { artifacts, blobs } = this.#options
-    const known = await this.book.read(INSIDE)
+    const known = await this.store.read(INSIDE)
     if (!known.ok) return err(known.error.reason)
     if (known.value === undefined) {
       const jar = await this.#keep(`${GROUP}:${INSIDE}:${version}`, bytes)
       if (!jar.ok) return err(jar.error.detail)
       const current = { version, jar: jar.value }
-      const written = await this.book.change(
+      const written = await this.store.change(
         INSIDE,
         (other) => other ?? { isInside: true, current },
       )
@@ -193,13 +193,13 @@ export class Services {
     const records = await this.#options.control.list(SERVICES)
     if (!records.ok || !records.value.some(({ value }) => value.includes('+'))) return
     for (const { name, version, read } of await this.#options.bundled()) {
-      const found = await this.book.read(name)
+      const found = await this.store.read(name)
       if (!found.ok || found.value === undefined || found.value.current.version === version)
         continue
       const jar = await this.#keep(`${GROUP}:${name}:${version}`, read())
       if (!jar.ok) continue
       const build = { version, jar: jar.value }
-      const written = await this.book.change(name, (record) => record && rebuilt(record, build))
+      const written = await this.store.change(name, (record) => record && rebuilt(record, build))
       const isTaken = written.ok && written.value?.current.version === version
       if (!isTaken) await this.#options.blobs.release(jar.value.digest, jar.value.reference)
     }
@@ -280,10 +280,10 @@ export class Services {
     const jar = await this.#keep(`${GROUP}:${name}:${version}`, found.value)
     if (!jar.ok) return jar
     const chosen: ServiceVersion = { version, jar: jar.value }
-    const written = await this.book.change(name, (record) =>
+    const written = await this.store.change(name, (record) =>
       record === undefined
         ? { isInside: name === INSIDE, current: chosen }
-        : wished(record, chosen),
+        : withNext(record, chosen),
     )
     await state.read()
     if (!written.ok) return err({ kind: written.error.kind, detail: written.error.reason })

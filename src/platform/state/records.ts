@@ -11,7 +11,7 @@
  *     platform/routes               written with every change of who has which route, so that two at a time are noticed
  */
 import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'
-import type { Blueprint, Instance, RegisteredRoute, SliceWish } from '../../blueprint/index.ts'
+import type { Blueprint, Instance, RegisteredRoute, SliceSpec } from '../../blueprint/index.ts'
 
 /** A jar that is kept for as long as it may run, with its own reference, even if the artifact is deleted. */
 export type Jar = {
@@ -23,7 +23,7 @@ export type Jar = {
 }
 
 /** A slice as it runs. Instances of equal `build` are interchangeable. */
-export type DeployedSlice = SliceWish & {
+export type DeployedSlice = SliceSpec & {
   readonly jar: Jar
   /** A digest of everything that an instance can notice. */
   readonly build: string
@@ -52,7 +52,7 @@ export type Canary = {
 }
 
 export type BlueprintRecord = {
-  readonly wish: Deployment
+  readonly desired: Deployment
   /** Only while the wish is healthy. */
   readonly canary?: Canary | undefined
   /** The last healthy version, which is restored when the wish does not become healthy. */
@@ -68,8 +68,8 @@ export type BlueprintRecord = {
 }
 
 /** All versions that may have instances. */
-export function versionsIn({ wish, canary, good }: BlueprintRecord): readonly Deployment[] {
-  return [wish, canary?.version, good].filter((version) => version !== undefined)
+export function versionsIn({ desired, canary, good }: BlueprintRecord): readonly Deployment[] {
+  return [desired, canary?.version, good].filter((version) => version !== undefined)
 }
 
 /** The slice that instances of `build` run; undefined when no version has it any more. */
@@ -152,6 +152,18 @@ const FORMAT = 1
 
 export function encodeRecord(record: object): string {
   return JSON.stringify({ format: FORMAT, ...record })
+}
+
+/** The desired state is stored under the name `wish`, which released nodes read. */
+export function encodeBlueprintRecord({ desired, ...rest }: BlueprintRecord): string {
+  return encodeRecord({ wish: desired, ...rest })
+}
+
+export function decodeBlueprintRecord(value: string): BlueprintRecord | undefined {
+  const stored = decodeRecord<Omit<BlueprintRecord, 'desired'> & { wish: Deployment }>(value)
+  if (stored === undefined) return undefined
+  const { wish: desired, ...rest } = stored
+  return { desired, ...rest }
 }
 
 /** What `encodeRecord` wrote: nobody else writes below these keys. Undefined for what a newer Aether wrote in another form. */

@@ -1,7 +1,7 @@
 import type { MonotonicClock } from '../../base/clock.ts'
 import type { ControlStore, Revision, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
-import type { CacheTable } from '../../cache/index.ts'
+import type { CachePlacement } from '../../cache/index.ts'
 import { ControlFollower } from '../../cluster/control/follower.driver.ts'
 import type { Read } from '../scheduler/scheduler.ts'
 import {
@@ -10,6 +10,7 @@ import {
   BLUEPRINTS,
   type BlueprintRecord,
   CACHES,
+  decodeBlueprintRecord,
   decodeRecord,
   INSTANCE_KEY,
   PLATFORM,
@@ -33,7 +34,7 @@ export type Records = {
   /** When somebody last got or gave up a route; undefined until then. */
   readonly routeOwners: Revision | undefined
   /** Undefined until caches were used. */
-  readonly caches: Read<CacheTable> | undefined
+  readonly caches: Read<CachePlacement> | undefined
   /** From which the tokens of instances are made, in hex. There is one as soon as a blueprint was applied. */
   readonly key: string | undefined
 }
@@ -95,22 +96,25 @@ export class PlatformState {
     // A read that began later has a newer state.
     if (read < this.#latest) return ok(this.#records)
     this.#latest = read
-    const pick = <T extends object>(prefix: string) =>
+    const pick = <T extends object>(
+      prefix: string,
+      decode: (value: string) => T | undefined = decodeRecord,
+    ) =>
       new Map(
         listed.value.flatMap(({ key, value, revision }): [string, Read<T>][] => {
           if (!key.startsWith(prefix)) return []
-          const record = decodeRecord<T>(value)
+          const record = decode(value)
           return record === undefined ? [] : [[key.slice(prefix.length), { record, revision }]]
         }),
       )
     this.#records = {
-      blueprints: pick(BLUEPRINTS),
+      blueprints: pick(BLUEPRINTS, decodeBlueprintRecord),
       assignments: pick(ASSIGNMENTS),
       services: pick(SERVICES),
       secrets: pick(SECRETS),
       routes: pick(ROUTES),
       routeOwners: listed.value.find(({ key }) => key === ROUTE_OWNERS)?.revision,
-      caches: pick<CacheTable>(CACHES).get(''),
+      caches: pick<CachePlacement>(CACHES).get(''),
       key: listed.value.find(({ key }) => key === INSTANCE_KEY)?.value,
     }
     for (const listener of this.#listeners) listener()

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { Server as SecureServer } from 'node:https'
 import { Socket } from 'node:net'
-import { Stillness } from '../upstream/idle-timer.tcp.ts'
+import { IdleTimer } from '../upstream/idle-timer.tcp.ts'
 
 /** The most further requests that a client may send before it has its answer; they wait, and take some kilobytes each. */
 const PIPELINED_MAX = 100
@@ -23,7 +23,7 @@ const CLOSING_MS = 20
 const QUIET_MS = 1_000
 
 type Connection = {
-  readonly stillness: Stillness
+  readonly idleTimer: IdleTimer
   /** The last one that has been begun. */
   response: ServerResponse | undefined
   pipelined: number
@@ -33,8 +33,8 @@ type Connection = {
 export class Clients {
   readonly #connections = new Map<Socket, Connection>()
   readonly #sweeper = setInterval(() => {
-    for (const [socket, { stillness, response }] of this.#connections) {
-      if (stillness.look(SWEEP_MS) >= STILL_MS && !isTunnel(response)) socket.destroy()
+    for (const [socket, { idleTimer, response }] of this.#connections) {
+      if (idleTimer.tick(SWEEP_MS) >= STILL_MS && !isTunnel(response)) socket.destroy()
     }
   }, SWEEP_MS).unref()
   #isClosing = false
@@ -42,8 +42,8 @@ export class Clients {
   /** Takes the connections of this server as well. */
   watch(server: Server | SecureServer): void {
     server.on(server instanceof SecureServer ? 'secureConnection' : 'connection', (socket) => {
-      const stillness = new Stillness(socket)
-      this.#connections.set(socket, { stillness, response: undefined, pipelined: 0 })
+      const idleTimer = new IdleTimer(socket)
+      this.#connections.set(socket, { idleTimer, response: undefined, pipelined: 0 })
       socket.once('close', () => this.#connections.delete(socket))
     })
     // The server calls it when it is closed, and would cut off requests that are on their way.
@@ -109,9 +109,9 @@ export class Clients {
   }
 
   #closeIdle(quietMs: number): void {
-    for (const [socket, { response, stillness }] of this.#connections) {
+    for (const [socket, { response, idleTimer }] of this.#connections) {
       const isIdle = response === undefined || response.writableFinished
-      if (isIdle && (quietMs === 0 || stillness.look(CLOSING_MS) >= quietMs)) socket.destroy()
+      if (isIdle && (quietMs === 0 || idleTimer.tick(CLOSING_MS) >= quietMs)) socket.destroy()
     }
   }
 }

@@ -1,14 +1,20 @@
 import { CALL_BYTES_MAX } from '../../calls/index.ts'
-import type { Passage } from './response.http.ts'
+import type { Answered } from '../stats/traffic.ts'
+import { type Match, type Route, RouteFinder, type RouteTable } from '../table/route-table.ts'
 import { Balancer, type Log, type Program, type Way } from '../upstream/balancer.tcp.ts'
-import { callOf, FOR_CANARY, type Incoming, passageOf, passageOfCall } from './upstream-request.http.ts'
+import type { Upstream } from '../upstream/upstream.tcp.ts'
 import { rewriteHeaders } from './public-urls.ts'
 import { refuse, refuseFor, refuseUnserved } from './refusal.http.ts'
 import type { RequestTarget } from './request-target.ts'
-import { type Match, type Route, RouteFinder, type RouteTable } from '../table/route-table.ts'
+import type { UpstreamRequest } from './response.http.ts'
 import { stickyCookie, stickyInstanceOf } from './sticky-cookie.ts'
-import type { Answered } from '../stats/traffic.ts'
-import type { Upstream } from '../upstream/upstream.tcp.ts'
+import {
+  callOf,
+  FOR_CANARY,
+  type Incoming,
+  upstreamRequestOf,
+  upstreamRequestOfCall,
+} from './upstream-request.http.ts'
 
 /** Brings requests to the programs of their routes. */
 export class Forwarder {
@@ -80,17 +86,22 @@ export class Forwarder {
       const { upstream, isRouter, isCanary } = program
       tried.push(upstream)
       incoming.programs.push(upstream.name)
-      const passage =
+      const upstreamRequest =
         call === undefined || isRouter
-          ? passageOf(incoming, target, isRouter ? { hop, isCanary } : match)
-          : passageOfCall(incoming, call.value)
+          ? upstreamRequestOf(incoming, target, isRouter ? { hop, isCanary } : match)
+          : upstreamRequestOfCall(incoming, call.value)
       // Another instance would not have the session, so one failure does not move a client.
       const isSticky = program.instances.includes(way.stickyInstance ?? '')
       const goesOn = () => !isSticky && next() !== undefined && takeRepeat()
       const editHeaders = isRouter
         ? undefined
         : this.#editor(incoming, target, match, program, isSticky)
-      const outcome = await upstream.forward({ ...passage, bodyBytesMax, goesOn, editHeaders })
+      const outcome = await upstream.forward({
+        ...upstreamRequest,
+        bodyBytesMax,
+        goesOn,
+        editHeaders,
+      })
       if (outcome === 'answered') return
       if (outcome === 'not-taken' || outcome === 'refused') program = next()
       // A kept connection may be closed at any moment, so the same program is asked again when there is no other.
@@ -123,7 +134,7 @@ export class Forwarder {
     { route, prefix }: Match,
     { upstream, instances }: Program,
     hasCookie: boolean,
-  ): Passage['editHeaders'] {
+  ): UpstreamRequest['editHeaders'] {
     return (headers, status) => {
       if (!route.skipsRewrite) {
         const routeOf = (other: string) => this.#finder.find('GET', other, client.host)?.route

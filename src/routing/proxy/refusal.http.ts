@@ -1,8 +1,8 @@
 import type { ServerResponse } from 'node:http'
 import { showBytes } from '../../base/quantity.ts'
-import type { CallRefusal } from './call-request.ts'
-import type { Outcome } from '../upstream/connection.tcp.ts'
 import type { Route } from '../table/route-table.ts'
+import type { Outcome } from '../upstream/connection.tcp.ts'
+import type { CallRefusal } from './call-request.ts'
 
 const TITLES = {
   302: 'Found',

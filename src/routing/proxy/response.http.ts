@@ -1,14 +1,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { atEndOfTurn } from '../turn.driver.ts'
 import { ChunkedBody } from '../upstream/chunked-body.ts'
+import { mayBeginHead, parseResponseHead, type ResponseHead } from '../upstream/response-head.ts'
 import type { Client } from './client.tcp.ts'
 import type { JsonInput } from './json-input.ts'
-import { mayBeginHead, parseResponseHead, type ResponseHead } from '../upstream/response-head.ts'
 import { tunnel } from './tunnel.tcp.ts'
-import { atEndOfTurn } from '../turn.driver.ts'
 
 /** A request on its way to a program. */
-export type Passage = {
+export type UpstreamRequest = {
   /** The request's head for the program, with its blank line. */
   readonly head: string
   readonly request: IncomingMessage
@@ -45,8 +45,8 @@ const SMALL_BYTES = 4 * 1_024
 const BLANK_LINE = Buffer.from('\r\n\r\n')
 
 /** Passes a program's answer to one request on to the client, in pieces as they come. */
-export class Answer {
-  readonly #passage: Passage
+export class ProxyResponse {
+  readonly #upstreamRequest: UpstreamRequest
   readonly #program: Duplex
   /** What has come of a head that is not whole yet. */
   #partial: Buffer | undefined
@@ -57,8 +57,8 @@ export class Answer {
   #isEnded = false
   #toClient: ((bytes: Buffer) => void) | undefined
 
-  constructor(passage: Passage, program: Duplex) {
-    this.#passage = passage
+  constructor(upstreamRequest: UpstreamRequest, program: Duplex) {
+    this.#upstreamRequest = upstreamRequest
     this.#program = program
   }
 
@@ -82,7 +82,7 @@ export class Answer {
   /** This is the last piece. */
   end(piece: string | Buffer = ''): void {
     this.#isEnded = true
-    const { response } = this.#passage
+    const { response } = this.#upstreamRequest
     atEndOfTurn(() => response.end(piece, 'latin1'))
   }
 
@@ -95,19 +95,19 @@ export class Answer {
       return mayBeginHead(whole.toString('latin1')) ? 'more' : 'nonsense'
     }
     this.#partial = undefined
-    const { request, response, expects } = this.#passage
+    const { request, response, expects } = this.#upstreamRequest
     const head = parseResponseHead(whole.toString('latin1', 0, end), request.method ?? '')
     const rest = whole.subarray(end + BLANK_LINE.length)
     if (head === undefined) return 'nonsense'
     if (head.status === 101) {
       if (expects !== 'upgrade') return 'nonsense'
       this.#head = head
-      this.#toClient = tunnel(response, this.#program, upgradeHead(this.#passage, head))
+      this.#toClient = tunnel(response, this.#program, upgradeHead(this.#upstreamRequest, head))
       this.#toClient(rest)
       return 'more'
     }
-    if (head.status === 503 && this.#passage.goesOn?.()) return 'refused'
-    if (!tell(this.#passage, head)) return 'nonsense'
+    if (head.status === 503 && this.#upstreamRequest.goesOn?.()) return 'refused'
+    if (!tell(this.#upstreamRequest, head)) return 'nonsense'
     if (head.status < 200) return rest.length > 0 ? this.#takeHead(rest) : 'more'
     this.#head = head
     if (head.body === 'chunked') this.#chunks = new ChunkedBody()
@@ -141,7 +141,7 @@ export class Answer {
 
   /** A slow client slows the program down. */
   #pass(bytes: Buffer): void {
-    const { response } = this.#passage
+    const { response } = this.#upstreamRequest
     if (bytes.length === 0 || response.write(portable(bytes), 'latin1')) return
     if (this.#program.isPaused()) return
     this.#program.pause()
@@ -155,7 +155,7 @@ function portable(bytes: Buffer): string | Buffer {
 }
 
 /** The head of a 101 for the client, with its blank line. */
-function upgradeHead({ client, editHeaders }: Passage, head: ResponseHead): string {
+function upgradeHead({ client, editHeaders }: UpstreamRequest, head: ResponseHead): string {
   const headers = ['Connection', 'Upgrade', 'Upgrade', head.upgrade ?? 'websocket', ...head.headers]
   editHeaders?.(headers, head.status)
   let text = `HTTP/1.1 101 ${head.reason}\r\n`
@@ -164,8 +164,8 @@ function upgradeHead({ client, editHeaders }: Passage, head: ResponseHead): stri
 }
 
 /** False when Node refuses to send it. */
-function tell(passage: Passage, head: ResponseHead): boolean {
-  const { request, response, client, expects, editHeaders } = passage
+function tell(upstreamRequest: UpstreamRequest, head: ResponseHead): boolean {
+  const { request, response, client, expects, editHeaders } = upstreamRequest
   const headers = head.headers as string[]
   editHeaders?.(headers, head.status)
   try {

@@ -3,22 +3,22 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import type { AddressInfo, ListenOptions, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { AccessLog } from '../stats/access-log.driver.ts'
-import type { Expectation } from './response.http.ts'
-import type { Log } from '../upstream/balancer.tcp.ts'
+import { RequestStats } from '../stats/request-stats.http.ts'
+import type { TrafficReport } from '../stats/traffic.ts'
+import { type Edge, PLAIN } from '../table/edge.ts'
+import { type Match, RouteFinder, type RouteTable } from '../table/route-table.ts'
 import { CHALLENGES, challengeMatch } from '../tls/acme-challenges.ts'
+import { HostCertificates } from '../tls/host-certificates.tcp.ts'
+import type { Log } from '../upstream/balancer.tcp.ts'
 import { type Client, clientOf, TrustedProxies } from './client.tcp.ts'
 import { type ClientError, unreadableRequestOf } from './client-error.http.ts'
 import { Clients } from './clients.http.ts'
-import { type Edge, PLAIN } from '../table/edge.ts'
 import { Forwarder } from './forwarder.http.ts'
-import { HostCertificates } from '../tls/host-certificates.tcp.ts'
 import { lacksSlash, nameOf, redirectOf } from './redirect.ts'
 import { refuse } from './refusal.http.ts'
 import { faultOf, HEAD_BYTES_MAX } from './request-fault.ts'
 import { parseTarget, type RequestTarget } from './request-target.ts'
-import { type Match, RouteFinder, type RouteTable } from '../table/route-table.ts'
-import type { TrafficReport } from '../stats/traffic.ts'
-import { Visits } from '../stats/request-stats.http.ts'
+import type { Expectation } from './response.http.ts'
 
 /** A client that has not sent its head by then is slow on purpose. */
 const HEADERS_MS = 60_000
@@ -46,7 +46,7 @@ export class HttpRouter {
   readonly #forwarder: Forwarder
   readonly #server = this.#prepared(createServer(OPTIONS))
   #secureServer: SecureServer | undefined
-  readonly #visits = new Visits()
+  readonly #stats = new RequestStats()
   readonly #accessLog = new AccessLog()
   readonly #ports: { http: number; https: number | undefined } = { http: 0, https: undefined }
   #table: RouteTable = { version: '', routes: [], hop: '' }
@@ -75,7 +75,7 @@ export class HttpRouter {
   /** What has passed; `run` is for the caller to add. */
   get traffic(): Omit<TrafficReport, 'run'> {
     const { ejected, answered } = this.#forwarder
-    return { ejected, answered, traffic: this.#visits.traffic }
+    return { ejected, answered, traffic: this.#stats.traffic }
   }
 
   /** Resolves with the port; rejects with the system's error when it cannot be listened on. */
@@ -117,7 +117,7 @@ export class HttpRouter {
     this.#useEdge(table.edge ?? PLAIN)
     const routes = [...table.routes, ...(this.#challenge ? [this.#challenge.route] : [])]
     this.#forwarder.use({ ...table, routes }, this.#finder)
-    this.#visits.use(routes)
+    this.#stats.use(routes)
     const early = this.#early
     this.#early = undefined
     for (const serve of early ?? []) serve()
@@ -136,7 +136,7 @@ export class HttpRouter {
     if (edge.version === this.#edge.version) return
     this.#edge = edge
     this.#challenge = edge.acmePort === undefined ? undefined : challengeMatch(edge.acmePort)
-    this.#visits.log = edge.logsRequests ? this.#accessLog : undefined
+    this.#stats.log = edge.logsRequests ? this.#accessLog : undefined
     this.#proxies = new TrustedProxies(edge.trustedProxies)
     this.#certificates = new HostCertificates(edge.certificates)
     this.#secureServer?.setSecureContext(this.#certificates.first ?? {})
@@ -183,7 +183,7 @@ export class HttpRouter {
     const { method = '', headers } = request
     const match = target && this.#find(method, target.path, headers.host)
     const incoming = { request, response, client, body: bodyOf(request), expects, programs: [] }
-    this.#visits.begin(incoming, match?.route)
+    this.#stats.begin(incoming, match?.route)
     const fault = faultOf(request.httpVersion, request.rawHeaders, headers, client.isRouter)
     const secure = target && this.#redirect(client, target)
     if (target === undefined)
@@ -209,7 +209,7 @@ export class HttpRouter {
     // Browsers open connections that they never use.
     if (unreadable === undefined || socket.bytesRead === 0) socket.destroy()
     else if (this.#clients.refuse(socket, unreadable.response)) {
-      this.#visits.refused(unreadable, socket)
+      this.#stats.refused(unreadable, socket)
     }
   }
 

@@ -1,13 +1,13 @@
 import type { Result } from '../../base/result.ts'
-import type { Expectation, Passage } from './response.http.ts'
+import type { Route, RoutedCall } from '../table/route-table.ts'
+import { requestHead, withoutBody } from '../upstream/request-head.ts'
 import { type CallRefusal, type CallRequest, callRequest } from './call-request.ts'
 import { JsonInput } from './json-input.ts'
-import { requestHead, withoutBody } from '../upstream/request-head.ts'
 import { pathAfter, type RequestTarget, withMergedSlashes } from './request-target.ts'
-import type { Route, RoutedCall } from '../table/route-table.ts'
+import type { Expectation, UpstreamRequest } from './response.http.ts'
 
 /** A request as it has come. */
-export type Incoming = Omit<Passage, 'head' | 'input'> & {
+export type Incoming = Omit<UpstreamRequest, 'head' | 'input'> & {
   /** The names of the programs that were asked so far. */
   readonly programs: string[]
 }
@@ -16,11 +16,11 @@ export type Incoming = Omit<Passage, 'head' | 'input'> & {
 export const FOR_CANARY = 'aether-canary'
 
 /** For an instance, without the prefix of its route; or for the router of another node, as it is. */
-export function passageOf(
+export function upstreamRequestOf(
   incoming: Incoming,
   { path, query }: RequestTarget,
   way: { readonly prefix: string } | { readonly hop: string; readonly isCanary: boolean },
-): Passage {
+): UpstreamRequest {
   const { request, client, expects } = incoming
   const { method = '' } = request
   // Servers and older routers take even `Content-Length: 0` for a body, and refuse to upgrade.
@@ -49,7 +49,7 @@ export function callOf(
   })
 }
 
-export function passageOfCall(incoming: Incoming, call: CallRequest): Passage {
+export function upstreamRequestOfCall(incoming: Incoming, call: CallRequest): UpstreamRequest {
   const { request, response, client, expects } = incoming
   const { target, headers, start, body } = call
   const isAwaited = expects === 'continue' && body !== undefined

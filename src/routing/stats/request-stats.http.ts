@@ -1,9 +1,9 @@
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { Expectation } from '../proxy/response.http.ts'
 import type { UnreadableRequest } from '../proxy/client-error.http.ts'
-import type { Incoming } from '../proxy/upstream-request.http.ts'
 import { addressOf } from '../proxy/proxy-headers.ts'
+import type { Expectation } from '../proxy/response.http.ts'
+import type { Incoming } from '../proxy/upstream-request.http.ts'
 import type { Route } from '../table/route-table.ts'
 import { DURATIONS_S, nameOfTraffic, newTraffic, type RouteTraffic } from './traffic.ts'
 
@@ -15,7 +15,7 @@ type Visitor = Omit<Incoming, 'body'>
 type Ending = { readonly status: number; readonly seconds: number; readonly sentBytes: number }
 
 /** Counts the requests of clients by route, and writes a line for each. */
-export class Visits {
+export class RequestStats {
   readonly #unrouted = newTraffic('')
   #byRoute = new Map<Route, RouteTraffic>()
   /** What was read on a connection up to the end of its last request. */

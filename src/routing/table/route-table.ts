@@ -1,6 +1,6 @@
+import { withMergedSlashes } from '../proxy/request-target.ts'
 import type { Edge } from './edge.ts'
 import { PathFinder } from './path-finder.ts'
-import { withMergedSlashes } from '../proxy/request-target.ts'
 
 /** The routing table that the router gets from its node. */
 export type RouteTable = {

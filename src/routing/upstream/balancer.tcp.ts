@@ -1,8 +1,8 @@
+import type { Answered } from '../stats/traffic.ts'
+import type { Route, Target } from '../table/route-table.ts'
 import { type Candidate, choose } from './choice.ts'
 import { mayEject } from './ejection.ts'
 import { RetryBudget } from './retry-budget.ts'
-import type { Route, Target } from '../table/route-table.ts'
-import type { Answered } from '../stats/traffic.ts'
 import { Upstream } from './upstream.tcp.ts'
 
 export type Log = {
@@ -38,7 +38,7 @@ type Programs = Version & {
   readonly budget: RetryBudget
 }
 
-const LOOK_MS = 250
+const POLL_INTERVAL_MS = 250
 
 /** Knows the programs of each route and their connections, and chooses one for each request. */
 export class Balancer {
@@ -48,9 +48,9 @@ export class Balancer {
   readonly #budgets = new Map<string, RetryBudget>()
   #programs = new Map<Route, Programs>()
   readonly #sweeper = setInterval(() => {
-    for (const upstream of this.#upstreams.values()) upstream.look(LOOK_MS)
-    for (const budget of this.#budgets.values()) budget.look(LOOK_MS)
-  }, LOOK_MS).unref()
+    for (const upstream of this.#upstreams.values()) upstream.tick(POLL_INTERVAL_MS)
+    for (const budget of this.#budgets.values()) budget.tick(POLL_INTERVAL_MS)
+  }, POLL_INTERVAL_MS).unref()
 
   constructor(log: Log | undefined, random: () => number) {
     this.#log = log

@@ -1,8 +1,8 @@
 import type { Line } from '../../calls/trunk.tcp.ts'
-import { Answer, type Passage } from '../proxy/response.http.ts'
-import type { ResponseHead } from './response-head.ts'
-import { Stillness, type Wire } from './idle-timer.tcp.ts'
+import { ProxyResponse, type UpstreamRequest } from '../proxy/response.http.ts'
 import { atEndOfTurn } from '../turn.driver.ts'
+import { IdleTimer, type Wire } from './idle-timer.tcp.ts'
+import type { ResponseHead } from './response-head.ts'
 import { UpstreamSocket } from './upstream-socket.tcp.ts'
 
 export type Address = { readonly host: string; readonly port: number }
@@ -42,13 +42,13 @@ export class Connection {
   /** One of many in a trunk. */
   readonly isLine: boolean
   readonly #socket: Wire
-  readonly #stillness: Stillness
+  readonly #idleTimer: IdleTimer
   readonly #finished: (connection: Connection, outcome: Outcome) => void
   #isOpen = true
   #wasTaken = false
   #hasFailed = false
-  #passage: Passage | undefined
-  #answer: Answer | undefined
+  #upstreamRequest: UpstreamRequest | undefined
+  #answer: ProxyResponse | undefined
   #settle: (outcome: Outcome) => void = () => {}
 
   /** `finished` is called after each request. */
@@ -66,7 +66,7 @@ export class Connection {
       })
       .on('end', () => this.#ended())
       .on('close', () => this.#ended())
-    this.#stillness = new Stillness(this.#socket)
+    this.#idleTimer = new IdleTimer(this.#socket)
   }
 
   get isOpen(): boolean {
@@ -75,7 +75,7 @@ export class Connection {
 
   /** Neither at work nor closed. */
   get isIdle(): boolean {
-    return this.#isOpen && this.#passage === undefined
+    return this.#isOpen && this.#upstreamRequest === undefined
   }
 
   /** Of the last answer, once it was sent to the client. */
@@ -84,10 +84,10 @@ export class Connection {
   }
 
   /** Call it every `periodMs`: gives up after too long a silence. */
-  look(periodMs: number): void {
-    const stillMs = this.#stillness.look(periodMs)
+  tick(periodMs: number): void {
+    const stillMs = this.#idleTimer.tick(periodMs)
     const head = this.#answer?.head
-    if (this.#passage === undefined) {
+    if (this.#upstreamRequest === undefined) {
       // The program closes it after the announced time by its own clock, so only half of that time is safe.
       if (stillMs >= Math.min(IDLE_MS, (head?.keptMs ?? IDLE_MS) / 2)) this.close()
     } else if (!this.#wasTaken) {
@@ -96,21 +96,21 @@ export class Connection {
   }
 
   /** Forwards the request and its answer as they arrive. Never rejects. */
-  forward(passage: Passage): Promise<Outcome> {
-    this.#passage = passage
-    this.#answer = new Answer(passage, this.#socket)
-    passage.response.on('close', () => {
+  forward(upstreamRequest: UpstreamRequest): Promise<Outcome> {
+    this.#upstreamRequest = upstreamRequest
+    this.#answer = new ProxyResponse(upstreamRequest, this.#socket)
+    upstreamRequest.response.on('close', () => {
       // Then the router itself has answered.
-      const isLate = passage.response.writableFinished
-      if (this.#passage === passage) this.#finish(isLate ? 'silence' : 'answered')
+      const isLate = upstreamRequest.response.writableFinished
+      if (this.#upstreamRequest === upstreamRequest) this.#finish(isLate ? 'silence' : 'answered')
     })
-    if (passage.body === undefined) {
-      atEndOfTurn(() => this.#socket.write(passage.head, 'latin1'))
+    if (upstreamRequest.body === undefined) {
+      atEndOfTurn(() => this.#socket.write(upstreamRequest.head, 'latin1'))
     } else {
-      this.#socket.write(passage.head, 'latin1')
+      this.#socket.write(upstreamRequest.head, 'latin1')
       // The body is read only when the program has taken the request; otherwise no other one could be asked.
-      if (this.#wasTaken) this.#sendBody(passage)
-      else this.#socket.once('connect', () => this.#sendBody(passage))
+      if (this.#wasTaken) this.#sendBody(upstreamRequest)
+      else this.#socket.once('connect', () => this.#sendBody(upstreamRequest))
     }
     return new Promise((resolve) => {
       this.#settle = resolve
@@ -131,12 +131,12 @@ export class Connection {
     return new UpstreamSocket({ noDelay: true, onread }).connect(address)
   }
 
-  #sendBody(passage: Passage): void {
-    const { request, body, input, bodyBytesMax = Number.POSITIVE_INFINITY } = passage
+  #sendBody(upstreamRequest: UpstreamRequest): void {
+    const { request, body, input, bodyBytesMax = Number.POSITIVE_INFINITY } = upstreamRequest
     const socket = this.#socket
     let received = 0
     // After the answer, the rest of the body is read and dropped.
-    const isWanted = () => this.#passage === passage
+    const isWanted = () => this.#upstreamRequest === upstreamRequest
     if (!isWanted()) return
     request.on('data', (given: Buffer) => {
       if (!isWanted()) return
@@ -167,7 +167,7 @@ export class Connection {
   }
 
   #take(bytes: Buffer): void {
-    const progress = this.#passage && this.#answer?.take(bytes)
+    const progress = this.#upstreamRequest && this.#answer?.take(bytes)
     if (progress === 'more') return
     // Unexpected data without a request.
     if (progress === undefined) this.close()
@@ -177,7 +177,7 @@ export class Connection {
 
   #ended(): void {
     this.#isOpen = false
-    if (this.#passage === undefined) return
+    if (this.#upstreamRequest === undefined) return
     const head = this.#answer?.head
     if (!this.#wasTaken) this.#finish('not-taken')
     else if (head === undefined) this.#finish('no-answer')
@@ -190,14 +190,14 @@ export class Connection {
 
   /** A program that refuses a body without reading it cannot close but with a reset. */
   #hasEndedCleanly({ status }: ResponseHead): boolean {
-    if (status >= 300 && this.#passage?.body !== undefined) return true
+    if (status >= 300 && this.#upstreamRequest?.body !== undefined) return true
     return !this.#hasFailed && !(this.#socket instanceof UpstreamSocket && this.#socket.isReset)
   }
 
   /** `isWhole`: nothing more of the answer is to come. */
   #finish(outcome: Outcome, isWhole = false): void {
-    const { request, response, body } = this.#passage as Passage
-    this.#passage = undefined
+    const { request, response, body } = this.#upstreamRequest as UpstreamRequest
+    this.#upstreamRequest = undefined
     const hasSentAll = body === undefined || request.readableEnded
     if (!isWhole || !hasSentAll || !this.#answer?.head?.isKept) this.close()
     // The client may not have taken the last piece yet, which is no matter for the next request.

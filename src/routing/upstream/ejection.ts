@@ -32,7 +32,7 @@ export class Ejection {
   }
 
   /** To be called every `periodMs`. */
-  look(periodMs: number): void {
+  tick(periodMs: number): void {
     if (this.isActive) this.#leftMs -= periodMs
     else if (this.#times > 0) this.#calmMs += periodMs
     // It has done well for as long as the longest ejection.

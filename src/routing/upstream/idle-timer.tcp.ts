@@ -8,7 +8,7 @@ export type Wire = Duplex & Pick<Socket, 'connecting' | 'bytesRead' | 'bytesWrit
  * For how long no byte has come or gone on a socket, looked at now and then: a timeout of the socket's own would cost each request
  * more than its routing.
  */
-export class Stillness {
+export class IdleTimer {
   readonly #socket: Wire
   #bytes = 0
   #ms = 0
@@ -18,7 +18,7 @@ export class Stillness {
   }
 
   /** To be called every `periodMs`. */
-  look(periodMs: number): number {
+  tick(periodMs: number): number {
     const { bytesRead, bytesWritten, writableLength } = this.#socket
     // What still waits to be sent counts as written for Node.
     const bytes = bytesRead + bytesWritten - writableLength

@@ -23,7 +23,7 @@ export class RetryBudget {
   }
 
   /** To be called every `periodMs`: the longer ago, the less a request counts. */
-  look(periodMs: number): void {
+  tick(periodMs: number): void {
     const kept = 1 - periodMs / WINDOW_MS
     this.#requests *= kept
     this.#retries *= kept

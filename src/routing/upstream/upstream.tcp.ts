@@ -1,9 +1,9 @@
 import { type Line, TRUNK_PROTOCOL, type Trunk } from '../../calls/trunk.tcp.ts'
 import { connectTrunk } from '../../calls/trunk-connect.http.ts'
-import type { Passage } from '../proxy/response.http.ts'
+import type { UpstreamRequest } from '../proxy/response.http.ts'
+import type { Answered } from '../stats/traffic.ts'
 import { type Address, Connection, type Outcome } from './connection.tcp.ts'
 import { Ejection } from './ejection.ts'
-import type { Answered } from '../stats/traffic.ts'
 
 export type UpstreamOptions = {
   /** For logs. */
@@ -64,18 +64,18 @@ export class Upstream {
   }
 
   /** Passes a request on and the answer back, both as they come. Never rejects. */
-  forward(passage: Passage): Promise<Outcome> {
+  forward(upstreamRequest: UpstreamRequest): Promise<Outcome> {
     this.#inFlight++
     const trunk = this.#trunk
-    if (trunk === undefined) return (this.#takeIdle() ?? this.#connect()).forward(passage)
-    if (!isShort(passage)) return this.#connect().forward(passage)
-    return (this.#takeIdle() ?? this.#connect(trunk.open())).forward(passage)
+    if (trunk === undefined) return (this.#takeIdle() ?? this.#connect()).forward(upstreamRequest)
+    if (!isShort(upstreamRequest)) return this.#connect().forward(upstreamRequest)
+    return (this.#takeIdle() ?? this.#connect(trunk.open())).forward(upstreamRequest)
   }
 
   /** To be called every `periodMs`. */
-  look(periodMs: number): void {
-    this.#ejection.look(periodMs)
-    for (const connection of this.#all) connection.look(periodMs)
+  tick(periodMs: number): void {
+    this.#ejection.tick(periodMs)
+    for (const connection of this.#all) connection.tick(periodMs)
     this.#all = this.#all.filter(({ isOpen }) => isOpen)
     this.#idle = this.#idle.filter(({ isOpen }) => isOpen)
   }
@@ -144,7 +144,7 @@ export class Upstream {
 /** Longer bodies have a connection of their own, so that they hold up nobody. */
 const SHORT_BYTES = 64 * 1_024
 
-function isShort({ request, body, expects }: Passage): boolean {
+function isShort({ request, body, expects }: UpstreamRequest): boolean {
   if (body === undefined) return expects !== 'upgrade'
   return Number(request.headers['content-length'] ?? Number.NaN) <= SHORT_BYTES
 }

@@ -264,7 +264,7 @@ test('entries that are renamed while the file is replaced are in the next one', 
   for (let round = 0; round < 8; round++) for (const key of keys) cache.put(span(key), value, 0, 0)
   await turn()
   const journal = files.open(NAME, () => cache) as CacheJournal
-  journal.look()
+  journal.poll()
   expect(filesIn(directory)).toHaveLength(2)
   for (const key of keys) cache.rename(span(key), cache.engine.peek(span(key)), span(`new ${key}`))
   await expect.poll(() => filesIn(directory).length).toBe(1)

@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type CacheTable, holdersOf } from '../../../src/cache/cache-table.ts'
+import { type CachePlacement, holdersOf } from '../../../src/cache/cache-placement.ts'
 import { Caches } from '../../../src/cache/caches.ts'
-import { Group } from '../../../src/cache/replication/group.driver.ts'
-import { copyCommands } from '../../../src/cache/replication/index.ts'
 import { CacheFiles } from '../../../src/cache/persistent/cache-files.disk.ts'
 import { Service } from '../../../src/cache/redis/index.ts'
 import { RedisServer } from '../../../src/cache/redis/server/server.tcp.ts'
+import { Group } from '../../../src/cache/replication/group.driver.ts'
+import { copyCommands } from '../../../src/cache/replication/index.ts'
 import { scriptGuards } from '../../../src/cache/script-guard.driver.ts'
-import { isReturning, nextCacheTable } from '../../../src/platform/cache-placement.ts'
+import { isReturning, nextCachePlacement } from '../../../src/platform/cache-placement.ts'
 import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 import { QUICK_LIMITS, RawClient } from '../redis/place.ts'
@@ -28,7 +28,7 @@ const LIMIT = 16 * 1_024 ** 2
 /** Several processes of the caches in one, with real connections, and what the nodes do for them. */
 export class Circle {
   readonly members = new Map<string, Member>()
-  table: CacheTable | undefined
+  table: CachePlacement | undefined
   /** False: the tables are as while a process of an older version takes part. */
   colocates = true
   /** Outlives the members. */
@@ -39,7 +39,7 @@ export class Circle {
   readonly #relays: Server[] = []
   /** `from to`: what the first reaches in the place of the second. */
   readonly #detours = new Map<string, Server>()
-  readonly #timer = setInterval(() => this.#look(), 20)
+  readonly #timer = setInterval(() => this.#poll(), 20)
 
   async start(...names: readonly string[]): Promise<this> {
     for (const name of names) {
@@ -133,7 +133,7 @@ export class Circle {
     return [...this.members.values()].every(({ group }) => group.report('').settled >= epoch)
   }
 
-  #look(): void {
+  #poll(): void {
     const live = [...this.members].map(([node, { group }]) => ({
       node,
       boot: group.boot,
@@ -141,7 +141,7 @@ export class Circle {
       canColocate: this.colocates || undefined,
     }))
     if (isReturning(this.table, live)) return
-    this.table = nextCacheTable(this.table, live, this.#isSettled()) ?? this.table
+    this.table = nextCachePlacement(this.table, live, this.#isSettled()) ?? this.table
     for (const [name, { group }] of this.members) group.use(this.#view(name))
   }
 

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import { ComponentUpload } from '../../../src/maven/deploy/component-upload.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
-import type { HostedRepository } from '../../../src/maven/repositories/repository.ts'
 import { SnapshotBuilds } from '../../../src/maven/model/snapshot.ts'
+import type { HostedRepository } from '../../../src/maven/repositories/repository.ts'
 import { openRepository } from '../fixture.ts'
 
 type Opened = Awaited<ReturnType<typeof openRepository>>

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { type Decision, decide, type RequestConditions } from '../../../src/maven/http/conditional.ts'
+import {
+  type Decision,
+  decide,
+  type RequestConditions,
+} from '../../../src/maven/http/conditional.ts'
 
 const etag = 'e'.repeat(64)
 const modifiedMs = Date.UTC(2026, 0, 2, 3, 4, 5, 678)

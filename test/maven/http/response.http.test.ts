@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import type { Digest } from '../../../src/base/ids.ts'
 import type { BlobStore } from '../../../src/base/port.ts'
-import { sendBytes, sendFile } from '../../../src/maven/http/response.http.ts'
 import type { Head } from '../../../src/maven/http/head.http.ts'
+import { sendBytes, sendFile } from '../../../src/maven/http/response.http.ts'
 import type { Exchange } from '../../../src/slice/index.ts'
 import { openBlobs } from '../fixture.ts'
 
@@ -18,7 +18,7 @@ afterAll(() => blobs.close())
 /** More than the system takes of a connection that nobody reads. */
 const SIZE_BYTES = 24 * 1_024 * 1_024
 
-const CERTIFICATES = join(import.meta.dirname, '../fixture/tls')
+const CERTIFICATES = join(import.meta.dirname, '../../fixture/tls')
 
 test('closes the readers of all answers on a connection that is cut, also of those that wait their turn', async () => {
   const put = await blobs.store.put(zeros())

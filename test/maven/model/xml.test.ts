@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
-import { childrenOf, parseXml, textOf, textsOf, type XmlElement } from '../../../src/maven/model/xml.ts'
+import {
+  childrenOf,
+  parseXml,
+  textOf,
+  textsOf,
+  type XmlElement,
+} from '../../../src/maven/model/xml.ts'
 import { hostileXml } from '../large-inputs.ts'
 
 function parse(source: string | Uint8Array, bytesMax = 1_024 * 1_024) {

@@ -1,5 +1,8 @@
 import { afterAll, beforeEach, expect, test } from 'vitest'
-import { proxySettings, type RepositorySettings } from '../../../src/maven/repositories/repository.ts'
+import {
+  proxySettings,
+  type RepositorySettings,
+} from '../../../src/maven/repositories/repository.ts'
 import { file, metadataOf, openProxy } from './proxy-fixture.ts'
 
 const OWN = 'com/acme/app'

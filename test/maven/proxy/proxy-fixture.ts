@@ -1,6 +1,5 @@
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
-import { bytesOf } from '../../../src/maven/store/content.ts'
 import { parseLayout, partitionKeyOf } from '../../../src/maven/model/layout.ts'
 import { decompress } from '../../../src/maven/proxy/decompress.driver.ts'
 import { ProxyCache } from '../../../src/maven/proxy/proxy-cache.ts'
@@ -11,6 +10,7 @@ import {
   Repositories,
   type RepositorySettings,
 } from '../../../src/maven/repositories/repository.ts'
+import { bytesOf } from '../../../src/maven/store/content.ts'
 import { RemotesTwin, type Reply } from '../../twin/remotes.ts'
 import { openRepository } from '../fixture.ts'
 

@@ -24,6 +24,6 @@ test('a clock that is set back ends blocks, rests and what was believed', () => 
   expect(health.admit(0)).toEqual({ kind: 'open' })
   const absences = new Absences()
   absences.add('a', 1_000_000)
-  expect(absences.looksInVain('a', 1_000_001)).toBe(1)
-  expect(absences.looksInVain('a', 0)).toBe(0)
+  expect(absences.countMiss('a', 1_000_001)).toBe(1)
+  expect(absences.countMiss('a', 0)).toBe(0)
 })

@@ -1,20 +1,24 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'
 import { ok } from '../../../src/base/result.ts'
-import { BUILT_IN, proxySettings, Repositories } from '../../../src/maven/repositories/repository.ts'
-import { RepositoryBook } from '../../../src/maven/repositories/repository-registry.ts'
+import {
+  BUILT_IN,
+  proxySettings,
+  Repositories,
+} from '../../../src/maven/repositories/repository.ts'
+import { RepositoryRegistry } from '../../../src/maven/repositories/repository-registry.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
 
 const URL = 'https://upstream.example/maven2'
 
 let host: ReturnType<typeof hostReplicated>
 let requests = 0
-const books: RepositoryBook[] = []
+const books: RepositoryRegistry[] = []
 beforeEach(() => {
   host = hostReplicated(1)
 })
 afterEach(async () => {
-  for (const book of books.splice(0)) book.close()
+  for (const registry of books.splice(0)) registry.close()
   await host.close()
 })
 
@@ -25,10 +29,10 @@ async function open(declared = {}) {
   const refresh = vi.fn()
   const anyIn = async (name: string) => ok(name === 'full' ? 'com.acme:app' : undefined)
   const parts = { control: host.tenant, repositories, newRequestId, refresh, anyIn }
-  const book = new RepositoryBook({ ...parts, sleep: async () => {} })
-  books.push(book)
-  await book.open()
-  return { book, repositories, refresh }
+  const registry = new RepositoryRegistry({ ...parts, sleep: async () => {} })
+  books.push(registry)
+  await registry.open()
+  return { registry, repositories, refresh }
 }
 
 async function stored(name: string): Promise<unknown> {
@@ -37,8 +41,8 @@ async function stored(name: string): Promise<unknown> {
 }
 
 test('keeps plain remotes as older nodes read them, and reads theirs', async () => {
-  const { book, repositories } = await open()
-  expect(await book.add('central', { url: `${URL}/` })).toMatchObject({ ok: true })
+  const { registry, repositories } = await open()
+  expect(await registry.add('central', { url: `${URL}/` })).toMatchObject({ ok: true })
   expect(await stored('central')).toEqual({ url: URL })
   const value = JSON.stringify({ url: 'https://old.example' })
   const operation = { kind: 'put', key: 'repository/old', value } as const
@@ -48,50 +52,52 @@ test('keeps plain remotes as older nodes read them, and reads theirs', async () 
 
 test('tells all nodes what to have, and what to look for anew', async () => {
   const [one, other] = [await open(), await open()]
-  await one.book.add('libs', { type: 'hosted' })
+  await one.registry.add('libs', { type: 'hosted' })
   await vi.waitFor(() => expect(other.repositories.findHosted('libs')).toMatchObject({ ok: true }))
-  await one.book.refresh('com/acme/app')
+  await one.registry.refresh('com/acme/app')
   await vi.waitFor(() => expect(other.refresh).toHaveBeenCalledWith('com/acme/app'))
-  await one.book.remove('libs')
+  await one.registry.remove('libs')
   await vi.waitFor(() => expect(other.repositories.find('libs').ok).toBe(false))
 })
 
 test('keeps the place of a repository whose settings change', async () => {
-  const { book } = await open()
-  for (const name of ['a', 'b']) await book.add(name, { url: URL })
-  await book.change('a', { deny: ['com.acme'], versions: 'any' })
-  await book.change('a', { versions: null })
-  const listed = await book.list()
+  const { registry } = await open()
+  for (const name of ['a', 'b']) await registry.add(name, { url: URL })
+  await registry.change('a', { deny: ['com.acme'], versions: 'any' })
+  await registry.change('a', { versions: null })
+  const listed = await registry.list()
   const found = new Map(listed.ok ? listed.value.map((each) => [each.name, each]) : [])
   expect(found.get('public')).toMatchObject({ members: ['releases', 'snapshots', 'a', 'b'] })
   expect(found.get('a')).toMatchObject({ versions: 'release', deny: ['com.acme'] })
 })
 
 test('shows no password, and sends none to another server', async () => {
-  const { book } = await open()
+  const { registry } = await open()
   const secrets = { username: 'ci', password: 'secret', httpProxy: 'http://me:secret@proxy:1' }
-  await book.add('central', { url: URL, ...secrets })
-  expect(JSON.stringify(await book.list())).not.toContain('secret')
+  await registry.add('central', { url: URL, ...secrets })
+  expect(JSON.stringify(await registry.list())).not.toContain('secret')
   const moved = { url: 'https://other.example' }
-  expect(await book.change('central', moved)).toMatchObject({ error: { kind: 'invalid' } })
-  expect(await book.change('central', { ...moved, password: 'new' })).toMatchObject({ ok: true })
+  expect(await registry.change('central', moved)).toMatchObject({ error: { kind: 'invalid' } })
+  expect(await registry.change('central', { ...moved, password: 'new' })).toMatchObject({
+    ok: true,
+  })
   expect(await stored('central')).toMatchObject({ ...moved, password: 'new' })
 })
 
 test('removes no repository that has own artifacts', async () => {
-  const { book } = await open()
-  await book.add('full', { type: 'hosted' })
+  const { registry } = await open()
+  await registry.add('full', { type: 'hosted' })
   const detail = expect.stringContaining('com.acme:app')
-  expect(await book.remove('full')).toMatchObject({ error: { detail } })
+  expect(await registry.remove('full')).toMatchObject({ error: { detail } })
 })
 
 test('changes nothing that the settings of a node declare', async () => {
-  const { book } = await open({ central: proxySettings({ url: URL }) })
+  const { registry } = await open({ central: proxySettings({ url: URL }) })
   for (const refused of [
-    await book.change('central', { offline: true }),
-    await book.remove('central'),
+    await registry.change('central', { offline: true }),
+    await registry.remove('central'),
   ]) {
     expect(refused).toMatchObject({ error: { detail: expect.stringContaining('aether.toml') } })
   }
-  expect(await book.add('central', { url: URL })).toMatchObject({ error: { kind: 'exists' } })
+  expect(await registry.add('central', { url: URL })).toMatchObject({ error: { kind: 'exists' } })
 })

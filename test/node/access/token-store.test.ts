@@ -3,12 +3,12 @@ import { afterEach, expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'
 import type { ControlStore } from '../../../src/base/port.ts'
 import { Authenticator } from '../../../src/node/access/authenticator.ts'
-import { TokenBook } from '../../../src/node/access/token-store.ts'
+import { TokenStore } from '../../../src/node/access/token-store.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
 
-const books: TokenBook[] = []
+const stores: TokenStore[] = []
 afterEach(() => {
-  for (const book of books.splice(0)) book.close()
+  for (const store of stores.splice(0)) store.close()
 })
 
 let requests = 0
@@ -18,7 +18,7 @@ function open(control: ControlStore) {
   const authenticator = new Authenticator('none')
   const changed = Promise.withResolvers<void>()
   let waiting = changed
-  const book = new TokenBook({
+  const store = new TokenStore({
     control,
     newRequestId: () => `token ${++requests}` as RequestId,
     worthAsking: async () => {},
@@ -27,9 +27,9 @@ function open(control: ControlStore) {
       waiting.resolve()
     },
   })
-  books.push(book)
+  stores.push(store)
   return {
-    book,
+    store,
     authenticator,
     isKnown: (token: string) => authenticator.authenticate(`Bearer ${token}`, {}) !== undefined,
     /** Resolves with the next tokens. */
@@ -51,8 +51,8 @@ test('of nodes that start at once exactly one makes a token, and all know it', a
   const host = hostReplicated(3)
   const control = host.tenant
   const nodes = [open(control), open(control), open(control)]
-  await Promise.all(nodes.map(({ book }) => book.open()))
-  const texts = await Promise.all(nodes.map(({ book }) => book.claim()))
+  await Promise.all(nodes.map(({ store }) => store.open()))
+  const texts = await Promise.all(nodes.map(({ store }) => store.claim()))
   const made = texts.filter((text) => text !== undefined)
   expect(made).toHaveLength(1)
   expect(nodes.every(({ isKnown }) => isKnown(`${made[0]}`))).toBe(true)
@@ -63,9 +63,9 @@ test('a token that is there is used, and none made', async () => {
   const host = hostReplicated(1)
   const control = host.tenant
   await put(control, 'admin', 'aether_old')
-  const { book, isKnown } = open(control)
-  await book.open()
-  expect(await book.claim()).toBeUndefined()
+  const { store, isKnown } = open(control)
+  await store.open()
+  expect(await store.claim()).toBeUndefined()
   expect(isKnown('aether_old')).toBe(true)
   await host.close()
 })
@@ -73,8 +73,8 @@ test('a token that is there is used, and none made', async () => {
 test('a change at any node is known here without being asked for', async () => {
   const host = hostReplicated(1)
   const control = host.tenant
-  const { book, isKnown, next } = open(control)
-  await book.open()
+  const { store, isKnown, next } = open(control)
+  await store.open()
   let changed = next()
   await put(control, 'builds', 'aether_new')
   await changed
@@ -102,9 +102,9 @@ test('an answer that was lost does not cost the token', async () => {
       return { ok: false, error: { kind: 'outcome-unknown', reason: 'lost' } }
     },
   })
-  const { book, isKnown } = open(deaf)
-  await book.open()
-  const text = await book.claim()
+  const { store, isKnown } = open(deaf)
+  await store.open()
+  const text = await store.claim()
   expect(lost).toBe(2)
   expect(isKnown(`${text}`)).toBe(true)
   await host.close()
@@ -112,44 +112,44 @@ test('an answer that was lost does not cost the token', async () => {
 
 test('no token is made for a cluster that has another administrator', async () => {
   const host = hostReplicated(1)
-  const { book } = open(host.tenant)
-  await book.open()
-  await book.claim()
-  await book.create('alice', 'admin')
-  expect(await book.revoke('admin')).toMatchObject({ ok: true })
-  expect(await open(host.tenant).book.claim()).toBeUndefined()
-  expect(await book.list()).toMatchObject({ value: [{ name: 'alice' }] })
+  const { store } = open(host.tenant)
+  await store.open()
+  await store.claim()
+  await store.create('alice', 'admin')
+  expect(await store.revoke('admin')).toMatchObject({ ok: true })
+  expect(await open(host.tenant).store.claim()).toBeUndefined()
+  expect(await store.list()).toMatchObject({ value: [{ name: 'alice' }] })
   await host.close()
 })
 
 test('a lost token is replaced, and of no use to who finds it', async () => {
   const host = hostReplicated(1)
-  const { book, isKnown } = open(host.tenant)
-  await book.open()
-  const lost = await book.claim()
-  const text = await book.renew()
+  const { store, isKnown } = open(host.tenant)
+  await store.open()
+  const lost = await store.claim()
+  const text = await store.renew()
   expect([isKnown(`${lost}`), isKnown(`${text}`)]).toEqual([false, true])
   await host.close()
 })
 
 test('what was changed here holds here at once, before anybody hears of it', async () => {
   const host = hostReplicated(1)
-  const { book, isKnown } = open(host.tenant)
-  await book.claim()
-  const created = await book.create('ci', 'deploy')
+  const { store, isKnown } = open(host.tenant)
+  await store.claim()
+  const created = await store.create('ci', 'deploy')
   const text = created.ok ? created.value.text : ''
   expect(isKnown(text)).toBe(true)
-  await book.revoke('ci')
+  await store.revoke('ci')
   expect(isKnown(text)).toBe(false)
   await host.close()
 })
 
 test('of two administrators who revoke each other at once one remains', async () => {
   const host = hostReplicated(3)
-  const books = [open(host.tenant).book, open(host.tenant).book]
-  await books[0]?.claim()
-  await books[0]?.create('alice', 'admin')
-  const revoked = await Promise.all([books[0]?.revoke('alice'), books[1]?.revoke('admin')])
+  const stores = [open(host.tenant).store, open(host.tenant).store]
+  await stores[0]?.claim()
+  await stores[0]?.create('alice', 'admin')
+  const revoked = await Promise.all([stores[0]?.revoke('alice'), stores[1]?.revoke('admin')])
   expect(revoked.map((it) => it?.ok).sort()).toEqual([false, true])
   expect(revoked.find((it) => !it?.ok)).toMatchObject({ error: { kind: 'last-administrator' } })
   await host.close()
@@ -167,8 +167,8 @@ test.each([
   const requestId = 'odd' as RequestId
   await control.write([{ kind: 'put', key: 'tokens/odd', value }], { requestId })
   await put(control, 'admin', 'aether_old')
-  const { book, isKnown } = open(control)
-  await book.open()
+  const { store, isKnown } = open(control)
+  await store.open()
   expect([isKnown('aether_odd'), isKnown('aether_old')]).toEqual([false, true])
   await host.close()
 })

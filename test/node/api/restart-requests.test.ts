@@ -13,7 +13,7 @@ const host = hostReplicated(3)
 const control: ControlStore = host.tenant
 const opened: RestartRequests[] = []
 afterEach(async () => {
-  for (const wishes of opened.splice(0)) wishes.close()
+  for (const requests of opened.splice(0)) requests.close()
   await control.write([{ kind: 'delete', key: KEY }], { requestId: requestId() })
 })
 
@@ -22,7 +22,7 @@ const requestId = () => `restart ${++requests}` as RequestId
 
 /** A process of a node, as long as the test lasts. */
 function open(self: NodeId, boot: string) {
-  const wishes = new RestartRequests({
+  const requests = new RestartRequests({
     control,
     self,
     boot,
@@ -30,15 +30,15 @@ function open(self: NodeId, boot: string) {
     worthAsking: async () => {},
   })
   let isGranted = false
-  void wishes.granted.then(() => {
+  void requests.granted.then(() => {
     isGranted = true
   })
-  opened.push(wishes)
-  return { wishes, isGranted: () => isGranted }
+  opened.push(requests)
+  return { requests, isGranted: () => isGranted }
 }
 
-const wish = (node: NodeId, boot: string, among = members) =>
-  open(n1, 'b1').wishes.wish(node, boot, among)
+const request = (node: NodeId, boot: string, among = members) =>
+  open(n1, 'b1').requests.request(node, boot, among)
 
 async function pending(): Promise<unknown> {
   const read = await control.get(KEY)
@@ -51,58 +51,58 @@ const refusedFor = (node: NodeId) => ({ ok: false, error: { kind: 'other-restart
 test('a wish that any node takes is granted by the process that it names, and removed by the next one', async () => {
   const asked = open(n1, 'b1')
   const target = open(n2, 'b2')
-  await Promise.all([asked.wishes.follow(), target.wishes.follow()])
-  expect(await asked.wishes.wish(n2, 'b2', members)).toEqual(OK)
-  await target.wishes.granted
-  target.wishes.close()
+  await Promise.all([asked.requests.follow(), target.requests.follow()])
+  expect(await asked.requests.request(n2, 'b2', members)).toEqual(OK)
+  await target.requests.granted
+  target.requests.close()
 
   const next = open(n2, 'b3')
-  await next.wishes.follow()
+  await next.requests.follow()
   expect(await pending()).toMatchObject({ node: 'n2', boot: 'b2' })
-  await next.wishes.ready()
+  await next.requests.ready()
   expect(await pending()).toBeUndefined()
   expect([asked.isGranted(), next.isGranted()]).toEqual([false, false])
 })
 
 test('a wish that was made before the process looked is granted', async () => {
-  await wish(n2, 'b2')
+  await request(n2, 'b2')
   const target = open(n2, 'b2')
-  await target.wishes.follow()
-  await target.wishes.granted
+  await target.requests.follow()
+  await target.requests.granted
 })
 
 test('a wish for a process that is gone is none for the one that runs', async () => {
   const target = open(n2, 'b2')
-  await target.wishes.ready()
-  await target.wishes.follow()
-  expect(await wish(n2, 'b1')).toEqual(OK)
+  await target.requests.ready()
+  await target.requests.follow()
+  expect(await request(n2, 'b1')).toEqual(OK)
   await expect.poll(pending).toBeUndefined()
   expect(target.isGranted()).toBe(false)
 })
 
 test('while one node restarts no other one is asked to', async () => {
-  expect(await wish(n2, 'b2')).toEqual(OK)
-  expect(await wish(n3, 'b3')).toEqual(refusedFor(n2))
+  expect(await request(n2, 'b2')).toEqual(OK)
+  expect(await request(n3, 'b3')).toEqual(refusedFor(n2))
   // The same one again is the same wish, and whoever restarts already may do so again.
-  expect(await wish(n2, 'b2')).toEqual(OK)
-  expect(await wish(n2, 'b4')).toEqual(OK)
-  expect(await wish(n3, 'b3')).toEqual(refusedFor(n2))
-  await open(n2, 'b5').wishes.ready()
-  expect(await wish(n3, 'b3')).toEqual(OK)
+  expect(await request(n2, 'b2')).toEqual(OK)
+  expect(await request(n2, 'b4')).toEqual(OK)
+  expect(await request(n3, 'b3')).toEqual(refusedFor(n2))
+  await open(n2, 'b5').requests.ready()
+  expect(await request(n3, 'b3')).toEqual(OK)
   expect(await pending()).toMatchObject({ node: 'n3' })
 })
 
 test('of several nodes that are asked at once one is', async () => {
-  const outcomes = await Promise.all([wish(n1, 'b1'), wish(n2, 'b2'), wish(n3, 'b3')])
+  const outcomes = await Promise.all([request(n1, 'b1'), request(n2, 'b2'), request(n3, 'b3')])
   expect(outcomes.filter(({ ok }) => ok)).toEqual([OK])
   const { node } = (await pending()) as { node: NodeId }
   expect(outcomes.filter(({ ok }) => !ok)).toEqual([refusedFor(node), refusedFor(node)])
 })
 
 test("a wish for a node that was removed, or that cannot be read, stands in nobody's way", async () => {
-  await wish(n2, 'b2')
-  expect(await wish(n3, 'b3', [n1, n3])).toEqual(OK)
+  await request(n2, 'b2')
+  expect(await request(n3, 'b3', [n1, n3])).toEqual(OK)
   const value = '{"format":2,"node":"n3","boot":"b3"}'
   await control.write([{ kind: 'put', key: KEY, value }], { requestId: requestId() })
-  expect(await wish(n2, 'b2')).toEqual(OK)
+  expect(await request(n2, 'b2')).toEqual(OK)
 })

@@ -9,7 +9,7 @@ import { TlsIdentity } from '../../../src/node/http/tls.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
 
 const FIXTURES = join(import.meta.dirname, '../../fixture/tls')
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 
 const open: (() => void)[] = []
 afterEach(() => {
@@ -27,7 +27,7 @@ function install(directory: string, name: string, kind: 'pem' | 'key'): void {
 function identityIn(directory: string, log: string[] = []): TlsIdentity {
   const logger = pino({}, { write: (line) => log.push(line) })
   const files = { certificate: join(directory, 'server.pem'), key: join(directory, 'server.key') }
-  const identity = new TlsIdentity(files, logger, LOOK_MS)
+  const identity = new TlsIdentity(files, logger, POLL_INTERVAL_MS)
   open.push(() => identity.close())
   return identity
 }

@@ -1,9 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { err, ok } from '../../../src/base/result.ts'
 import { Agent } from '../../../src/platform/agent/agent.driver.ts'
-import { ASSIGNMENTS, BLUEPRINTS, encodeRecord } from '../../../src/platform/state/records.ts'
-import { PlatformState } from '../../../src/platform/state/state.driver.ts'
 import { leaseMsOf } from '../../../src/platform/agent/tasks.ts'
+import {
+  ASSIGNMENTS,
+  BLUEPRINTS,
+  encodeBlueprintRecord,
+  encodeRecord,
+} from '../../../src/platform/state/records.ts'
+import { PlatformState } from '../../../src/platform/state/state.driver.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
 import { VirtualClock } from '../../twin/clock.ts'
 import { slice } from '../world.ts'
@@ -32,9 +37,8 @@ function startAgent() {
   })
   let requests = 0
   const write = async (key: string, record: object | undefined) => {
-    const operation = record
-      ? { kind: 'put', key, value: encodeRecord(record) }
-      : { kind: 'delete', key }
+    const encode = key.startsWith(BLUEPRINTS) ? encodeBlueprintRecord : encodeRecord
+    const operation = record ? { kind: 'put', key, value: encode(record) } : { kind: 'delete', key }
     const requestId = `agent ${++requests}`
     expect(await host.tenant.write([operation], { requestId })).toMatchObject({ ok: true })
     await state.read()
@@ -44,7 +48,7 @@ function startAgent() {
   return { agent, clock, lists, busy, faults, write, running }
 }
 
-const wish = (build: string) => ({ wish: { requires: [], slices: [slice({ build })] } })
+const desired = (build: string) => ({ desired: { requires: [], slices: [slice({ build })] } })
 const assigned = (blueprint: string, isLeaving = false) => ({
   next: 2,
   instances: [{ id: `${blueprint}.web.1`, slice: 'web', build: 'v1', node: 'n1', isLeaving }],
@@ -52,11 +56,11 @@ const assigned = (blueprint: string, isLeaving = false) => ({
 
 test('what no record describes any more goes on until it has left, and answers its requests first', async () => {
   const { clock, busy, write, running } = startAgent()
-  await write(`${BLUEPRINTS}shop`, wish('v1'))
+  await write(`${BLUEPRINTS}shop`, desired('v1'))
   await write(`${ASSIGNMENTS}shop`, assigned('shop'))
   expect(running()).toEqual(['shop.web.1 v1'])
   // Two versions later, while it is still needed.
-  await write(`${BLUEPRINTS}shop`, wish('v3'))
+  await write(`${BLUEPRINTS}shop`, desired('v3'))
   expect(running()).toEqual(['shop.web.1 v1'])
   await write(`${BLUEPRINTS}shop`, undefined)
   busy.add('shop.web.1')
@@ -70,18 +74,18 @@ test('what no record describes any more goes on until it has left, and answers i
 
 test('a slice that becomes a singleton keeps its process, with the lease of a singleton', async () => {
   const { lists, write } = startAgent()
-  await write(`${BLUEPRINTS}shop`, wish('v1'))
+  await write(`${BLUEPRINTS}shop`, desired('v1'))
   await write(`${ASSIGNMENTS}shop`, assigned('shop'))
   expect(lists.at(-1)).toMatchObject([{ revision: 'v1', outlivesNodeMs: 20_000 }])
   const single = slice({ build: 'v1', instances: 1, isSingleton: true })
-  await write(`${BLUEPRINTS}shop`, { wish: { requires: [], slices: [single] } })
+  await write(`${BLUEPRINTS}shop`, { desired: { requires: [], slices: [single] } })
   expect(lists.at(-1)).toMatchObject([{ revision: 'v1', outlivesNodeMs: 5_000 }])
 })
 
 test('the same slice in two blueprints gets the token of each', async () => {
   const { lists, write } = startAgent()
   for (const name of ['east', 'west']) {
-    await write(BLUEPRINTS + name, wish('v1'))
+    await write(BLUEPRINTS + name, desired('v1'))
     await write(ASSIGNMENTS + name, assigned(name))
   }
   expect(lists.at(-1)).toMatchObject([
@@ -93,7 +97,7 @@ test('the same slice in two blueprints gets the token of each', async () => {
 test('a jar that cannot be prepared is reported, and tried again after 5 s', async () => {
   const { agent, clock, faults, write, running } = startAgent()
   faults.push('the disk is full')
-  await write(`${BLUEPRINTS}shop`, wish('v1'))
+  await write(`${BLUEPRINTS}shop`, desired('v1'))
   await write(`${ASSIGNMENTS}shop`, assigned('shop'))
   expect(agent.reports()).toMatchObject([{ state: 'failed', reason: 'the disk is full' }])
   expect(await clock.until(() => running().length === 1)).toBe(5_000)

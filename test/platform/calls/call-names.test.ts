@@ -8,8 +8,8 @@ function namesOf(blueprints: Readonly<Record<string, readonly string[]>>): CallN
   const records = {
     blueprints: new Map(
       entries.map(([name, slices]) => {
-        const wish = { slices: slices.map((slice) => ({ name: slice })) }
-        return [name, { revision: 1, record: { wish } }]
+        const desired = { slices: slices.map((slice) => ({ name: slice })) }
+        return [name, { revision: 1, record: { desired } }]
       }),
     ),
     assignments: new Map(),
@@ -52,7 +52,7 @@ test('an instance is told of exactly the names that mean something to it', () =>
 
 test('a canary takes its share of the calls while both versions have instances', () => {
   const version = (build: string) => ({ slices: [{ name: 'web', build, instances: 1 }] })
-  const record = { wish: version('v1'), canary: { version: version('v2'), percent: 10 } }
+  const record = { desired: version('v1'), canary: { version: version('v2'), percent: 10 } }
   const namesWith = (...builds: string[]) => {
     const instances = builds.map((build) => {
       return { id: build, build, blueprint: 'shop', slice: 'web', state: 'healthy' }

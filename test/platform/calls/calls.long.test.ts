@@ -97,7 +97,7 @@ const hasJava = spawnSync('javac', ['-version']).status === 0
 describe.skipIf(!isRequired && !hasJava)('a program with nothing but the JDK', () => {
   beforeAll(async () => {
     const classes = join(directory, 'classes')
-    const source = join(import.meta.dirname, '../conformance/Probe.java')
+    const source = join(import.meta.dirname, '../../conformance/Probe.java')
     execFileSync('javac', ['-d', classes, source])
     const files = readdirSync(classes).map((name) => [name, readFileSync(join(classes, name))])
     await store('java-probe', 'Main-Class: Probe', Object.fromEntries(files))

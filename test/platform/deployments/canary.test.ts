@@ -75,7 +75,7 @@ test('one that crashes is taken back, whether it has ever started or not', () =>
   const later = trying('v2')
   later.spoil('v2')
   expect(later.until(() => later.running().length === 3)).toBe(true)
-  expect(later.blueprint?.record).toMatchObject({ wish: { revision: 1 }, failure })
+  expect(later.blueprint?.record).toMatchObject({ desired: { revision: 1 }, failure })
 })
 
 test('it is not blamed for what the version before suffers from too', () => {
@@ -108,10 +108,10 @@ test('a slice that the canary adds runs until the canary ends', () => {
 })
 
 test('what cannot run in two versions is refused', () => {
-  const wish = { name: 'shop', requires: [], routes: [], revision: 1, appliedMs: 0, by: '' }
+  const desired = { name: 'shop', requires: [], routes: [], revision: 1, appliedMs: 0, by: '' }
   const refusalOf = (old: object, next: object, state: BlueprintRecord['state'] = 'healthy') => {
-    const record = { wish: { ...wish, slices: [slice(old)] }, state }
-    const planned = withVersion(record, { ...wish, slices: [slice(next)] }, 10)
+    const record = { desired: { ...desired, slices: [slice(old)] }, state }
+    const planned = withVersion(record, { ...desired, slices: [slice(next)] }, 10)
     return planned.ok ? undefined : planned.error.detail
   }
   expect(refusalOf({}, { build: 'v2' })).toBeUndefined()

@@ -1,15 +1,19 @@
 import { expect, test } from 'vitest'
 import type { Blueprint } from '../../../src/blueprint/index.ts'
 import { changesOf } from '../../../src/platform/deployments/changes.ts'
-import { overreachOf, oversizeOf, unknownSecrets } from '../../../src/platform/deployments/checks.ts'
+import {
+  overreachOf,
+  oversizeOf,
+  unknownSecrets,
+} from '../../../src/platform/deployments/checks.ts'
 import { PlatformWorld, slice } from '../world.ts'
 
 const web = slice({ env: { DB: 'secret:db' } })
 const world = new PlatformWorld(1)
 world.apply(web)
-const current = world.blueprint!.record.wish
+const current = world.blueprint!.record.desired
 const routes = [{ method: undefined, path: '/web/*', slice: 'web' }]
-const record = { ...world.blueprint!.record, wish: { ...current, routes } }
+const record = { ...world.blueprint!.record, desired: { ...current, routes } }
 const records = {
   blueprints: new Map([['shop', { record, revision: 1 }]]),
   assignments: new Map(),
@@ -36,19 +40,23 @@ test('a secret that is not there is named with the command that makes it', () =>
 test('a token that releases a blueprint changes versions, and nothing else', () => {
   const ci = { by: 'ci', from: '', releases: 'shop' }
   const shop = (change = {}) => blueprint({ name: 'shop', slices: [slice({ ...web, ...change })] })
-  expect(overreachOf(shop({ artifact: 'com.acme:web:2.0' }), ci, record.wish)).toBeUndefined()
-  expect(overreachOf(shop({ artifact: 'evil:web:2.0' }), ci, record.wish)).toMatch(/evil:web:2.0/)
-  expect(overreachOf(shop({ env: { A: 'secret:root' } }), ci, record.wish)).toMatch(/secret:root/)
+  expect(overreachOf(shop({ artifact: 'com.acme:web:2.0' }), ci, record.desired)).toBeUndefined()
+  expect(overreachOf(shop({ artifact: 'evil:web:2.0' }), ci, record.desired)).toMatch(
+    /evil:web:2.0/,
+  )
+  expect(overreachOf(shop({ env: { A: 'secret:root' } }), ci, record.desired)).toMatch(
+    /secret:root/,
+  )
   const caching = { ...shop(), requires: [{ service: 'caching' }] }
-  expect(overreachOf(caching, ci, record.wish)).toMatch(/caching/)
+  expect(overreachOf(caching, ci, record.desired)).toMatch(/caching/)
   const wider = { ...shop(), routes: [{ path: '/*', slice: 'web' }] }
-  expect(overreachOf(wider, ci, record.wish)).toMatch(/not used \/\* so far/)
-  const kept = { ...record.wish, routes: [{ path: '/a/*', slice: 'web', keepsPrefix: true }] }
+  expect(overreachOf(wider, ci, record.desired)).toMatch(/not used \/\* so far/)
+  const kept = { ...record.desired, routes: [{ path: '/a/*', slice: 'web', keepsPrefix: true }] }
   const stripped = { ...kept, routes: [{ path: '/a/*', slice: 'web' }] }
   expect(overreachOf(kept, ci, kept)).toBeUndefined()
   expect(overreachOf(kept, ci, stripped)).toMatch(/not used \/a\/\* with keep_prefix so far/)
   expect(overreachOf(stripped, ci, kept)).toMatch(/not used \/a\/\* so far/)
-  expect(overreachOf(blueprint(), ci, record.wish)).toMatch(/may release shop, not other/)
+  expect(overreachOf(blueprint(), ci, record.desired)).toMatch(/may release shop, not other/)
   expect(overreachOf(shop(), ci, undefined)).toMatch(/administrator has to apply/)
   expect(overreachOf(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
 })

@@ -1,14 +1,14 @@
 import { afterAll, beforeEach, expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'
 import { ok } from '../../../src/base/result.ts'
-import { BlueprintBook } from '../../../src/platform/deployments/blueprint-store.driver.ts'
+import { BlueprintStore } from '../../../src/platform/deployments/blueprint-store.driver.ts'
+import { RouteRegistry } from '../../../src/platform/routes/route-registry.driver.ts'
 import {
   BLUEPRINTS,
   type DeployedSlice,
   type Deployment,
-  encodeRecord,
+  encodeBlueprintRecord,
 } from '../../../src/platform/state/records.ts'
-import { RouteBook } from '../../../src/platform/routes/route-registry.driver.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
 import { slice } from '../world.ts'
@@ -23,7 +23,7 @@ const newRequestId = () => `routes ${++requests}` as RequestId
 function node() {
   const state = new PlatformState(host.tenant)
   const options = { control: host.tenant, state, newRequestId, isKnownByAll: () => true }
-  return { state, book: new RouteBook(options) }
+  return { state, store: new RouteRegistry(options) }
 }
 const [one, two] = [node(), node()]
 
@@ -32,7 +32,7 @@ function versionOf(...slices: readonly DeployedSlice[]): Deployment {
 }
 
 async function apply(...slices: readonly DeployedSlice[]): Promise<void> {
-  const value = encodeRecord({ wish: versionOf(...slices), state: 'healthy' })
+  const value = encodeBlueprintRecord({ desired: versionOf(...slices), state: 'healthy' })
   const operation = { kind: 'put', key: `${BLUEPRINTS}shop`, value } as const
   await host.tenant.write([operation], { requestId: newRequestId() })
 }
@@ -43,15 +43,15 @@ const job = { blueprint: 'shop', slice: 'job', build: 'j1' }
 beforeEach(async () => {
   await apply()
   await one.state.read()
-  await one.book.tidy()
+  await one.store.tidy()
   await apply(slice({ name: 'web', build: 'w1' }), slice({ name: 'job', build: 'j1' }))
 })
 
 test('of two slices that register a route on two nodes at once, one gets it', async () => {
   const routes = { routes: [{ method: 'POST', path: '/orders' }] }
   const answers = await Promise.all([
-    one.book.register(web, routes),
-    two.book.register(job, routes),
+    one.store.register(web, routes),
+    two.store.register(job, routes),
   ])
   const winner = answers[0].ok ? 'web' : 'job'
   const detail = `POST:/orders belongs to the slice "${winner}" of the blueprint "shop"`
@@ -61,20 +61,20 @@ test('of two slices that register a route on two nodes at once, one gets it', as
 })
 
 test('of a line of [routing] and a slice that want a route at once, one gets it', async () => {
-  const book = new BlueprintBook({ control: host.tenant, state: two.state, newRequestId })
+  const store = new BlueprintStore({ control: host.tenant, state: two.state, newRequestId })
   const routes = [{ path: '/orders', slice: 'other' }]
-  const wish = { ...versionOf(slice({ name: 'other' })), name: 'other', routes }
+  const desired = { ...versionOf(slice({ name: 'other' })), name: 'other', routes }
   const winners = new Set<string>()
   // Each step of the nodes is a microtask, so the second one begins at another of them each time.
   for (let delay = 0; delay < 100; delay += 5) {
-    const registering = one.book.register(web, { routes: [{ path: '/orders' }] })
+    const registering = one.store.register(web, { routes: [{ path: '/orders' }] })
     for (let step = 0; step < delay; step++) await Promise.resolve()
-    const applied = await book.change('other', () => ok({ wish, state: 'changing' }))
+    const applied = await store.change('other', () => ok({ desired, state: 'changing' }))
     const registered = await registering
     expect(registered.ok).toBe(!applied.ok)
     winners.add(applied.ok ? 'applied' : 'registered')
-    await book.change('other', () => ok(undefined))
-    await one.book.register(web, { routes: [] })
+    await store.change('other', () => ok(undefined))
+    await one.store.register(web, { routes: [] })
   }
   expect(winners.size).toBe(2)
 })
@@ -82,7 +82,7 @@ test('of a line of [routing] and a slice that want a route at once, one gets it'
 test('slices that register at once all get their own routes', async () => {
   const answers = await Promise.all(
     Array.from({ length: 20 }, (_, at) =>
-      [one, two][at % 2]!.book.register(
+      [one, two][at % 2]!.store.register(
         { ...web, slice: `s${at}` },
         { routes: [{ path: `/s${at}` }] },
       ),
@@ -92,28 +92,28 @@ test('slices that register at once all get their own routes', async () => {
 })
 
 test('the same list is written once, in any order', async () => {
-  await one.book.register(web, { routes: [{ path: '/a' }, { path: '/b', method: 'get' }] })
+  await one.store.register(web, { routes: [{ path: '/a' }, { path: '/b', method: 'get' }] })
   await one.state.read()
   const before = one.state.records.routes.get('shop/web/w1')
   expect(before?.record.routes).toEqual([{ path: '/a' }, { path: '/b', method: 'GET' }])
-  await two.book.register(web, { routes: [{ method: 'GET', path: '/b' }, { path: '/a' }] })
+  await two.store.register(web, { routes: [{ method: 'GET', path: '/b' }, { path: '/a' }] })
   await one.state.read()
   expect(one.state.records.routes.get('shop/web/w1')).toEqual(before)
 })
 
 test('a route that was given back can be had by another slice', async () => {
-  await one.book.register(web, { routes: [{ path: '/a' }] })
-  expect(await two.book.register(job, { routes: [{ path: '/a' }] })).toMatchObject({ ok: false })
-  await one.book.register(web, { routes: [] })
-  expect(await two.book.register(job, { routes: [{ path: '/a' }] })).toMatchObject({ ok: true })
+  await one.store.register(web, { routes: [{ path: '/a' }] })
+  expect(await two.store.register(job, { routes: [{ path: '/a' }] })).toMatchObject({ ok: false })
+  await one.store.register(web, { routes: [] })
+  expect(await two.store.register(job, { routes: [{ path: '/a' }] })).toMatchObject({ ok: true })
 })
 
 test('routes go with the build that has registered them', async () => {
-  await one.book.register(web, { routes: [{ path: '/a' }] })
-  await one.book.register(job, { routes: [{ path: '/b' }] })
+  await one.store.register(web, { routes: [{ path: '/a' }] })
+  await one.store.register(job, { routes: [{ path: '/b' }] })
   await apply(slice({ name: 'web', build: 'w2' }), slice({ name: 'job', build: 'j1' }))
   await one.state.read()
-  await one.book.tidy()
+  await one.store.tidy()
   await one.state.read()
   expect([...one.state.records.routes.keys()]).toEqual(['shop/job/j1'])
 })
@@ -128,7 +128,7 @@ test.each([
   [{ routes: [1, 2].map((at) => ({ path: `/${at}${'x'.repeat(40_000)}` })) }, '60 KiB'],
   [undefined, 'expected object'],
 ])('refuses a list that is none', async (given, detail) => {
-  const refused = await one.book.register(web, given)
+  const refused = await one.store.register(web, given)
   expect(refused).toMatchObject({
     error: { kind: 'invalid', detail: expect.stringContaining(detail) },
   })

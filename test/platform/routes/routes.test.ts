@@ -7,8 +7,12 @@ import {
   takenRoutes,
   urlsOf,
 } from '../../../src/platform/routes/owned-routes.ts'
-import type { BlueprintRecord, DeployedSlice, Deployment } from '../../../src/platform/state/records.ts'
 import { type RoutingView, routesOf } from '../../../src/platform/routes/routes.ts'
+import type {
+  BlueprintRecord,
+  DeployedSlice,
+  Deployment,
+} from '../../../src/platform/state/records.ts'
 import { slice } from '../world.ts'
 
 const self = 'n1' as NodeId
@@ -31,13 +35,13 @@ function view(
     const [slice = '', build = ''] = name.split('/')
     return { id: `${name} ${at}`, slice, build, node: self, isLeaving: false }
   })
-  const fares = { state: 'healthy', port: 1, isNodeUp: true, blueprint: 'shop' } as const
+  const rest = { state: 'healthy', port: 1, isNodeUp: true, blueprint: 'shop' } as const
   const idle = { startedMs: 0, restarts: 0, memoryBytes: 0, cpuMs: 0 }
   return {
     self,
     skills: SKILLS,
     routerOf: () => undefined,
-    instances: placed.map((it) => ({ ...it, ...fares, ...idle })),
+    instances: placed.map((it) => ({ ...it, ...rest, ...idle })),
     records: {
       blueprints: new Map(
         Object.entries(blueprints).map(([name, it]) => [name, read({ ...it, state: 'healthy' })]),
@@ -72,7 +76,7 @@ test('an older router gets no route that it would misread', () => {
     { path: '/zipkin/*', slice: 'web', keepsPrefix: true as const },
   ]
   const own = { 'shop/web/v1': [{ path: '/files/*' }, { path: '/files' }] }
-  const given = view({ shop: { wish: version(routes, v1) } }, own)
+  const given = view({ shop: { desired: version(routes, v1) } }, own)
   const known = (skills: RoutingView['skills']) =>
     routesOf({ ...given, skills }).map(({ path }) => path)
   expect(known(SKILLS)).toEqual([...routes.map(({ path }) => path), '/files/*', '/files'])
@@ -87,7 +91,7 @@ test('an older router gets no route that it would misread', () => {
 
 test('only instances that have registered a route get its requests', () => {
   const blueprints = {
-    shop: { wish: version([], v2), good: version([], v1) },
+    shop: { desired: version([], v2), good: version([], v1) },
   }
   const own = { 'shop/web/v1': [{ path: '/old' }, web], 'shop/web/v2': [web, { path: '/new' }] }
   expect(answers(view(blueprints, own, ['web/v1', 'web/v2']))).toEqual({
@@ -100,12 +104,12 @@ test('only instances that have registered a route get its requests', () => {
 
 test('what a build has registered is gone when nothing needs the build', () => {
   const own = { 'shop/web/v1': [web] }
-  expect(answers(view({ shop: { wish: version([], v2) } }, own))).toEqual({})
+  expect(answers(view({ shop: { desired: version([], v2) } }, own))).toEqual({})
   expect(answers(view({}, own))).toEqual({})
 })
 
 test('a registered route takes over from [routing] when an instance can answer it', () => {
-  const blueprints = { shop: { wish: version([web], v2) } }
+  const blueprints = { shop: { desired: version([web], v2) } }
   const own = { 'shop/web/v2': [web] }
   expect(answers(view(blueprints, own, ['web/v1']))['/web']).toBe('blueprint web web/v1 0')
   expect(answers(view(blueprints, own, ['web/v1', 'web/v2']))['/web']).toBe(
@@ -116,7 +120,7 @@ test('a registered route takes over from [routing] when an instance can answer i
 
 test('a route that moves to another slice is answered all the time', () => {
   const slices = [v2, slice({ name: 'next', build: 'n1' })]
-  const blueprints = { shop: { wish: version([], ...slices), good: version([], v1) } }
+  const blueprints = { shop: { desired: version([], ...slices), good: version([], v1) } }
   const own = { 'shop/web/v1': [web], 'shop/next/n1': [web] }
   expect(answers(view(blueprints, own, ['web/v1']))['/web']).toBe('registered web web/v1 0')
   expect(answers(view(blueprints, own, ['web/v1', 'next/n1']))['/web']).toBe(
@@ -125,8 +129,8 @@ test('a route that moves to another slice is answered all the time', () => {
 })
 
 test('a line of [routing] that somebody else has is refused, and the own one is not', () => {
-  const wish = version([web], v1)
-  const { records } = view({ shop: { wish } }, { 'shop/web/v1': [{ path: '/orders/{id}' }] })
+  const desired = version([web], v1)
+  const { records } = view({ shop: { desired } }, { 'shop/web/v1': [{ path: '/orders/{id}' }] })
   const faults = (name: string, path: string, slice = 'web') =>
     takenRoutes({ ...version([{ path, slice }], v1), name }, records).map((it) => it.detail)
   expect(faults('other', '/web')).toEqual([
@@ -141,10 +145,10 @@ test('a line of [routing] that somebody else has is refused, and the own one is 
 })
 
 test('lines of [routing] that slices register too are superfluous', () => {
-  const wish = version([web, { path: '/x', slice: 'web' }], v1)
+  const desired = version([web, { path: '/x', slice: 'web' }], v1)
   const own = { 'shop/web/v1': [web, { path: '/a/{b}', host: 'a.example' }] }
-  const owned = ownedRoutes(view({ shop: { wish } }, own).records)
-  expect(superfluousRoutes(wish, owned)).toEqual(['/web'])
+  const owned = ownedRoutes(view({ shop: { desired } }, own).records)
+  expect(superfluousRoutes(desired, owned)).toEqual(['/web'])
   expect(urlsOf('shop', owned, 'http://127.0.0.1:8000')).toEqual([
     'http://127.0.0.1:8000/web',
     'http://127.0.0.1:8000/x',
@@ -154,10 +158,10 @@ test('lines of [routing] that slices register too are superfluous', () => {
 
 test('a canary gets its share while both versions have instances', () => {
   const routes = [{ path: '/shop/*', slice: 'web' }]
-  const [wish, next] = [version(routes, v1), version(routes, v2)]
+  const [desired, next] = [version(routes, v1), version(routes, v2)]
   const canary = { version: next, percent: 10, hasStarted: true }
   const sharesWith = (...instances: string[]) =>
-    routesOf(view({ shop: { wish, canary } }, {}, instances)).map(({ targets, canary }) => [
+    routesOf(view({ shop: { desired, canary } }, {}, instances)).map(({ targets, canary }) => [
       targets.map(({ instance }) => instance),
       canary && [canary.percent, ...canary.targets.map(({ instance }) => instance)],
     ])

@@ -2,14 +2,14 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { ControlStore } from '../../../src/base/port.ts'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
-import { Coordinator } from '../../../src/platform/scheduler/reconciler.driver.ts'
-import { Fares } from '../../../src/platform/agent/status-reports.driver.ts'
+import { StatusReports } from '../../../src/platform/agent/status-reports.driver.ts'
+import { Reconciler } from '../../../src/platform/scheduler/reconciler.driver.ts'
 import { PlatformPeers } from '../../../src/platform/state/peers.driver.ts'
 import {
   ASSIGNMENTS,
   BLUEPRINTS,
   type BlueprintRecord,
-  encodeRecord,
+  encodeBlueprintRecord,
 } from '../../../src/platform/state/records.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
@@ -29,9 +29,13 @@ const newRequestId = () => `platform ${++requests}` as RequestId
 
 function put(name: string, options: SliceOptions, revision = 1): Promise<unknown> {
   const slices = [slice({ instances: 1, ...options })]
-  const wish = { name, requires: [], routes: [], slices, revision, appliedMs: 0, by: 'admin' }
-  const record: BlueprintRecord = { wish, state: 'changing' }
-  const operation = { kind: 'put', key: BLUEPRINTS + name, value: encodeRecord(record) } as const
+  const desired = { name, requires: [], routes: [], slices, revision, appliedMs: 0, by: 'admin' }
+  const record: BlueprintRecord = { desired, state: 'changing' }
+  const operation = {
+    kind: 'put',
+    key: BLUEPRINTS + name,
+    value: encodeBlueprintRecord(record),
+  } as const
   return host.tenant.write([operation], { requestId: newRequestId() })
 }
 
@@ -52,7 +56,7 @@ async function coordinate(
           ...{ startedMs: 0, restarts: 0, memoryBytes: 0, cpuMs: 0, reason: undefined },
         })),
     )
-  const fares: Fares = new Fares({
+  const statusReports: StatusReports = new StatusReports({
     members,
     peers,
     isKnownByAll: () => true,
@@ -64,21 +68,21 @@ async function coordinate(
       instances: instancesOf(),
       host: { memoryBytes: 2 ** 30, javas: [] },
     }),
-    look: async () => {},
+    findJavas: async () => {},
     changed: () => {},
   })
-  state.onChange(() => fares.say())
-  fares.say()
+  state.onChange(() => statusReports.publish())
+  statusReports.publish()
   const told: object[] = []
-  const coordinator = new Coordinator({
-    ...{ control, members, state, fares, newRequestId },
+  const reconciler = new Reconciler({
+    ...{ control, members, state, statusReports, newRequestId },
     isActive: () => true,
     tidy: async () => {},
     lastLines: async () => [],
     report: (_level, _message, detail) => told.push(detail),
   })
   onTestFinished(() => {
-    coordinator.close()
+    reconciler.close()
     state.close()
   })
   return { state, told }
@@ -117,6 +121,6 @@ test('what was decided on an older wish is not written over a newer one', async 
   const { state } = await coordinate(control)
   await expect
     .poll(() => state.records.blueprints.get('second')?.record)
-    .toMatchObject({ state: 'healthy', wish: { revision: 2 } })
+    .toMatchObject({ state: 'healthy', desired: { revision: 2 } })
   expect(assigned).toEqual([expect.stringContaining('"build":"new"')])
 })

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { Instance } from '../../../src/blueprint/index.ts'
-import { decide, type NodeFares } from '../../../src/platform/scheduler/scheduler.ts'
+import { decide, type NodeStatuses } from '../../../src/platform/scheduler/scheduler.ts'
 import type { Assignment } from '../../../src/platform/state/records.ts'
 import { Random } from '../../sim/random.ts'
 import { PlatformWorld, slice } from '../world.ts'
@@ -91,20 +91,20 @@ test('an instance that leaves is waited for until its node has heard of it', () 
   const [given] = world.instances
   const leaving = { next: 2, instances: [{ ...given!, isLeaving: true }] }
   const decide = (seen: number) =>
-    decideOnce(leaving, { seen: new Map([['shop', seen]]), fares: new Map() })
+    decideOnce(leaving, { seen: new Map([['shop', seen]]), statuses: new Map() })
   // What it has said so far is of the time before the instance was given to it.
   expect(decide(4)).toEqual(leaving.instances)
   expect(decide(5)).toEqual([])
 })
 
 /** What becomes of an assignment of revision 5 without its blueprint. */
-function decideOnce(assignment: Assignment, said: NodeFares): readonly Instance[] {
+function decideOnce(assignment: Assignment, published: NodeStatuses): readonly Instance[] {
   const host = { id: 'n1' as NodeId, downMs: 0, isReserved: false, memoryBytes: 1e9, javas: [] }
   const [decision] = decide({
     blueprints: new Map(),
     assignments: new Map([['shop', { record: assignment, revision: 5 }]]),
     hosts: [host],
-    nodes: new Map([[host.id, said]]),
+    nodes: new Map([[host.id, published]]),
     isActive: () => true,
   })
   return decision?.assignment?.instances ?? []
@@ -129,8 +129,8 @@ describe('a rolling change', () => {
       expect(world.serving()).toBeGreaterThanOrEqual(3)
       return world.state === 'healthy' && world.running().length === 3
     })
-    const { wish, failure, failed } = world.blueprint!.record
-    expect(wish).toMatchObject({ revision: 3, slices: [{ build: 'v1' }] })
+    const { desired, failure, failed } = world.blueprint!.record
+    expect(desired).toMatchObject({ revision: 3, slices: [{ build: 'v1' }] })
     expect(failure).toMatchObject({ revision: 2, reason: 'ended with code 1' })
     expect(failed).toEqual([2])
   })

@@ -2,16 +2,16 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { BlobReference, Digest, NodeId } from '../../../src/base/ids.ts'
-import type { Fare } from '../../../src/blueprint/index.ts'
-import type { ServiceRecord, ServiceVersion } from '../../../src/platform/state/records.ts'
+import type { InstanceHealth } from '../../../src/blueprint/index.ts'
 import {
   advanced,
   type Surroundings,
   taken,
   takenBack,
   versionsOn,
-  wished,
+  withNext,
 } from '../../../src/platform/services/service-change.ts'
+import type { ServiceRecord, ServiceVersion } from '../../../src/platform/state/records.ts'
 
 const NODES = ['n1', 'n2', 'n3'] as NodeId[]
 
@@ -35,8 +35,8 @@ class World {
     this.record = { isInside, current: ONE }
   }
 
-  wish(version: ServiceVersion): void {
-    this.record = wished(this.record, version)
+  desired(version: ServiceVersion): void {
+    this.record = withNext(this.record, version)
   }
 
   /** What the lowest voter does every moment. */
@@ -64,7 +64,7 @@ class World {
     return {
       members: NODES.map((id) => ({ id, isUp: this.up.has(id) })),
       isRequired: true,
-      fareOf: (node, digest): Fare | undefined => {
+      healthOf: (node, digest): InstanceHealth | undefined => {
         const isRunning = versionsOn(node, this.record).some(({ jar }) => jar.digest === digest)
         if (!isRunning || !this.up.has(node)) return undefined
         const isBad = digest === BAD.jar.digest
@@ -76,7 +76,7 @@ class World {
 
 test('a process is replaced on one node after the other, beside the one that serves', () => {
   const world = new World(false)
-  world.wish(TWO)
+  world.desired(TWO)
   const seen: string[] = []
   for (let step = 0; step < 8; step++) {
     seen.push(world.running().join(' '))
@@ -99,7 +99,7 @@ test.each([
   ['in processes', false],
 ])('a bad version %s is tried on one node and taken back there', (_, isInside) => {
   const world = new World(isInside)
-  world.wish(BAD)
+  world.desired(BAD)
   if (isInside) world.restart(NODES[0] as NodeId)
   for (let step = 0; step < 8; step++) world.step()
   expect(world.running()).toEqual(['1', '1', '1'])
@@ -108,11 +108,11 @@ test.each([
 
 test('where one node cannot take a version, the others keep it until somebody asks again', () => {
   const world = new World(true)
-  world.wish(TWO)
+  world.desired(TWO)
   for (const node of NODES) world.restart(node, node === 'n3')
   world.step()
   expect(world.running()).toEqual(['2', '2', '1'])
-  world.wish(TWO)
+  world.desired(TWO)
   expect(world.record.failure).toBeUndefined()
   world.restart('n3' as NodeId)
   world.step()
@@ -122,7 +122,7 @@ test('where one node cannot take a version, the others keep it until somebody as
 test('a node that is down holds no process back, and has the new version when it returns', () => {
   const world = new World(false)
   world.up.delete('n2' as NodeId)
-  world.wish(TWO)
+  world.desired(TWO)
   for (let step = 0; step < 8; step++) world.step()
   expect(world.running()).toEqual(['2', '2', '2'])
 })
@@ -139,13 +139,13 @@ test('nobody leaves what serves, whatever happens in between, and in the end all
       const world = new World(isInside)
       for (const it of events) {
         if (it.kind === 'step') world.step()
-        else if (it.kind === 'wish') world.wish(it.version)
+        else if (it.kind === 'wish') world.desired(it.version)
         else if (it.kind === 'restart' && isInside) world.restart(it.node)
         else if (it.kind === 'power' && !world.up.delete(it.node)) world.up.add(it.node)
         for (const versions of world.running()) expect(versions).not.toBe('bad')
       }
       for (const node of NODES) world.up.add(node)
-      world.wish(TWO)
+      world.desired(TWO)
       for (const node of isInside ? NODES : []) world.restart(node)
       for (let step = 0; step < 12; step++) world.step()
       expect(world.running()).toEqual(['2', '2', '2'])
@@ -155,11 +155,11 @@ test('nobody leaves what serves, whatever happens in between, and in the end all
 
 test('a node keeps the current version until the next one has stayed healthy', () => {
   const record = { isInside: false, current: ONE, next: { ...TWO, nodes: [], trying: NODES[0] } }
-  const after = (fare) =>
+  const after = (health) =>
     advanced(record, {
       members: NODES.map((id) => ({ id, isUp: true })),
       isRequired: true,
-      fareOf: () => ({ build: '2', state: 'healthy', restarts: 0, ...fare }),
+      healthOf: () => ({ build: '2', state: 'healthy', restarts: 0, ...health }),
     })
   expect(after({ healthyMs: 1_000 })).toBeUndefined()
   expect(after({ healthyMs: 3_000 })?.next?.nodes).toEqual(['n1'])

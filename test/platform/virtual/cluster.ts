@@ -3,7 +3,7 @@
  * supervisor. Only the network, the disks and the processes of instances are simulated.
  */
 import { withVersion } from '../../../src/platform/deployments/canary.ts'
-import { BLUEPRINTS, encodeRecord } from '../../../src/platform/state/records.ts'
+import { BLUEPRINTS, encodeBlueprintRecord } from '../../../src/platform/state/records.ts'
 import { ProcessClock, VirtualClock } from '../../twin/clock.ts'
 import { type SliceOptions, slice } from '../world.ts'
 import { NODES, VirtualMember } from './member.ts'
@@ -43,10 +43,10 @@ export class VirtualCluster {
   /** Applies the next version of `shop`, as time goes on. */
   apply(...options: SliceOptions[]): void {
     const before = this.blueprint()
-    const revision = (before?.wish.revision ?? 0) + 1
+    const revision = (before?.desired.revision ?? 0) + 1
     const slices = options.map((it) => slice({ build: it.name, ...it }))
-    const wish = { name: 'shop', requires: [], routes: [], minHealthyMs: 0, slices, revision }
-    const value = encodeRecord(withVersion(before, wish, undefined).value)
+    const desired = { name: 'shop', requires: [], routes: [], minHealthyMs: 0, slices, revision }
+    const value = encodeBlueprintRecord(withVersion(before, desired, undefined).value)
     this.#write('n1', { kind: 'put', key: `${BLUEPRINTS}shop`, value })
   }
 

@@ -1,11 +1,11 @@
 import { ok } from '../../../src/base/result.ts'
 import { Agent } from '../../../src/platform/agent/agent.driver.ts'
-import { Coordinator } from '../../../src/platform/scheduler/reconciler.driver.ts'
-import { Fares } from '../../../src/platform/agent/status-reports.driver.ts'
-import { Mandate } from '../../../src/platform/agent/node-lease.driver.ts'
+import { NodeLease } from '../../../src/platform/agent/node-lease.driver.ts'
+import { StatusReports } from '../../../src/platform/agent/status-reports.driver.ts'
+import { LEASE_MS, leaseMsOf, mayOverlap } from '../../../src/platform/agent/tasks.ts'
+import { Reconciler } from '../../../src/platform/scheduler/reconciler.driver.ts'
 import { PlatformPeers, type Question } from '../../../src/platform/state/peers.driver.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
-import { LEASE_MS, leaseMsOf, mayOverlap } from '../../../src/platform/agent/tasks.ts'
 import { LeaseRenewal } from '../../../src/runner/lease-renewal.ts'
 import type { VirtualMember } from './member.ts'
 import type { VirtualRunner } from './runner.ts'
@@ -20,10 +20,10 @@ export class VirtualPlatform {
   readonly state: PlatformState
   readonly #member: VirtualMember
   readonly #peers: PlatformPeers
-  readonly #fares: Fares
+  readonly #statusReports: StatusReports
   readonly #agent: Agent
-  readonly #mandate: Mandate
-  readonly #coordinator: Coordinator
+  readonly #nodeLease: NodeLease
+  readonly #reconciler: Reconciler
   readonly #renewal: LeaseRenewal
 
   /** `busy` has the instances that are answering requests. */
@@ -33,14 +33,14 @@ export class VirtualPlatform {
     this.state = state
     this.#member = member
     this.#peers = new PlatformPeers(network, (from, asked) => this.#answer(from, asked), clock)
-    this.#fares = new Fares({
+    this.#statusReports = new StatusReports({
       clock,
       members: member,
       peers: this.#peers,
       isKnownByAll: () => true,
       report: () => this.#report(),
-      look: async () => {},
-      changed: () => this.#coordinator.look(),
+      findJavas: async () => {},
+      changed: () => this.#reconciler.reconcile(),
     })
     this.#agent = new Agent({
       clock,
@@ -50,33 +50,33 @@ export class VirtualPlatform {
       run: (specs) => this.#renewal.setInstances(specs),
       isBusy: (id) => busy.has(id),
       outlivesNodeMs: leaseMsOf,
-      changed: () => this.#fares.say(),
+      changed: () => this.#statusReports.publish(),
     })
-    this.#mandate = new Mandate({
+    this.#nodeLease = new NodeLease({
       clock,
       isAlone: false,
       members: member,
-      greet: async (id, isBack) => {
+      sendHeartbeat: async (id, isBack) => {
         const timeoutMs = isBack ? undefined : LEASE_MS
         return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
       },
       read: async () => (await state.read()).ok,
       renewed: () => this.#renewal.sendList(),
     })
-    this.#coordinator = new Coordinator({
+    this.#reconciler = new Reconciler({
       clock,
       control,
       state,
       newRequestId,
       members: member,
-      fares: this.#fares,
+      statusReports: this.#statusReports,
       isActive: () => true,
       tidy: async () => {},
       lastLines: async () => [],
       report: () => {},
     })
-    const isCurrent = () => this.#mandate.holds
-    const heardAgoMs = () => this.#mandate.heardAgoMs
+    const isCurrent = () => this.#nodeLease.holds
+    const heardAgoMs = () => this.#nodeLease.heardAgoMs
     this.#renewal = new LeaseRenewal({ isCurrent, heardAgoMs, mayOverlap }, clock)
     void this.#open(runner)
   }
@@ -84,20 +84,20 @@ export class VirtualPlatform {
   async #open(runner: VirtualRunner): Promise<void> {
     const { clock } = this.#member
     await this.state.open(async () => {})
-    this.#mandate.open()
+    this.#nodeLease.open()
     runner.onState = (statuses) => clock.after(0, () => this.#agent.told(statuses))
     runner.step({ kind: 'connected', hasNode: true })
     this.#agent.told(runner.statuses)
     this.#renewal.connected((message) => runner.step(message))
     this.#agent.update()
-    await this.#fares.ask()
+    await this.#statusReports.ask()
   }
 
   async #answer(from: string, question: Question): Promise<unknown> {
     if (question.kind === 'tell') return this.#report()
-    if (question.kind === 'report') return this.#fares.heard(question.report)
-    this.#fares.met(from)
-    return question.isBack ? this.#coordinator.settled() : undefined
+    if (question.kind === 'report') return this.#statusReports.heard(question.report)
+    this.#statusReports.noteHeartbeat(from)
+    return question.isBack ? this.#reconciler.settled() : undefined
   }
 
   #report() {

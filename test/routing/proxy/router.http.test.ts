@@ -27,9 +27,9 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-type Answer = { status: number; headers: Record<string, unknown>; body: Buffer }
+type ProxyResponse = { status: number; headers: Record<string, unknown>; body: Buffer }
 
-function ask(path: string, options: object = {}, body?: Readable): Promise<Answer> {
+function ask(path: string, options: object = {}, body?: Readable): Promise<ProxyResponse> {
   return new Promise((resolve, reject) => {
     const asked = request({ host: '127.0.0.1', port, path, ...options }, (response) => {
       const { statusCode = 0, headers } = response

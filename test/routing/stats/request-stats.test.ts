@@ -56,7 +56,7 @@ test('clients that leave before there are routes are not counted', async () => {
 
 test('a log that nobody takes leaves out lines', async () => {
   const writer = `
-    import { AccessLog } from './src/routing/access-log.driver.ts'
+    import { AccessLog } from './src/routing/stats/access-log.driver.ts'
     import { mock } from 'node:test'
     mock.timers.enable({ apis: ['setTimeout', 'Date'] })
     performance.now = () => Date.now()

@@ -3,7 +3,10 @@ import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Cgroup } from '../../../src/runner/system/cgroup.disk.ts'
-import { CgroupTree, cgroupMemoryLimitBytes } from '../../../src/runner/system/cgroup-tree.process.ts'
+import {
+  CgroupTree,
+  cgroupMemoryLimitBytes,
+} from '../../../src/runner/system/cgroup-tree.process.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
 
 const UNIT = '/system.slice/aether.service'

@@ -17,7 +17,9 @@ test('lists the same with and without /proc', async () => {
   vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin')
   onTestFinished(() => void vi.restoreAllMocks())
   // The query makes Node load the module again.
-  const elsewhere = await import(`../../../src/runner/system/process-table.process.ts?${process.platform}`)
+  const elsewhere = await import(
+    `../../../src/runner/system/process-table.process.ts?${process.platform}`
+  )
   const [there] = (await elsewhere.listProcesses()).filter(isIt)
   expect(there).toMatchObject({ parent: process.pid, group: here?.group })
   expect(there?.start).toMatch(/^\w{3} \w{3} \d+ \d\d:\d\d:\d\d \d{4}$/)

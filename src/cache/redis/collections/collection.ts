@@ -25,52 +25,52 @@ export class Collection {
   }
 
   get count(): number {
-    return this.#cache.engine.itemCountOf(this.#look())
+    return this.#cache.engine.itemCountOf(this.#lookUp())
   }
 
   has(item: Span): boolean {
-    return this.#cache.engine.findItem(this.#look(), item) !== 0
+    return this.#cache.engine.findItem(this.#lookUp(), item) !== 0
   }
 
   /** A copy of the value. */
   get(item: Span): Uint8Array | undefined {
     const { engine } = this.#cache
-    const found = engine.findItem(this.#look(), item)
+    const found = engine.findItem(this.#lookUp(), item)
     return found === 0 ? undefined : engine.itemValueOf(found)
   }
 
   /** A copy of the key of the item after so many others. */
   keyAt(place: number): Uint8Array | undefined {
     const { engine } = this.#cache
-    const found = engine.itemAt(this.#look(), place)
+    const found = engine.itemAt(this.#lookUp(), place)
     return found === 0 ? undefined : engine.itemKeyOf(found)
   }
 
   valueAt(place: number): Uint8Array | undefined {
     const { engine } = this.#cache
-    const found = engine.itemAt(this.#look(), place)
+    const found = engine.itemAt(this.#lookUp(), place)
     return found === 0 ? undefined : engine.itemValueOf(found)
   }
 
   /** How many items have smaller keys, whether there is one under this key or not. */
   placeOf(item: Span): number {
-    return this.#cache.engine.placeOf(this.#look(), item)
+    return this.#cache.engine.placeOf(this.#lookUp(), item)
   }
 
   set(item: Span, value: Span): void {
     if (this.#isLost) return
-    if (this.#look() === 0) {
+    if (this.#lookUp() === 0) {
       const expiryMs = this.#cache.expiryFrom(this.#nowMs)
       if (!this.#cache.put(this.#key, EMPTY, this.#kind, expiryMs)) this.#cache.failForMemory()
     }
-    const entry = this.#look()
+    const entry = this.#lookUp()
     this.#touch()
     this.#isLost = entry === 0 || !this.#cache.putItem(this.#key, entry, item, value)
   }
 
   /** Whether it was there. */
   delete(item: Span): boolean {
-    const entry = this.#look()
+    const entry = this.#lookUp()
     if (entry === 0 || !this.#cache.deleteItem(this.#key, entry, item)) return false
     this.#touch()
     if (this.count === 0) this.#cache.delete(this.#key, entry)
@@ -82,7 +82,7 @@ export class Collection {
     this.#isTouched = true
   }
 
-  #look(): Entry {
+  #lookUp(): Entry {
     const { engine } = this.#cache
     if (this.#generation !== engine.generation) {
       this.#entry = engine.peek(this.#key)

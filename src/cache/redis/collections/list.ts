@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
-import type { Collection } from './collection.ts'
 import { spanOf } from '../command.ts'
+import type { Collection } from './collection.ts'
 
 export type End = 'left' | 'right'
 

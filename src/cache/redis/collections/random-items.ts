@@ -1,7 +1,7 @@
-import type { Client } from '../server/client.ts'
 import { NO_INTEGER } from '../command.ts'
 import { integerIn } from '../protocol/number.ts'
-import { randomPlaces } from './random-indexes.ts'
+import type { Client } from '../server/client.ts'
+import { randomIndexes } from './random-indexes.ts'
 
 /** Of which items some are shown. */
 export type Choice = {
@@ -16,10 +16,10 @@ export type Choice = {
  * Answers SRANDMEMBER or HRANDFIELD, whose third argument is how many items there shall be: all different, or, when it is negative, each
  * chosen anew. Without it there is one.
  */
-export function tellRandom(client: Client, { count, tell, width }: Choice): undefined {
+export function replyRandom(client: Client, { count, tell, width }: Choice): undefined {
   const { reply, service } = client
   if (client.count === 2) {
-    const [place] = randomPlaces(count, 1, service.random)
+    const [place] = randomIndexes(count, 1, service.random)
     return place === undefined ? reply.null() : tell(place)
   }
   const wanted = integerIn(client.arg(2))
@@ -27,7 +27,7 @@ export function tellRandom(client: Client, { count, tell, width }: Choice): unde
   if (wanted < -REPEATED_MAX) {
     return reply.error(`ERR value is out of range, it must be at least ${-REPEATED_MAX}`)
   }
-  const places = randomPlaces(count, Number(wanted), service.random)
+  const places = randomIndexes(count, Number(wanted), service.random)
   const start = reply.size
   reply.array(places.length * width)
   for (const place of places) {

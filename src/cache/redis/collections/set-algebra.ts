@@ -1,6 +1,6 @@
 import { compareBytes } from '../../../base/bytes.ts'
-import type { Collection } from './collection.ts'
 import { spanOf } from '../command.ts'
+import type { Collection } from './collection.ts'
 
 /** Members of some sets, each once. */
 export type Combination = (sets: readonly Collection[]) => Uint8Array[]

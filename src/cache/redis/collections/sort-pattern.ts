@@ -1,8 +1,8 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
-import { Collection } from './collection.ts'
 import { HASH, STRING, spanOf } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
+import { Collection } from './collection.ts'
 
 /** What SORT reads for an element: a copy, undefined when there is nothing. */
 export type Lookup = (element: Uint8Array) => Uint8Array | undefined

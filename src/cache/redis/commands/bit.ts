@@ -1,7 +1,7 @@
 import { ownValue } from '../../../base/own-value.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, NO_INTEGER, STRING, SYNTAX, spanOf } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import { replace } from './string.ts'
 
 const KEY = [1, 1, 1] as const

@@ -1,6 +1,6 @@
-import type { Client } from '../server/client.ts'
 import { type Commands, NO_INTEGER, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import { replace } from './string.ts'
 
 const KEY = [1, 1, 1] as const

@@ -1,8 +1,8 @@
-import type { Client } from '../server/client.ts'
 import { type Commands, NO_INTEGER, SYNTAX, textIn } from '../command.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
 import { answerPart, type Parts } from '../parts.ts'
+import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
 
 /** What clients say and ask about their connections, on whichever node those are. */
 export const CLIENT_COMMANDS: Commands = {

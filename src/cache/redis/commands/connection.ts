@@ -1,9 +1,9 @@
 import { utf8 } from '../../../base/bytes.ts'
-import type { Client } from '../server/client.ts'
-import { setName } from './client.ts'
 import { type Commands, SYNTAX, spanOf, textIn } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
+import { setName } from './client.ts'
 
 /** For the client itself. Those that need no user say so. */
 export const CONNECTION_COMMANDS: Commands = {

@@ -1,10 +1,10 @@
-import type { Client } from '../server/client.ts'
 import type { Collection } from '../collections/collection.ts'
-import { type Commands, HASH, NO_INTEGER, SYNTAX, spanOf } from '../command.ts'
 import { scanItems } from '../collections/item-scan.ts'
+import { replyRandom } from '../collections/random-items.ts'
+import { type Commands, HASH, NO_INTEGER, SYNTAX, spanOf } from '../command.ts'
 import { decimalIn, decimalText, integerIn, sumOf, textOf } from '../protocol/number.ts'
-import { tellRandom } from '../collections/random-items.ts'
 import { OK } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
 
 const KEY = [1, 1, 1] as const
 
@@ -167,7 +167,7 @@ function hrandfield(client: Client): undefined {
   read(client, (hash) => {
     // RESP3 has a pair for each field.
     const isPaired = hasValues && reply.version === 3
-    tellRandom(client, {
+    replyRandom(client, {
       ...{ count: hash.count, width: hasValues && !isPaired ? 2 : 1 },
       tell: (place) => {
         if (isPaired) reply.array(2)

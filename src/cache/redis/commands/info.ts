@@ -1,8 +1,8 @@
 import type { Counts } from '../../engine.ts'
 import { type CacheSettings, DATABASES } from '../../settings.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, textIn } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import type { Service } from '../server/service.ts'
 
 /** INFO, which describes a blueprint's databases and clients on all nodes as one server. */

@@ -1,7 +1,6 @@
 import { copyEntry } from '../../copy-entry.ts'
 import { type Entry, NEVER, type Span } from '../../engine.ts'
 import type { NamedCache } from '../../named-cache.ts'
-import type { Client } from '../server/client.ts'
 import {
   type Commands,
   HASH,
@@ -17,6 +16,7 @@ import {
 import { globOf } from '../glob.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
 
 const KEY = [1, 1, 1] as const
 const KEYS = [1, -1, 1] as const
@@ -61,10 +61,10 @@ export const KEY_COMMANDS: Commands = {
       client.reply.isTrue(isDone)
     },
   },
-  ttl: { arity: 2, keys: KEY, run: (client) => tellExpiry(client, 1_000, client.nowMs) },
-  pttl: { arity: 2, keys: KEY, run: (client) => tellExpiry(client, 1, client.nowMs) },
-  expiretime: { arity: 2, keys: KEY, run: (client) => tellExpiry(client, 1_000, 0) },
-  pexpiretime: { arity: 2, keys: KEY, run: (client) => tellExpiry(client, 1, 0) },
+  ttl: { arity: 2, keys: KEY, run: (client) => replyExpiry(client, 1_000, client.nowMs) },
+  pttl: { arity: 2, keys: KEY, run: (client) => replyExpiry(client, 1, client.nowMs) },
+  expiretime: { arity: 2, keys: KEY, run: (client) => replyExpiry(client, 1_000, 0) },
+  pexpiretime: { arity: 2, keys: KEY, run: (client) => replyExpiry(client, 1, 0) },
   rename: {
     arity: 3,
     keys: TWO_KEYS,
@@ -163,7 +163,7 @@ function mayExpire(current: number, next: number, options: ReadonlySet<string>):
 }
 
 /** Until it expires, after `sinceMs`. */
-function tellExpiry(client: Client, unitMs: number, sinceMs: number): undefined {
+function replyExpiry(client: Client, unitMs: number, sinceMs: number): undefined {
   const { engine } = client.cache
   const entry = engine.peek(client.arg(1))
   const expiryMs = entry === 0 ? NEVER : engine.expiryOf(entry)

@@ -1,7 +1,7 @@
-import type { Client } from '../server/client.ts'
+import { type Match, matchesOf } from '../collections/sequence-matches.ts'
 import { type Commands, NO_INTEGER, STRING, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
-import { type Match, matchesOf } from '../collections/sequence-matches.ts'
+import type { Client } from '../server/client.ts'
 
 export const LCS_COMMANDS: Commands = {
   lcs: { arity: -3, keys: [1, 2, 1], run: lcs },
@@ -28,7 +28,7 @@ function lcs(client: Client): undefined {
   const matches = matchesOf(a, b)
   const length = matches.reduce((sum, { size }) => sum + size, 0)
   if (options.isLength) return reply.integer(length)
-  if (options.hasPlaces) return tellPlaces(client, matches, length, options)
+  if (options.hasPlaces) return replyMatches(client, matches, length, options)
   const common = new Uint8Array(length)
   let end = length
   for (const { a: start, size } of matches) {
@@ -67,7 +67,7 @@ function optionsIn(client: Client): Options | string {
   return 'ERR If you want both the length and indexes, please just use IDX.'
 }
 
-function tellPlaces(
+function replyMatches(
   { reply }: Client,
   matches: readonly Match[],
   length: number,

@@ -1,8 +1,8 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
-import { areSame, type Commands, copyOf, LIST, SYNTAX, spanOf } from '../command.ts'
 import { type End, List } from '../collections/list.ts'
+import { areSame, type Commands, copyOf, LIST, SYNTAX, spanOf } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import { timeoutIn } from '../timeout.ts'
 
 const TWO_KEYS = [1, 2, 1] as const

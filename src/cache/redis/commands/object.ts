@@ -1,7 +1,16 @@
-import type { Client } from '../server/client.ts'
 import type { Collection } from '../collections/collection.ts'
-import { type Commands, HASH, LIST, SORTED_SET, STREAM, STRING, SYNTAX, spanOf } from '../command.ts'
+import {
+  type Commands,
+  HASH,
+  LIST,
+  SORTED_SET,
+  STREAM,
+  STRING,
+  SYNTAX,
+  spanOf,
+} from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 
 /** What tools ask of a value besides its type. */
 export const OBJECT_COMMANDS: Commands = {

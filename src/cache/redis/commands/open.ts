@@ -7,9 +7,9 @@ import {
   describeSettings,
   PLAIN,
 } from '../../settings.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, textIn } from '../command.ts'
 import { OK } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
 
 /** For slices, which name their caches and say how they should be. */
 export const OPEN_COMMANDS: Commands = {

@@ -15,12 +15,12 @@ import {
   type Value,
 } from '../../lua/index.ts'
 import { LimitError } from '../../undo-log.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, copyOf, NO_INTEGER, spanOf } from '../command.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
 import { answerPart, type Parts } from '../parts.ts'
+import { integerIn, textOf } from '../protocol/number.ts'
 import { OK, Reply } from '../protocol/reply.ts'
 import { replyWith } from '../script-reply.ts'
+import type { Client } from '../server/client.ts'
 import type { Service } from '../server/service.ts'
 
 /** Scripts in Lua 5.1, whose commands nothing comes between. */

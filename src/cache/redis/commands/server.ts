@@ -1,11 +1,11 @@
 import { ownValue } from '../../../base/own-value.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, textIn } from '../command.ts'
 import { keysIn } from '../command-keys.ts'
 import { globOf } from '../glob.ts'
-import { CONNECTIONS_MAX, policyOf, settingsOf } from './info.ts'
-import { textOf } from '../protocol/number.ts'
 import { answerPart, type Parts } from '../parts.ts'
+import { textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
+import { CONNECTIONS_MAX, policyOf, settingsOf } from './info.ts'
 
 /** What clients and people ask about the server. */
 export const SERVER_COMMANDS: Commands = {
@@ -114,7 +114,7 @@ const COMMAND: Parts = {
       describeAll(client, given.length === 0 ? namesOf(client) : given)
     },
   },
-  getkeys: { arity: -3, usage: 'GETKEYS <command> [<arg> ...]', run: tellKeys },
+  getkeys: { arity: -3, usage: 'GETKEYS <command> [<arg> ...]', run: replyKeys },
 }
 
 /** Of the commands that clients may use. */
@@ -128,7 +128,7 @@ function describeAll(client: Client, names: readonly string[]): undefined {
 }
 
 /** Of the request that follows as arguments. */
-function tellKeys(client: Client): undefined {
+function replyKeys(client: Client): undefined {
   const { reply, service } = client
   const request = client.args.slice(2, client.count)
   const found = ownValue(service.commands, textOf(client.arg(2)).toLowerCase())

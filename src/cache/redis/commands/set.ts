@@ -1,13 +1,19 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { type Collection, EMPTY } from '../collections/collection.ts'
-import { type Commands, NO_INTEGER, SET, SYNTAX, spanOf } from '../command.ts'
 import { scanItems } from '../collections/item-scan.ts'
+import { randomIndexes } from '../collections/random-indexes.ts'
+import { replyRandom } from '../collections/random-items.ts'
+import {
+  type Combination,
+  difference,
+  intersection,
+  membersOf,
+  union,
+} from '../collections/set-algebra.ts'
+import { type Commands, NO_INTEGER, SET, SYNTAX, spanOf } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
-import { tellRandom } from '../collections/random-items.ts'
-import { randomPlaces } from '../collections/random-indexes.ts'
 import { replacementFor } from '../replacement.ts'
-import { type Combination, difference, intersection, membersOf, union } from '../collections/set-algebra.ts'
+import type { Client } from '../server/client.ts'
 
 const KEY = [1, 1, 1] as const
 const KEYS = [1, -1, 1] as const
@@ -101,7 +107,7 @@ function spop(client: Client): undefined {
   if (wanted < 0) return reply.error('ERR value is out of range, must be positive')
   read(client, (set) => {
     if (client.count === 2 && set.count === 0) return reply.null()
-    const places = randomPlaces(set.count, Number(wanted), service.random)
+    const places = randomIndexes(set.count, Number(wanted), service.random)
     const members = places.flatMap((place) => set.keyAt(place) ?? [])
     if (client.count === 3) reply.set(members.length)
     for (const member of members) {
@@ -115,7 +121,7 @@ function srandmember(client: Client): undefined {
   if (client.count > 3) return client.reply.error(SYNTAX)
   read(client, (set) => {
     const member = (place: number) => set.keyAt(place) ?? EMPTY.bytes
-    tellRandom(client, {
+    replyRandom(client, {
       ...{ count: set.count, width: 1 },
       tell: (place) => client.reply.bulk(member(place)),
     })

@@ -1,6 +1,7 @@
 import { compareBytes } from '../../../base/bytes.ts'
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
+import { List } from '../collections/list.ts'
+import { type Lookup, lookupOf } from '../collections/sort-pattern.ts'
 import {
   type Commands,
   copyOf,
@@ -12,10 +13,9 @@ import {
   spanOf,
   WRONG_TYPE,
 } from '../command.ts'
-import { List } from '../collections/list.ts'
 import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
 import { replacementFor } from '../replacement.ts'
-import { type Lookup, lookupOf } from '../collections/sort-pattern.ts'
+import type { Client } from '../server/client.ts'
 import { SortedSet } from '../sorted-sets/index.ts'
 
 const KEY = [1, 1, 1] as const

@@ -1,9 +1,9 @@
 import { NEVER, type Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, NO_INTEGER, STRING, SYNTAX, spanOf } from '../command.ts'
 import { expiryIn } from '../expiry-option.ts'
 import { decimalIn, decimalText, integerIn, sumOf, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
 
 const KEY = [1, 1, 1] as const
 const KEYS = [1, -1, 1] as const

@@ -2,9 +2,9 @@ import { utf8 } from '../../../base/bytes.ts'
 import type { Span } from '../../engine.ts'
 import type { KeyEvent, KeyEvents } from '../../named-cache.ts'
 import { spaceOf } from '../../settings.ts'
-import type { Client } from './client.ts'
 import { copyOf, spanOf } from '../command.ts'
 import { globOf } from '../glob.ts'
+import type { Client } from './client.ts'
 
 /** The database whose leader has all who listen to a channel. Messages about the entries of a database are its own. */
 export function databaseOf(channel: string): string {

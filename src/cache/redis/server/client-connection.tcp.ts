@@ -1,12 +1,12 @@
 import type { Socket } from 'node:net'
 import type { Caches } from '../../caches.ts'
-import type { Client, User } from './client.ts'
-import { ClientSocket } from './client-socket.tcp.ts'
 import { TOO_LARGE_REQUEST } from '../commands/connection.ts'
-import { keyOf, Passage } from './forwarding-connection.tcp.ts'
-import { confirmWrites, type Place, type Places } from './locations.ts'
 import type { Reply } from '../protocol/reply.ts'
 import type { ReaderLimits } from '../protocol/request-reader.ts'
+import type { Client, User } from './client.ts'
+import { ClientSocket } from './client-socket.tcp.ts'
+import { ForwardingConnection, keyOf } from './forwarding-connection.tcp.ts'
+import { confirmWrites, type Location, type Locations } from './locations.ts'
 import type { Service } from './service.ts'
 import { Wait } from './wait.tcp.ts'
 
@@ -29,7 +29,7 @@ export class ClientConnection {
   #isHeld = false
   /** Since when its cache is led by nobody. */
   #orphanedMs: number | undefined
-  #passage: Passage | undefined
+  #forwarding: ForwardingConnection | undefined
   /** The last cache that it was made for. */
   #passedFor = ''
   /** The cache whose messages this process has for the client. */
@@ -49,7 +49,7 @@ export class ClientConnection {
       closed: () => {
         this.#wait?.end()
         parts.service.leave(this.#client)
-        this.#passage?.close()
+        this.#forwarding?.close()
       },
     })
     this.#reply = this.#socket.reply
@@ -64,7 +64,7 @@ export class ClientConnection {
 
   /** The memory that its requests, replies and transaction take. */
   get heldBytes(): number {
-    return this.#socket.heldBytes + this.#client.queuedBytes + (this.#passage?.heldBytes ?? 0)
+    return this.#socket.heldBytes + this.#client.queuedBytes + (this.#forwarding?.heldBytes ?? 0)
   }
 
   end(): void {
@@ -89,11 +89,11 @@ export class ClientConnection {
       const place = places.placeOf(cache)
       return typeof place === 'object' ? keyOf(place, this.#client) !== key : place === 'here'
     }
-    const passage = this.#passage
+    const forwarding = this.#forwarding
     if (this.#wait !== undefined && places.placeOf(this.#client.cache.name) !== 'here') {
       this.#goOn()
-    } else if (passage !== undefined) {
-      if (passage.isLate || isElsewhere(this.#passedFor, passage.key)) passage.close()
+    } else if (forwarding !== undefined) {
+      if (forwarding.isLate || isElsewhere(this.#passedFor, forwarding.key)) forwarding.close()
     } else if (this.#client.isSubscribed && this.#heardFrom !== undefined) {
       if (typeof places.placeOf(this.#heardFrom) === 'object') this.cut()
     }
@@ -102,7 +102,7 @@ export class ClientConnection {
   #resume(): void {
     const client = this.#client
     if (client.isLeaving || this.#socket.isClosed) return
-    if (!this.#socket.isBehind) this.#passage?.resume()
+    if (!this.#socket.isBehind) this.#forwarding?.resume()
     const { caches, nowMs } = this.#parts
     caches.advance(nowMs())
     if (!this.#isHeld) this.#work()
@@ -114,7 +114,7 @@ export class ClientConnection {
   #work(): void {
     const client = this.#client
     const socket = this.#socket
-    while (!client.isLeaving && !this.#isHeld && !socket.isBehind && !this.#passage?.isBehind) {
+    while (!client.isLeaving && !this.#isHeld && !socket.isBehind && !this.#forwarding?.isBehind) {
       const reading = socket.next()
       if (reading === 'more') break
       if (reading === 'nonsense') {
@@ -145,12 +145,12 @@ export class ClientConnection {
     const client = this.#client
     client.isAwoken = this.#wait !== undefined
     service.serve(client)
-    const { wish } = client
-    if (wish === undefined) return true
+    const { blockedOn } = client
+    if (blockedOn === undefined) return true
     this.#hold()
     const giveUp = (error?: string) => {
       const start = this.#reply.size
-      if (error === undefined) wish.giveUp()
+      if (error === undefined) blockedOn.giveUp()
       else this.#reply.error(error)
       client.endReply(start)
       this.#endWait()
@@ -158,7 +158,7 @@ export class ClientConnection {
       this.#isHeld = false
       this.#work()
     }
-    this.#wait ??= new Wait(client, wish, () => this.#retry(), giveUp)
+    this.#wait ??= new Wait(client, blockedOn, () => this.#retry(), giveUp)
     return false
   }
 
@@ -188,16 +188,16 @@ export class ClientConnection {
   }
 
   /** Answers a request here or where its cache is, after all before it. */
-  #serveAmong(places: Places): void {
+  #serveAmong(places: Locations): void {
     const client = this.#client
     const { service } = this.#parts
-    const passage = this.#passage
-    const cache = passage?.isBound ? undefined : service.cacheFor(client)
+    const forwarding = this.#forwarding
+    const cache = forwarding?.isBound ? undefined : service.cacheFor(client)
     const place = cache === undefined ? 'here' : places.placeOf(cache)
     // It goes on waiting where its keys are now.
     if (place !== 'here') this.#endWait()
-    if (passage?.isBound) {
-      passage.send(client)
+    if (forwarding?.isBound) {
+      forwarding.send(client)
     } else if (place !== 'here' && this.#hasGivenUp()) {
       client.fail('TRYAGAIN no node can answer for this cache at the moment')
     } else if (place === 'nowhere') {
@@ -206,7 +206,7 @@ export class ClientConnection {
     } else if (place !== 'here') {
       this.#passedFor = cache ?? ''
       this.#pass(place, places)
-    } else if (passage !== undefined && passage.waiting > 0) {
+    } else if (forwarding !== undefined && forwarding.waiting > 0) {
       this.#hold()
     } else {
       this.#orphanedMs = undefined
@@ -216,7 +216,7 @@ export class ClientConnection {
     }
   }
 
-  #answerHere(cache: string | undefined, places: Places): void {
+  #answerHere(cache: string | undefined, places: Locations): void {
     const client = this.#client
     const start = this.#reply.size
     if (!this.#answer(this.#parts.service)) return
@@ -237,7 +237,7 @@ export class ClientConnection {
     this.#work()
   }
 
-  #pass(place: Exclude<Place, string>, { secret }: Places): void {
+  #pass(place: Exclude<Location, string>, { secret }: Locations): void {
     const client = this.#client
     if (client.queue !== undefined || client.watched.length > 0) {
       // Its transaction has begun here, and the cache has gone to another node.
@@ -248,46 +248,46 @@ export class ClientConnection {
       client.fail('TRYAGAIN the cache is being moved to another node')
       return
     }
-    if (this.#passage !== undefined && this.#passage.key !== keyOf(place, client)) {
-      if (this.#passage.waiting > 0) {
+    if (this.#forwarding !== undefined && this.#forwarding.key !== keyOf(place, client)) {
+      if (this.#forwarding.waiting > 0) {
         this.#hold()
         return
       }
-      this.#passage.close()
-      this.#passage = undefined
+      this.#forwarding.close()
+      this.#forwarding = undefined
     }
-    if (this.#passage === undefined) {
-      const passage: Passage = new Passage({
+    if (this.#forwarding === undefined) {
+      const forwarding: ForwardingConnection = new ForwardingConnection({
         ...{ place, secret, client },
         take: (bytes) => {
           this.#socket.write(bytes)
           this.#send()
-          if (this.#socket.isBehind) passage.pause()
+          if (this.#socket.isBehind) forwarding.pause()
           this.#socket.pace()
         },
         drained: () => this.#resume(),
         opened: () => this.#goOn(),
         answered: () => this.#goOn(),
         lost: (unanswered, isWhole) => {
-          if (this.#passage === passage) this.#lose(unanswered, isWhole)
+          if (this.#forwarding === forwarding) this.#lose(unanswered, isWhole)
         },
       })
-      this.#passage = passage
+      this.#forwarding = forwarding
     }
-    if (!this.#passage.isOpen) {
+    if (!this.#forwarding.isOpen) {
       this.#hold()
       return
     }
     this.#orphanedMs = undefined
     // What was answered here leaves before.
     this.#send()
-    this.#passage.send(client)
+    this.#forwarding.send(client)
   }
 
   /** What has become of the requests under way is not known. */
   #lose(unanswered: number, isWhole: boolean): void {
-    const { isBound, isOpen, repeatable } = this.#passage ?? {}
-    this.#passage = undefined
+    const { isBound, isOpen, repeatable } = this.#forwarding ?? {}
+    this.#forwarding = undefined
     if (!isOpen) {
       // Nothing was sent, and another node may lead the cache soon.
       this.#goOnSoon()
@@ -323,7 +323,7 @@ export class ClientConnection {
 
   #goOnSoon(): void {
     this.#orphanedMs ??= performance.now()
-    setTimeout(() => this.#goOn(), LOOK_MS)
+    setTimeout(() => this.#goOn(), POLL_INTERVAL_MS)
   }
 
   /** The reply leaves when enough nodes have what it promises. */
@@ -370,7 +370,7 @@ export class ClientConnection {
 
   #send(): void {
     // A message waits for the end of a reply that another process has begun.
-    if (!this.#isUnconfirmed && this.#passage?.isBetween !== false) this.#socket.flush()
+    if (!this.#isUnconfirmed && this.#forwarding?.isBetween !== false) this.#socket.flush()
   }
 }
 
@@ -384,4 +384,4 @@ const STRANGER_BYTES_MAX = 256 * 1_024
 const HOPS_MAX = 3
 /** Longer than another node needs to take over. */
 const LEADER_MS = 8_000
-const LOOK_MS = 10
+const POLL_INTERVAL_MS = 10

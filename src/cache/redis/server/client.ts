@@ -24,7 +24,7 @@ export type WatchedKey = {
 }
 
 /** What a request waits for. */
-export type Wish = {
+export type BlockingRead = {
   /** It is tried again when one of them has changed. */
   readonly keys: readonly Span[]
   /** 0: for ever. */
@@ -93,7 +93,7 @@ export class Client {
   isTouched = false
   readonly watched: WatchedKey[] = []
   /** The current request is not answered until this comes true. */
-  wish: Wish | undefined
+  blockedOn: BlockingRead | undefined
   /** The current request is tried again, since one of its keys has changed. */
   isAwoken = false
   /** Ends the waiting of the current request, which is answered with the error if there is one. */
@@ -246,13 +246,13 @@ export class Client {
   }
 
   /** Leaves the request unanswered until then. It is answered at once where nothing can wait. */
-  waitFor(wish: Wish): undefined {
-    if (!this.mayWait) return wish.giveUp()
+  waitFor(blockedOn: BlockingRead): undefined {
+    if (!this.mayWait) return blockedOn.giveUp()
     const giveUp = () => {
-      this.wish = undefined
-      return wish.giveUp()
+      this.blockedOn = undefined
+      return blockedOn.giveUp()
     }
-    this.wish = { ...wish, giveUp }
+    this.blockedOn = { ...blockedOn, giveUp }
   }
 
   /** A copy. */

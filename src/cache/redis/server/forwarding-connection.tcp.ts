@@ -1,18 +1,18 @@
 import { ownValue } from '../../../base/own-value.ts'
 import type { Span } from '../../engine.ts'
-import type { Client } from './client.ts'
-import { identityOf } from '../commands/client.ts'
 import { copyOf, spanOf } from '../command.ts'
+import { identityOf } from '../commands/client.ts'
+import { proofOf } from '../commands/peer.ts'
 import { RedisConnection } from '../protocol/connection.tcp.ts'
 import { textOf } from '../protocol/number.ts'
-import { proofOf } from '../commands/peer.ts'
-import type { Place } from './locations.ts'
 import { ReplyCounter } from '../protocol/reply-counter.ts'
 import { ReplyError } from '../protocol/reply-reader.ts'
 import { RequestWriter } from '../protocol/request-writer.ts'
+import type { Client } from './client.ts'
+import type { Location } from './locations.ts'
 
-export type PassageOptions = {
-  readonly place: Exclude<Place, string>
+export type ForwardingConnectionOptions = {
+  readonly place: Exclude<Location, string>
   readonly secret: string
   readonly client: Client
   /** Takes replies and messages. */
@@ -28,10 +28,10 @@ export type PassageOptions = {
 }
 
 /** Passes the requests of one client on to the process that leads its cache, and the replies back as they are. */
-export class Passage {
+export class ForwardingConnection {
   /** Whom and what it was made for: a client that changes needs another one. */
   readonly key: string
-  readonly #options: PassageOptions
+  readonly #options: ForwardingConnectionOptions
   readonly #connection: RedisConnection
   readonly #writer = new RequestWriter()
   readonly #counter = new ReplyCounter()
@@ -48,7 +48,7 @@ export class Passage {
   /** The client's database, user or mode of replies is known there alone. */
   #hasState = false
 
-  constructor(options: PassageOptions) {
+  constructor(options: ForwardingConnectionOptions) {
     this.#options = options
     const { place, client, lost, drained } = options
     this.key = keyOf(place, client)
@@ -162,7 +162,7 @@ export class Passage {
   }
 }
 
-export function keyOf({ host, port }: Exclude<Place, string>, client: Client): string {
+export function keyOf({ host, port }: Exclude<Location, string>, client: Client): string {
   const { space, user, database, reply, name } = client
   return `${host} ${port} ${space} ${user?.name} ${database} ${reply.version} ${name}`
 }

@@ -1,6 +1,6 @@
-import type { Client } from './client.ts'
 import type { Command } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
+import type { Client } from './client.ts'
 
 /** Why a command cannot run now: its cache gives no entries up, and has no room for more. */
 export function refusalWhileFull(client: Client, command: Command): string | undefined {

@@ -1,19 +1,19 @@
 import type { NamedCache } from '../../named-cache.ts'
-import type { Client } from './client.ts'
 import type { Argument } from '../protocol/request-writer.ts'
+import type { Client } from './client.ts'
 
 /** Where a cache is answered: by this process, by another one, or by nobody at this moment. */
-export type Place = 'here' | 'nowhere' | { readonly host: string; readonly port: number }
+export type Location = 'here' | 'nowhere' | { readonly host: string; readonly port: number }
 
 /** The processes that keep caches together, as the connections of clients and of these processes need to know them. */
-export type Places = {
+export type Locations = {
   /** Known to all of them. */
   readonly secret: string
   /** The random name of this process. */
   readonly boot: string
   /** A text that was never asked before. */
   question(): string
-  placeOf(cache: string): Place
+  placeOf(cache: string): Location
   /** Whether this process answers for all databases of a blueprint. */
   leadsDatabasesOf(space: string): boolean
   /** Sends a message (PUBLISH or SPUBLISH) to the listeners of a blueprint who are with the leader of its cache. It is lost when that is not reached. */
@@ -27,7 +27,7 @@ export type Places = {
 }
 
 /** `confirm` for all caches that the client's request may have written to. */
-export function confirmWrites(client: Client, places: Places): Promise<boolean> | undefined {
+export function confirmWrites(client: Client, places: Locations): Promise<boolean> | undefined {
   const { cache, visited } = client
   if (visited.size === 0) return places.confirm(cache)
   const all = [...visited.add(cache)].flatMap((it) => places.confirm(it) ?? [])

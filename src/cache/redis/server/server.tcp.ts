@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:net'
-import { ClientConnection, type ConnectionParts } from './client-connection.tcp.ts'
 import { CONNECTIONS_MAX } from '../commands/info.ts'
+import { ClientConnection, type ConnectionParts } from './client-connection.tcp.ts'
 
 /** Listens for Redis clients. */
 export class RedisServer {

@@ -2,35 +2,35 @@ import { ownValue } from '../../../base/own-value.ts'
 import type { Caches } from '../../caches.ts'
 import type { Guard, Script } from '../../lua/index.ts'
 import { LimitError } from '../../undo-log.ts'
+import { type Command, type Commands, textIn } from '../command.ts'
 import { BIT_COMMANDS } from '../commands/bit.ts'
 import { BITFIELD_COMMANDS } from '../commands/bitfield.ts'
-import { CHANNEL_COMMANDS } from '../commands/pubsub.ts'
-import { Channels, databaseOf } from './channels.ts'
-import { Client, type ClientOptions, type User } from './client.ts'
 import { CLIENT_COMMANDS } from '../commands/client.ts'
-import { type Command, type Commands, textIn } from '../command.ts'
 import { CONNECTION_COMMANDS } from '../commands/connection.ts'
-import { Cursors } from './cursors.ts'
-import { refusalWhileFull } from './full-cache.ts'
 import { HASH_COMMANDS } from '../commands/hash.ts'
 import { INFO_COMMANDS } from '../commands/info.ts'
 import { KEY_COMMANDS } from '../commands/key.ts'
 import { LCS_COMMANDS } from '../commands/lcs.ts'
 import { LIST_COMMANDS } from '../commands/list.ts'
 import { LOADING_COMMANDS } from '../commands/loading.ts'
-import { textOf } from '../protocol/number.ts'
 import { OBJECT_COMMANDS } from '../commands/object.ts'
 import { OPEN_COMMANDS } from '../commands/open.ts'
 import { PEER_COMMANDS } from '../commands/peer.ts'
-import type { Places } from './locations.ts'
+import { CHANNEL_COMMANDS } from '../commands/pubsub.ts'
 import { SCRIPT_COMMANDS } from '../commands/script.ts'
 import { SERVER_COMMANDS } from '../commands/server.ts'
 import { SET_COMMANDS } from '../commands/set.ts'
 import { SORT_COMMANDS } from '../commands/sort.ts'
-import { SORTED_SET_COMMANDS } from '../sorted-sets/index.ts'
-import { STREAM_COMMANDS } from '../streams/index.ts'
 import { STRING_COMMANDS } from '../commands/string.ts'
 import { TRANSACTION_COMMANDS } from '../commands/transaction.ts'
+import { textOf } from '../protocol/number.ts'
+import { SORTED_SET_COMMANDS } from '../sorted-sets/index.ts'
+import { STREAM_COMMANDS } from '../streams/index.ts'
+import { Channels, databaseOf } from './channels.ts'
+import { Client, type ClientOptions, type User } from './client.ts'
+import { Cursors } from './cursors.ts'
+import { refusalWhileFull } from './full-cache.ts'
+import type { Locations } from './locations.ts'
 import { Waiters } from './waiters.ts'
 
 export type ProcessUsage = {
@@ -64,7 +64,7 @@ export class Service {
   readonly cursors = new Cursors()
   readonly commands = COMMANDS
   /** Undefined on a single node. */
-  places: Places | undefined
+  places: Locations | undefined
   /** Those of other processes. */
   peerCommands: Commands = {}
   /** By their SHA-1. */
@@ -144,7 +144,7 @@ export class Service {
 
   /** Answers the client's request. */
   serve(client: Client): void {
-    client.wish = undefined
+    client.blockedOn = undefined
     client.hasWritten = false
     const command = commandOf(client)
     const start = client.reply.size
@@ -162,7 +162,7 @@ export class Service {
     if (fault !== undefined) client.refuse(fault)
     else if (client.queue !== undefined && command?.isImmediate !== true) client.enqueue()
     else this.#answer(client, command)
-    if (client.replyMode !== 'on' && client.wish === undefined) {
+    if (client.replyMode !== 'on' && client.blockedOn === undefined) {
       // What confirms a subscription is a message, and comes even when replies are switched off.
       const isMessage = fault === undefined && this.nameOf(command)?.endsWith('subscribe')
       client.endReply(isMessage ? client.reply.size : start)

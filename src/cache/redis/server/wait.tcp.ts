@@ -1,5 +1,5 @@
-import type { Client, Wish } from './client.ts'
 import { textOf } from '../protocol/number.ts'
+import type { BlockingRead, Client } from './client.ts'
 import type { Waiter } from './waiters.ts'
 
 /** Tries a request again whenever one of its keys has changed, until it is answered or its time is up. */
@@ -9,17 +9,22 @@ export class Wait {
   readonly #ends: readonly (() => void)[]
   readonly #timer: NodeJS.Timeout | undefined
 
-  constructor(client: Client, wish: Wish, retry: () => boolean, giveUp: (error?: string) => void) {
+  constructor(
+    client: Client,
+    blockedOn: BlockingRead,
+    retry: () => boolean,
+    giveUp: (error?: string) => void,
+  ) {
     this.#client = client
     const { cache, args, count, service } = client
-    const wanted = wish.about ?? JSON.stringify(args.slice(0, count).map(textOf))
+    const wanted = blockedOn.about ?? JSON.stringify(args.slice(0, count).map(textOf))
     const about = `${cache.name} ${wanted}`
     this.#waiter = { about, retry }
     const watcher = { touched: () => service.waiters.awaken(this.#waiter) }
-    this.#ends = wish.keys.map((key) => cache.watch(key, watcher))
+    this.#ends = blockedOn.keys.map((key) => cache.watch(key, watcher))
     client.unblock = giveUp
-    if (wish.timeoutMs > 0) {
-      this.#timer = setTimeout(() => giveUp(), Math.min(wish.timeoutMs, TIMER_MS_MAX))
+    if (blockedOn.timeoutMs > 0) {
+      this.#timer = setTimeout(() => giveUp(), Math.min(blockedOn.timeoutMs, TIMER_MS_MAX))
     }
   }
 

@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, NO_INTEGER, SET, SORTED_SET, SYNTAX } from '../command.ts'
 import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import {
   type Aggregate,
   differenceOf,
@@ -11,7 +11,7 @@ import {
   unionOf,
   type Weighted,
 } from './combination.ts'
-import { storeMembers, tellMembers } from './scored-members.ts'
+import { replyMembers, storeMembers } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
 /** Where keys come after their number, the first one is told. */
@@ -39,7 +39,7 @@ type Options = {
 
 function tell(client: Client, combination: Combination): undefined {
   const found = combine(client, 1, combination)
-  if (found !== undefined) tellMembers(client.reply, found.members, found.hasScores)
+  if (found !== undefined) replyMembers(client.reply, found.members, found.hasScores)
 }
 
 function store(client: Client, combination: Combination): undefined {

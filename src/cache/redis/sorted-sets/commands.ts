@@ -1,13 +1,13 @@
-import type { Client } from '../server/client.ts'
-import { type Commands, SORTED_SET, SYNTAX } from '../command.ts'
 import { scanItems } from '../collections/item-scan.ts'
+import { replyRandom } from '../collections/random-items.ts'
+import { type Commands, SORTED_SET, SYNTAX } from '../command.ts'
 import { decimalIn, doubleText, textOf } from '../protocol/number.ts'
-import { tellRandom } from '../collections/random-items.ts'
+import type { Client } from '../server/client.ts'
 import { SORTED_SET_COMBINATION_COMMANDS } from './combination-commands.ts'
 import { GEO_COMMANDS } from './geo-commands.ts'
 import { SORTED_SET_POP_COMMANDS } from './pop-commands.ts'
 import { SORTED_SET_RANGE_COMMANDS } from './range-commands.ts'
-import { addMembers, tellMember } from './scored-members.ts'
+import { addMembers, replyMember } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
 const KEY = [1, 1, 1] as const
@@ -123,14 +123,14 @@ function randomMembers(client: Client): undefined {
   }
   const hasPairs = hasScores && reply.version === 3
   read(client, (set) =>
-    tellRandom(client, {
+    replyRandom(client, {
       count: set.count,
       width: hasScores && !hasPairs ? 2 : 1,
       tell: (place) => {
         const found = set.at(place)
         if (found === undefined) return
         if (hasPairs) reply.array(2)
-        if (hasScores) tellMember(reply, found)
+        if (hasScores) replyMember(reply, found)
         else reply.span(found.member)
       },
     }),

@@ -14,7 +14,7 @@ export function positionIn(east: Span, north: Span): Position | string {
 }
 
 /** Two numbers. */
-export function tellPosition(reply: Reply, { longitude, latitude }: Position): undefined {
+export function replyPosition(reply: Reply, { longitude, latitude }: Position): undefined {
   reply.array(2)
   reply.double(longitude)
   reply.double(latitude)

@@ -1,7 +1,7 @@
-import type { Client } from '../server/client.ts'
 import { type Commands, SORTED_SET, SYNTAX } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
-import { NO_UNIT, positionIn, tellPosition, unitIn } from './geo-argument.ts'
+import type { Client } from '../server/client.ts'
+import { NO_UNIT, positionIn, replyPosition, unitIn } from './geo-argument.ts'
 import { cellOf, distanceM, geohashOf, type Position, positionOf } from './geo-position.ts'
 import { GEO_SEARCH_COMMANDS } from './geo-search-commands.ts'
 import { addMembers } from './scored-members.ts'
@@ -16,16 +16,16 @@ export const GEO_COMMANDS: Commands = {
     arity: -2,
     keys: KEY,
     run: (client) =>
-      tellEach(client, (position) => {
+      replyEach(client, (position) => {
         if (position === undefined) client.reply.nullArray()
-        else tellPosition(client.reply, position)
+        else replyPosition(client.reply, position)
       }),
   },
   geohash: {
     arity: -2,
     keys: KEY,
     run: (client) =>
-      tellEach(client, (position) => {
+      replyEach(client, (position) => {
         if (position === undefined) client.reply.null()
         else client.reply.text(geohashOf(position))
       }),
@@ -56,7 +56,7 @@ function geoadd(client: Client): undefined {
 const ADD_OPTIONS = new Set(['nx', 'xx', 'ch'])
 
 /** Answers with something for each member that the request names. */
-function tellEach(client: Client, tell: (position: Position | undefined) => undefined): undefined {
+function replyEach(client: Client, tell: (position: Position | undefined) => undefined): undefined {
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
   const set = new SortedSet(items)

@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { NO_INTEGER, SYNTAX } from '../command.ts'
 import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import type { Area } from './geo-area.ts'
 import { NO_UNIT, positionIn, unitIn } from './geo-argument.ts'
 import type { Position } from './geo-position.ts'

@@ -1,9 +1,9 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, SORTED_SET } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import { type Found, membersIn } from './geo-area.ts'
-import { positionIn, tellPosition } from './geo-argument.ts'
+import { positionIn, replyPosition } from './geo-argument.ts'
 import { type Position, positionOf } from './geo-position.ts'
 import {
   AREA_OPTIONS,
@@ -122,6 +122,6 @@ function tell({ reply }: Client, found: readonly Found[], query: Query): undefin
     reply.span(member)
     if (hasDistance) reply.text((distanceM / unitM).toFixed(4))
     if (hasCell) reply.integer(score)
-    if (hasPosition) tellPosition(reply, position)
+    if (hasPosition) replyPosition(reply, position)
   }
 }

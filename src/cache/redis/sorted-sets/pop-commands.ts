@@ -1,9 +1,9 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, SORTED_SET, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import { timeoutIn } from '../timeout.ts'
-import { tellMember, tellMembers, tellPairs } from './scored-members.ts'
+import { replyMember, replyMembers, replyPairs } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
 const KEY = [1, 1, 1] as const
@@ -51,10 +51,10 @@ function pop(client: Client, end: End): undefined {
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
   const taken = take(new SortedSet(items), end, Number(most))
-  if (client.count === 3) return tellMembers(client.reply, taken, true)
+  if (client.count === 3) return replyMembers(client.reply, taken, true)
   // In RESP3 too the only one is no pair in an array.
   client.reply.array(taken.length * 2)
-  for (const member of taken) tellMember(client.reply, member)
+  for (const member of taken) replyMember(client.reply, member)
 }
 
 /** The first of the sets that has members; null without one. Undefined, and answered, when one of them is no sorted set. */
@@ -84,7 +84,7 @@ function popAndWait(client: Client, end: End): undefined {
   const [key, set] = found
   reply.array(3)
   reply.span(key)
-  for (const member of take(set, end, 1)) tellMember(reply, member)
+  for (const member of take(set, end, 1)) replyMember(reply, member)
 }
 
 /** ZMPOP and BZMPOP, whose number of keys is the argument with this place. */
@@ -113,5 +113,5 @@ function popMany(client: Client, place: 1 | 2): undefined {
   }
   reply.array(2)
   reply.span(found[0])
-  tellPairs(reply, take(found[1], end, Number(most)))
+  replyPairs(reply, take(found[1], end, Number(most)))
 }

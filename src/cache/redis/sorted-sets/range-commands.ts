@@ -1,40 +1,40 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, NO_INTEGER, SORTED_SET, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import { type Finder, finderOf, type Measure, memberAt, reversed } from './range.ts'
-import { storeMembers, tellMembers } from './scored-members.ts'
+import { replyMembers, storeMembers } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
 const KEY = [1, 1, 1] as const
 
 /** For members in a row. */
 export const SORTED_SET_RANGE_COMMANDS: Commands = {
-  zrange: { arity: -4, keys: KEY, run: (client) => tellRange(client, {}) },
+  zrange: { arity: -4, keys: KEY, run: (client) => replyRange(client, {}) },
   zrevrange: {
     arity: -4,
     keys: KEY,
-    run: (client) => tellRange(client, { measure: 'rank', isReversed: true }),
+    run: (client) => replyRange(client, { measure: 'rank', isReversed: true }),
   },
   zrangebyscore: {
     arity: -4,
     keys: KEY,
-    run: (client) => tellRange(client, { measure: 'score', isReversed: false }),
+    run: (client) => replyRange(client, { measure: 'score', isReversed: false }),
   },
   zrevrangebyscore: {
     arity: -4,
     keys: KEY,
-    run: (client) => tellRange(client, { measure: 'score', isReversed: true }),
+    run: (client) => replyRange(client, { measure: 'score', isReversed: true }),
   },
   zrangebylex: {
     arity: -4,
     keys: KEY,
-    run: (client) => tellRange(client, { measure: 'name', isReversed: false }),
+    run: (client) => replyRange(client, { measure: 'name', isReversed: false }),
   },
   zrevrangebylex: {
     arity: -4,
     keys: KEY,
-    run: (client) => tellRange(client, { measure: 'name', isReversed: true }),
+    run: (client) => replyRange(client, { measure: 'name', isReversed: true }),
   },
   zrangestore: { arity: -5, keys: [1, 2, 1], isWrite: true, run: storeRange },
   zcount: { arity: 4, keys: KEY, run: (client) => count(client, 'score') },
@@ -55,12 +55,12 @@ type Query = {
   readonly limit: readonly [offset: number, count: number]
 }
 
-function tellRange(client: Client, given: Given): undefined {
+function replyRange(client: Client, given: Given): undefined {
   const query = queryIn(client, 2, given)
   if (typeof query === 'string') return client.reply.error(query)
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
-  tellMembers(client.reply, membersOf(new SortedSet(items), query), query.hasScores)
+  replyMembers(client.reply, membersOf(new SortedSet(items), query), query.hasScores)
 }
 
 function storeRange(client: Client): undefined {

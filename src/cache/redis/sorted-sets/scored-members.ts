@@ -1,34 +1,34 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { Collection } from '../collections/collection.ts'
 import { SORTED_SET } from '../command.ts'
 import type { Reply } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
 /** Answers with some members. In RESP3 those with scores are pairs. */
-export function tellMembers(
+export function replyMembers(
   reply: Reply,
   members: readonly Scored[],
   hasScores: boolean,
 ): undefined {
-  if (hasScores && reply.version === 3) return tellPairs(reply, members)
+  if (hasScores && reply.version === 3) return replyPairs(reply, members)
   reply.array(members.length * (hasScores ? 2 : 1))
   for (const member of members) {
-    if (hasScores) tellMember(reply, member)
+    if (hasScores) replyMember(reply, member)
     else reply.span(member.member)
   }
 }
 
-export function tellPairs(reply: Reply, members: readonly Scored[]): undefined {
+export function replyPairs(reply: Reply, members: readonly Scored[]): undefined {
   reply.array(members.length)
   for (const member of members) {
     reply.array(2)
-    tellMember(reply, member)
+    replyMember(reply, member)
   }
 }
 
 /** Two replies. */
-export function tellMember(reply: Reply, { member, score }: Scored): undefined {
+export function replyMember(reply: Reply, { member, score }: Scored): undefined {
   reply.span(member)
   reply.double(score)
 }

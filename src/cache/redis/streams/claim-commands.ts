@@ -1,7 +1,7 @@
-import type { Client } from '../server/client.ts'
 import { type Commands, copyOf, NO_INTEGER, STREAM, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
-import { type StreamEntry, tellEntries } from './entry.ts'
+import type { Client } from '../server/client.ts'
+import { replyEntries, type StreamEntry } from './entry.ts'
 import type { Consumer } from './group.ts'
 import { ID_MAX, INVALID_ID, idIn, idText, lowestIn, type StreamId } from './id.ts'
 import { type GroupedStream, groupAt } from './lookup.ts'
@@ -50,12 +50,12 @@ function claim(
 }
 
 /** Answers with what the consumer has now. */
-function tellClaimed(
+function replyClaimed(
   { reply }: Client,
   claimed: readonly StreamEntry[],
   isOnlyId: boolean,
 ): undefined {
-  if (!isOnlyId) return tellEntries(reply, claimed)
+  if (!isOnlyId) return replyEntries(reply, claimed)
   reply.array(claimed.length)
   for (const { id } of claimed) reply.text(idText(id))
 }
@@ -91,7 +91,7 @@ function xclaim(client: Client): undefined {
   const claimed = ids.map((id) => claim(grouped, consumer, id, how, nowMs)).filter(isEntry)
   const activeMs = claimed.length > 0 ? nowMs : consumer.activeMs
   group.note({ ...consumer, seenMs: nowMs, activeMs })
-  tellClaimed(client, claimed, how.isOnlyId)
+  replyClaimed(client, claimed, how.isOnlyId)
 }
 
 type Options = Omit<Claiming, 'idleMsMin'> & { readonly last: StreamId }
@@ -174,7 +174,7 @@ function xautoclaim(client: Client): undefined {
   group.note({ ...consumer, seenMs: nowMs, activeMs })
   reply.array(3)
   reply.text(idText(next ?? 0n))
-  tellClaimed(client, claimed, isOnlyId)
+  replyClaimed(client, claimed, isOnlyId)
   reply.array(deleted.length)
   for (const id of deleted) reply.text(idText(id))
 }

@@ -1,10 +1,10 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, NO_INTEGER, NO_KEY, STREAM, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
 import { STREAM_CLAIM_COMMANDS } from './claim-commands.ts'
-import { entriesAt, fieldsIn, tellEntries } from './entry.ts'
+import { entriesAt, fieldsIn, replyEntries } from './entry.ts'
 import { STREAM_GROUP_COMMANDS } from './group-commands.ts'
 import {
   highestIn,
@@ -58,7 +58,7 @@ function xadd(client: Client): undefined {
   if (fieldCount < 2 || fieldCount % 2 === 1) {
     return reply.error("ERR wrong number of arguments for 'xadd' command")
   }
-  const idAfter = wishedId(client.arg(next), Math.floor(client.nowMs))
+  const idAfter = requestedId(client.arg(next), Math.floor(client.nowMs))
   if (typeof idAfter === 'string') return reply.error(idAfter)
   const items = client.growing(client.arg(1), STREAM)
   if (items === undefined) return
@@ -81,14 +81,17 @@ function xadd(client: Client): undefined {
 }
 
 /** Finds the id that a request wishes for when it knows the last one: `*`, `ms-*`, or an id. A text says what is wrong. */
-function wishedId(wish: Span, nowMs: number): ((last: StreamId) => StreamId | undefined) | string {
-  const text = wish.end - wish.start > WISH_MAX ? '' : textOf(wish)
+function requestedId(
+  requested: Span,
+  nowMs: number,
+): ((last: StreamId) => StreamId | undefined) | string {
+  const text = requested.end - requested.start > ID_BYTES_MAX ? '' : textOf(requested)
   if (text === '*') {
     const now = BigInt(nowMs) << 64n
     return (last) => (now > last ? now : last + 1n)
   }
   const [, ms] = /^(\d+)-\*$/.exec(text) ?? []
-  const id = ms === undefined ? idIn(wish) : idOf(BigInt(ms), 0n)
+  const id = ms === undefined ? idIn(requested) : idOf(BigInt(ms), 0n)
   if (id === undefined) return INVALID_ID
   if (ms !== undefined) {
     const within = (next: StreamId) => (next >> 64n === id >> 64n ? next : undefined)
@@ -98,7 +101,7 @@ function wishedId(wish: Span, nowMs: number): ((last: StreamId) => StreamId | un
 }
 
 /** `*` with 64 bits before it. */
-const WISH_MAX = 22
+const ID_BYTES_MAX = 22
 
 /** Entries in the order of their ids, or with a step of -1 the last ones first. */
 function xrange(client: Client, step: 1 | -1): undefined {
@@ -123,7 +126,7 @@ function xrange(client: Client, step: 1 | -1): undefined {
   const start = entries.placeOf(from)
   const end = to === ID_MAX ? entries.end : entries.placeOf(to + 1n)
   const count = Math.max(0, Math.min(most, end - start))
-  tellEntries(reply, entriesAt(stream, step === 1 ? start : end - 1, count, step))
+  replyEntries(reply, entriesAt(stream, step === 1 ? start : end - 1, count, step))
 }
 
 function xdel(client: Client): undefined {

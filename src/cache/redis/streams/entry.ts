@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import type { Reply } from '../protocol/reply.ts'
+import type { Client } from '../server/client.ts'
 import { ID_MAX, idText, type StreamId } from './id.ts'
 import type { Section } from './section.ts'
 import type { Stream } from './stream.ts'
@@ -54,12 +54,12 @@ export function entriesAt(
   return found
 }
 
-export function tellEntries(reply: Reply, entries: readonly StreamEntry[]): undefined {
+export function replyEntries(reply: Reply, entries: readonly StreamEntry[]): undefined {
   reply.array(entries.length)
-  for (const entry of entries) tellEntry(reply, entry)
+  for (const entry of entries) replyEntry(reply, entry)
 }
 
-export function tellEntry(reply: Reply, { id, fields }: StreamEntry): undefined {
+export function replyEntry(reply: Reply, { id, fields }: StreamEntry): undefined {
   reply.array(2)
   reply.text(idText(id))
   if (fields === undefined) return reply.nullArray()

@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import type { KeyForm } from './section.ts'
 
 /** Of an entry: 128 bits, the upper half milliseconds, the lower half a number among those of the same one. The next id is one more. */

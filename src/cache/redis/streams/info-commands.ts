@@ -1,9 +1,9 @@
-import type { Client } from '../server/client.ts'
 import { type Commands, copyOf, NO_INTEGER, NO_KEY, STREAM, SYNTAX } from '../command.ts'
-import { integerIn, textOf } from '../protocol/number.ts'
 import { answerPart, type Parts } from '../parts.ts'
+import { integerIn, textOf } from '../protocol/number.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { entriesAt, tellEntries, tellEntry } from './entry.ts'
+import type { Client } from '../server/client.ts'
+import { entriesAt, replyEntries, replyEntry } from './entry.ts'
 import { Group, NEVER_ACTIVE, READ_UNKNOWN } from './group.ts'
 import { idText, type StreamId } from './id.ts'
 import { noGroupIn } from './lookup.ts'
@@ -17,13 +17,13 @@ export const STREAM_INFO_COMMANDS: Commands = {
 }
 
 const PARTS: Parts = {
-  stream: { arity: -3, usage: 'STREAM <key> [FULL [COUNT <count>]]', run: tellStream },
-  groups: { arity: 3, usage: 'GROUPS <key>', run: tellGroups },
-  consumers: { arity: 4, usage: 'CONSUMERS <key> <group>', run: tellConsumers },
+  stream: { arity: -3, usage: 'STREAM <key> [FULL [COUNT <count>]]', run: replyStream },
+  groups: { arity: 3, usage: 'GROUPS <key>', run: replyGroups },
+  consumers: { arity: 4, usage: 'CONSUMERS <key> <group>', run: replyConsumers },
 }
 
 /** Answers with names and what writes the value of each. */
-function tellFacts(reply: Reply, facts: Readonly<Record<string, () => void>>): undefined {
+function replyFields(reply: Reply, facts: Readonly<Record<string, () => void>>): undefined {
   const entries = Object.entries(facts)
   reply.map(entries.length)
   for (const [name, tell] of entries) {
@@ -40,7 +40,7 @@ function existing(client: Client): Stream | undefined {
   return stream.isThere ? stream : client.reply.error(NO_KEY)
 }
 
-function tellStream(client: Client): undefined {
+function replyStream(client: Client): undefined {
   const { reply } = client
   const most = client.count === 3 ? undefined : detailsIn(client)
   if (typeof most === 'string') return reply.error(most)
@@ -52,7 +52,7 @@ function tellStream(client: Client): undefined {
   const edge = (place: number) => () => {
     const [entry] = entriesAt(stream, place, Math.min(count, 1))
     if (entry === undefined) reply.null()
-    else tellEntry(reply, entry)
+    else replyEntry(reply, entry)
   }
   const short = {
     groups: () => reply.integer(stream.groups.count),
@@ -60,14 +60,14 @@ function tellStream(client: Client): undefined {
     'last-entry': edge(start + count - 1),
   }
   const full = (limit: number) => ({
-    entries: () => tellEntries(reply, entriesAt(stream, start, Math.min(count, limit))),
+    entries: () => replyEntries(reply, entriesAt(stream, start, Math.min(count, limit))),
     groups: () => {
       const groups = Group.all(stream)
       reply.array(groups.length)
-      for (const group of groups) tellWholeGroup(client, stream, group, limit)
+      for (const group of groups) replyWholeGroup(client, stream, group, limit)
     },
   })
-  tellFacts(reply, {
+  replyFields(reply, {
     length: () => reply.integer(count),
     'radix-tree-keys': () => reply.integer(blocks),
     'radix-tree-nodes': () => reply.integer(blocks + 1),
@@ -92,11 +92,11 @@ function detailsIn(client: Client): number | string {
   return given === 0 ? Number.POSITIVE_INFINITY : Number(given)
 }
 
-function tellWholeGroup(client: Client, stream: Stream, group: Group, most: number): undefined {
+function replyWholeGroup(client: Client, stream: Stream, group: Group, most: number): undefined {
   const { reply } = client
   const { pending } = group
   const consumers = group.consumers()
-  const tellPending = (ids: Section<StreamId>, hasConsumer: boolean) => () => {
+  const replyPending = (ids: Section<StreamId>, hasConsumer: boolean) => () => {
     const { start, count } = ids
     const shown = Math.min(count, most)
     reply.array(shown)
@@ -110,22 +110,22 @@ function tellWholeGroup(client: Client, stream: Stream, group: Group, most: numb
       reply.integer(delivery?.count ?? 0)
     }
   }
-  tellFacts(reply, {
+  replyFields(reply, {
     name: () => reply.bulk(group.name),
     'last-delivered-id': () => reply.text(idText(group.last)),
     ...progressOf(reply, stream, group),
     'pel-count': () => reply.integer(pending.count),
-    pending: tellPending(pending, true),
+    pending: replyPending(pending, true),
     consumers: () => {
       reply.array(consumers.length)
       for (const { name, number, seenMs, activeMs } of consumers) {
         const own = group.ownOf(number)
-        tellFacts(reply, {
+        replyFields(reply, {
           name: () => reply.bulk(name),
           'seen-time': () => reply.integer(seenMs),
           'active-time': () => reply.integer(activeMs),
           'pel-count': () => reply.integer(own.count),
-          pending: tellPending(own, false),
+          pending: replyPending(own, false),
         })
       }
     },
@@ -141,14 +141,14 @@ function progressOf(reply: Reply, stream: Stream, group: Group) {
   }
 }
 
-function tellGroups(client: Client): undefined {
+function replyGroups(client: Client): undefined {
   const { reply } = client
   const stream = existing(client)
   if (stream === undefined) return
   const groups = Group.all(stream)
   reply.array(groups.length)
   for (const group of groups) {
-    tellFacts(reply, {
+    replyFields(reply, {
       name: () => reply.bulk(group.name),
       consumers: () => reply.integer(group.consumers().length),
       pending: () => reply.integer(group.pending.count),
@@ -158,7 +158,7 @@ function tellGroups(client: Client): undefined {
   }
 }
 
-function tellConsumers(client: Client): undefined {
+function replyConsumers(client: Client): undefined {
   const { reply } = client
   const stream = existing(client)
   if (stream === undefined) return
@@ -170,7 +170,7 @@ function tellConsumers(client: Client): undefined {
   reply.array(consumers.length)
   for (const { name: own, number, seenMs, activeMs } of consumers) {
     const inactiveMs = activeMs === NEVER_ACTIVE ? NEVER_ACTIVE : Math.max(0, nowMs - activeMs)
-    tellFacts(reply, {
+    replyFields(reply, {
       name: () => reply.bulk(own),
       pending: () => reply.integer(group.ownOf(number).count),
       idle: () => reply.integer(Math.max(0, nowMs - seenMs)),

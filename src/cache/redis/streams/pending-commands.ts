@@ -1,6 +1,6 @@
-import type { Client } from '../server/client.ts'
 import { type Commands, copyOf, NO_INTEGER, STREAM, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import type { Delivery, Group } from './group.ts'
 import { highestIn, idsIn, idText, lowestIn, type StreamId } from './id.ts'
 import { groupAt, groupIn } from './lookup.ts'

@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { type Commands, STREAM, spanOf, WRONG_TYPE } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import { entriesAt, placesAfter, type StreamEntry } from './entry.ts'
 import { INVALID_ID, idIn, idText, type StreamId } from './id.ts'
 import { type GroupedStream, groupIn, noGroup, streamAt } from './lookup.ts'

@@ -1,8 +1,8 @@
 import type { Span } from '../../engine.ts'
-import type { Client } from '../server/client.ts'
 import { copyOf, NO_INTEGER, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
-import { type StreamEntry, tellEntries } from './entry.ts'
+import type { Client } from '../server/client.ts'
+import { replyEntries, type StreamEntry } from './entry.ts'
 
 /** What XREAD or XREADGROUP asks for. */
 export type Reading = {
@@ -69,7 +69,7 @@ export function answerReading(
   { waitMs, group, keys }: Reading,
   found: readonly StreamFound[],
 ): undefined {
-  if (found.length > 0) return tellStreams(client, found)
+  if (found.length > 0) return replyStreams(client, found)
   if (waitMs === undefined) return client.reply.nullArray()
   client.waitFor({
     keys: keys.map(({ key }) => key),
@@ -80,14 +80,14 @@ export function answerReading(
   })
 }
 
-function tellStreams({ reply }: Client, found: readonly StreamFound[]): undefined {
+function replyStreams({ reply }: Client, found: readonly StreamFound[]): undefined {
   const hasMaps = reply.version === 3
   if (hasMaps) reply.map(found.length)
   else reply.array(found.length)
   for (const { key, entries } of found) {
     if (!hasMaps) reply.array(2)
     reply.span(key)
-    tellEntries(reply, entries)
+    replyEntries(reply, entries)
   }
 }
 

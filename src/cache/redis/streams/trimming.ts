@@ -1,6 +1,6 @@
-import type { Client } from '../server/client.ts'
 import { NO_INTEGER, SYNTAX } from '../command.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
+import type { Client } from '../server/client.ts'
 import { INVALID_ID, idIn, type StreamId } from './id.ts'
 import type { Stream } from './stream.ts'
 

@@ -10,8 +10,8 @@ import type {
 import { BinaryReader } from '../../../base/binary.ts'
 import type { Digest } from '../../../base/ids.ts'
 import type { Result } from '../../../base/result.ts'
-import { type Failure, refused } from '../../output/failure.ts'
 import type { Server } from '../../client/server.ts'
+import { type Failure, refused } from '../../output/failure.ts'
 import { download } from './download.ts'
 
 /** A request has failed. Thrown, since the ports reject. */

@@ -2,8 +2,8 @@ import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { ok, type Result } from '../../../base/result.ts'
 import { giveBack } from '../../../base/transient.ts'
-import type { Failure } from '../../output/failure.ts'
 import type { Server } from '../../client/server.ts'
+import type { Failure } from '../../output/failure.ts'
 
 /** As long as the general client waits for a byte. */
 const IDLE_MS = 120_000

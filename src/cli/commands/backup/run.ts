@@ -4,11 +4,11 @@ import type { BackupDirectory, Damage } from '../../../backup/directory.disk.ts'
 import { backupFailure, type OnProgress } from '../../../backup/index.ts'
 import { AetherError } from '../../../base/fault.ts'
 import { err } from '../../../base/result.ts'
-import { fileFailure, refused } from '../../output/failure.ts'
 import { userFile } from '../../client/kept-tokens.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { fileFailure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 import { RequestFailed } from './client.ts'
 
 /** More lines would push the advice off the screen; `--json` has all. */

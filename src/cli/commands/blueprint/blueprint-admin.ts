@@ -3,12 +3,12 @@ import { resolve } from 'node:path'
 import { stringify } from 'smol-toml'
 import { err, ok } from '../../../base/result.ts'
 import type { BlueprintStatus, SliceChange } from '../../../node/index.ts'
-import { quoted } from './blueprint-wait.ts'
-import { askBlueprint, BLUEPRINTS, untilHealthy } from './blueprint-watch.ts'
+import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, fileFailure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 import { plainTable } from '../../output/table.ts'
+import { quoted } from './blueprint-wait.ts'
+import { askBlueprint, BLUEPRINTS, untilHealthy } from './blueprint-watch.ts'
 
 type Applied = {
   readonly name: string

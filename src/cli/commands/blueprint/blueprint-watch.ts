@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { err, type Result } from '../../../base/result.ts'
 import type { BlueprintStatus } from '../../../node/index.ts'
-import { RolloutWait } from './blueprint-wait.ts'
+import type { Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
-import type { Session } from '../../client/session.ts'
+import { RolloutWait } from './blueprint-wait.ts'
 
 export const BLUEPRINTS = '/api/v1/blueprints'
 

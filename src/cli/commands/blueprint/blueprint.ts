@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
 import { numberFlag, percentage } from '../../input/number-flag.ts'
 import type { RunFlags } from '../run/run.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 
 type Run = (work: (session: Session) => Outcome) => Promise<void>
 

@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers'
 import { err, ok } from '../../../base/result.ts'
-import { badUsage } from '../../output/failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage } from '../../output/failure.ts'
 
 /** `aether call place-order placeOrder '{"item":"book"}'`: calls a method of a slice or service, and prints its result as JSON. */
 export async function call(

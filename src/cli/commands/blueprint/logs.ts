@@ -1,10 +1,10 @@
 import type { Readable } from 'node:stream'
 import type { RequestError } from 'got'
 import { err, ok } from '../../../base/result.ts'
-import { refused } from '../../output/failure.ts'
-import { plain } from '../../output/plain.ts'
 import { connectionFailure } from '../../client/server-failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
 
 export type Line = {
   readonly instance: string

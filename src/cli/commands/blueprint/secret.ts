@@ -3,8 +3,8 @@ import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { err, ok } from '../../../base/result.ts'
-import { badUsage } from '../../output/failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage } from '../../output/failure.ts'
 import { plainTable } from '../../output/table.ts'
 
 type Secret = { readonly name: string; readonly changedMs: number }

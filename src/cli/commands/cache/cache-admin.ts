@@ -1,7 +1,7 @@
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
-import { plain } from '../../output/plain.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 
 type Cache = {

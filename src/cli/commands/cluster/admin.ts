@@ -1,7 +1,7 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { ClusterStatus } from '../../../node/index.ts'
-import { badUsage, type Failure } from '../../output/failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure } from '../../output/failure.ts'
 import { formatStatus } from './status.ts'
 
 /** `aether cluster status`: the members, as the asked node sees them. */

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { numberFlag } from '../../input/number-flag.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { numberFlag } from '../../input/number-flag.ts'
 import type { RecoverFlags } from './recover.ts'
 import type { RollingRestartFlags } from './restart.ts'
 import type { ClusterStartFlags } from './start.ts'

@@ -2,8 +2,8 @@ import { AetherError } from '../../../base/fault.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { RecoveryPlan } from '../../../node/index.ts'
 import { recoverNode } from '../../../node/recover.ts'
-import { badUsage, fileFailure, refused } from '../../output/failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, fileFailure, refused } from '../../output/failure.ts'
 
 export type RecoverFlags = {
   readonly config?: string

@@ -1,9 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { ClusterStatus } from '../../../node/index.ts'
-import { type Failure, refused } from '../../output/failure.ts'
-import { askServices, changeVersion, findChange, type VersionChange } from '../infra/service-versions.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+import {
+  askServices,
+  changeVersion,
+  findChange,
+  type VersionChange,
+} from '../infra/service-versions.ts'
 import { askStatus } from './admin.ts'
 import { memberWeakness, weakness } from './strength.ts'
 

@@ -1,11 +1,11 @@
 import { createServer } from 'node:net'
 import { relative } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type Failure, refused } from '../../output/failure.ts'
 import { keepToken } from '../../client/kept-tokens.ts'
+import type { Surroundings } from '../../client/session.ts'
+import { type Failure, refused } from '../../output/failure.ts'
 import { readableLine } from '../../output/log-line.ts'
 import { ownCommand } from '../../output/own-command.ts'
-import type { Surroundings } from '../../client/session.ts'
 import { openTrial, type Trial, type TrialNode } from './trial.ts'
 import { type End, TrialProcess } from './trial-node.ts'
 

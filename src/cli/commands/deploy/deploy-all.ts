@@ -1,7 +1,7 @@
 import { err, ok } from '../../../base/result.ts'
-import { type DeployFlags, deploy } from './deploy.ts'
-import { badUsage } from '../../output/failure.ts'
 import type { Outcome, Report, Session } from '../../client/session.ts'
+import { badUsage } from '../../output/failure.ts'
+import { type DeployFlags, deploy } from './deploy.ts'
 
 /** `aether deploy *.jar`: stores one file after the other, until one is refused. */
 export async function deployAll(

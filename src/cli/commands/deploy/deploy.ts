@@ -13,19 +13,19 @@ import {
   synthesizePom,
 } from '../../../maven/index.ts'
 import { SERVICE_GROUP, type SliceManifest } from '../../../slice/index.ts'
+import { type Part, partOfBytes, partOfFile } from '../../client/part.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { Progress } from '../../output/progress.ts'
+import { readSliceManifest } from '../slice/manifest.ts'
 import {
   type CoordinateFlags,
   checkProject,
   chooseCoordinates,
   type Target,
 } from './coordinates.ts'
-import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { type EmbeddedProject, readEmbeddedProjects } from './jar.ts'
-import { type Part, partOfBytes, partOfFile } from '../../client/part.ts'
 import { gradleSnippet, mavenSnippet } from './pom.ts'
-import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../client/session.ts'
-import { readSliceManifest } from '../slice/manifest.ts'
 
 export type DeployFlags = CoordinateFlags & {
   /**

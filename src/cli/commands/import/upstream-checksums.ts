@@ -1,6 +1,6 @@
 import { Semaphore } from '../../../base/semaphore.ts'
-import { MIRROR } from '../mirror/export.ts'
 import type { Server } from '../../client/server.ts'
+import { MIRROR } from '../mirror/export.ts'
 
 /** Enough to hide the delay of an upstream; more would look like an attack to it. */
 const REQUESTS_MAX = 8

@@ -3,10 +3,12 @@ import { err, ok } from '../../../base/result.ts'
 import type { Service } from '../../../node/index.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { readSliceJar } from '../../../slice/jar.disk.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { refused } from '../../output/failure.ts'
+import { plainTable } from '../../output/table.ts'
 import { askStatus } from '../cluster/admin.ts'
 import { RollingRestart } from '../cluster/restart.ts'
 import { deployService } from '../deploy/deploy.ts'
-import { refused } from '../../output/failure.ts'
 import {
   askList,
   askServices,
@@ -15,8 +17,6 @@ import {
   SERVICES,
   type VersionChange,
 } from './service-versions.ts'
-import type { Outcome, Session } from '../../client/session.ts'
-import { plainTable } from '../../output/table.ts'
 
 /** `aether infra list`: the services that a blueprint can require. */
 export async function listServices(session: Session): Outcome {

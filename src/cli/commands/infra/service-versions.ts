@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Service } from '../../../node/index.ts'
-import { type Failure, refused } from '../../output/failure.ts'
 import type { Session } from '../../client/session.ts'
+import { type Failure, refused } from '../../output/failure.ts'
 
 export const SERVICES = '/api/v1/services'
 
@@ -37,8 +37,8 @@ export async function changeVersion(
   session: Session,
 ): Promise<Result<VersionChange, Failure>> {
   const path = `${SERVICES}/${encodeURIComponent(name)}`
-  const wished = await session.server.askFor('PUT', path, isService, { version: to })
-  if (!wished.ok) return wished
+  const requested = await session.server.askFor('PUT', path, isService, { version: to })
+  if (!requested.ok) return requested
   const change = { name, from, to, isInside }
   const startMs = performance.now()
   for (;;) {

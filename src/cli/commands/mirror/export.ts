@@ -13,9 +13,9 @@ import {
   SET,
   SIGNATURE,
 } from '../../../bundle-format/index.ts'
+import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 import { plainTable } from '../../output/table.ts'
 import { PartWriter } from './part-writer.ts'
 

@@ -1,9 +1,9 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { frameHead, inBlocks, type Listed, nameOf, SET } from '../../../bundle-format/index.ts'
+import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 import { MIRROR } from './export.ts'
 import { type Part, withPart } from './part.ts'
 

@@ -1,10 +1,10 @@
 import { showBytes } from '../../../base/quantity.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { RemoteSummaries, RemoteSummary } from '../../../node/index.ts'
-import type { Failure } from '../../output/failure.ts'
-import { plain } from '../../output/plain.ts'
 import type { Server } from '../../client/server.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import type { Failure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { MIRROR } from './export.ts'
 

@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { readPublicKey } from '../../../bundle-format/index.ts'
-import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { decodeUserText } from '../../input/user-text.ts'
+import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
 import { MIRROR } from './export.ts'
 
 /** `aether mirror key`: prints the public key with which the server signs parts. */

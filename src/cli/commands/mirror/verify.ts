@@ -12,9 +12,9 @@ import {
   type SigningKey,
   signManifest,
 } from '../../../bundle-format/index.ts'
+import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { Progress } from '../../output/progress.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 import { flawOf, type Part, withPart } from './part.ts'
 import { writeAt } from './part-writer.ts'
 import { publicKeyIn } from './trust.ts'

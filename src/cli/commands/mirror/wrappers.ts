@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { checkPath } from '../../../maven/index.ts'
-import { parseProperties } from '../../input/properties.ts'
 import type { Server } from '../../client/server.ts'
+import { parseProperties } from '../../input/properties.ts'
 import { upstreamsOf } from './status.ts'
 
 /** Where the files of a build are recorded: `server` has the token of the recording. */

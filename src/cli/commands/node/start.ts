@@ -1,6 +1,6 @@
 import { keepToken } from '../../client/kept-tokens.ts'
-import { ownCommand } from '../../output/own-command.ts'
 import type { StartFlags, Surroundings } from '../../client/session.ts'
+import { ownCommand } from '../../output/own-command.ts'
 
 /**
  * `aether start`: runs a node in this process until it stops, and returns its exit code. With `json` it prints its address as

@@ -9,9 +9,9 @@ import {
   stopLocalNode,
   untilEnded,
 } from '../../../node/stop.ts'
-import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 import type { Server } from '../../client/server.ts'
 import type { Outcome, Report, Session, Surroundings } from '../../client/session.ts'
+import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 
 export type StopFlags = StopTarget['flags'] & {
   readonly server: string | undefined

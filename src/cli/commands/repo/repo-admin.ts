@@ -1,11 +1,11 @@
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { badUsage, type Failure } from '../../output/failure.ts'
-import { findCentral } from '../../local-tools/maven-central.ts'
-import { plain } from '../../output/plain.ts'
-import { type RepoFlags, settingsOf } from './repo-settings.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { findCentral } from '../../local-tools/maven-central.ts'
+import { badUsage, type Failure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
+import { type RepoFlags, settingsOf } from './repo-settings.ts'
 
 /** `aether repo add central`: at the address that Maven on this machine uses, or at `--url`. */
 export async function repoAdd(name: string, flags: RepoFlags, session: Session): Outcome {

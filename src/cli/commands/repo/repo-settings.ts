@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
+import type { Surroundings } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { readSecret } from '../blueprint/secret.ts'
-import type { Surroundings } from '../../client/session.ts'
 
 /** The flags of `aether repo add` and `set`: settings by their names, of which the server knows the types. */
 export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> & {

@@ -1,7 +1,7 @@
 import { err, ok } from '../../../base/result.ts'
+import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 
 type Source = {
   readonly artifact: string

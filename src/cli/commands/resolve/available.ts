@@ -1,10 +1,10 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { isSnapshot, parseMetadataHint, sortVersions } from '../../../maven/index.ts'
-import { type Failure, refused } from '../../output/failure.ts'
 import type { Session } from '../../client/session.ts'
+import { type Failure, refused } from '../../output/failure.ts'
 
 /** Directories that are read at a time. */
-const LOOKS_AT_ONCE = 16
+const REQUESTS_AT_ONCE = 16
 
 /**
  * The versions of an artifact that have files, ascending. The metadata leaves out versions without a POM; the listing of the
@@ -35,8 +35,8 @@ export async function availableVersions(
     else unsure.push(version)
   }
   // Other artifacts of a group with this name are beside the versions.
-  for (let at = 0; at < unsure.length; at += LOOKS_AT_ONCE) {
-    const looks = unsure.slice(at, at + LOOKS_AT_ONCE).map(async (version) => {
+  for (let at = 0; at < unsure.length; at += REQUESTS_AT_ONCE) {
+    const looks = unsure.slice(at, at + REQUESTS_AT_ONCE).map(async (version) => {
       return { version, names: await namesIn(`${directory}/${version}`) }
     })
     for (const { version, names } of await Promise.all(looks)) {

@@ -1,9 +1,9 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { isSnapshot, parseVersionRange, type VersionRange } from '../../../maven/index.ts'
-import { availableVersions } from './available.ts'
-import { type Failure, refused } from '../../output/failure.ts'
-import { missing } from './missing.ts'
 import type { Session } from '../../client/session.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+import { availableVersions } from './available.ts'
+import { missing } from './missing.ts'
 
 /**
  * Replaces `LATEST`, `RELEASE` or a range such as `[1.0,2.0)` by the highest matching version, as Maven does. Other coordinates

@@ -1,5 +1,5 @@
-import { type Failure, refused } from '../../output/failure.ts'
 import type { Session } from '../../client/session.ts'
+import { type Failure, refused } from '../../output/failure.ts'
 
 /** Why a file was not found: the repository may not exist. Otherwise returns `failure`. */
 export async function missing(

@@ -12,13 +12,13 @@ import {
   parseChecksumFile,
   parseCoordinates,
 } from '../../../maven/index.ts'
-import { chooseVersion } from './choice.ts'
-import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
-import { missing } from './missing.ts'
-import { Progress } from '../../output/progress.ts'
 import type { Download } from '../../client/server.ts'
 import { connectionFailure } from '../../client/server-failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { Progress } from '../../output/progress.ts'
+import { chooseVersion } from './choice.ts'
+import { missing } from './missing.ts'
 
 /** `aether resolve g:a:v`: downloads one file of an artifact and verifies its checksum. */
 export async function resolve(

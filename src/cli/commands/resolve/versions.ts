@@ -1,9 +1,9 @@
 import { err, ok } from '../../../base/result.ts'
 import { isSnapshot } from '../../../maven/index.ts'
-import { availableVersions } from './available.ts'
-import { badUsage, refused } from '../../output/failure.ts'
-import { missing } from './missing.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, refused } from '../../output/failure.ts'
+import { availableVersions } from './available.ts'
+import { missing } from './missing.ts'
 
 /** `aether versions g:a`: its versions, ascending. */
 export async function versions(artifact: string, session: Session): Outcome {

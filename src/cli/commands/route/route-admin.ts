@@ -1,9 +1,9 @@
 import { err, ok } from '../../../base/result.ts'
 import { routeText } from '../../../blueprint/index.ts'
 import type { ListedRoute, RouteTest } from '../../../node/index.ts'
+import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 import { plainTable } from '../../output/table.ts'
 
 const ROUTES = '/api/v1/routes'

@@ -41,7 +41,7 @@ export async function isMissing(url: string): Promise<boolean> {
   return (await open(url)) === 'missing'
 }
 
-type Answer = {
+type ProbeResponse = {
   readonly url: URL
   readonly status: number
   readonly type: string
@@ -58,7 +58,7 @@ const ANSWER_MS = 10_000
 const HTML_LENGTH_MAX = 64 * 1_024
 
 /** Follows redirects within the router. Undefined when the program does not answer. */
-async function open(url: string): Promise<Answer | 'missing' | undefined> {
+async function open(url: string): Promise<ProbeResponse | 'missing' | undefined> {
   let answer = await get(new URL(url))
   for (let count = 0; answer?.location?.origin === new URL(url).origin; count++) {
     if (count === REDIRECTS_MAX) return 'missing'
@@ -67,7 +67,7 @@ async function open(url: string): Promise<Answer | 'missing' | undefined> {
   return answer?.status === 404 ? 'missing' : answer
 }
 
-async function get(url: URL): Promise<Answer | undefined> {
+async function get(url: URL): Promise<ProbeResponse | undefined> {
   try {
     const response = await fetch(url, {
       redirect: 'manual',

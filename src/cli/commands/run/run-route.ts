@@ -1,7 +1,7 @@
-import { isMissing, observedContextPath, statedContextPath } from './context-path.ts'
+import type { Outcome, Report, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { listRoutes } from '../route/route-admin.ts'
-import type { Outcome, Report, Session } from '../../client/session.ts'
+import { isMissing, observedContextPath, statedContextPath } from './context-path.ts'
 
 export type RouteChoice = {
   /** Of the blueprint. */

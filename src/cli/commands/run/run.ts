@@ -2,12 +2,12 @@ import { basename } from 'node:path'
 import { stringify } from 'smol-toml'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { parseBlueprint, parseSliceArtifact, sliceNameOf } from '../../../blueprint/index.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure, refused } from '../../output/failure.ts'
 import { applyText } from '../blueprint/blueprint-admin.ts'
 import { askBlueprint } from '../blueprint/blueprint-watch.ts'
 import { deploy } from '../deploy/deploy.ts'
-import { badUsage, type Failure, refused } from '../../output/failure.ts'
 import { applyWithWorkingRoute } from './run-route.ts'
-import type { Outcome, Session } from '../../client/session.ts'
 
 export type RunFlags = {
   readonly name?: string

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { err } from '../../../base/result.ts'
-import { refused } from '../../output/failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { refused } from '../../output/failure.ts'
 
 /** Adds `aether slice …`, the commands for those who write slices. */
 export function defineSliceCommands(

@@ -1,8 +1,8 @@
 import { relative, sep } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Line, linesOf } from '../blueprint/logs.ts'
-import { plain } from '../../output/plain.ts'
 import type { Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { type Line, linesOf } from '../blueprint/logs.ts'
 import type { SliceProject } from './project.ts'
 
 /** Prints what the instances of a blueprint write, from now on until `signal`. */

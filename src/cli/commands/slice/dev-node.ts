@@ -2,12 +2,12 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { TrialProcess } from '../cluster/trial-node.ts'
-import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { keepToken, keptToken } from '../../client/kept-tokens.ts'
-import { readableLine } from '../../output/log-line.ts'
 import { Server } from '../../client/server.ts'
 import type { Session } from '../../client/session.ts'
+import { type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { readableLine } from '../../output/log-line.ts'
+import { TrialProcess } from '../cluster/trial-node.ts'
 
 /** The node on which slices run while they are developed. */
 export type DevNode = {

@@ -1,7 +1,7 @@
 import { err, ok } from '../../../base/result.ts'
 import type { Role, Token } from '../../../node/index.ts'
-import { badUsage, type Failure } from '../../output/failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure } from '../../output/failure.ts'
 import { table } from '../../output/table.ts'
 
 /** `aether token create ci`: the token alone goes to stdout, so that a script can take it from there. */

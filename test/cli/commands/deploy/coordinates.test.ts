@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest'
 import { checkProject, chooseCoordinates } from '../../../../src/cli/commands/deploy/coordinates.ts'
-import { type EmbeddedProject, readEmbeddedProjects } from '../../../../src/cli/commands/deploy/jar.ts'
+import {
+  type EmbeddedProject,
+  readEmbeddedProjects,
+} from '../../../../src/cli/commands/deploy/jar.ts'
 import { aether, descriptor, pomOf, temporaryDirectory, writeJar } from '../../fixture.ts'
 
 const app = project('org.acme', 'app', '1.0')

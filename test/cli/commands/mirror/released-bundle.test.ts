@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
 import { aether } from '../../fixture.ts'
 
-const RELEASED = join(import.meta.dirname, '../../fixture/released-0.2.0')
+const RELEASED = join(import.meta.dirname, '../../../fixture/released-0.2.0')
 
 test('a bundle of 0.2.0 is imported whole, with the settings of that release', async () => {
   const cwd = temporaryDirectory()

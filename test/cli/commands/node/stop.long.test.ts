@@ -3,8 +3,8 @@ import { cpSync, existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
-import { listProcesses } from '../../../../src/runner/system/process-table.process.ts'
 import { readRecord } from '../../../../src/runner/record.disk.ts'
+import { listProcesses } from '../../../../src/runner/system/process-table.process.ts'
 import { ClusterFixture } from '../../../fixture/cluster.ts'
 import { cleanEnvironment } from '../../../fixture/environment.ts'
 import { freePort } from '../../../fixture/port.ts'
@@ -12,7 +12,7 @@ import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
 import { until } from '../../../platform/cluster/site.ts'
 import { aether, writeJar } from '../../fixture.ts'
 
-const LAUNCHER = join(import.meta.dirname, '../../bin/aether.mjs')
+const LAUNCHER = join(import.meta.dirname, '../../../../bin/aether.mjs')
 
 /** A node in a directory of its own, with a router and an instance. */
 async function busyNode() {

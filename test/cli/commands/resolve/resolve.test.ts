@@ -14,9 +14,15 @@ import {
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
-import { aether, type Interception, problem, startServer, temporaryDirectory } from '../../fixture.ts'
+import {
+  aether,
+  type Interception,
+  problem,
+  startServer,
+  temporaryDirectory,
+} from '../../fixture.ts'
 
-const LAUNCHER = join(import.meta.dirname, '../../bin/aether.mjs')
+const LAUNCHER = join(import.meta.dirname, '../../../../bin/aether.mjs')
 
 const PATH = '/repository/public/org/acme/app/1.0'
 const JAR = Buffer.alloc(300_000, 'jar bytes ')

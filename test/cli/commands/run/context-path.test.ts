@@ -1,5 +1,8 @@
 import { afterAll, expect, test } from 'vitest'
-import { observedContextPath, statedContextPath } from '../../../../src/cli/commands/run/context-path.ts'
+import {
+  observedContextPath,
+  statedContextPath,
+} from '../../../../src/cli/commands/run/context-path.ts'
 import { freePort } from '../../../fixture/port.ts'
 import { Place } from '../../../routing/place.ts'
 

@@ -8,7 +8,7 @@ import { openPromise } from 'yauzl'
 import { inspectJar } from '../../../../src/launch/jar.disk.ts'
 import { aether, startServer, temporaryDirectory } from '../../fixture.ts'
 
-const ROOT = join(import.meta.dirname, '../../..')
+const ROOT = join(import.meta.dirname, '../../../..')
 
 const MANIFEST = {
   name: 'greeter',

@@ -18,7 +18,7 @@ import { until } from '../../../platform/cluster/site.ts'
 import { temporaryDirectory } from '../../fixture.ts'
 
 const run = promisify(execFile)
-const ROOT = join(import.meta.dirname, '../../..')
+const ROOT = join(import.meta.dirname, '../../../..')
 
 /** A new project; its packages are those of this checkout, but for the program that it brings. */
 async function newProject(program: string): Promise<string> {

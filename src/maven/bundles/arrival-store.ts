@@ -2,13 +2,19 @@ import { text, utf8 } from '../../base/bytes.ts'
 import type { BlobReference, Digest, RequestId } from '../../base/ids.ts'
 import type { BlobStore, DistributedMap, MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { type Listed, type Manifest, nameOf, parseSet, type Withdrawn } from '../../bundle-format/index.ts'
-import { bytesOf } from '../store/content.ts'
+import {
+  type Listed,
+  type Manifest,
+  nameOf,
+  parseSet,
+  type Withdrawn,
+} from '../../bundle-format/index.ts'
 import { takeIn } from '../deploy/intake.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
-import { eachEntry } from './site-book.ts'
+import { bytesOf } from '../store/content.ts'
+import { eachEntry } from './site-store.ts'
 
-type ArrivalBookParts = {
+type ArrivalStoreParts = {
   readonly map: DistributedMap
   readonly blobs: BlobStore
   readonly newRequestId: () => RequestId
@@ -30,11 +36,11 @@ const ARRIVALS = 'arrivals'
 const WITHDRAWALS = 'withdrawals'
 
 /** What the parts that arrived say beyond their own files, on the side that takes them in. */
-export class ArrivalBook {
-  readonly #parts: ArrivalBookParts
+export class ArrivalStore {
+  readonly #parts: ArrivalStoreParts
   readonly #space: MapSpace
 
-  constructor(parts: ArrivalBookParts) {
+  constructor(parts: ArrivalStoreParts) {
     this.#parts = parts
     this.#space = parts.map.space('mirror')
   }

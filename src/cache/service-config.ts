@@ -1,8 +1,8 @@
-import type { CacheTable } from './cache-table.ts'
+import type { CachePlacement } from './cache-placement.ts'
 import type { DeclaredCaches } from './settings-registry.ts'
 
 /** What the node tells the process of its caches, again after each change. */
-export type CachingTable = {
+export type CacheServiceConfig = {
   readonly version: string
   readonly tokens: readonly KnownToken[]
   /** By the blueprints that require caching. Older nodes do not send it. */
@@ -19,7 +19,7 @@ export type ClusterView = {
   readonly self: string
   /** Known to these processes alone. */
   readonly secret: string
-  readonly table: CacheTable | undefined
+  readonly table: CachePlacement | undefined
   /** `host:port` of each by its node. */
   readonly addresses: Readonly<Record<string, string>>
 }

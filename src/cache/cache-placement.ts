@@ -4,7 +4,7 @@ import { isDatabase, spaceOf } from './settings.ts'
  * Which processes hold which caches, as it was committed. A cache has a place among the rows by its name, and its replicas are the first
  * of that row, the primary before the others.
  */
-export type CacheTable = {
+export type CachePlacement = {
   /** Grows with every change. An epoch and a cache name one primary for good. */
   readonly epoch: number
   readonly members: readonly CacheMember[]
@@ -39,7 +39,11 @@ export type CachesReport = {
 export const REPLICAS_MAX = 5
 
 /** The nodes that hold a cache, the primary first. */
-export function holdersOf(table: CacheTable, name: string, replicas: number): readonly string[] {
+export function holdersOf(
+  table: CachePlacement,
+  name: string,
+  replicas: number,
+): readonly string[] {
   const place = placeOf(unitOf(table, name), table.rows.length)
   const own = table.rows[place]?.slice(0, replicas) ?? ''
   const next = table.target?.[place]?.slice(0, replicas) ?? ''
@@ -48,7 +52,7 @@ export function holdersOf(table: CacheTable, name: string, replicas: number): re
 }
 
 /** The name that stands for all caches that are placed and taken over together with this one. */
-export function unitOf(table: CacheTable, name: string): string {
+export function unitOf(table: CachePlacement, name: string): string {
   return table.colocatesDatabases && isDatabase(name) ? `${spaceOf(name)}/0` : name
 }
 

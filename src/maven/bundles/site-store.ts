@@ -5,7 +5,7 @@ import { OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 
-export type SiteBookParts = {
+export type SiteStoreParts = {
   readonly map: DistributedMap
   readonly newRequestId: () => RequestId
 }
@@ -38,12 +38,12 @@ const SITES = 'sites'
  * The closed sites: what recorded builds have used, and what was sent. In the map, so that all nodes note for one recording. Kept by
  * whoever fills bundles; the sites themselves know nothing of it.
  */
-export class SiteBook {
+export class SiteStore {
   readonly #space: MapSpace
   readonly #newRequestId: () => RequestId
   readonly #recordings = new Map<string, Recording>()
 
-  constructor({ map, newRequestId }: SiteBookParts) {
+  constructor({ map, newRequestId }: SiteStoreParts) {
     this.#space = map.space('mirror')
     this.#newRequestId = newRequestId
   }
