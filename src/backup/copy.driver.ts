@@ -1,6 +1,6 @@
+import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
 import { CHUNK_BYTES_MAX, type Chunk } from './blob-list.ts'
-import { concurrently } from './concurrently.ts'
 import type { Contents, Group, Section } from './contents.ts'
 import { type BackupDirectory, digestOf } from './directory.disk.ts'
 import { backupFailure } from './failure.ts'

@@ -12,11 +12,11 @@ import { createHash, randomUUID } from 'node:crypto'
 import { readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { concurrently } from '../base/concurrently.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { type Digest, isDigest } from '../base/ids.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { type ListedBlob, listBlobs } from './blob-list.ts'
-import { concurrently } from './concurrently.ts'
 import {
   BACKUP_ID,
   type Backup,

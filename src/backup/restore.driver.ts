@@ -2,9 +2,10 @@
  * Restores a backup in the opposite order of its reading: blobs, directories, records, and last the
  * control state. So the server never has a record without its file, also when this is interrupted.
  */
+
+import { concurrently } from '../base/concurrently.ts'
 import type { BlobReference } from '../base/ids.ts'
 import type { ListedBlob } from './blob-list.ts'
-import { concurrently } from './concurrently.ts'
 import type { Backup, ControlRecord, Section } from './contents.ts'
 import type { BackupDirectory, Damage } from './directory.disk.ts'
 import { batches, byPartitionKey, encodePage } from './page.ts'

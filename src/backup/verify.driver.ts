@@ -1,5 +1,5 @@
+import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
-import { concurrently } from './concurrently.ts'
 import { type Backup, GROUPS } from './contents.ts'
 import { type BackupDirectory, contentsFile, type Damage } from './directory.disk.ts'
 import type { BackupKey } from './key.disk.ts'

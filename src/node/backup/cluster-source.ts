@@ -3,12 +3,12 @@ import {
   type BackupSource,
   type BackupStart,
   type ControlRecord,
-  concurrently,
   encodePage,
   type PageQuery,
   type SourcePage,
 } from '../../backup/index.ts'
 import { utf8 } from '../../base/bytes.ts'
+import { concurrently } from '../../base/concurrently.ts'
 import type { Digest, PartitionId } from '../../base/ids.ts'
 import {
   type BackupParts,

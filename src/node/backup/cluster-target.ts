@@ -3,13 +3,13 @@ import {
   batches,
   byPartitionKey,
   type ControlRecord,
-  concurrently,
   decodePage,
   type Entry,
   type ReferencedBlob,
   type RestoreEnd,
   type RestoreTarget,
 } from '../../backup/index.ts'
+import { concurrently } from '../../base/concurrently.ts'
 import type { Digest, PartitionId } from '../../base/ids.ts'
 import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
