@@ -6,7 +6,7 @@ import { openLevelStore } from '../storage/level.disk.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
 import { MANIFEST_SPACE, referencedChunks } from './blob/index.ts'
 import { foundingOf, type Peering } from './cluster.driver.ts'
-import { inspectReplica, PARTITIONS_MAX, salvageOperations, valuesIn } from './map/index.ts'
+import { entriesIn, inspectReplica, PARTITIONS_MAX, salvageOperations } from './map/index.ts'
 import { isRefounding, openConsensusDirectory } from './membership/consensus-directory.driver.ts'
 import { beginRefounding, finishRefounding, noRoom } from './membership/refounding.driver.ts'
 import { REPLICATION_FACTOR } from './partition/directory.driver.ts'
@@ -108,8 +108,8 @@ async function copiesOn({ engine }: Storage): Promise<SurvivingCopy[]> {
 async function countMissingChunks({ engine, chunks }: Storage): Promise<number> {
   const missing = new Set<string>()
   for (let partition = 0; partition < PARTITION_COUNT; partition++) {
-    for await (const page of valuesIn(engine, partition as PartitionId, MANIFEST_SPACE)) {
-      for (const digest of referencedChunks(page)) {
+    for await (const { value } of entriesIn(engine, partition as PartitionId, MANIFEST_SPACE)) {
+      for (const digest of referencedChunks(value)) {
         if (!(await chunks.has(digest))) missing.add(digest)
       }
     }

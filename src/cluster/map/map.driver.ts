@@ -14,7 +14,7 @@ import { MapTransfer } from './map-transfer.driver.ts'
 import { PartitionExport } from './partition-export.driver.ts'
 import { upgradeRecords } from './replica/index.ts'
 import { Space, type SpaceParts } from './space.driver.ts'
-import { valuesIn } from './stored-values.ts'
+import { entriesIn, partitionsWith, type StoredEntry } from './stored-values.ts'
 
 /**
  * The map over this node's engine. Rejects with an AetherError when the engine has lost durable writes (`data-damaged`) or was
@@ -77,8 +77,18 @@ export class ReplicatedMap implements DistributedMap {
     for (let index = 0; index < PARTITION_COUNT; index++) {
       const partition = index as PartitionId
       await this.#parts.host.replica(partition)
-      yield* valuesIn(this.#parts.engine, partition, space)
+      for await (const { value } of this.entriesHere(space, partition)) yield value
     }
+  }
+
+  /** This node's entries of a space in one partition. Rejects with `data-damaged`. */
+  entriesHere(space: string, partition: PartitionId): AsyncIterable<StoredEntry> {
+    return entriesIn(this.#parts.engine, partition, space)
+  }
+
+  /** The partitions in which this node may have entries of the space. */
+  partitionsWith(space: string): Promise<readonly PartitionId[]> {
+    return partitionsWith(this.#parts.engine, space)
   }
 
   /** Waits for the writes under way; the engine stays open. No call may follow. */

@@ -1,27 +1,55 @@
 import type { PartitionId } from '../../base/ids.ts'
 import type { Engine } from '../../storage/index.ts'
 import { decodeEntry } from './entry.ts'
-import { keyAfter, prefixEnd, spacePrefix } from './key.ts'
+import { keyAfter, parseEntryKey, prefixEnd, spacePrefix } from './key.ts'
+import { PARTITIONS_MAX } from './partitioning.ts'
 
 /** Values held in memory at a time; of the largest ones that is 16 MiB. */
 const VALUES_STEP = 64
 
-/** The values of a space in one partition of the engine. Not one state under writes. */
-export async function* valuesIn(
+/** A live entry of this node's engine, committed or not. */
+export type StoredEntry = {
+  readonly partitionKey: string
+  readonly sortKey: string
+  readonly value: Uint8Array
+}
+
+/** The entries of a space in one partition of the engine, by key. Not one state under writes. */
+export async function* entriesIn(
   engine: Engine,
   partition: PartitionId,
   space: string,
-): AsyncGenerator<Uint8Array> {
+): AsyncGenerator<StoredEntry> {
   const prefix = spacePrefix(partition, space)
   const lt = prefixEnd(prefix)
   for (let gte = prefix; ; ) {
     const found = await engine.scan({ gte, lt, limit: VALUES_STEP })
-    for (const { value: bytes } of found) {
+    for (const { key, value: bytes } of found) {
       const { value } = decodeEntry(bytes)
-      if (value !== undefined) yield value
+      if (value === undefined) continue
+      const { partitionKey, sortKey } = parseEntryKey(key)
+      yield { partitionKey, sortKey, value }
     }
     const last = found.at(-1)
     if (last === undefined || found.length < VALUES_STEP) return
     gte = keyAfter(last.key)
   }
+}
+
+/** The partitions that have entries or tombstones of a space. Empty partitions cost no read. */
+export async function partitionsWith(engine: Engine, space: string): Promise<PartitionId[]> {
+  const partitions: PartitionId[] = []
+  const lt = spacePrefix(PARTITIONS_MAX as PartitionId, space)
+  for (let next = 0; next < PARTITIONS_MAX; ) {
+    const gte = spacePrefix(next as PartitionId, space)
+    const [first] = await engine.scan({ gte, lt, limit: 1, keysOnly: true })
+    if (first === undefined) break
+    const { key } = first
+    const partition = new DataView(key.buffer, key.byteOffset).getUint16(1) as PartitionId
+    const isOfSpace = parseEntryKey(key).space === space
+    if (isOfSpace) partitions.push(partition)
+    // In a later partition the scan may have stopped at a space that sorts before this one.
+    next = isOfSpace || partition === next ? partition + 1 : partition
+  }
+  return partitions
 }

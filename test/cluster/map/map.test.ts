@@ -301,3 +301,17 @@ describe('an engine that has lost writes in silence', () => {
     await close()
   })
 })
+
+test('names the partitions that have entries of a space, among those of other spaces', async () => {
+  const { tenant: map, close } = await resideOnTwin(openMap)
+  const expected = new Set<number>()
+  for (let i = 0; i < 600; i++) {
+    const space = ['a', 's', 'z'][i % 3]
+    const put = { kind: 'put', sortKey: 'k', value: utf8('v') } as const
+    await map.space(space).write(`p${i}`, [put], { requestId: `spread ${i}` as RequestId })
+    if (space === 's') expected.add(partitionOf(space, `p${i}`))
+  }
+  expect(await map.partitionsWith('s')).toEqual([...expected].sort((a, b) => a - b))
+  expect(await map.partitionsWith('unused')).toEqual([])
+  await close()
+})

@@ -53,6 +53,7 @@ export class ReplicaHost {
   )
   readonly #scans = new Semaphore(SCANS_MAX, Number.POSITIVE_INFINITY)
   readonly #applied: AppliedListener[] = []
+  readonly #stored: AppliedListener[] = []
   readonly #counts = new HealthCounts()
   /** Questions are numbered from a random value, far from those before a restart. */
   readonly #turnFirst = randomInt(2 ** 47) * 8
@@ -115,6 +116,12 @@ export class ReplicaHost {
   /** `listener` is called for writes of other nodes. It must not throw. */
   onApplied(listener: AppliedListener): void {
     this.#applied.push(listener)
+  }
+
+  /** As `onApplied`, and for the writes that this node has ordered itself. */
+  onStored(listener: AppliedListener): void {
+    this.#applied.push(listener)
+    this.#stored.push(listener)
   }
 
   /** Orders the write before it returns. */
@@ -344,11 +351,9 @@ export class ReplicaHost {
     const { partition } = hosted
     if (version !== undefined) this.#marks.advance(partition, version)
     // A replica that has lost the role meanwhile no longer answers for its own writes.
-    const isAnswering = isOwn && hosted.role === 'primary'
-    if (!isAnswering && this.#applied.length > 0) {
-      const entries = appliedEntries(operations)
-      if (entries.length > 0) for (const tell of this.#applied) tell(partition, entries)
-    }
+    const listeners = isOwn && hosted.role === 'primary' ? this.#stored : this.#applied
+    const entries = listeners.length > 0 ? appliedEntries(operations) : []
+    if (entries.length > 0) for (const listener of listeners) listener(partition, entries)
     this.#step(hosted, { kind: 'persisted', token })
   }
 
