@@ -9,14 +9,13 @@ import { foundingOf, type Peering } from './cluster.driver.ts'
 import { entriesIn, inspectReplica, PARTITIONS_MAX, salvageOperations } from './map/index.ts'
 import { isRefounding, openConsensusDirectory } from './membership/consensus-directory.driver.ts'
 import { beginRefounding, finishRefounding, noRoom } from './membership/refounding.driver.ts'
-import { REPLICATION_FACTOR } from './partition/directory.driver.ts'
 import {
   decodeTable,
   lostPartitions,
   PARTITION_COUNT,
   recoveredTable,
   type SurvivingCopy,
-  tableKey,
+  TABLE_KEY,
 } from './partition/index.ts'
 
 /** What a recovery will leave out, as far as the survivor can know. */
@@ -74,7 +73,7 @@ async function begin(storage: Storage, options: RecoveryOptions): Promise<boolea
   if (stalled !== undefined) {
     throw new AetherError('data-format-newer', stalled, 'Use the version that this node has run.')
   }
-  const before = decodeTable(machine.state.get(tableKey(REPLICATION_FACTOR))?.value ?? '')
+  const before = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
   if (!before.ok) throw hasNoData(directory)
   const table = recoveredTable(before.value, self, await copiesOn(storage))
   const others = machine.membership.members.filter(({ id }) => id !== self)

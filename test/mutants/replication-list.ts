@@ -39,12 +39,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'if (this.#promisedDurably >= epoch) return true',
     'if (this.#promised >= epoch) return true',
   ),
-  mutant(
-    'seal one replica fewer',
-    QUORUM,
-    'seal: count - write + 1 }',
-    'seal: Math.max(1, count - write) }',
-  ),
+  mutant('seal one replica fewer', QUORUM, 'seal: majority }', 'seal: Math.max(1, majority - 1) }'),
   mutant(
     'adopt the longest history',
     TAKEOVER,
@@ -54,7 +49,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'serve before the empty write is committed',
     PRIMARY,
-    '    this.#isServing = others.length === 0\n',
+    '    this.#isServing = this.isAlone\n',
     '    this.#isServing = true\n    host.serving(epoch)\n    if (others.length > 0) this.#orderNothing()\n',
   ),
   mutant(
@@ -175,7 +170,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'send a write before it is durable here',
     PRIMARY,
     'host.order(record, bytes, entries, append)',
-    'this.#append(others, append)\n    host.order(record, bytes, entries, append)',
+    'this.#append(this.#followers, append)\n    host.order(record, bytes, entries, append)',
   ),
   mutant(
     'take a write for committed that is not durable here yet',

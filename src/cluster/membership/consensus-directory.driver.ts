@@ -15,8 +15,7 @@ import {
   removeEngineState,
   rolledBack,
 } from '../control/index.ts'
-import { REPLICATION_FACTOR } from '../partition/directory.driver.ts'
-import { decodeTable, tableKey } from '../partition/index.ts'
+import { decodeTable, TABLE_KEY } from '../partition/index.ts'
 import { genesis, type RabiaLimits } from '../rabia/index.ts'
 import { IdentityFile } from './identity.disk.ts'
 import { type Roster, rosterHash } from './roster.ts'
@@ -183,7 +182,7 @@ async function settleIdentity(
 /** Whether another node ever had data. Its place in the table is kept when it is removed. */
 function hadOthers({ machine }: Consensus, self: NodeId): boolean {
   if (machine.state.get(RECOVERED_KEY) !== undefined) return true
-  const table = decodeTable(machine.state.get(tableKey(REPLICATION_FACTOR))?.value ?? '')
+  const table = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
   return table.ok && table.value.rows.some(({ replicas }) => replicas.some((id) => id !== self))
 }
 

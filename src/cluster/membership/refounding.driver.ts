@@ -17,7 +17,7 @@ import type { ControlOperation } from '../../base/port.ts'
 import { IDENTITY_BYTES } from '../../storage/index.ts'
 import { SnapshotFile } from '../../storage/snapshot.disk.ts'
 import { RecordLog } from '../control/record-log.disk.ts'
-import { encodeTable, type PartitionTable, tableKey } from '../partition/index.ts'
+import { encodeTable, type PartitionTable, TABLE_KEY } from '../partition/index.ts'
 import { genesis } from '../rabia/index.ts'
 import {
   type ConsensusDirectory,
@@ -54,7 +54,7 @@ export async function beginRefounding(
   const members = [{ id: self, incarnation, address, role: 'voter' } as const]
   machine.membership.restore({ epoch: machine.membership.epoch + EPOCH_GAP, members })
   const operations: ControlOperation[] = [
-    { kind: 'put', key: tableKey(table.factor), value: encodeTable(table) },
+    { kind: 'put', key: TABLE_KEY, value: encodeTable(table) },
     { kind: 'put', key: RECOVERED_KEY, value: new Date().toISOString() },
   ]
   const requestId = `recover ${randomUUID()}` as RequestId

@@ -16,16 +16,15 @@ import { lostPartitions, withLossAccepted } from './loss.ts'
 import { type Candidate, plan } from './placement.ts'
 import { behindIn, type Progress } from './progress.ts'
 import {
-  decodeTable,
-  encodeTable,
+  DEFAULT_FACTOR,
   formTable,
   type PartitionRow,
   type PartitionTable,
   partitionsLed,
   rowOf,
-  type TableFault,
-  tableKey,
+  TABLE_KEY,
 } from './table.ts'
+import { decodeTable, encodeTable, type TableFault } from './table-codec.ts'
 import { zoneKey } from './zone.ts'
 
 export class PartitionDirectory {
@@ -56,7 +55,7 @@ export class PartitionDirectory {
     this.#options = options
     if (!options.isAlone) return
     const members = [{ id: options.self, zone: undefined }]
-    this.#alone = formTable(REPLICATION_FACTOR, plan({ members, factor: 1 }))
+    this.#alone = formTable(DEFAULT_FACTOR, plan({ members, factor: 1 }))
     this.#led = this.#alone.rows.length
   }
 
@@ -97,7 +96,7 @@ export class PartitionDirectory {
 
   /** Call it when the control state may have changed. Cheap when the table has not. */
   refresh(): void {
-    const entry = this.#options.read(tableKey(REPLICATION_FACTOR))
+    const entry = this.#options.read(TABLE_KEY)
     if (entry?.revision === this.#revision) return
     this.#revision = entry?.revision
     const decoded = entry === undefined ? undefined : decodeTable(entry.value)
@@ -139,7 +138,7 @@ export class PartitionDirectory {
     if (partitions === 0) return true
     const { self, report } = this.#options
     const next = encodeTable(withLossAccepted(table, members, self))
-    const isDone = await this.#put(tableKey(REPLICATION_FACTOR), next, this.#revision)
+    const isDone = await this.#put(TABLE_KEY, next, this.#revision)
     if (isDone) report('warn', 'the loss of partitions was accepted', { partitions })
     return isDone
   }
@@ -202,8 +201,7 @@ export class PartitionDirectory {
   }
 
   async #write({ table, changes }: Transition): Promise<void> {
-    const key = tableKey(REPLICATION_FACTOR)
-    const isDone = await this.#put(key, encodeTable(table), this.#revision)
+    const isDone = await this.#put(TABLE_KEY, encodeTable(table), this.#revision)
     if (isDone) this.#tell(table, changes)
   }
 
@@ -287,9 +285,6 @@ export type DirectoryOptions = {
   readonly report: Report
 }
 
-/** How many replicas a partition has when there are enough nodes: the loss of one leaves a majority. */
-export const REPLICATION_FACTOR = 3
-
 /** How often its owner calls `tick`. */
 export const ROLES_TICK_MS = 40
 
@@ -327,5 +322,5 @@ function relieved(before?: PartitionTable, after?: PartitionTable): ReadonlySet<
 }
 
 function formation(members: readonly Candidate[]): PartitionTable {
-  return formTable(REPLICATION_FACTOR, plan({ members, factor: REPLICATION_FACTOR }))
+  return formTable(DEFAULT_FACTOR, plan({ members, factor: DEFAULT_FACTOR }))
 }

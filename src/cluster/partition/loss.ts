@@ -35,7 +35,7 @@ export function recoveredTable(
     const holder = isComplete(copy, row, survivor) ? survivor : LOST
     return rowOn(holder, Math.max(row.epoch, copy.epoch) + EPOCH_GAP, survivor)
   })
-  return { ...table, version: table.version + 1, rows }
+  return { factor: table.factor, version: table.version + 1, rows }
 }
 
 export function lostPartitions({ rows }: PartitionTable): number {
@@ -66,5 +66,5 @@ function isComplete(copy: SurvivingCopy, row: PartitionRow, survivor: NodeId): b
 }
 
 function rowOn(holder: NodeId, epoch: number, origin: NodeId): PartitionRow {
-  return { replicas: [holder], primary: holder, epoch, stage: 'normal', target: undefined, origin }
+  return { replicas: [holder], primary: holder, epoch, origin }
 }

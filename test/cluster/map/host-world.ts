@@ -49,7 +49,6 @@ export class HostWorld {
         replicas: this.ids,
         primary,
         epoch: 1,
-        stage: 'normal',
         target: undefined,
         origin: undefined,
       })

@@ -166,7 +166,6 @@ export class MapWorld {
       replicas,
       primary,
       epoch: 1,
-      stage: 'normal',
       target: undefined,
       origin: undefined,
     } as const

@@ -11,7 +11,11 @@ import {
   PartitionDirectory,
   ROLES_TICK_MS,
 } from '../../../src/cluster/partition/directory.driver.ts'
-import { decodeTable, type PartitionTable, tableKey } from '../../../src/cluster/partition/index.ts'
+import {
+  decodeTable,
+  type PartitionTable,
+  TABLE_KEY,
+} from '../../../src/cluster/partition/index.ts'
 import { isFull } from '../../../src/storage/index.ts'
 import { Random } from '../../sim/random.ts'
 import { MILLISECOND, SECOND, World } from '../../sim/world.ts'
@@ -263,7 +267,7 @@ export class RolesWorld {
 
   #commit(by: NodeId, key: string, value: string): void {
     this.#values = new Map(this.#values).set(key, { value, revision: ++this.#revision })
-    if (key === tableKey(3)) this.#check(by, value)
+    if (key === TABLE_KEY) this.#check(by, value)
     for (const id of this.ids) this.#apply(id, id === by ? 0 : this.random.next() * 20)
   }
 

@@ -52,7 +52,6 @@ describe('a table of one node', () => {
       expect(row).toEqual({
         primary: n1,
         epoch: 2,
-        stage: 'normal',
         target: undefined,
         origin: n1,
       })

@@ -24,7 +24,7 @@ describe('a table', () => {
   test('begins with the preferred primaries, in the first epoch', () => {
     const table = tableOf(3)
     expect(table).toMatchObject({ factor: 3, version: 1 })
-    expect(rowOf(table, 2 as PartitionId)).toMatchObject({ epoch: 1, stage: 'normal' })
+    expect(rowOf(table, 2 as PartitionId)).toMatchObject({ epoch: 1 })
     expect(table.rows.every(({ replicas, primary }) => replicas[0] === primary)).toBe(true)
     const led = partitionsLed(table)
     expect([...led.keys()]).toEqual(['n1', 'n2', 'n3'])
@@ -64,7 +64,7 @@ describe('its text', () => {
     })
     .map(({ replicas, target, at, epoch, origin }) => {
       const primary = replicas[at % replicas.length] as NodeId
-      return { replicas, primary, epoch, stage: 'normal' as const, target, origin }
+      return { replicas, primary, epoch, target, origin }
     })
 
   test('is the table', () => {
@@ -115,7 +115,7 @@ describe('its text', () => {
   })
 
   test('of a newer program is told from a damaged one', () => {
-    const newer = encodeTable(tableOf(3)).replace(/^1\n/, '2\n')
+    const newer = encodeTable(tableOf(3)).replace(/^1\n/, '3\n')
     expect(decodeTable(newer)).toMatchObject({ ok: false, error: { kind: 'newer' } })
   })
 

@@ -16,6 +16,8 @@ export type Placement = {
   readonly epoch: number
   readonly primary: NodeId
   readonly replicas: readonly NodeId[]
+  /** They get every write, and count in no quorum. */
+  readonly learners?: readonly NodeId[] | undefined
   /**
    * The node that had the data when the set first grew. An empty replica on another node proves nothing until it has fetched the
    * data. Absent when the partition began empty everywhere.

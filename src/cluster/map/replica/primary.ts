@@ -35,6 +35,8 @@ import { encodeRecord, findRecord, type WriteRecord } from './record.ts'
 export class Primary {
   readonly #options: PrimaryOptions
   readonly #log: Log
+  /** The other replicas and the learners: all who get the writes. */
+  readonly #followers: readonly NodeId[]
   readonly #inFlight: InFlight[] = []
   /** The effect of the writes in flight on each entry. */
   readonly #overlay = new Map<string, Pending>()
@@ -54,9 +56,10 @@ export class Primary {
     const { log, epoch, others, readQuorum, nextTurn, host } = options
     this.#options = options
     this.#log = log
+    this.#followers = [...others, ...options.learners]
     this.#committed = log.last
     assert(log.last.epoch <= epoch, 'an epoch never goes back')
-    this.#isServing = others.length === 0
+    this.#isServing = this.isAlone
     this.#reads = new Reads({
       readQuorum,
       nextTurn,
@@ -73,6 +76,16 @@ export class Primary {
     return this.#isServing
   }
 
+  /** Whether it has neither other replicas nor learners. */
+  get isAlone(): boolean {
+    return this.#followers.length === 0
+  }
+
+  /** The followers that have acknowledged no write of this epoch. */
+  unacknowledged(): readonly NodeId[] {
+    return this.#followers.filter((follower) => !this.#acks.has(follower))
+  }
+
   /** The last write that is known to be committed. */
   get committed(): Version | undefined {
     return this.#isServing ? this.#committed : undefined
@@ -84,7 +97,7 @@ export class Primary {
     if (!this.#isServing) return true
     if (this.#inFlight.length > 0 || this.#reads.isBusy) return true
     const durable = this.#log.durable.seq
-    return this.#options.others.some((other) => (this.#acks.get(other) ?? 0) < durable)
+    return this.#followers.some((other) => (this.#acks.get(other) ?? 0) < durable)
   }
 
   /** The replicas that lack a write that was here a tick ago. */
@@ -130,8 +143,7 @@ export class Primary {
 
   /** The next write is durable here. `append` is for the others, if there are any. */
   persisted(append: AppendedWrite | undefined): void {
-    const { others } = this.#options
-    if (others.length > 0) this.#append(others, append)
+    this.#append(this.#followers, append)
     this.#commit()
   }
 
@@ -165,13 +177,13 @@ export class Primary {
 
   /** Asks how far that replica has come, so that it hears how far it should have. */
   reached(peer: NodeId): void {
-    if (this.#options.others.includes(peer)) this.#append([peer], undefined)
+    if (this.#followers.includes(peer)) this.#append([peer], undefined)
   }
 
   tick(): void {
-    const { others, bounds } = this.#options
+    const { bounds } = this.#options
     if (!this.#isServing && this.#inFlight.length === 0) this.#orderNothing()
-    for (const other of others) {
+    for (const other of this.#followers) {
       const acked = this.#acks.get(other) ?? 0
       const quietTicks = this.#quietTicks(other, acked)
       const isBehind = acked < this.#log.durable.seq
@@ -247,10 +259,10 @@ export class Primary {
   }
 
   #persist(record: WriteRecord, entries: readonly Put[]): void {
-    const { host, others } = this.#options
+    const { host } = this.#options
     const previous = this.#log.last
     const bytes = encodeRecord(record)
-    const isAlone = others.length === 0
+    const { isAlone } = this
     const append = isAlone ? undefined : { previous, record: bytes, written: record, entries }
     host.order(record, bytes, entries, append)
   }
@@ -262,12 +274,15 @@ export class Primary {
     return ticks
   }
 
-  /** The same message for all of them. */
+  /** The same message for all replicas. That a learner has a write commits nothing. */
   #append(peers: readonly NodeId[], write: AppendedWrite | undefined): void {
-    const { epoch, host } = this.#options
+    if (peers.length === 0) return
+    const { epoch, host, learners } = this.#options
     const history = this.#log.runs()
     const message = { kind: 'append', epoch, history, committed: this.#settled(), write } as const
-    for (const to of peers) host.send(to, message)
+    const committed = this.committed ?? VERSION_NONE
+    for (const to of peers)
+      host.send(to, learners.includes(to) ? { ...message, committed } : message)
   }
 
   /** The version that is committed as soon as one more replica has everything durable here. */
@@ -334,6 +349,8 @@ export type PrimaryOptions = {
   readonly epoch: number
   /** The replicas besides this one. */
   readonly others: readonly NodeId[]
+  /** They get every write, and count in no quorum. */
+  readonly learners: readonly NodeId[]
   readonly writeQuorum: number
   readonly readQuorum: number
   readonly bounds: ReplicaBounds

@@ -9,6 +9,7 @@
  * 3. A new primary asks all replicas for their promise, adopts the most recent history of enough complete ones, and begins its
  *    epoch with an empty write (`takeover.ts`, `primary.ts`). It does the same after a restart in its own epoch.
  * 4. A partition with one replica needs none of this: everything durable is committed.
+ * 5. A learner behaves like any other replica, but nobody asks for its promise or counts it.
  */
 import { assert } from '../../../base/assert.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
@@ -139,6 +140,26 @@ export class Replica {
     return this.#primary?.lagging() ?? []
   }
 
+  /**
+   * Whether the first write of the row's epoch is durable here, and with it everything acknowledged
+   * in earlier epochs. A lone primary begins without such a write.
+   */
+  get hasReachedEpoch(): boolean {
+    const { log, isComplete, isFetching } = this.#copy
+    if (this.#primary?.isAlone) return true
+    return isComplete && !isFetching && log.durable.epoch === this.#epoch()
+  }
+
+  /** The replicas and learners that have acknowledged no write of this primary's epoch. */
+  unacknowledged(): readonly NodeId[] {
+    return this.#primary?.unacknowledged() ?? []
+  }
+
+  /** Whether nothing that it has persisted waits for the disk. */
+  get isDurable(): boolean {
+    return this.#out.isDurable
+  }
+
   /** The state for operators and tests. */
   status(): ReplicaStatus {
     const { log, promised, isComplete, isFetching } = this.#copy
@@ -187,6 +208,7 @@ export class Replica {
       partition,
       epoch: placement.epoch,
       others: placement.replicas.filter((replica) => replica !== self),
+      learners: placement.learners ?? [],
       writeQuorum: write,
       readQuorum: read,
       bounds: this.#bounds,

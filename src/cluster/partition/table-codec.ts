@@ -1,0 +1,124 @@
+/**
+ * The partition table as text. Nodes are written as their indexes in the third line.
+ *
+ *     format
+ *     factor version [node=exclusion ...]
+ *     the names of the nodes, ascending
+ *     replicas:primary:epoch[:target[:origin[:learners[:former]]]]      a line for each partition
+ *
+ * Format 1, which older releases read, is written whenever it can express the table. With 12 nodes
+ * and three replicas the text has some 15 KB, well below the limit for a control value.
+ */
+import type { NodeId } from '../../base/ids.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import {
+  type Exclusion,
+  PARTITION_COUNT,
+  type PartitionRow,
+  type PartitionTable,
+  REPLICATION_FACTORS,
+} from './table.ts'
+
+/** The value is no table that this program can read. `newer`: a newer program wrote it. */
+export type TableFault = { readonly kind: 'malformed' | 'newer'; readonly reason: string }
+
+const FORMAT = 2
+
+/** A move adds a replica before it removes one. */
+const ROW_SIZE_MAX = Math.max(...REPLICATION_FACTORS) + 1
+
+export function encodeTable(table: PartitionTable): string {
+  const { factor, version, rows, excluded = new Map<NodeId, Exclusion>() } = table
+  const named = new Set(excluded.keys())
+  for (const row of rows) for (const list of listsOf(row)) for (const id of list) named.add(id)
+  const nodes = [...named].sort()
+  const indexes = new Map(nodes.map((id, index) => [id, index]))
+  const encodeList = (ids: readonly NodeId[]) => ids.map((id) => indexes.get(id)).join('.')
+  const lines = rows.map((row) => {
+    const [replicas, ...optional] = listsOf(row).map(encodeList)
+    return [replicas, indexes.get(row.primary), row.epoch, ...optional].join(':').replace(/:+$/, '')
+  })
+  const exclusions = nodes
+    .filter((id) => excluded.has(id))
+    .map((id) => `${indexes.get(id)}=${excluded.get(id)}`)
+  const head = [factor, version, ...exclusions].join(' ')
+  return [formatOf(table), head, nodes.join(' '), ...lines].join('\n')
+}
+
+/** The inverse; accepts only texts exactly as `encodeTable` makes them. */
+export function decodeTable(text: string): Result<PartitionTable, TableFault> {
+  const [format = '', head = '', names = '', ...lines] = text.split('\n')
+  if (/^\d+$/.test(format) && Number(format) > FORMAT) {
+    return err({ kind: 'newer', reason: `format ${format}, this program knows ${FORMAT}` })
+  }
+  const words = head.split(' ')
+  const [factor = 0, version = 0] = words.map(Number)
+  const nodes = names.split(' ') as NodeId[]
+  const rows = lines.map((line) => parseRow(line, nodes)).filter((row) => row !== undefined)
+  if (rows.length !== PARTITION_COUNT) {
+    return err({ kind: 'malformed', reason: `${rows.length} of ${lines.length} rows are sound` })
+  }
+  const table = { factor, version, rows, excluded: parseExclusions(words.slice(2), nodes) }
+  // The parsing above is loose, so the text must equal the encoded result.
+  return encodeTable(table) === text && factor >= 1 && version >= 1
+    ? ok(table)
+    : err({ kind: 'malformed', reason: 'not as it would be written' })
+}
+
+function formatOf({ factor, rows, excluded }: PartitionTable): number {
+  const isMoving = ({ replicas, learners, former }: PartitionRow) =>
+    replicas.length > factor || learners !== undefined || former !== undefined
+  return (excluded?.size ?? 0) > 0 || rows.some(isMoving) ? FORMAT : 1
+}
+
+function listsOf(row: PartitionRow): readonly (readonly NodeId[])[] {
+  const { replicas, target = [], origin, learners = [], former = [] } = row
+  return [replicas, target, origin === undefined ? [] : [origin], learners, former]
+}
+
+function parseExclusions(
+  words: readonly string[],
+  nodes: readonly NodeId[],
+): ReadonlyMap<NodeId, Exclusion> | undefined {
+  const excluded = new Map<NodeId, Exclusion>()
+  for (const word of words) {
+    const [index, exclusion] = word.split('=')
+    const id = nodes[Number(index)]
+    if (id && (exclusion === 'draining' || exclusion === 'absent')) excluded.set(id, exclusion)
+  }
+  return excluded.size > 0 ? excluded : undefined
+}
+
+/** Undefined unless the row is sound. Unknown nodes are left out, which the caller notices. */
+function parseRow(line: string, nodes: readonly NodeId[]): PartitionRow | undefined {
+  const [replicaList, primaryIndex, epoch, target, origin, learners, former] = line.split(':')
+  const parseList = (text = '') => {
+    const ids = text === '' ? [] : text.split('.').flatMap((index) => nodes[Number(index)] || [])
+    return ids.length > 0 ? ids : undefined
+  }
+  const replicas = parseList(replicaList)
+  const primary = parseList(primaryIndex)?.[0]
+  if (replicas === undefined || primary === undefined) return undefined
+  const row = {
+    replicas,
+    primary,
+    epoch: Number(epoch),
+    target: parseList(target),
+    origin: parseList(origin)?.[0],
+    learners: parseList(learners),
+    former: parseList(former),
+  }
+  return isSound(row) ? row : undefined
+}
+
+function isSound(row: PartitionRow): boolean {
+  const { replicas, primary, epoch, target = [], learners = [], former = [] } = row
+  const areFew = replicas.length <= ROW_SIZE_MAX && target.length < ROW_SIZE_MAX
+  const areDifferent = areDistinct([...replicas, ...learners, ...former]) && areDistinct(target)
+  const isEpoch = Number.isSafeInteger(epoch) && epoch >= 1
+  return areFew && areDifferent && replicas.includes(primary) && isEpoch
+}
+
+function areDistinct(ids: readonly NodeId[]): boolean {
+  return new Set(ids).size === ids.length
+}
