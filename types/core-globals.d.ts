@@ -12,6 +12,9 @@ declare class TextDecoder {
   constructor(label: string, options?: { fatal?: boolean; ignoreBOM?: boolean })
   decode(bytes: Uint8Array): string
 }
+interface AbortSignal {
+  readonly aborted: boolean
+}
 declare class URL {
   constructor(url: string)
   readonly host: string

@@ -1,7 +1,9 @@
 import { basename, join } from 'node:path'
 import { assert } from '../base/assert.ts'
 import { AetherError } from '../base/fault.ts'
+import { err } from '../base/result.ts'
 import {
+  type AdminMethod,
   type HttpMounts,
   type LifecycleInput,
   type Log,
@@ -38,6 +40,7 @@ export class HostedSlice {
   readonly #sources: SliceSources
   #state: SliceState = 'LOAD'
   #loaded: Loaded | undefined
+  #adminMethods: readonly AdminMethod[] = []
   #mounts: ReturnType<SlicePlatform['mountsOf']> | undefined
 
   constructor(sources: SliceSources, name: string) {
@@ -64,6 +67,11 @@ export class HostedSlice {
     return this.#loaded?.slice.settings
   }
 
+  /** Those of the loaded jar. They refuse calls while the slice is not ACTIVE. */
+  get adminMethods(): readonly AdminMethod[] {
+    return this.#adminMethods
+  }
+
   /**
    * Loads the jar, or the newest bundled one; resolves in LOADED, or rejects in FAILED: with `slice-refused` when there is none to run.
    * A slice that does not run begins its life anew with another jar.
@@ -75,6 +83,7 @@ export class HostedSlice {
       const path = file ?? (await this.#newestBundled())
       const jar = await this.#readJar(path)
       this.#loaded = { file: path, jar, slice: await loadSlice(jar, this.#sources.modules) }
+      this.#adminMethods = (this.#loaded.slice.admin ?? []).map((it) => this.#whileActive(it))
     })
   }
 
@@ -113,6 +122,15 @@ export class HostedSlice {
     if (this.#state !== 'ACTIVE') throw new Error(`${this.name} is not active`)
     if (found === undefined) throw new Error(`${this.name} has no method ${method}`)
     return found.invoke(input)
+  }
+
+  #whileActive(method: AdminMethod): AdminMethod {
+    const inactive = err({ kind: 'unavailable', detail: `${this.name} is not active.` })
+    return {
+      describe: () => method.describe(),
+      invoke: async (input, call) =>
+        this.#state === 'ACTIVE' ? method.invoke(input, call) : inactive,
+    }
   }
 
   async #newestBundled(): Promise<string> {

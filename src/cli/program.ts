@@ -3,6 +3,7 @@ import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { keptToken } from './client/kept-tokens.ts'
 import type { Outcome, Report, Session, StartFlags, Surroundings } from './client/session.ts'
+import { defineAdmin } from './commands/admin/command.ts'
 import { defineBackup } from './commands/backup/command.ts'
 import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
@@ -92,6 +93,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
   defineCache(program, run)
   definePlatform(program, run)
   defineRoute(program, run)
+  defineAdmin(program, run)
   defineSliceCommands(program, run, async (work) => {
     finish(await work({ surroundings, json: isJson() }))
   })

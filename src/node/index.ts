@@ -1,4 +1,3 @@
-export type { ClusterStatus } from '../cluster/membership/index.ts'
 export type { RecoveryPlan } from '../cluster/recovery.driver.ts'
 export type {
   BlueprintStatus,
@@ -7,6 +6,5 @@ export type {
   Service,
   SliceChange,
 } from '../platform/index.ts'
-export type { Role, Token } from './access/token.ts'
 export type { RemoteSummaries, RemoteSummary } from './api/remote-summary.ts'
 export { type StartOptions, startNode } from './start.ts'

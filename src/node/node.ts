@@ -157,6 +157,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     isReady,
     ...cluster,
     restarts: bringUp.restarts,
+    adminServices: () => [...slices].map((it) => ({ name: it.name, methods: it.adminMethods })),
     requestStop: (by: string) => options.onStopRequest?.(by),
     tokens: bringUp.tokens,
     backups: bringUp.backups,
@@ -179,13 +180,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     restart: bringUp.restarts.granted,
     close: (endsInstances = false) =>
       closeInOrder([
-        () => {
-          const delaySeconds = isReady() ? stopDelaySeconds(config) : 0
-          http.drain()
-          platform.drain()
-          vitals.say()
-          return serveOn(delaySeconds, logger)
-        },
+        () => drain({ http, platform, vitals }, isReady() ? stopDelaySeconds(config) : 0, logger),
         () => cluster.handOver(),
         () => calls.close(),
         () => http.close(),
@@ -350,8 +345,15 @@ function anonymousAccess(config: Config): AnonymousAccess {
   return isForThisMachine(config) ? 'all' : accessFromElsewhere(config)
 }
 
-/** Waits until load balancers have noticed that the node is not ready. */
-async function serveOn(delaySeconds: number, logger: Logger): Promise<void> {
+/** Reports that the node is not ready, and waits until load balancers have noticed. */
+async function drain(
+  { http, platform, vitals }: { http: HttpServer; platform: Platform; vitals: VitalSigns },
+  delaySeconds: number,
+  logger: Logger,
+): Promise<void> {
+  http.drain()
+  platform.drain()
+  vitals.say()
   if (delaySeconds === 0) return
   logger.info({ delaySeconds }, STOP_DELAY)
   await sleep(delaySeconds * 1_000)

@@ -1,3 +1,4 @@
+import type { AdminMethod } from './admin-method.ts'
 import type { SliceContext } from './context.ts'
 
 /**
@@ -41,6 +42,8 @@ export type Slice = {
   /** Checked before the node listens; wrong settings end its start. */
   readonly settings?: SliceSettings | undefined
   readonly methods: Readonly<Record<string, Method>>
+  /** What operators can call, through the management API. */
+  readonly admin?: readonly AdminMethod[] | undefined
   /** Resolves when the slice can serve; until then nothing reaches it. Rejecting puts it into FAILED. */
   start(context: SliceContext): Promise<void>
   /** Resolves when the slice has stopped completely. */

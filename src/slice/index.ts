@@ -1,3 +1,21 @@
+export {
+  type AdminAlias,
+  type AdminCall,
+  type AdminMethod,
+  AdminMethodInfo,
+  AdminProgress,
+  type AdminRefusal,
+  type AdminSpec,
+  type Audit,
+  adminSpec,
+  defineAdminMethod,
+  describeIssues,
+  HttpMethod,
+  type Immutable,
+  type JsonSchema,
+  jsonSchemaOf,
+  type WriteAudit,
+} from './admin-method.ts'
 export type {
   Exchange,
   HttpHandler,

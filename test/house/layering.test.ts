@@ -14,7 +14,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   runner: ['base'],
   'bundle-format': ['base'],
   backup: ['base'],
-  maven: ['base', 'slice', 'bundle-format'],
+  'api-types': ['base', 'slice'],
+  maven: ['base', 'slice', 'bundle-format', 'api-types'],
   routing: ['base', 'slice', 'calls'],
   cache: ['base', 'slice'],
   bootstrap: ['base', 'slice'],
@@ -42,8 +43,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'calls',
     'bundle-format',
     'backup',
+    'api-types',
   ],
-  cli: ['base', 'slice', 'maven', 'blueprint', 'node', 'bundle-format', 'backup'],
+  cli: ['base', 'slice', 'maven', 'blueprint', 'node', 'bundle-format', 'backup', 'api-types'],
 }
 
 /**
@@ -69,6 +71,9 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     backup: ['config', 'http', 'api'],
   },
 }
+
+/** Their files are independent of each other, and imported by name. */
+const OPEN_FOLDERS = ['base', 'api-types']
 
 /** A type, and constants. */
 const OPEN_FILES = ['src/cluster/feature.ts', 'src/cluster/report.ts']
@@ -107,6 +112,8 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
       'blueprint',
       'backup',
       'node',
+      'api-types',
+      'cli',
     ],
   },
 }
@@ -138,7 +145,7 @@ function refuseFile(from: string, to: string): string | undefined {
   const isWithin =
     fromFolder === toFolder &&
     (fromFolder !== 'cluster' || posix.dirname(from).startsWith(posix.dirname(to)))
-  const isOpen = isWithin || toFolder === 'base' || posix.basename(to) === 'index.ts'
+  const isOpen = isWithin || OPEN_FOLDERS.includes(toFolder) || posix.basename(to) === 'index.ts'
   // An index has only pure code, or every pure file that imports it would reach I/O; I/O files meet by name.
   if (isOpen || (isIoFile(from) && isIoFile(to))) return undefined
   return 'across folders import index.ts only'

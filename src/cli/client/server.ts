@@ -1,8 +1,13 @@
 import type { ClientRequest } from 'node:http'
+import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
+import { text as readText } from 'node:stream/consumers'
 import got, { type Got, HTTPError, type Request, RequestError, type Response } from 'got'
+import { AdminEvent } from '../../api-types/admin.ts'
+import { JSON_LINES } from '../../api-types/endpoint.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { encodePath } from '../../maven/index.ts'
+import type { AdminProgress, HttpMethod } from '../../slice/index.ts'
 import { type Failure, fileFailure, refused } from '../output/failure.ts'
 import { connectionFailure, refusal } from './server-failure.ts'
 import { SmallUploads } from './small-uploads.ts'
@@ -196,7 +201,7 @@ export class Server {
    * unless it is bytes. A POST is not retried.
    */
   async ask(
-    method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE',
+    method: HttpMethod,
     path: string,
     content?: object | Uint8Array,
   ): Promise<Result<unknown, Failure>> {
@@ -211,9 +216,46 @@ export class Server {
     }
   }
 
-  /** The same, but any answer that `isExpected` does not accept is a failure. */
+  /** As `ask`, for a call that may last: the server then sends JSON lines with its progress. */
+  async askWithProgress(
+    method: HttpMethod,
+    path: string,
+    content: object | undefined,
+    onProgress: (event: AdminProgress) => void,
+  ): Promise<Result<unknown, Failure>> {
+    const headers = { accept: `application/json, ${JSON_LINES}` }
+    // Without a body got would wait for one to be written to the stream.
+    const body = method === 'GET' ? {} : content ? { json: content } : { body: '' }
+    try {
+      const stream = await answered(
+        this.#client.stream(this.url + path, { method, headers, ...body }),
+      )
+      const response = stream.response as Response
+      if (response.headers['content-type'] !== JSON_LINES) {
+        const answer = await readText(stream)
+        return isRedirect(response) ? err(moved(response)) : ok(JSON.parse(answer))
+      }
+      for await (const line of createInterface({ input: stream })) {
+        const event = line === '' ? undefined : AdminEvent.safeParse(JSON.parse(line)).data
+        if (event === undefined) continue
+        if ('result' in event) return ok(event.result)
+        if ('problem' in event) {
+          const { url, request } = response
+          const [statusCode, body] = [event.problem.status, JSON.stringify(event.problem)]
+          return err(refusal({ url, request, statusCode, body }, this.#token))
+        }
+        onProgress(event.progress)
+      }
+      return err(connectionFailure(this.url, { code: 'ECONNRESET', message: '' }))
+    } catch (error) {
+      if (error instanceof SyntaxError) return ok(undefined)
+      return err(this.#failure(error))
+    }
+  }
+
+  /** The same as `ask`, but any answer that `isExpected` does not accept is a failure. */
   async askFor<T>(
-    method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE',
+    method: HttpMethod,
     path: string,
     isExpected: (value: unknown) => value is T,
     content?: object | Uint8Array,

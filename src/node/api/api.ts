@@ -1,131 +1,16 @@
-import type { RequestId } from '../../base/ids.ts'
-import type { ControlStore, DistributedMap } from '../../base/port.ts'
-import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
-import { challengeOf } from '../../slice/challenge.http.ts'
-import type { Exchange, HttpHandler } from '../../slice/index.ts'
-import type { TokenStore } from '../access/token-store.ts'
-import { sendJson } from '../http/json.ts'
-import { type Answered, methodNotAllowed, notFound } from './api-refusal.ts'
-import { type SourceClient, serveArtifact } from './artifact-api.ts'
-import { serveCaches } from './cache-api.ts'
-import { serveCall } from './call-api.ts'
-import { ClusterApi } from './cluster-api.ts'
-import { controlApi } from './control-api.ts'
-import { mapApi } from './map-api.ts'
-import { MirrorApi, type MirrorClient } from './mirror-api.ts'
-import type { KeySettings } from './mirror-keys.ts'
-import { noted, PlatformApi } from './platform-api.ts'
-import { RepositoryApi, type RepositoryClient } from './repository-api.ts'
-import type { RestartRequests } from './restart-requests.ts'
-import { type SelfParts, serveSelf } from './self-api.ts'
-import { SliceMapApi } from './slice-map-api.ts'
-import { serveStop } from './stop-api.ts'
-import { TokenApi } from './token-api.ts'
-
-export type ApiParts = SelfParts & {
-  readonly version: string
-  readonly isReady: () => boolean
-  readonly control: ControlStore
-  readonly map: DistributedMap
-  readonly members: ClusterAdmin
-  readonly restarts: RestartRequests
-  /** Ends this node and all that it runs, on behalf of a principal. */
-  readonly requestStop: (by: string) => void
-  readonly tokens: TokenStore
-  readonly backups: { serve(exchange: Exchange, rest: string): Answered }
-  readonly calls: PlatformCalls
-  readonly mirror: MirrorClient
-  readonly keys: KeySettings
-  readonly repositories: RepositoryClient & SourceClient
-  readonly newRequestId: () => RequestId
-}
+import type { HttpHandler } from '../../slice/index.ts'
+import type { ApiParts } from './route-table.ts'
 
 /** Where `apiHandler` is mounted. */
 export const API_MOUNT = '/api/'
 
-/** The platform's own interface: JSON for tools, every refusal a problem that says what to do. */
+/** The management API. It is loaded with its first request: a node that only serves builds has none. */
 export function apiHandler(parts: ApiParts): HttpHandler {
-  const control = controlApi(parts.control, parts.newRequestId)
-  const map = mapApi(parts.map, parts.newRequestId)
-  const cluster = new ClusterApi(parts.members, parts.restarts)
-  const tokens = new TokenApi(parts.tokens)
-  const platform = new PlatformApi(parts.platform)
-  const sliceMaps = new SliceMapApi(parts.platform.maps, parts.newRequestId)
-  const audit = (exchange: Exchange, action: string, subject: string) =>
-    noted({ exchange, platform: parts.platform }, action, subject)
-  const mirror = new MirrorApi(parts, audit)
-  const repositories = new RepositoryApi(parts.repositories, audit)
-  const serve = (exchange: Exchange): Answered => {
-    const path = pathOf(exchange.request.url ?? '')
-    if (path.startsWith(CONTROL)) return control.serve(exchange, path.slice(CONTROL.length))
-    if (path.startsWith(MAP)) return map.serve(exchange, path.slice(MAP.length))
-    if (path === CLUSTER || path.startsWith(`${CLUSTER}/`)) {
-      return cluster.serve(exchange, path.slice(CLUSTER.length))
-    }
-    if (path === STOP) return serveStop(exchange, parts.requestStop)
-    if (path === TOKENS || path.startsWith(`${TOKENS}/`)) {
-      return tokens.serve(exchange, path.slice(TOKENS.length))
-    }
-    if (path === REPOSITORIES || path.startsWith(`${REPOSITORIES}/`)) {
-      return repositories.serve(exchange, path.slice(REPOSITORIES.length))
-    }
-    if (path.startsWith(ARTIFACTS)) {
-      return serveArtifact(exchange, path.slice(ARTIFACTS.length - 1), parts.repositories)
-    }
-    if (path === CALL || path.startsWith(`${CALL}/`)) {
-      return serveCall(exchange, path.slice(CALL.length), parts.calls)
-    }
-    if (path.startsWith(BACKUP)) return parts.backups.serve(exchange, path.slice(BACKUP.length))
-    if (path.startsWith(MAPS)) return sliceMaps.serve(exchange, path.slice(MAPS.length))
-    if (path.startsWith(SELF)) {
-      return serveSelf(exchange, path.slice(SELF.length), parts)
-    }
-    if (path.startsWith(MIRROR)) return mirror.serve(exchange, path.slice(MIRROR.length - 1))
-    if (CACHES.test(path)) return serveCaches(exchange, path.replace(CACHES, ''), parts)
-    if (PLATFORM.test(path)) return platform.serve(exchange, path.slice(VERSION_1.length))
-    return serveStatus(exchange, path, parts)
+  let api: HttpHandler | undefined
+  const load: HttpHandler = async (exchange) => {
+    const { createApi } = await import('./app.ts')
+    api ??= createApi(parts)
+    await api(exchange)
   }
-  return async (exchange) => {
-    const refusal = await serve(exchange)
-    if (refusal !== undefined) exchange.refuse(refusal.problem, refusal.headers)
-  }
-}
-
-const CONTROL = '/api/v1/control/'
-const MAP = '/api/v1/map/'
-const CLUSTER = '/api/v1/cluster'
-const STOP = '/api/v1/stop'
-const TOKENS = '/api/v1/tokens'
-const REPOSITORIES = '/api/v1/repositories'
-const ARTIFACTS = '/api/v1/artifacts/'
-const BACKUP = '/api/v1/backup/'
-const CALL = '/api/v1/call'
-const MAPS = '/api/v1/maps/'
-const SELF = '/api/v1/self'
-const MIRROR = '/api/v1/mirror/'
-const CACHES = /^\/api\/v1\/caches(?![\w-])/
-const VERSION_1 = '/api/v1'
-const PLATFORM = /^\/api\/v1\/(blueprints|instances|services|secrets|audit|routes)(?![\w-])/
-
-function serveStatus(
-  { request, response, principal }: Exchange,
-  path: string,
-  { version, isReady }: ApiParts,
-): Answered {
-  if (!principal.may('read')) return challengeOf(principal)
-  if (path !== '/api/v1/status') {
-    return notFound(
-      `There are /api/v1/status, ${CLUSTER}, ${TOKENS}, ${REPOSITORIES}, ${CONTROL}user/<key> and ${MAP}user/<key>/<key>.`,
-    )
-  }
-  const { method } = request
-  if (method !== 'GET' && method !== 'HEAD') return methodNotAllowed('GET, HEAD')
-  sendJson(response, 200, { version, ready: isReady() }, method)
-  return undefined
-}
-
-/** A target in absolute form (RFC 9112 §3.2.2) has an authority in front, which the guard has checked. */
-function pathOf(target: string): string {
-  return target.startsWith('/') ? target : target.replace(/^https?:\/\/[^/]*/i, '')
+  return (exchange) => (api ?? load)(exchange)
 }

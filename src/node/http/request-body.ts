@@ -15,6 +15,7 @@ export function readBody(
   sizeBytesMax: number,
 ): Promise<Result<Buffer, BodyRefusal>> {
   return new Promise((resolve) => {
+    if (request.destroyed) resolve(err({ kind: 'cut' }))
     const pieces: Buffer[] = []
     let sizeBytes = 0
     const take = (piece: Buffer) => {

@@ -1,5 +1,12 @@
+import {
+  acceptLoss,
+  addMember,
+  type ClusterStatus,
+  getCluster,
+  removeMember,
+} from '../../../api-types/cluster.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { ClusterStatus } from '../../../node/index.ts'
+import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { formatStatus } from './status.ts'
@@ -14,7 +21,7 @@ export async function clusterStatus(session: Session): Outcome {
 /** `aether cluster add n4`: adds a node that waits to join. */
 export async function clusterAdd(id: string, session: Session): Outcome {
   if (!isNodeId(id)) return err(notAnId(id))
-  const status = await session.server.askFor('POST', MEMBERS, isStatus, { id })
+  const status = await callApi(session.server, addMember, { body: { id } })
   if (!status.ok) return status
   const text = `${id} is a member. It fetches the state now and votes once it has caught up, if fewer than five do.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
@@ -23,7 +30,7 @@ export async function clusterAdd(id: string, session: Session): Outcome {
 /** `aether cluster remove n4`: for good; the node may come back only with an empty data directory. */
 export async function clusterRemove(id: string, session: Session): Outcome {
   if (!isNodeId(id)) return err(notAnId(id))
-  const status = await session.server.askFor('DELETE', `${MEMBERS}/${id}`, isStatus)
+  const status = await callApi(session.server, removeMember, { params: { id } })
   if (!status.ok) return status
   const text = `${id} was removed and stops. It can join again with an empty data directory.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
@@ -31,7 +38,7 @@ export async function clusterRemove(id: string, session: Session): Outcome {
 
 /** `aether cluster accept-loss`: after a recovery, lost partitions go on with what is left. */
 export async function clusterAcceptLoss(session: Session): Outcome {
-  const status = await session.server.askFor('PUT', '/api/v1/cluster/accept-loss', isStatus)
+  const status = await callApi(session.server, acceptLoss)
   if (!status.ok) return status
   const text = 'No partition is marked as lost now. What was lost is answered as not found.'
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
@@ -39,16 +46,7 @@ export async function clusterAcceptLoss(session: Session): Outcome {
 
 /** The status as the server has it now. */
 export function askStatus({ server }: Session): Promise<Result<ClusterStatus, Failure>> {
-  return server.askFor('GET', '/api/v1/cluster', isStatus)
-}
-
-const MEMBERS = '/api/v1/cluster/members'
-
-/** Tells an answer of Aether from that of any other server. */
-function isStatus(value: unknown): value is ClusterStatus {
-  if (typeof value !== 'object' || value === null) return false
-  const { members, waiting } = value as { members?: unknown; waiting?: unknown }
-  return Array.isArray(members) && Array.isArray(waiting)
+  return callApi(server, getCluster)
 }
 
 function isNodeId(id: string): boolean {

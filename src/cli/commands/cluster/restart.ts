@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type ClusterStatus, restartMember } from '../../../api-types/cluster.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { ClusterStatus } from '../../../node/index.ts'
+import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import {
@@ -159,10 +160,7 @@ export class RollingRestart {
     const deadlineMs = performance.now() + this.#timeoutMs
     for (;;) {
       const askedMs = performance.now()
-      const asked = await this.#session.server.ask('POST', '/api/v1/cluster/restart', {
-        node,
-        boot,
-      })
+      const asked = await callApi(this.#session.server, restartMember, { body: { node, boot } })
       if (asked.ok) return ok(askedMs)
       if (!mayPass(asked.error) || askedMs > deadlineMs) return asked
       this.#sayWaiting(asked.error.message)

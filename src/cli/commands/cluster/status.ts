@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '../../../node/index.ts'
+import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { table } from '../../output/table.ts'
 import { weakness } from './strength.ts'
 

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '../../../node/index.ts'
+import type { ClusterStatus } from '../../../api-types/cluster.ts'
 
 /** Why a cluster is not at full strength, in words; undefined when any node may be away for a moment. */
 export function weakness(status: ClusterStatus): string | undefined {

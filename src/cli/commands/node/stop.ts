@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { stopNode } from '../../../api-types/node.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
-  type ProcessIdentity,
   STOP_TIMEOUT_MS,
   type StopFailure,
   type Stopped,
@@ -9,6 +9,7 @@ import {
   stopLocalNode,
   untilEnded,
 } from '../../../node/stop.ts'
+import { callApi } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
 import type { Outcome, Report, Session, Surroundings } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
@@ -51,7 +52,7 @@ export async function stop(
 }
 
 async function stopServer(server: Server, onWait: () => void): Outcome {
-  const accepted = await server.askFor('POST', '/api/v1/stop', isAccepted)
+  const accepted = await callApi(server, stopNode)
   if (!accepted.ok) {
     const { statusCode = 0 } = accepted.error
     const next = { 404: OLDER_RELEASE, 503: BY_DIRECTORY }[statusCode] ?? accepted.error.next
@@ -76,10 +77,6 @@ async function untilSilent(server: Server): Promise<boolean> {
     await sleep(POLL_MS)
   }
   return true
-}
-
-function isAccepted(value: unknown): value is { readonly process: ProcessIdentity } {
-  return typeof (value as { process?: ProcessIdentity } | undefined)?.process?.pid === 'number'
 }
 
 /** Undefined when the working directory has nothing to stop. */

@@ -1,5 +1,6 @@
+import { createToken, listTokens, type Role, revokeToken } from '../../../api-types/tokens.ts'
 import { err, ok } from '../../../base/result.ts'
-import type { Role, Token } from '../../../node/index.ts'
+import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { table } from '../../output/table.ts'
@@ -12,7 +13,7 @@ export async function tokenCreate(
 ): Outcome {
   if (!isTokenName(name)) return err(notAName(name))
   const body = { name, role, blueprint }
-  const created = await session.server.askFor('POST', TOKENS, isNewToken, body)
+  const created = await callApi(session.server, createToken, { body })
   if (!created.ok) return created
   const { json, surroundings } = session
   if (!json) surroundings.stderr.write(`The token ${name} (${role}), shown this once:\n`)
@@ -21,7 +22,7 @@ export async function tokenCreate(
 
 /** `aether token list`: names and roles, never the tokens themselves. */
 export async function tokenList(session: Session): Outcome {
-  const listed = await session.server.askFor('GET', TOKENS, isTokenList)
+  const listed = await callApi(session.server, listTokens)
   if (!listed.ok) return listed
   const rows = listed.value.tokens.map(({ name, role, blueprint, createdMs }) => [
     name,
@@ -35,27 +36,9 @@ export async function tokenList(session: Session): Outcome {
 /** `aether token revoke ci`: for good; a new token may get its name. */
 export async function tokenRevoke(name: string, session: Session): Outcome {
   if (!isTokenName(name)) return err(notAName(name))
-  const revoked = await session.server.askFor('DELETE', `${TOKENS}/${name}`, isToken)
+  const revoked = await callApi(session.server, revokeToken, { params: { name } })
   if (!revoked.ok) return revoked
   return ok({ data: revoked.value, text: `${name} is revoked and no longer valid.` })
-}
-
-const TOKENS = '/api/v1/tokens'
-
-/** Accepts only printable text, so that no server can control the terminal. */
-function isToken(value: unknown): value is Token {
-  if (typeof value !== 'object' || value === null) return false
-  const { name, role, createdMs } = value as Record<string, unknown>
-  return isPlain(name) && isPlain(role) && ['number', 'undefined'].includes(typeof createdMs)
-}
-
-function isNewToken(value: unknown): value is Token & { readonly token: string } {
-  return isToken(value) && 'token' in value && isPlain(value.token)
-}
-
-function isTokenList(value: unknown): value is { readonly tokens: readonly Token[] } {
-  if (typeof value !== 'object' || value === null || !('tokens' in value)) return false
-  return Array.isArray(value.tokens) && value.tokens.every(isToken)
 }
 
 function isPlain(value: unknown): boolean {

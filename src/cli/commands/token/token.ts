@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander'
-import type { Role } from '../../../node/index.ts'
+import type { Role } from '../../../api-types/tokens.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 
 /** Adds `aether token …`. `run` runs commands that ask a server. */

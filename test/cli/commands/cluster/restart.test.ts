@@ -39,8 +39,9 @@ class Cluster {
       const chunks: Buffer[] = []
       request.on('data', (chunk) => chunks.push(chunk))
       request.on('end', () => {
-        if (request.method === 'POST') this.#take(Buffer.concat(chunks).toString())
-        response.writeHead(200).end(JSON.stringify(this.#status()))
+        const body = Buffer.concat(chunks).toString()
+        if (request.method === 'POST') this.#take(body)
+        response.writeHead(200).end(body || JSON.stringify(this.#status()))
       })
       return true
     })
@@ -56,7 +57,8 @@ class Cluster {
 
   #status(): object {
     const partitions = { tableVersion: 1, total: 1_024, underReplicated: this.underReplicated }
-    return { self: 'n1', hasQuorum: true, members: this.members, waiting: [], partitions }
+    const log = { cluster: 'builds', epoch: 1, slot: 1 }
+    return { ...log, self: 'n1', hasQuorum: true, members: this.members, waiting: [], partitions }
   }
 }
 

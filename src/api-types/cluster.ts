@@ -1,0 +1,106 @@
+import * as z from 'zod/mini'
+import { endpoint, type Infer } from './endpoint.ts'
+
+/** A member's last report about itself, which may be old if it is down. */
+const Vitals = z.object({
+  /** Random for each start of the process. */
+  boot: z.string(),
+  startedMs: z.number(),
+  isReady: z.boolean(),
+  diskTotalBytes: z.number(),
+  diskFreeBytes: z.number(),
+  isFull: z.boolean(),
+  missingChunks: z.number(),
+  hasAllChunks: z.boolean(),
+})
+
+const Member = z.object({
+  id: z.string(),
+  address: z.string(),
+  role: z.enum(['voter', 'learner']),
+  state: z.enum(['up', 'suspected', 'leaving', 'down']),
+  isConnected: z.boolean(),
+  behindSlots: z.optional(z.number()),
+  replicas: z.number(),
+  replicasBehind: z.number(),
+  vitals: z.optional(Vitals),
+})
+
+const Partitions = z.object({
+  tableVersion: z.number(),
+  total: z.number(),
+  underReplicated: z.number(),
+  led: z.array(z.object({ node: z.string(), partitions: z.number() })),
+  removed: z.optional(z.array(z.string())),
+  lost: z.optional(z.number()),
+})
+
+/** The cluster as the answering node sees it; `cluster/membership/admin.ts` explains the fields. */
+export const ClusterStatus = z.object({
+  cluster: z.string(),
+  self: z.string(),
+  epoch: z.number(),
+  slot: z.number(),
+  hasQuorum: z.boolean(),
+  members: z.array(Member),
+  waiting: z.array(z.object({ id: z.string(), address: z.string() })),
+  partitions: z.optional(Partitions),
+})
+export type ClusterStatus = Infer<typeof ClusterStatus>
+
+const NodeName = z.string().check(z.minLength(1), z.maxLength(255))
+
+export const getCluster = endpoint({
+  method: 'GET',
+  path: '/cluster',
+  summary: 'Get members and partitions as this node sees them, also without a quorum',
+  right: 'read',
+  response: ClusterStatus,
+})
+
+export const addMember = endpoint({
+  method: 'POST',
+  path: '/cluster/members',
+  summary: 'Add a node that waits to join',
+  right: 'administer',
+  audit: false,
+  body: z.strictObject({ id: NodeName }),
+  usage: 'The body names the node to add: {"id":"n4"}.',
+  status: 201,
+  response: ClusterStatus,
+})
+
+export const removeMember = endpoint({
+  method: 'DELETE',
+  path: '/cluster/members/{id}',
+  summary: 'Remove a member for good',
+  right: 'administer',
+  audit: false,
+  response: ClusterStatus,
+})
+
+export const restartMember = endpoint({
+  method: 'POST',
+  path: '/cluster/restart',
+  summary: 'Restart a node, one at a time',
+  right: 'administer',
+  audit: false,
+  body: z.strictObject({
+    node: NodeName,
+    boot: z.optional(z.string().check(z.minLength(1), z.maxLength(64))),
+  }),
+  usage:
+    'The body names the node to restart: {"node":"n2"}, and its process, as the status has it, ' +
+    'with "boot" if it is to be that one.',
+  status: 202,
+  response: z.object({ node: z.string(), boot: z.string() }),
+})
+
+export const acceptLoss = endpoint({
+  method: 'PUT',
+  path: '/cluster/accept-loss',
+  summary: 'Let the partitions that were lost in a recovery serve without their data',
+  right: 'administer',
+  audit: false,
+  response: ClusterStatus,
+})

@@ -1,0 +1,29 @@
+import * as z from 'zod/mini'
+import { endpoint } from './endpoint.ts'
+
+export const getStatus = endpoint({
+  method: 'GET',
+  path: '/status',
+  summary: 'Get the version of this node, and whether it is ready',
+  right: 'read:somewhere',
+  response: z.object({ version: z.string(), ready: z.boolean() }),
+})
+
+export const stopNode = endpoint({
+  method: 'POST',
+  path: '/stop',
+  summary: 'Stop this node and all that it runs',
+  right: 'administer',
+  audit: false,
+  status: 202,
+  // A client on the same machine waits for the end of this process.
+  response: z.object({ process: z.object({ pid: z.int(), start: z.string() }) }),
+})
+
+export const getOpenApi = endpoint({
+  method: 'GET',
+  path: '/openapi.json',
+  summary: 'Get this document',
+  right: 'read:somewhere',
+  response: z.looseObject({ openapi: z.string() }),
+})

@@ -1,0 +1,102 @@
+/** Typed calls of the management API, from the declarations that the server uses too. */
+import type * as z from 'zod/mini'
+import { adminMethodPath } from '../../api-types/admin.ts'
+import {
+  API_ROOT,
+  type Endpoint,
+  isPayload,
+  PATH_PARAMETER,
+  type ParamsOf,
+  type Parsed,
+  type Payload,
+  parameterNamesOf,
+  type Sent,
+} from '../../api-types/endpoint.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { AdminAlias, AdminSpec, Immutable } from '../../slice/index.ts'
+import { type Failure, refused } from '../output/failure.ts'
+import { TaskProgress } from '../output/task-progress.ts'
+import type { Server } from './server.ts'
+import type { Session } from './session.ts'
+
+type Fields = Readonly<Record<string, unknown>>
+
+type Arguments<E extends Endpoint> = {
+  readonly params?: ParamsOf<E>
+  readonly query?: Partial<Record<keyof NonNullable<Sent<E, 'query'>>, unknown>>
+  readonly body?: E extends { body: Payload } ? Uint8Array : Sent<E, 'body'>
+}
+
+/** Calls a route of the node. A POST is not retried. */
+export async function callApi<E extends Endpoint>(
+  server: Server,
+  endpoint: E,
+  args: Arguments<E> = {},
+): Promise<Result<Immutable<Parsed<E, 'response'>>, Failure>> {
+  const body = args.body as object | undefined
+  const answer = await server.ask(endpoint.method, targetOf(endpoint, args), body)
+  return answer.ok ? checked(server, endpoint.response, answer.value) : answer
+}
+
+/** The path and query of a request to an endpoint. */
+export function targetOf<E extends Endpoint>(endpoint: E, args: Arguments<E> = {}): string {
+  return target(endpoint.path, args.params ?? {}, args.query ?? {})
+}
+
+/**
+ * Calls an admin method of a service, and shows its progress. A method with an alias is called by
+ * that, since older servers have only the alias.
+ */
+export async function callAdmin<Input extends z.ZodMiniType, Output extends z.ZodMiniType>(
+  session: Session,
+  service: string,
+  spec: Pick<AdminSpec<Input, Output>, 'name' | 'readOnly' | 'aliases' | 'input' | 'output'>,
+  input: Immutable<z.input<Input>>,
+): Promise<Result<Immutable<z.output<Output>>, Failure>> {
+  const { method, path, bodyField }: AdminAlias = spec.aliases?.[0] ?? {
+    method: 'POST',
+    path: adminMethodPath(service, spec.name),
+  }
+  const fields = input as Fields
+  const inPath = parameterNamesOf(path)
+  const rest = Object.fromEntries(Object.entries(fields).filter(([name]) => !inPath.includes(name)))
+  const hasBody = method !== 'GET' && method !== 'DELETE'
+  const body = bodyField === undefined ? rest : (fields[bodyField] as object)
+  using progress = new TaskProgress(session)
+  const answer = await session.server.askWithProgress(
+    method,
+    target(path, fields, hasBody ? {} : rest),
+    hasBody ? body : undefined,
+    (event) => progress.show(event),
+  )
+  return answer.ok ? checked(session.server, spec.output, answer.value) : answer
+}
+
+function target(path: string, params: Fields, query: Fields): string {
+  const filled = path.replace(PATH_PARAMETER, (_, name, isRest) => {
+    const encoded = encodeURIComponent(String(params[name])).replaceAll('%3A', ':')
+    return isRest ? encoded.replaceAll('%2F', '/') : encoded
+  })
+  const pairs = Object.entries(query).flatMap(([name, value]) =>
+    [value ?? []].flat().map((each): [string, string] => [name, String(each)]),
+  )
+  return `${API_ROOT}${filled}${pairs.length === 0 ? '' : `?${new URLSearchParams(pairs)}`}`
+}
+
+/** Returns the answer as it came, since `--json` shows the fields of newer servers too. */
+function checked<T>(
+  server: Server,
+  schema: z.ZodMiniType | Payload | undefined,
+  answer: unknown,
+): Result<T, Failure> {
+  const issues = schema && !isPayload(schema) ? schema.safeParse(answer).error?.issues : undefined
+  if ((issues ?? []).every((issue) => isOtherVersion(issue, answer))) return ok(answer as T)
+  return err(refused(`${server.url} is not an Aether server`, 'Name one with --server <url>.'))
+}
+
+/** An older server may lack details, and a newer one have further states or roles. */
+function isOtherVersion({ code, path }: z.core.$ZodIssue, answer: unknown): boolean {
+  const value = path.reduce((parent, key) => Object(parent)[key], answer)
+  if (value === undefined) return path.length > 1
+  return code === 'invalid_value' && typeof value === 'string' && /^[\w-]+$/.test(value)
+}

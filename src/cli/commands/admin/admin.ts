@@ -1,0 +1,88 @@
+import { text } from 'node:stream/consumers'
+import * as z from 'zod/mini'
+import {
+  inputFromText,
+  isRequired,
+  listAdminMethods,
+  propertiesOf,
+} from '../../../api-types/admin.ts'
+import { nearest } from '../../../base/nearest.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { JsonSchema } from '../../../slice/index.ts'
+import { callAdmin, callApi } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+
+type MethodCall = {
+  readonly service: string
+  readonly method: string
+  /** As `name=value`; they win over `json`. */
+  readonly fields: readonly string[]
+  readonly json: string | undefined
+}
+
+/** `aether admin artifact-repo`: each method with its input and description. */
+export async function listMethods(service: string, { server }: Session): Outcome {
+  const listed = await callApi(server, listAdminMethods, { params: { name: service } })
+  if (!listed.ok) return listed
+  const lines = listed.value.methods.flatMap(({ name, input, description, right }) => [
+    [name, ...usageOf(input)].join(' '),
+    `    ${description} (needs ${right})`,
+  ])
+  return ok({ data: listed.value, text: lines.map(plain).join('\n') || `${service} has none.` })
+}
+
+/** `aether admin flags set flag=dark-mode on=true`: prints the result as JSON. */
+export async function callMethod(call: MethodCall, session: Session): Outcome {
+  const { service, method, fields } = call
+  const given = await readInput(call.json, session)
+  if (!given.ok) return given
+  const listed = await callApi(session.server, listAdminMethods, { params: { name: service } })
+  if (!listed.ok) return listed
+  const names = listed.value.methods.map(({ name }) => name)
+  const info = listed.value.methods.find(({ name }) => name === method)
+  if (info === undefined) {
+    const meant = nearest(method, names)
+    const next = meant ? `Did you mean ${meant}?` : `List them: aether admin ${service}`
+    return err(badUsage(`${service} has no admin method "${method}"`, next))
+  }
+  const usage = plain(['Usage: aether admin', service, method, ...usageOf(info.input)].join(' '))
+  const malformed = fields.find((field) => !field.includes('='))
+  if (malformed !== undefined) return err(badUsage(`"${malformed}" is not name=value`, usage))
+  const input = { ...given.value, ...inputFromText(info.input, fields.map(splitField)) }
+  const spec = { name: method, input: JsonObject, output: z.unknown() }
+  const result = await callAdmin(session, service, spec, input)
+  if (!result.ok) {
+    const { error } = result
+    return err(error.statusCode === 400 ? { ...error, next: error.next ?? usage } : error)
+  }
+  const lines = JSON.stringify(result.value ?? {}, null, 2).split('\n')
+  return ok({ data: result.value ?? {}, text: lines.map(plain).join('\n') })
+}
+
+const JsonObject = z.record(z.string(), z.unknown())
+
+async function readInput(
+  json: string | undefined,
+  { surroundings }: Session,
+): Promise<Result<object, Failure>> {
+  const source = json === '-' ? await text(surroundings.stdin) : (json ?? '{}')
+  try {
+    return ok(JsonObject.parse(JSON.parse(source)))
+  } catch {
+    return err(badUsage('--input is not a JSON object', `An example: --input '{"name":"central"}'`))
+  }
+}
+
+function splitField(field: string): [string, string] {
+  const at = field.indexOf('=')
+  return [field.slice(0, at), field.slice(at + 1)]
+}
+
+function usageOf(input: JsonSchema): string[] {
+  return Object.entries(propertiesOf(input)).map(([name, { type = 'value', enum: choices }]) => {
+    const field = `${name}=<${Array.isArray(choices) ? choices.join('|') : type}>`
+    return isRequired(input, name) ? field : `[${field}]`
+  })
+}

@@ -1,0 +1,35 @@
+import type { AdminProgress } from '../../slice/index.ts'
+import type { Session } from '../client/session.ts'
+import { plain } from './plain.ts'
+
+/** A log file needs a sign of life, not every step. */
+const LOG_INTERVAL_MS = 10_000
+
+const CLEAR_LINE = '\r\x1b[K'
+
+/** The progress of a server's task on stderr: one line that is rewritten on a terminal. */
+export class TaskProgress implements Disposable {
+  readonly #session: Session
+  #shownMs: number | undefined
+
+  constructor(session: Session) {
+    this.#session = session
+  }
+
+  show({ message, done, total }: AdminProgress): void {
+    if (this.#session.json) return
+    const { stderr } = this.#session.surroundings
+    const nowMs = performance.now()
+    const isRecent = this.#shownMs !== undefined && nowMs - this.#shownMs < LOG_INTERVAL_MS
+    if (isRecent && !stderr.isTTY) return
+    this.#shownMs = nowMs
+    const count = [done, total].filter((number) => number !== undefined).join(' of ')
+    const line = plain(count === '' ? message : `${message}: ${count}`)
+    stderr.write(stderr.isTTY ? CLEAR_LINE + line : `${line}\n`)
+  }
+
+  [Symbol.dispose](): void {
+    const { stderr } = this.#session.surroundings
+    if (this.#shownMs !== undefined && stderr.isTTY) stderr.write(CLEAR_LINE)
+  }
+}

@@ -1,0 +1,79 @@
+import { JSON_LINES } from '../../../api-types/endpoint.ts'
+import type { AdminProgress, Exchange } from '../../../slice/index.ts'
+import { sendJson } from '../../http/json.ts'
+import type { ApiRefusal } from '../api-refusal.ts'
+
+/** How often a person needs to see progress. Calls that end sooner get a plain answer. */
+const PROGRESS_INTERVAL_MS = 250
+
+/** Clients and proxies give up a connection on which nothing comes. */
+const HEARTBEAT_MS = 15_000
+
+/**
+ * The response to one call of an admin method. It is a JSON document, unless the client accepts
+ * JSON lines and the call lasts: then it is a line for each progress event, and one for the outcome.
+ */
+export class AdminResponse implements Disposable {
+  readonly #exchange: Exchange
+  readonly #stopping: AbortSignal
+  readonly #cancel = new AbortController()
+  readonly #timer: NodeJS.Timeout | undefined
+  #unsent: AdminProgress | undefined
+  #lastWriteMs = performance.now()
+
+  constructor(exchange: Exchange, stopping: AbortSignal) {
+    this.#exchange = exchange
+    this.#stopping = stopping
+    exchange.response.on('close', this.#abort)
+    stopping.addEventListener('abort', this.#abort)
+    if (exchange.response.destroyed || stopping.aborted) this.#abort()
+    const wantsLines = exchange.request.headers.accept?.includes(JSON_LINES)
+    if (wantsLines) this.#timer = setInterval(() => this.#flush(), PROGRESS_INTERVAL_MS)
+  }
+
+  /** Aborted when the client disconnects or the node stops before the call has ended. */
+  get signal(): AbortSignal {
+    return this.#cancel.signal
+  }
+
+  readonly progress = (event: AdminProgress): void => {
+    this.#unsent = event
+  }
+
+  send(status: number, result: object): undefined {
+    const { request, response } = this.#exchange
+    if (response.headersSent) response.end(lineOf({ result }))
+    else sendJson(response, status, result, request.method)
+  }
+
+  /** Returns the refusal if it can still be sent with its own status. */
+  refuse(refusal: ApiRefusal): ApiRefusal | undefined {
+    const { response, requestId } = this.#exchange
+    if (!response.headersSent) return refusal
+    response.end(lineOf({ problem: { type: 'about:blank', ...refusal.problem, requestId } }))
+    return undefined
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer)
+    this.#exchange.response.off('close', this.#abort)
+    this.#stopping.removeEventListener('abort', this.#abort)
+  }
+
+  readonly #abort = (): void => this.#cancel.abort()
+
+  #flush(): void {
+    const { response } = this.#exchange
+    const progress = this.#unsent
+    const isQuiet = progress === undefined && performance.now() - this.#lastWriteMs < HEARTBEAT_MS
+    if (isQuiet || response.writableNeedDrain) return
+    if (!response.headersSent) response.writeHead(200, { 'Content-Type': JSON_LINES })
+    response.write(progress === undefined ? '\n' : lineOf({ progress }))
+    this.#unsent = undefined
+    this.#lastWriteMs = performance.now()
+  }
+}
+
+function lineOf(event: object): string {
+  return `${JSON.stringify(event)}\n`
+}

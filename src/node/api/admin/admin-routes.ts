@@ -1,0 +1,102 @@
+import {
+  adminMethodPath,
+  inputFromText,
+  isRequired,
+  listAdminMethods,
+  propertiesOf,
+} from '../../../api-types/admin.ts'
+import { type Endpoint, parameterNamesOf } from '../../../api-types/endpoint.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { AdminAlias, AdminMethod, AdminMethodInfo, JsonSchema } from '../../../slice/index.ts'
+import { type ApiRefusal, badRequest, notFound } from '../api-refusal.ts'
+import { queryOf, readJson } from '../request.ts'
+import { type ApiRequest, auditDeclared, type Route, rawRoute, route } from '../route.ts'
+import { adminRefusal } from './admin-refusal.ts'
+import { AdminResponse } from './admin-response.ts'
+
+/** A service with its admin methods. `methods` is the same array until the service changes. */
+export type AdminService = { readonly name: string; readonly methods: readonly AdminMethod[] }
+
+/** The routes of all admin methods and their aliases. `stopping` aborts the calls in flight. */
+export function adminRoutes(services: readonly AdminService[], stopping: AbortSignal): Route[] {
+  const methods = services.flatMap(({ name: service, methods }) =>
+    methods.map((method) => ({ service, method, info: method.describe() })),
+  )
+  const routes = methods.flatMap(({ service, method, info }) => {
+    const path = adminMethodPath(service, info.name)
+    const own = (info.readOnly ? (['GET', 'POST'] as const) : (['POST'] as const)).map((verb) => ({
+      method: verb,
+      path,
+    }))
+    return [...own, ...(info.aliases ?? [])].map((alias) => {
+      return adminRoute(method, info, alias, stopping)
+    })
+  })
+  const list = route(listAdminMethods, ({ params: { name } }) => {
+    const infos = methods.filter(({ service }) => service === name).map(({ info }) => info)
+    if (services.some((service) => service.name === name)) return ok({ methods: infos })
+    const names = services.map((service) => service.name).join(', ')
+    return err(notFound(`There is no service '${name}'; there are ${names}.`))
+  })
+  return [list, ...routes]
+}
+
+function adminRoute(
+  method: AdminMethod,
+  info: AdminMethodInfo,
+  alias: AdminAlias,
+  stopping: AbortSignal,
+): Route {
+  const endpoint = endpointOf(info, alias)
+  return rawRoute(endpoint, async (request) => {
+    const { exchange, principal, audit } = request
+    const input = await inputOf(request, endpoint, info.input, alias)
+    if (!input.ok) return input.error
+    using response = new AdminResponse(exchange, stopping)
+    const { signal, progress } = response
+    const result = await method.invoke(input.value, { principal, signal, progress, audit })
+    if (!result.ok) return response.refuse(adminRefusal(result.error, principal))
+    await auditDeclared(endpoint, request, input.value)
+    return response.send(alias.status ?? 200, result.value ?? {})
+  })
+}
+
+function endpointOf(info: AdminMethodInfo, alias: AdminAlias): Endpoint {
+  const { method, path, status = 200, bodyField } = alias
+  const json = (schema: JsonSchema) => ({ mediaType: 'application/json', schema })
+  const rest = withoutFields(info.input, parameterNamesOf(path))
+  const body = bodyField === undefined ? rest : (propertiesOf(rest)[bodyField] ?? {})
+  return {
+    method,
+    path,
+    summary: info.description,
+    right: info.right,
+    audit: info.audit ?? false,
+    ...(method === 'GET' || method === 'DELETE' ? { query: json(rest) } : { body: json(body) }),
+    status,
+    response: json(info.output),
+  }
+}
+
+function withoutFields(schema: JsonSchema, names: readonly string[]): JsonSchema {
+  const kept = Object.entries(propertiesOf(schema)).filter(([name]) => !names.includes(name))
+  const required = kept.map(([name]) => name).filter((name) => isRequired(schema, name))
+  return { ...schema, properties: Object.fromEntries(kept), required }
+}
+
+/** Path parameters win over the body, and the body over the query. */
+async function inputOf(
+  { exchange, params }: ApiRequest,
+  endpoint: Endpoint,
+  schema: JsonSchema,
+  { bodyField }: AdminAlias,
+): Promise<Result<Record<string, unknown>, ApiRefusal>> {
+  const read = endpoint.body === undefined ? ok(undefined) : await readJson(exchange, endpoint)
+  if (!read.ok) return read
+  const body = bodyField === undefined ? (read.value ?? {}) : { [bodyField]: read.value }
+  if (typeof body !== 'object' || Array.isArray(body)) {
+    return err(badRequest('The body is a JSON object.'))
+  }
+  const query = inputFromText(schema, queryOf(exchange))
+  return ok({ ...query, ...body, ...inputFromText(schema, Object.entries(params)) })
+}

@@ -1,0 +1,42 @@
+import { getOpenApi } from '../../api-types/node.ts'
+import { ok } from '../../base/result.ts'
+import type { Exchange } from '../../slice/index.ts'
+import { type AdminService, adminRoutes } from './admin/admin-routes.ts'
+import { openApiDocument } from './openapi.ts'
+import { type Route, route } from './route.ts'
+import { type ApiParts, routeTable } from './route-table.ts'
+import { type AuditLog, createExplainer, createRouter } from './router.ts'
+import { unconvertedRoutes } from './unconverted.ts'
+
+/**
+ * The management API. The node's own routes are fixed and come first; those of the services are
+ * built when a request needs them, and again when the services have changed.
+ */
+export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void> {
+  const audit: AuditLog = (entry) => parts.platform.history.note({ ...entry, timeMs: Date.now() })
+  const routes: Route[] = [
+    ...routeTable(parts),
+    route(getOpenApi, () => ok(openApiDocument(serviceApi().endpoints, parts.version))),
+  ]
+  const own = routes.map(({ endpoint }) => endpoint)
+  const build = (services: readonly AdminService[]) => {
+    const routes = adminRoutes(services, parts.platform.stopping)
+    const endpoints = [...own, ...routes.map(({ endpoint }) => endpoint)]
+    const explain = createExplainer(endpoints)
+    const unconverted = unconvertedRoutes(parts, explain)
+    return { services, endpoints, serve: createRouter({ routes, audit, otherwise: unconverted }) }
+  }
+  let built: ReturnType<typeof build> | undefined
+  const serviceApi = () => {
+    const services = parts.adminServices()
+    if (built === undefined || !areSame(built.services, services)) built = build(services)
+    return built
+  }
+  return createRouter({ routes, audit, otherwise: (exchange) => serviceApi().serve(exchange) })
+}
+
+function areSame(a: readonly AdminService[], b: readonly AdminService[]): boolean {
+  const isSame = ({ name, methods }: AdminService, at: number) =>
+    name === b[at]?.name && methods === b[at].methods
+  return a.length === b.length && a.every(isSame)
+}

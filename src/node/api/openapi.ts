@@ -1,0 +1,110 @@
+import * as z from 'zod/mini'
+import { isRequired, propertiesOf } from '../../api-types/admin.ts'
+import {
+  API_ROOT,
+  type Endpoint,
+  isPayload,
+  type Payload,
+  ProblemBody,
+  parameterNamesOf,
+  rightsOf,
+  successStatusOf,
+} from '../../api-types/endpoint.ts'
+import { type JsonSchema, jsonSchemaOf } from '../../slice/index.ts'
+
+type Content = z.ZodMiniType | Payload
+
+/** The schemas of a document by name. */
+type Components = Record<string, JsonSchema>
+
+/** The OpenAPI 3.1 document of the endpoints. Of two with one method and path the first counts. */
+export function openApiDocument(endpoints: readonly Endpoint[], version: string) {
+  const schemas: Components = { Problem: jsonSchemaOf(ProblemBody) }
+  const paths: Record<string, Record<string, object>> = {}
+  for (const endpoint of endpoints.filter(({ isInternal }) => !isInternal)) {
+    const path = API_ROOT + endpoint.path.replace('+}', '}')
+    paths[path] ??= {}
+    paths[path][endpoint.method.toLowerCase()] ??= operationOf(endpoint, schemas)
+  }
+  return {
+    openapi: '3.1.0',
+    info: { title: 'Aether management API', version, description: DESCRIPTION },
+    // Relative to this document, so that it holds behind a proxy with a path prefix.
+    servers: [{ url: '../..' }],
+    security: [{ bearer: [] }, { basic: [] }],
+    paths,
+    components: {
+      schemas,
+      securitySchemes: {
+        bearer: { type: 'http', scheme: 'bearer' },
+        basic: { type: 'http', scheme: 'basic', description: 'The token is the password.' },
+      },
+    },
+  }
+}
+
+const DESCRIPTION =
+  'An operation needs one of the rights in `x-aether-right`. ' +
+  '`x-aether-audit` is its action in the audit log.'
+
+const REFUSAL = {
+  description: 'A refusal',
+  content: { 'application/problem+json': { schema: { $ref: '#/components/schemas/Problem' } } },
+}
+
+function operationOf(endpoint: Endpoint, schemas: Components): object {
+  const { path, summary, audit, body, response, otherStatuses = {} } = endpoint
+  const operationId = operationIdOf(endpoint)
+  const content = response && contentOf(response, `${operationId}Response`, schemas)
+  const successes = Object.entries({ [successStatusOf(endpoint)]: 'Success', ...otherStatuses })
+  const responses = successes.map(([status, description]) => {
+    const hasContent = status.startsWith('2') && status !== '204'
+    return [status, { description, content: hasContent ? content : undefined }]
+  })
+  return {
+    operationId,
+    summary,
+    tags: [path.split(/[/.]/)[1]],
+    'x-aether-right': rightsOf(endpoint),
+    'x-aether-audit': audit ? audit.action : undefined,
+    parameters: parametersOf(endpoint),
+    requestBody: body && { content: contentOf(body, `${operationId}Request`, schemas) },
+    responses: { ...Object.fromEntries(responses), default: REFUSAL },
+  }
+}
+
+/** `DELETE /tokens/{name}` is `deleteTokensByName`. */
+function operationIdOf({ method, path }: Endpoint): string {
+  const words = path.replaceAll('{', 'by/').match(/[a-z0-9]+/gi) ?? []
+  const capitalized = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1))
+  return method.toLowerCase() + capitalized.join('')
+}
+
+function parametersOf({ path, query }: Endpoint): object[] {
+  const inPath = parameterNamesOf(path).map((name) => {
+    return { name, in: 'path', required: true, schema: { type: 'string' } }
+  })
+  const fields = (query && schemaOf(query)) ?? {}
+  const inQuery = Object.entries(propertiesOf(fields)).map(([name, schema]) => {
+    return { name, in: 'query', required: isRequired(fields, name), schema }
+  })
+  return [...inPath, ...inQuery]
+}
+
+/** Adds the schema to the components as `name`, and refers to it. */
+function contentOf(content: Content, name: string, schemas: Components): object {
+  const mediaType = isPayload(content) ? content.mediaType : 'application/json'
+  const schema = schemaOf(content)
+  if (schema === undefined) return { [mediaType]: {} }
+  const $ref = `#/components/schemas/${name}`
+  // References within the schema are relative to the document from here on.
+  schemas[name] = JSON.parse(JSON.stringify(schema), (key, value) =>
+    key === '$ref' && typeof value === 'string' ? value.replace(/^#/, $ref) : value,
+  )
+  return { [mediaType]: { schema: { $ref } } }
+}
+
+function schemaOf(content: Content): JsonSchema | undefined {
+  const schema = isPayload(content) ? content.schema : content
+  return schema instanceof z.ZodMiniType ? jsonSchemaOf(schema) : schema
+}

@@ -1,0 +1,97 @@
+import type * as z from 'zod/mini'
+import { type Endpoint, isPayload } from '../../api-types/endpoint.ts'
+import { KEY_BYTES_MAX } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { describeIssues, type Exchange } from '../../slice/index.ts'
+import { announcesMore, readBody } from '../http/request-body.ts'
+import { type ApiRefusal, badRequest } from './api-refusal.ts'
+
+/** The largest value of the control state, where most bodies end up. */
+const BODY_BYTES_MAX = 64 * 1_024
+
+/**
+ * The path as it was sent. Dot segments are not resolved, since keys may contain them. A target in
+ * absolute form (RFC 9112 §3.2.2) has an authority in front, which the guard has checked.
+ */
+export function pathOf({ request: { url = '' } }: Exchange): string {
+  const target = url.startsWith('/') ? url : url.replace(/^https?:\/\/[^/]*/i, '')
+  const queryAt = target.indexOf('?')
+  return queryAt === -1 ? target : target.slice(0, queryAt)
+}
+
+export function queryOf({ request: { url = '' } }: Exchange): URLSearchParams {
+  const queryAt = url.indexOf('?')
+  return new URLSearchParams(queryAt === -1 ? '' : url.slice(queryAt))
+}
+
+/** Hono leaves invalid escapes as they are, so that two paths would name one key. */
+export function checkParams(
+  path: string,
+  params: Readonly<Record<string, string>>,
+): ApiRefusal | undefined {
+  try {
+    if (path.includes('%')) decodeURIComponent(path)
+  } catch {
+    return badRequest('The key is not percent-encoded UTF-8.')
+  }
+  const fits = Object.values(params).every((value) => Buffer.byteLength(value) <= KEY_BYTES_MAX)
+  return fits ? undefined : badRequest(`A key has at most ${KEY_BYTES_MAX} bytes in UTF-8.`)
+}
+
+export function parseQuery(exchange: Exchange, endpoint: Endpoint): Result<unknown, ApiRefusal> {
+  const { query } = endpoint
+  if (query === undefined || isPayload(query)) return ok(undefined)
+  return validate(query, Object.fromEntries(queryOf(exchange)), endpoint)
+}
+
+export async function parseBody(
+  exchange: Exchange,
+  endpoint: Endpoint,
+  schema: z.ZodMiniType,
+): Promise<Result<unknown, ApiRefusal>> {
+  const json = await readJson(exchange, endpoint)
+  return json.ok ? validate(schema, json.value, endpoint) : json
+}
+
+/** Reads the body as JSON; undefined if it is empty. */
+export async function readJson(
+  exchange: Exchange,
+  { bodyBytesMax = BODY_BYTES_MAX, usage }: Endpoint,
+): Promise<Result<unknown, ApiRefusal>> {
+  const bytes = await readBytes(exchange, bodyBytesMax)
+  if (!bytes.ok) return bytes
+  try {
+    return ok(bytes.value.length === 0 ? undefined : JSON.parse(bytes.value.toString()))
+  } catch {
+    return err(badRequest(usage ?? 'The body is not JSON.'))
+  }
+}
+
+/** Reads the whole body. One that is announced as too large is refused before `100 Continue`. */
+export async function readBytes(
+  exchange: Exchange,
+  bytesMax: number,
+  tooLarge: (bytesMax: number) => ApiRefusal = bodyTooLarge,
+): Promise<Result<Buffer, ApiRefusal>> {
+  if (announcesMore(exchange.request, bytesMax)) return err(tooLarge(bytesMax))
+  exchange.acceptBody()
+  const body = await readBody(exchange.request, bytesMax)
+  if (body.ok) return body
+  return err(body.error.kind === 'cut' ? CUT_OFF : tooLarge(bytesMax))
+}
+
+/** Nobody reads this refusal: the client has disconnected. */
+export const CUT_OFF = badRequest('The body was cut off.')
+
+function bodyTooLarge(bytesMax: number): ApiRefusal {
+  return badRequest(`This takes at most ${bytesMax / 1_024} KiB.`)
+}
+
+function validate(
+  schema: z.ZodMiniType,
+  value: unknown,
+  { usage }: Endpoint,
+): Result<unknown, ApiRefusal> {
+  const parsed = schema.safeParse(value)
+  return parsed.success ? ok(parsed.data) : err(badRequest(usage ?? describeIssues(parsed.error)))
+}

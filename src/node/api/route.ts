@@ -1,0 +1,72 @@
+import {
+  type Endpoint,
+  type ParamsOf,
+  type Parsed,
+  type Sent,
+  successStatusOf,
+} from '../../api-types/endpoint.ts'
+import { ownValue } from '../../base/own-value.ts'
+import type { Result } from '../../base/result.ts'
+import type { Exchange, Principal, WriteAudit } from '../../slice/index.ts'
+import { sendJson } from '../http/json.ts'
+import type { Answered, ApiRefusal } from './api-refusal.ts'
+
+/** A request whose sender has the route's right, with its parts decoded and validated. */
+export type ApiRequest<E extends Endpoint = Endpoint> = {
+  readonly params: ParamsOf<E>
+  readonly query: Parsed<E, 'query'>
+  readonly body: Parsed<E, 'body'>
+  readonly principal: Principal
+  readonly exchange: Exchange
+  readonly audit: WriteAudit
+}
+
+type AnyRequest = Omit<ApiRequest, 'query' | 'body'> & { query: unknown; body: unknown }
+
+/** An endpoint with its handler. */
+export type Route = {
+  readonly endpoint: Endpoint
+  readonly serve: (request: AnyRequest) => Answered
+}
+
+type Reply<E> = Result<Sent<E, 'response'>, ApiRefusal>
+
+/** A route that answers with JSON, or with no content if the endpoint declares no response. */
+export function route<E extends Endpoint>(
+  endpoint: E,
+  handler: (request: ApiRequest<E>) => Reply<E> | Promise<Reply<E>>,
+): Route {
+  const status = successStatusOf(endpoint)
+  return rawRoute(endpoint, async (request) => {
+    const result = await handler(request)
+    if (!result.ok) return result.error
+    const { params, query, body, exchange } = request
+    await auditDeclared(endpoint, request, Object.assign({}, query, body, params))
+    if (result.value === undefined) exchange.response.writeHead(status).end()
+    else sendJson(exchange.response, status, result.value, exchange.request.method)
+    return undefined
+  })
+}
+
+/** A route whose handler writes the response itself: a stream, or one with headers of its own. */
+export function rawRoute<E extends Endpoint>(
+  endpoint: E,
+  handler: (request: ApiRequest<E>) => Answered,
+): Route {
+  // The router validates each request against this endpoint's schemas.
+  return { endpoint, serve: (request) => handler(request as ApiRequest<E>) }
+}
+
+/** Writes the audit entry of a successful change, if the endpoint declares its subject. */
+export async function auditDeclared(
+  { audit }: Endpoint,
+  request: Pick<ApiRequest, 'audit'>,
+  input: Readonly<Record<string, unknown>>,
+): Promise<void> {
+  if (!audit || audit.subject === undefined) return
+  const subject = audit.subject.replace(/\{(\w+)\}/g, (_, name) => {
+    const value = ownValue(input, name) ?? '*'
+    return typeof value === 'string' ? value : JSON.stringify(value)
+  })
+  await request.audit(subject)
+}
