@@ -1,13 +1,22 @@
+import type { AdminMethod } from './admin.js'
+import type { Feed, LoadFigure, ServiceEnvironment } from './feed.js'
+import type { BlobStore, ControlStore, DistributedMap, RequestId } from './ports.js'
 import type { HttpRoutes } from './route.js'
 
+export * from './admin.js'
+export * from './feed.js'
+export * from './ports.js'
 export * from './route.js'
 
-/** What a module exports as `slice`: the platform starts it, calls its methods, and stops it. Returned unchanged. */
+/**
+ * What a module exports as `slice`: the platform starts it, calls its methods, and stops it.
+ * Returned unchanged.
+ */
 export declare function defineSlice<const S extends Slice>(slice: S): S
 
 /**
- * A method that other slices call. `schema` is of any library that knows Standard Schema (Zod, Valibot, ArkType); input that it
- * refuses never reaches `run`. What `run` returns is sent as JSON.
+ * A method that other slices call. `schema` is of any library that knows Standard Schema (Zod,
+ * Valibot, ArkType); input that it refuses never reaches `run`. What `run` returns is sent as JSON.
  */
 export declare function defineMethod<Given, Checked, Output>(
   schema: Schema<Given, Checked>,
@@ -16,15 +25,24 @@ export declare function defineMethod<Given, Checked, Output>(
 ): Method<Given, Output>
 
 export type MethodOptions = {
-  /** Whether a second run with the same input does no harm. Only then a call is repeated when its answer was lost. */
+  /**
+   * Whether a second run with the same input does no harm. Only then a call is repeated when its
+   * answer was lost.
+   */
   readonly idempotent?: boolean
 }
 
-/** Why a call has no result. Throw one in a method to tell the caller why; it learns nothing of other errors. */
+/**
+ * Why a call has no result. Throw one in a method to tell the caller why; it learns nothing of
+ * other errors.
+ */
 export declare class CallError extends Error {
   constructor(kind: CallErrorKind, message: string, options?: CallErrorOptions)
   readonly kind: CallErrorKind
-  /** The method that was called, as `inventory.reserve`; `context` for maps, caches and routes; undefined for an error of your own. */
+  /**
+   * The method that was called, as `inventory.reserve`; `context` for maps, caches and routes;
+   * undefined for an error of your own.
+   */
   readonly method: string | undefined
 }
 
@@ -60,6 +78,8 @@ export type Call = {
 
 export type Slice = {
   readonly methods?: Readonly<Record<string, Method>>
+  /** Of a service: what operators can call, and applications cannot. */
+  readonly admin?: readonly AdminMethod[]
   /** Nothing reaches the slice before this has resolved. */
   start?(context: SliceContext): void | Promise<void>
   /** Called when all requests were answered; the process ends afterwards. */
@@ -68,11 +88,17 @@ export type Slice = {
 
 export type Method<Input = never, Output = unknown> = {
   readonly idempotent: boolean
-  /** Runs the method in this process; rejects with `refused-input` when the schema refuses the input. */
+  /**
+   * Runs the method in this process; rejects with `refused-input` when the schema refuses the
+   * input.
+   */
   invoke(input: Input, call?: Call): Promise<Output>
 }
 
-/** Everything that the platform gives to a slice. */
+/**
+ * Everything that the platform gives to a slice. What is marked *services only* throws in a slice
+ * of a blueprint.
+ */
 export type SliceContext = {
   readonly identity: {
     /** The name under which others call it. */
@@ -82,23 +108,42 @@ export type SliceContext = {
     /** The SHA-256 of its jar. */
     readonly digest: string
   }
-  /** The slice's `config` in the blueprint. */
+  /** The slice's `config` in the blueprint, or the settings of a service. */
   readonly configuration: Readonly<Record<string, unknown>>
   readonly log: Log
   readonly metrics: Metrics
   /**
-   * The methods of another slice: `context.service<typeof import('inventory').slice>('inventory')`. A name means the slice of the
-   * own blueprint, then a service of the platform, then a slice of another blueprint; `shop/inventory` is exactly that one.
+   * The methods of another slice: `context.service<typeof import('inventory').slice>('inventory')`.
+   * A name means the slice of the own blueprint, then a service of the platform, then a slice of
+   * another blueprint; `shop/inventory` is exactly that one.
    */
   service<S extends Slice = AnySlice>(name: string): Service<S>
-  /** A map that all instances of the blueprint share. What was written is on a majority of the nodes. */
-  map<Value = unknown>(name: string): DurableMap<Value>
   /**
-   * A cache that all instances of the blueprint share; the blueprint requires `caching`. The options are the same wherever it is used:
-   * another slice with others is refused.
+   * `map(name)` is a map of JSON values that all instances of the blueprint or service share. What
+   * was written is on a majority of the nodes. `map.space(name)`, for services only, has bytes,
+   * partition keys and atomic writes of several entries, and no limit of size.
+   */
+  readonly map: (<Value = unknown>(name: string) => DurableMap<Value>) & DistributedMap
+  /**
+   * A cache that all instances of the blueprint share; the blueprint requires `caching`. The
+   * options are the same wherever it is used: another slice with others is refused.
    */
   cache<Value = unknown>(name: string, options?: CacheOptions): Cache<Value>
   readonly http: HttpRoutes
+  /** Milliseconds since 1970. */
+  readonly clock: { nowMs(): number }
+  /** A new id, unique in the cluster; keep it for the retries of one write. */
+  newRequestId(): RequestId
+  /** Services only: the blobs to which this service holds a reference. */
+  readonly blobs: BlobStore
+  /** Services only: this service's own keys of the control state, 1 MiB in all. */
+  readonly control: ControlStore
+  /** Services only: its node, and where to listen. */
+  readonly environment: ServiceEnvironment
+  /** Services only: members, peers, blueprints and tokens. */
+  readonly feed: Feed
+  /** Services only: replaces the figures of this process, at most 1,000. */
+  reportLoad(figures: readonly LoadFigure[]): void
 }
 
 /** The methods of a slice as others call them. They reject with a `CallError`. */
@@ -118,7 +163,10 @@ export type AnySlice = {
 }
 
 export type CallOptions = {
-  /** How long to wait for the result: 10 s if absent, and never longer than the call that this one is made for. */
+  /**
+   * How long to wait for the result: 10 s if absent, and never longer than the call that this one
+   * is made for.
+   */
   readonly timeoutMs?: number
 }
 
@@ -155,12 +203,15 @@ export type Metrics = {
 }
 
 /**
- * Values are JSON of at most 256 KB, keys text of at most 1,024 bytes. Reads see every write that has resolved. Rejects with a
- * `CallError`: `outcome-unknown` when a write may have happened.
+ * Values are JSON of at most 256 KB, keys text of at most 1,024 bytes. Reads see every write that
+ * has resolved. Rejects with a `CallError`: `outcome-unknown` when a write may have happened.
  */
 export type DurableMap<Value> = {
   get(key: string): Promise<Entry<Value> | undefined>
-  /** Resolves with the new version, or with undefined when `condition` did not hold and nothing was written. */
+  /**
+   * Resolves with the new version, or with undefined when `condition` did not hold and nothing was
+   * written.
+   */
   set(key: string, value: Value, condition?: Condition): Promise<string | undefined>
   /** False when `condition` did not hold. */
   delete(key: string, condition?: Condition): Promise<boolean>
@@ -171,17 +222,25 @@ export type DurableMap<Value> = {
 export type Entry<Value> = { readonly value: Value; readonly version: string }
 
 export type CacheOptions = {
-  /** On how many nodes each entry is: 2 if absent. The death of all but one takes nothing with it. */
+  /**
+   * On how many nodes each entry is: 2 if absent. The death of all but one takes nothing with it.
+   */
   readonly replicas?: number
-  /** How many must have a write before it resolves: 1 if absent. With fewer than a majority, a node's death may take the latest writes. */
+  /**
+   * How many must have a write before it resolves: 1 if absent. With fewer than a majority, a
+   * node's death may take the latest writes.
+   */
   readonly writeQuorum?: number
-  /** `persistent` keeps the entries in files too, so that they outlive all nodes; `memory` if absent. */
+  /**
+   * `persistent` keeps the entries in files too, so that they outlive all nodes; `memory` if
+   * absent.
+   */
   readonly engine?: 'memory' | 'persistent'
   /** For entries that are set without a `ttl`; they stay if absent. */
   readonly defaultTtl?: Duration
   /**
-   * Which entry goes when there is no room: the one that was not used for longest, or the one that is used least. With `none` they all stay, and
-   * the cache takes nothing more.
+   * Which entry goes when there is no room: the one that was not used for longest, or the one that
+   * is used least. With `none` they all stay, and the cache takes nothing more.
    */
   readonly eviction?: 'lru' | 'lfu' | 'none'
   /** Such as `'64MB'`: with all that is kept about the entries. */
@@ -195,15 +254,16 @@ export type Duration = number | string
 export type TtlOption = { readonly ttl?: Duration }
 
 /**
- * Values are JSON; entries may go at any time. Rejects with a `CallError`: `outcome-unknown` when a write may have happened or got lost,
- * `refused-input` when options or values are not accepted.
+ * Values are JSON; entries may go at any time. Rejects with a `CallError`: `outcome-unknown` when a
+ * write may have happened or got lost, `refused-input` when options or values are not accepted.
  */
 export type Cache<Value> = {
   get(key: string): Promise<Value | undefined>
   set(key: string, value: Value, options?: TtlOption): Promise<void>
   /**
-   * The value, or what `load` returns, which is kept. While one instance loads, all others wait for it, also when nodes die; if it dies
-   * itself, another one loads within ten seconds. A result `undefined` is not kept.
+   * The value, or what `load` returns, which is kept. While one instance loads, all others wait for
+   * it, also when nodes die; if it dies itself, another one loads within ten seconds. A result
+   * `undefined` is not kept.
    */
   getOrSet(key: string, load: () => Value | Promise<Value>, options?: TtlOption): Promise<Value>
   has(key: string): Promise<boolean>
@@ -222,7 +282,10 @@ export type Cache<Value> = {
   increment(key: string, by?: number): Promise<number>
   /** Compare and set: replaces the value only while it is `from`; `undefined` is no entry. */
   replace(key: string, from: Value | undefined, to: Value, options?: TtlOption): Promise<boolean>
-  /** Calls the listener with the key of each entry that was evicted or has expired, until the result is called. */
+  /**
+   * Calls the listener with the key of each entry that was evicted or has expired, until the result
+   * is called.
+   */
   on(event: 'evict' | 'expire', listener: (key: string) => void): () => void
   stats(): Promise<CacheStats>
   /** The same as `set`, `set` with a `ttl`, and `delete`. */

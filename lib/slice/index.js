@@ -1,6 +1,6 @@
 /**
- * What the author of a slice imports as `aether/slice`; `index.d.ts` describes it. It is plain JavaScript, since npm builds nothing
- * when it installs from Git.
+ * What the author of a slice imports as `aether/slice`; `index.d.ts` describes it. It is plain
+ * JavaScript, since npm builds nothing when it installs from Git.
  */
 
 export { HttpError } from './reply.js'
@@ -20,6 +20,52 @@ export function defineMethod(schema, run, { idempotent = false } = {}) {
       throw new CallError('refused-input', checked.issues.map(describe).join('; '))
     },
   }
+}
+
+export function defineAdminMethod({ input, output, right = 'administer', ...spec }, run) {
+  const byName = { action: 'call', subject: `admin method ${spec.name}` }
+  const audit = spec.audit ?? (spec.readOnly ? undefined : byName)
+  return {
+    describe: () => ({
+      ...spec,
+      right,
+      audit,
+      input: jsonSchemaOf(input, 'input') ?? { type: 'object' },
+      output: jsonSchemaOf(output, 'output') ?? {},
+    }),
+    async invoke(given, call) {
+      const { value, issues } = (await input?.['~standard'].validate(given)) ?? {}
+      if (issues !== undefined) return refused('refused-input', issues.map(describe).join('; '))
+      try {
+        return { ok: true, value: (await run(value, call)) ?? {} }
+      } catch (cause) {
+        // An error of a call that the method has made is not its answer.
+        if (!(cause instanceof CallError) || cause.method !== undefined) throw cause
+        return refused(cause.kind, cause.message)
+      }
+    },
+  }
+}
+
+/** By Standard JSON Schema, if the library has it. */
+function jsonSchemaOf(schema, side) {
+  const convert = schema?.['~standard'].jsonSchema?.[side]
+  if (convert === undefined) return undefined
+  const { $schema: _, ...json } = convert({ target: 'draft-2020-12' })
+  return json
+}
+
+function refused(kind, detail) {
+  return { ok: false, error: { kind: ADMIN_KINDS[kind] ?? kind, detail } }
+}
+
+/** The kinds of refusals in the management API. */
+const ADMIN_KINDS = {
+  'refused-input': 'invalid',
+  unknown: 'not-found',
+  overloaded: 'unavailable',
+  'no-instance': 'unavailable',
+  timeout: 'outcome-unknown',
 }
 
 export class CallError extends Error {

@@ -5,11 +5,11 @@ import { err } from '../base/result.ts'
 import {
   type AdminMethod,
   type HttpMounts,
+  type InlineContext,
   type LifecycleInput,
   type Log,
   limitMsOf,
   type Slice,
-  type SliceContext,
   type SliceSettings,
   type SliceState,
   step,
@@ -29,7 +29,7 @@ export type SlicePlatform = {
   /** Opened for each start of a slice. `close` removes the mounts and resolves when no request is being handled. */
   readonly mountsOf: (name: string) => HttpMounts & { close(): Promise<void> }
   /** The slice's context, apart from the identity in the jar. */
-  readonly contextOf: (identity: SliceContext['identity'], http: HttpMounts) => SliceContext
+  readonly contextOf: (identity: InlineContext['identity'], http: HttpMounts) => InlineContext
 }
 
 type Loaded = { readonly file: string; readonly jar: SliceJar; readonly slice: Slice }

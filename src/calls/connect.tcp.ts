@@ -1,9 +1,8 @@
-import { type IncomingHttpHeaders, type OutgoingHttpHeaders, request } from 'node:http'
-import { request as secureRequest } from 'node:https'
+import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
-import { ON_THIS_MACHINE } from '../slice/ask-node.http.ts'
 import { FRAME_PROTOCOL } from './failure.ts'
 import { CallLink, type LinkOptions } from './link.driver.ts'
+import { requestUpgrade, type UpgradeTarget } from './upgrade.http.ts'
 
 /** In the answer that accepts a connection: the idempotent methods there. */
 const IDEMPOTENT_HEADER = 'Aether-Idempotent'
@@ -52,42 +51,18 @@ export function acceptLink(socket: Socket, first: Buffer, use: LinkUse): CallLin
   return linkOver(socket, first, { ...use, idempotent: [] })
 }
 
-/** Where a connection is asked for. */
-export type Door = {
-  readonly url: string
-  readonly method: string
-  readonly path: string
-  readonly headers?: OutgoingHttpHeaders
-}
-
-/** Resolves with the status when the other side answers with one instead of accepting the connection. */
-export function connectLink(
-  { url, method, path, headers }: Door,
+/** Resolves with the status when the other side answers with one instead of accepting. */
+export async function connectLink(
+  target: UpgradeTarget,
   use: LinkUse,
 ): Promise<CallLink | { readonly status: number } | Error> {
-  const send = url.startsWith('https:') ? secureRequest : request
-  return new Promise((resolve) => {
-    const asked = send(url, {
-      ...{ method, path, timeout: CONNECT_MS, agent: false, ...ON_THIS_MACHINE },
-      headers: { Connection: 'Upgrade', Upgrade: FRAME_PROTOCOL, ...headers },
-    })
-    asked.on('upgrade', (response, socket: Socket, first) =>
-      resolve(linkOver(socket, first, { ...use, idempotent: idempotentIn(response.headers) })),
-    )
-    asked.on('response', (response) => {
-      response.destroy()
-      resolve({ status: response.statusCode ?? 0 })
-    })
-    asked.on('timeout', () => asked.destroy(new Error('it does not answer')))
-    asked.on('error', resolve)
-    asked.end()
-  })
+  const upgraded = await requestUpgrade(target, FRAME_PROTOCOL)
+  if (!('socket' in upgraded)) return upgraded
+  const { socket, first, headers } = upgraded
+  return linkOver(socket, first, { ...use, idempotent: idempotentIn(headers) })
 }
 
 function idempotentIn(headers: IncomingHttpHeaders): readonly string[] {
   const names = headers[IDEMPOTENT_HEADER.toLowerCase()]
   return typeof names === 'string' ? names.split(',').map((name) => name.trim()) : []
 }
-
-/** On one machine it takes a millisecond. */
-const CONNECT_MS = 2_000

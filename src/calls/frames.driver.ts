@@ -16,7 +16,6 @@ export const FRAME = { call: 1, result: 2, failure: 3, end: 4, places: 5 } as co
 const LENGTH_BYTES = 4
 const HEAD_BYTES = 16
 const NAME_BYTES_MAX = 255
-const FRAME_BYTES_MAX = HEAD_BYTES + NAME_BYTES_MAX + CALL_BYTES_MAX
 
 export type Frame = {
   readonly kind: number
@@ -32,7 +31,10 @@ export function isFrameName(name: string): boolean {
   return name.length <= NAME_BYTES_MAX && /^[ -~]*$/.test(name)
 }
 
-/** Whether a frame can carry this body. Counts bytes only where it matters: a unit of a string is at most three. */
+/**
+ * Whether a frame can carry this body. Counts bytes only where it matters: a unit of a string is at
+ * most three.
+ */
 export function isFrameBody(text: string): boolean {
   return 3 * text.length <= CALL_BYTES_MAX || Buffer.byteLength(text) <= CALL_BYTES_MAX
 }
@@ -86,6 +88,14 @@ export class FrameWriter {
 
 type Written = Omit<Frame, 'body'> & { readonly body: string | Uint8Array }
 
+/** A frame without the last `restBytes` of its body, which the caller sends without copying. */
+export function frameStart(frame: Written & { readonly body: string }, restBytes: number): Buffer {
+  const start = Buffer.allocUnsafe(HEAD_BYTES + frame.name.length + Buffer.byteLength(frame.body))
+  writeFrame(start, 0, frame)
+  start.writeUInt32BE(start.length - LENGTH_BYTES + restBytes, 0)
+  return start
+}
+
 /** Returns where the frame ends. */
 function writeFrame(into: Buffer, at: number, frame: Written): number {
   const { kind, number, detail, name, body } = frame
@@ -108,14 +118,16 @@ function writeFrame(into: Buffer, at: number, frame: Written): number {
 /** Cuts what is received into frames. */
 export class FrameReader {
   readonly #take: (frame: Frame) => void
+  readonly #frameBytesMax: number
   /** The beginning of a frame, in the pieces in which it came. */
   #pieces: Buffer[] = []
   #bytes = 0
   #needed = HEAD_BYTES
   #name = ''
 
-  constructor(take: (frame: Frame) => void) {
+  constructor(take: (frame: Frame) => void, bodyBytesMax = CALL_BYTES_MAX) {
     this.#take = take
+    this.#frameBytesMax = HEAD_BYTES + NAME_BYTES_MAX + bodyBytesMax
   }
 
   /** False when it is no frame, after which nothing of this connection can be read. */
@@ -137,7 +149,7 @@ export class FrameReader {
       const length = whole.readUInt32BE(at)
       const nameEnd = at + HEAD_BYTES + (whole[at + 5] as number)
       const end = at + LENGTH_BYTES + length
-      if (length > FRAME_BYTES_MAX || nameEnd > end) return false
+      if (length > this.#frameBytesMax || nameEnd > end) return false
       this.#needed = end - at
       if (end > whole.length) break
       this.#take({
@@ -156,7 +168,10 @@ export class FrameReader {
     return true
   }
 
-  /** Most calls have the name of the one before, and a text that is there already costs nothing to make or to look up. */
+  /**
+   * Most calls have the name of the one before, and a text that is there already costs nothing to
+   * make or to look up.
+   */
   #nameIn(bytes: Buffer, start: number, end: number): string {
     const name = this.#name
     let at = end - start === name.length ? start : end + 1

@@ -70,7 +70,7 @@ export type Cluster = {
   /** Reads and writes map and blobs as a whole, for backups. */
   readonly transfer: DataTransfer
   /** Answers once this node has started and reaches a quorum. */
-  readonly control: ControlStore
+  readonly control: ControlStore & Pick<ClusterMember['control'], 'revision' | 'writesAfter'>
   readonly members: ClusterAdmin
   /** Whether all members know the feature. Until then nothing about it may be sent. */
   readonly isKnownByAll: (feature: Feature) => boolean

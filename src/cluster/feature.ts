@@ -36,6 +36,8 @@ export const FEATURES = {
   backup: 5,
   /** Blueprints with `[caches]`. The processes of the caches agree among themselves on the rest. */
   'cache-settings': 5,
+  /** The data of services in their own processes: their spaces, and control keys below `service/`. */
+  'service-data': 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -1,6 +1,6 @@
 import type { CallError, CallErrorKind, Condition, DurableMap, Entry } from 'aether/slice'
 import type { NodeResponse } from '../slice/ask-node.http.ts'
-import { contextError } from './context-error.ts'
+import { contextError } from '../slice/context-error.ts'
 import { detailIn, type NodeClient } from './node-client.http.ts'
 
 /** A map of the blueprint, in the cluster. */

@@ -2,7 +2,7 @@
  * The process of one JavaScript slice: imports its module and serves its exports.
  *
  *     export default app                          // anything with `fetch(request)`, such as a Hono application, or the function itself
- *     export const slice = defineSlice({ methods, start(context), stop() })
+ *     export const slice = defineSlice({ methods, admin, start(context), stop() })
  *
  * A module may have both, or neither. One that listens on PORT itself gets the requests there.
  */
@@ -17,12 +17,12 @@ import {
 import { flushCompileCache } from 'node:module'
 import type { Socket } from 'node:net'
 import { pathToFileURL } from 'node:url'
-import type { HttpRoutes, Method } from 'aether/slice'
+import type { HttpRoutes, Slice } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
 import type { CallDoor } from '../calls/answer.http.ts'
 import type { TrunkDoor } from '../calls/trunk-door.http.ts'
 import { publicUrlOf } from './public-url.ts'
-import { contextOf } from './slice-context.driver.ts'
+import { contextOf, openServiceClient } from './slice-context.driver.ts'
 
 /** The node's description of the module, in AETHER_SLICE. */
 export type HostedModule = {
@@ -36,11 +36,7 @@ type Fetch = (request: Request) => Response | Promise<Response>
 type Exports = {
   readonly default?: Fetch | { readonly fetch?: Fetch }
   readonly fetch?: Fetch
-  readonly slice?: {
-    readonly methods?: Readonly<Record<string, Method>>
-    start?(context: object): unknown
-    stop?(): unknown
-  }
+  readonly slice?: Slice
 }
 
 const { main, identity, configuration }: HostedModule = JSON.parse(
@@ -119,7 +115,9 @@ function refuseIfHostIsNeeded(): void {
 }
 
 async function serve(): Promise<void> {
-  await module.slice?.start?.(contextOf({ identity, configuration, log, http }))
+  const client = await openServiceClient(log)
+  await module.slice?.start?.(contextOf({ identity, configuration, log, http }, client))
+  if (module.slice?.admin !== undefined) client?.serveAdmin(module.slice.admin)
   const registered = await registering
   hasStarted = true
   if (listensItself) refuseIfHostIsNeeded()
@@ -161,7 +159,10 @@ function offerTrunk({ socket, headers }: IncomingMessage, response: ServerRespon
   response.setHeader('Connection', 'Upgrade').setHeader('Upgrade', TRUNK)
 }
 
-/** A call is a request with its header; others are for the handler. What they need is loaded with the first one: it costs memory and time. */
+/**
+ * A call is a request with its header; others are for the handler. What they need is loaded with
+ * the first one: it costs memory and time.
+ */
 function answer(...[request, response]: Parameters<RequestListener>): void {
   if (methods !== undefined && request.headers['aether-call'] !== undefined) {
     door()

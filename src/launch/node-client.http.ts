@@ -3,7 +3,7 @@ import { Agent as SecureAgent } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { currentCall } from '../calls/callee.driver.ts'
 import { type Asked, askNode, type NodeResponse, type OwnNode } from '../slice/ask-node.http.ts'
-import { contextError } from './context-error.ts'
+import { contextError } from '../slice/context-error.ts'
 
 /** The node's HTTP interface for one instance. While the node restarts, requests wait for it. */
 export class NodeClient {
@@ -14,7 +14,10 @@ export class NodeClient {
     this.#node = { url, token, agent }
   }
 
-  /** Rejects with a `CallError` when there is no answer. Only what was not sent, or reads only, is sent again. */
+  /**
+   * Rejects with a `CallError` when there is no answer. Only what was not sent, or reads only, is
+   * sent again.
+   */
   async ask(asked: Asked): Promise<NodeResponse> {
     const endMs = performance.now() + Math.min(WAIT_MS, currentCall()?.remainingMs ?? WAIT_MS)
     for (;;) {

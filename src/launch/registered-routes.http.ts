@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Log, Route } from 'aether/slice'
 import { RouteRegistry } from '#route-registry'
 import type { NodeResponse } from '../slice/ask-node.http.ts'
-import { contextError } from './context-error.ts'
+import { contextError } from '../slice/context-error.ts'
 import { detailIn, NodeClient } from './node-client.http.ts'
 
 /** The routes of this instance. Its node is told of each change, and again after a restart. */

@@ -1,40 +1,79 @@
-import type { Cache, CacheOptions, CallOptions, DurableMap, Log, SliceContext } from 'aether/slice'
+import type {
+  Cache,
+  CacheOptions,
+  CallOptions,
+  DurableMap,
+  LoadFigure,
+  SliceContext,
+} from 'aether/slice'
 import type { CallClient } from '../calls/client.driver.ts'
+import type { ServiceClient } from '../context/client/service-client.driver.ts'
+import { contextError } from '../slice/context-error.ts'
 import { MetricReports } from './metric-reports.http.ts'
 
-type Given = Pick<SliceContext, 'identity' | 'configuration' | 'http'> & { readonly log: Log }
+type Given = Pick<SliceContext, 'identity' | 'configuration' | 'http' | 'log'>
 
 /** Where the node is, and the token for it. */
 type Platform = { readonly url: string; readonly token: string }
 
+const platform: Platform = {
+  url: process.env['AETHER_URL'] ?? '',
+  token: process.env['AETHER_TOKEN'] ?? '',
+}
+
+/** Undefined in a slice of a blueprint, which never loads the code. */
+export async function openServiceClient(log: Given['log']): Promise<ServiceClient | undefined> {
+  const environment = process.env['AETHER_SERVICE']
+  if (environment === undefined) return undefined
+  const { ServiceClient } = await import('../context/client/service-client.driver.ts')
+  return new ServiceClient({ ...platform, log }, JSON.parse(environment))
+}
+
 /**
- * What a slice gets in a process of its own. What reaches the node is loaded when it is first used, since most instances wait most of the
- * time.
+ * The context of a slice in its own process. What reaches the node is loaded on first use, since
+ * most instances are idle most of the time. `platform` is for the services of 0.2.0.
  */
-export function contextOf(given: Given): SliceContext & { readonly platform: Platform } {
-  const platform = {
-    url: process.env['AETHER_URL'] ?? '',
-    token: process.env['AETHER_TOKEN'] ?? '',
-  }
+export function contextOf(
+  given: Given,
+  client: ServiceClient | undefined,
+): SliceContext & { readonly platform: Platform } {
   const node = once(async () => {
     const { NodeClient } = await import('./node-client.http.ts')
     return new NodeClient(platform.url, platform.token)
   })
-  return {
+  const durableMap = <Value>(name: string) =>
+    mapOf<Value>(
+      once(async () => {
+        const { HttpMap } = await import('./durable-map.http.ts')
+        return new HttpMap(await node(), name)
+      }),
+    )
+  const serviceOnly = (member: string): ServiceClient => {
+    if (client !== undefined) return client
+    throw contextError('forbidden', `context.${member} is for services: see docs/services.md`)
+  }
+  const space: SliceContext['map']['space'] = (name, options) =>
+    serviceOnly('map.space').map.space(name, options)
+  const context = {
     ...given,
     platform,
     metrics: new MetricReports(node, given.log),
     service: servicesOf(platform),
-    map: <Value>(name: string) =>
-      mapOf<Value>(
-        once(async () => {
-          const { HttpMap } = await import('./durable-map.http.ts')
-          return new HttpMap(await node(), name)
-        }),
-      ),
+    map: Object.assign(durableMap, { space }),
     cache: cachesOf(given.identity),
+    clock: { nowMs: () => Date.now() },
+    newRequestId: () => crypto.randomUUID() as ReturnType<SliceContext['newRequestId']>,
+    reportLoad: (figures: readonly LoadFigure[]) => serviceOnly('reportLoad').reportLoad(figures),
   }
+  // Not enumerable in an application, which may copy or log its context.
+  for (const member of SERVICE_MEMBERS) {
+    const get = () => serviceOnly(member)[member]
+    Object.defineProperty(context, member, { get, enumerable: client !== undefined })
+  }
+  return context as typeof context & Pick<ServiceClient, (typeof SERVICE_MEMBERS)[number]>
 }
+
+const SERVICE_MEMBERS = ['blobs', 'control', 'feed', 'environment'] as const
 
 /** A cache has a connection, so a slice that asks for it with each request gets the same one. */
 function cachesOf(identity: Given['identity']): SliceContext['cache'] {
@@ -42,8 +81,8 @@ function cachesOf(identity: Given['identity']): SliceContext['cache'] {
   return <Value>(name: string, options: CacheOptions = {}) => {
     const key = JSON.stringify([name, options])
     const open = async () => {
-      const { SliceCache } = await import('./slice-cache.driver.ts')
-      return new SliceCache(process.env['REDIS_URL'], name, options, identity)
+      const { openCache } = await import('../cache/client/slice-cache.driver.ts')
+      return openCache(name, options, identity)
     }
     if (!opened.has(key)) opened.set(key, cacheOf(once(open)))
     return opened.get(key) as Cache<Value>
@@ -66,7 +105,8 @@ function servicesOf({ url, token }: Platform): SliceContext['service'] {
     return client
   })
   return (service: string) =>
-    // Has a function for every name that is asked for: which methods there are, only the service knows.
+    // Has a function for every name that is asked for: which methods there are, only the service
+    // knows.
     new Proxy(Object.create(null), {
       get(known, method) {
         // A value with `then` would be taken for a promise.

@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import * as z from 'zod/mini'
 import { assert } from '../base/assert.ts'
 import { ok } from '../base/result.ts'
-import { defineMethod, defineSlice, type Principal, type SliceContext } from '../slice/index.ts'
+import { defineMethod, defineSlice, type InlineContext, type Principal } from '../slice/index.ts'
 import { Mirror, mirrorMethods } from './bundles/index.ts'
 import { recorded } from './bundles/recorder.http.ts'
 import { Deployer } from './deploy/deployer.ts'
@@ -101,7 +101,7 @@ export const slice = defineSlice({
     }),
   },
 
-  async start(context: SliceContext): Promise<void> {
+  async start(context: InlineContext): Promise<void> {
     const configuration = context.configuration as ArtifactSettings
     const { uploadBytesMax, privateGroups, offline } = configuration
     const repositories = new Repositories(configuration.repositories, offline)

@@ -1,5 +1,5 @@
 import type { AdminMethod } from './admin-method.ts'
-import type { SliceContext } from './context.ts'
+import type { InlineContext } from './context.ts'
 
 /**
  * The part of the Standard Schema interface (standardschema.dev, version 1) that the platform calls, so that a slice may
@@ -45,7 +45,7 @@ export type Slice = {
   /** What operators can call, through the management API. */
   readonly admin?: readonly AdminMethod[] | undefined
   /** Resolves when the slice can serve; until then nothing reaches it. Rejecting puts it into FAILED. */
-  start(context: SliceContext): Promise<void>
+  start(context: InlineContext): Promise<void>
   /** Resolves when the slice has stopped completely. */
   stop(): Promise<void>
 }

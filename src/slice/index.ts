@@ -20,9 +20,9 @@ export type {
   Exchange,
   HttpHandler,
   HttpMounts,
+  InlineContext,
   Log,
   Metrics,
-  SliceContext,
 } from './context.ts'
 export {
   defineMethod,

@@ -13,7 +13,7 @@ import { Authenticator } from '../../src/node/access/authenticator.ts'
 import { Guard } from '../../src/node/access/guard.ts'
 import { HttpServer } from '../../src/node/http/server.ts'
 import { NodeMetrics } from '../../src/node/metrics/metrics.ts'
-import { formatManifest, MANIFEST_PATH, type SliceContext } from '../../src/slice/index.ts'
+import { formatManifest, type InlineContext, MANIFEST_PATH } from '../../src/slice/index.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'aether-slices-'))
 const bundled = join(directory, 'infra')
@@ -34,7 +34,7 @@ const platform: SlicePlatform = {
   mountsOf: (name) => http.mountsOf(name),
   // What these slices use of it.
   contextOf: (_, mounts) =>
-    ({ http: mounts, metrics: metrics.forSlice('any') }) as Partial<SliceContext> as SliceContext,
+    ({ http: mounts, metrics: metrics.forSlice('any') }) as Partial<InlineContext> as InlineContext,
 }
 let url: string
 

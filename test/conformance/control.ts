@@ -10,13 +10,14 @@ import type {
 import { seededRandom } from '../twin/random.ts'
 import type { CrashHarness, Harness } from './harness.ts'
 
-/** What every ControlStore does. */
+/** What every ControlStore does. A namespace takes `prefixBytes` of each key. */
 export function describeControlStore(
   name: string,
   open: () => Promise<Harness<ControlStore>>,
+  prefixBytes = 0,
 ): void {
   describe(name, () => {
-    testWrites(open)
+    testWrites(open, 2_048 - prefixBytes)
     testRequestIds(open)
     testWatches(open)
   })
@@ -78,7 +79,7 @@ function setUp(open: () => Promise<Harness<ControlStore>>): Context {
   return context
 }
 
-function testWrites(open: () => Promise<Harness<ControlStore>>): void {
+function testWrites(open: () => Promise<Harness<ControlStore>>, keyBytesMax: number): void {
   const context = setUp(open)
 
   test('a key that was never written is absent', async () => {
@@ -159,11 +160,11 @@ function testWrites(open: () => Promise<Harness<ControlStore>>): void {
     const { store } = context
     const many = Array.from({ length: 65 }, (_, i) => put(`${i}`, ''))
     await expect(write(store, [put('k', 'v'.repeat(65_537))])).rejects.toThrow('a value over')
-    await expect(write(store, [put('k'.repeat(2_049), '')])).rejects.toThrow('a key over')
+    await expect(write(store, [put('k'.repeat(keyBytesMax + 1), '')])).rejects.toThrow('a key over')
     await expect(write(store, [put('half \ud800', '')])).rejects.toThrow('surrogate')
     await expect(write(store, many)).rejects.toThrow('more than 64')
     await expect(write(store, [put('k', '1'), put('k', '2')])).rejects.toThrow('twice')
-    await written(store, [put('k'.repeat(2_048), 'v'.repeat(65_536))])
+    await written(store, [put('k'.repeat(keyBytesMax), 'v'.repeat(65_536))])
   })
 }
 

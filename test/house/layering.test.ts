@@ -21,7 +21,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   bootstrap: ['base', 'slice'],
   blueprint: ['base', 'slice'],
   calls: ['base', 'slice'],
-  launch: ['base', 'slice', 'calls', 'cache'],
+  context: ['base', 'slice', 'calls'],
+  launch: ['base', 'slice', 'calls', 'context', 'cache'],
   platform: [
     'base',
     'slice',
@@ -41,6 +42,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'bootstrap',
     'platform',
     'calls',
+    'context',
     'bundle-format',
     'backup',
     'api-types',
@@ -78,13 +80,16 @@ const OPEN_FOLDERS = ['base', 'api-types']
 /** A type, and constants. */
 const OPEN_FILES = ['src/cluster/feature.ts', 'src/cluster/report.ts']
 
+/** Every instance loads these, and must not pay for the packages behind their index. */
+const SMALL_FILES = ['src/slice/context-error.ts', 'src/slice/principal.ts']
+
 /** Who uses a package. A package that does I/O or keeps module state stays out of the pure files. */
 const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }>> = {
   // What `aether/slice` shares with the host of slices alone.
   '#route-registry': { in: ['launch'], doesIo: true },
   '@hono/node-server': { in: ['node', 'launch'], doesIo: true },
   // The package's own export for authors of slices.
-  aether: { in: ['calls', 'launch'] },
+  aether: { in: ['base', 'slice', 'calls', 'context', 'launch', 'routing', 'cache'] },
   busboy: { in: ['maven'], doesIo: true },
   commander: { in: ['cli'], doesIo: true },
   esbuild: { in: ['cli'], doesIo: true },
@@ -103,6 +108,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   yazl: { in: ['launch', 'cli'], doesIo: true },
   zod: {
     in: [
+      'context',
       'slice',
       'maven',
       'bundle-format',
@@ -147,7 +153,7 @@ function refuseFile(from: string, to: string): string | undefined {
     (fromFolder !== 'cluster' || posix.dirname(from).startsWith(posix.dirname(to)))
   const isOpen = isWithin || OPEN_FOLDERS.includes(toFolder) || posix.basename(to) === 'index.ts'
   // An index has only pure code, or every pure file that imports it would reach I/O; I/O files meet by name.
-  if (isOpen || (isIoFile(from) && isIoFile(to))) return undefined
+  if (isOpen || SMALL_FILES.includes(to) || (isIoFile(from) && isIoFile(to))) return undefined
   return 'across folders import index.ts only'
 }
 

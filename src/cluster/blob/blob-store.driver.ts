@@ -8,16 +8,13 @@ import type {
   BlobStore,
   ByteRange,
   Corrupt,
-  Interrupted,
   MapSpace,
   Missing,
   NoSpace,
   OutcomeUnknown,
   PartialBlob,
   PutRefusal,
-  SizeMismatch,
   StoredBlob,
-  TooLarge,
   Unavailable,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -31,6 +28,7 @@ import { BLOB_BYTES_MAX, decodeFirstPage, referencedChunks } from './manifest.ts
 import { type ManifestRefusal, Manifests } from './manifests.driver.ts'
 import { OutgoingMemory } from './outgoing-memory.ts'
 import { Releases } from './releases.driver.ts'
+import { receive } from './upload-source.driver.ts'
 
 /** Segments per write, since each write is a hop to another thread and to the disk. */
 const UPLOAD_SEGMENTS = 2
@@ -51,7 +49,7 @@ export type BlobStoreParts = {
   readonly pause?: DeletionPause
 }
 
-/** What backups need of the blob store beyond its port. */
+/** What backups and the contexts of services need of the blob store beyond its port. */
 export interface BlobTransfer {
   /** Fills `into` with the blob's bytes from `start` on, bypassing the cache. */
   readInto(
@@ -65,6 +63,15 @@ export interface BlobTransfer {
     reference: BlobReference,
     bytes: AsyncIterable<Uint8Array>,
   ): Promise<Result<StoredBlob, PutRefusal>>
+  /** As `BlobStore.put`, with a reference of the caller's choice. */
+  put(
+    bytes: AsyncIterable<Uint8Array>,
+    expected: BlobExpectation,
+    begun: (blob: PartialBlob) => void,
+    reference: BlobReference,
+  ): Promise<Result<StoredBlob, PutRefusal>>
+  /** As `Manifests.references`. */
+  references(digest: Digest): ReturnType<Manifests['references']>
   /** Adds references if the blob exists, and resolves with whether it does. Idempotent. */
   addReferences(
     digest: Digest,
@@ -89,8 +96,6 @@ export function createBlobStore(parts: BlobStoreParts): BlobStore & BlobTransfer
 export async function* chunksOf(pages: AsyncIterable<Uint8Array>): AsyncGenerator<Digest> {
   for await (const page of pages) yield* referencedChunks(page)
 }
-
-type Received = { readonly blob: Blob; readonly pages: readonly Uint8Array[] }
 
 class ChunkedBlobStore implements BlobStore, BlobTransfer {
   readonly #manifests: Manifests
@@ -213,6 +218,10 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     return this.put(bytes, { digest }, undefined, reference)
   }
 
+  references(digest: Digest): ReturnType<Manifests['references']> {
+    return this.#manifests.references(digest)
+  }
+
   addReferences(
     digest: Digest,
     references: readonly BlobReference[],
@@ -331,70 +340,6 @@ async function fill(
   } finally {
     reader.close()
   }
-}
-
-/** Takes the whole source, checks it against the expected size and digest, and seals its chunks. */
-async function receive(
-  upload: BlobUpload,
-  bytes: AsyncIterable<Uint8Array>,
-  expected: BlobExpectation & { readonly maxBytes: number },
-): Promise<Result<Received, Exclude<PutRefusal, OutcomeUnknown>>> {
-  const taken = await takeAll(upload, bytes, expected)
-  if (!taken.ok) return taken
-  if (expected.sizeBytes !== undefined && upload.sizeBytes !== expected.sizeBytes) {
-    return err({ kind: 'size-mismatch', actual: upload.sizeBytes })
-  }
-  const finished = await upload.finish()
-  if (!finished.ok) return finished
-  const { digest } = finished.value.blob
-  if (expected.digest !== undefined && digest !== expected.digest) {
-    return err({ kind: 'digest-mismatch', actual: digest })
-  }
-  return finished
-}
-
-async function takeAll(
-  upload: BlobUpload,
-  bytes: AsyncIterable<Uint8Array>,
-  expected: BlobExpectation & { readonly maxBytes: number },
-): Promise<Result<void, SizeMismatch | TooLarge | Interrupted | Unavailable | NoSpace>> {
-  const source = bytes[Symbol.asyncIterator]()
-  let isAtEnd = false
-  try {
-    for (;;) {
-      const piece = await nextPiece(source)
-      if (!piece.ok) return piece
-      isAtEnd = piece.value === undefined
-      if (piece.value === undefined) return ok(undefined)
-      const refused = refuseSize(upload.sizeBytes + piece.value.length, expected)
-      if (refused !== undefined) return err(refused)
-      const taken = await upload.take(piece.value)
-      if (!taken.ok) return taken
-    }
-  } finally {
-    // Errors of the source while it stops are ignored, since the answer stands.
-    if (!isAtEnd) await source.return?.().catch(() => {})
-  }
-}
-
-async function nextPiece(
-  source: AsyncIterator<Uint8Array>,
-): Promise<Result<Uint8Array | undefined, Interrupted>> {
-  try {
-    const step = await source.next()
-    return ok(step.done ? undefined : step.value)
-  } catch (error) {
-    return err({ kind: 'interrupted', reason: error instanceof Error ? error.message : 'cut' })
-  }
-}
-
-function refuseSize(
-  sizeBytes: number,
-  expected: BlobExpectation & { readonly maxBytes: number },
-): SizeMismatch | TooLarge | undefined {
-  if (sizeBytes > expected.maxBytes) return { kind: 'too-large', limitBytes: expected.maxBytes }
-  if (sizeBytes <= (expected.sizeBytes ?? sizeBytes)) return undefined
-  return { kind: 'size-mismatch', actual: sizeBytes }
 }
 
 function inside(sizeBytes: number, range: ByteRange | undefined): ByteRange {

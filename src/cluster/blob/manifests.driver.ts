@@ -43,6 +43,14 @@ export class Manifests {
     return found.value === undefined ? err({ kind: 'missing' }) : ok(found.value.value)
   }
 
+  /** Undefined when the blob is missing, or stays for good. */
+  async references(
+    digest: Digest,
+  ): Promise<Result<readonly BlobReference[] | undefined, Unavailable>> {
+    const found = await this.#space.get(digest, REFERENCES_KEY)
+    return found.ok ? ok(found.value && decodeReferences(found.value.value)) : found
+  }
+
   /** Adds a reference to the blob with these manifest pages, whether or not it exists already. */
   async add(
     { digest }: Blob,

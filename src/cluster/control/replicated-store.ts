@@ -21,6 +21,7 @@ import {
   type OrderedResult,
   type ProposedCommand,
 } from './ordered-command.ts'
+import type { Transition } from './transitions.ts'
 import { Watch } from './watch.ts'
 
 /**
@@ -102,6 +103,16 @@ export class ReplicatedControlStore implements ControlStore {
     })
     this.#watches.add(watch)
     return watch
+  }
+
+  /** The latest revision that this node has applied. */
+  get revision(): Revision {
+    return this.#options.machine.state.revision
+  }
+
+  /** The applied writes after a revision; undefined when some of them are no longer kept. */
+  writesAfter(revision: Revision): readonly Transition[] | undefined {
+    return this.#options.machine.state.after(revision)
   }
 
   /** Handles an effect of the replica, after it has changed the state. */

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { ok, type Result } from '../../base/result.ts'
 import { type Frame, type Listed, type Manifest, nameOf } from '../../bundle-format/index.ts'
-import { defineMethod, type Slice, type SliceContext } from '../../slice/index.ts'
+import { defineMethod, type InlineContext, type Slice } from '../../slice/index.ts'
 import type { Deployer } from '../deploy/deployer.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { type MetadataPath, parseLayout } from '../model/layout.ts'
@@ -17,7 +17,7 @@ import { SiteAnswers } from './site-answers.ts'
 import { SiteStore } from './site-store.ts'
 import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksum.ts'
 
-type MirrorParts = Pick<SliceContext, 'map' | 'blobs' | 'newRequestId'> &
+type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
   UpstreamChecksumParts & {
     readonly reader: Reader
     readonly deployer: Deployer

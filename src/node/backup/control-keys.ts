@@ -17,7 +17,11 @@ const BLUEPRINTS = 'platform/blueprint/'
 /** Members and partitions, and what runs where. A cluster of another size derives them anew. */
 const BOUND_TO_NODES = /^(cluster\/|platform\/(assignment\/|route\/|routes$|caches$))/
 
+/** A service keeps what names nodes, such as owners and leases, below its own `nodes/`. */
+const SERVICE_NODES = /^service\/[^/]+\/nodes\//
+
 export function isBackedUp(key: string): boolean {
+  if (SERVICE_NODES.test(key)) return false
   return !BOUND_TO_NODES.test(key) && key !== LAST_BACKUP && key !== RESTORE
 }
 

@@ -9,6 +9,7 @@ import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Logger } from 'pino'
 import { FRAME_PROTOCOL } from '../../calls/index.ts'
+import { CONTEXT_PROTOCOL } from '../../context/index.ts'
 import { CHALLENGE } from '../../slice/challenge.http.ts'
 import type { HttpHandler, Principal, Problem } from '../../slice/index.ts'
 import type { Authenticator, StoredToken } from '../access/authenticator.ts'
@@ -77,7 +78,7 @@ export class HttpServer {
       headersTimeout: HEADERS_MS,
       requestTimeout: 0,
       maxHeaderSize: HEADER_BYTES_MAX,
-      shouldUpgradeCallback: asksForCalls,
+      shouldUpgradeCallback: asksForFrames,
     }
     this.#server = parts.tls ? tlsServer(options, parts.tls) : createPlainServer(options)
     this.#server.maxConnections = connectionLimit()
@@ -308,8 +309,8 @@ export class HttpServer {
 }
 
 /** Other protocols are offers that a server may ignore, such as HTTP/2 without TLS. */
-function asksForCalls({ headers }: IncomingMessage): boolean {
-  return headers.upgrade === FRAME_PROTOCOL
+function asksForFrames({ headers }: IncomingMessage): boolean {
+  return headers.upgrade === FRAME_PROTOCOL || headers.upgrade === CONTEXT_PROTOCOL
 }
 
 /** Others get the start page as text. */

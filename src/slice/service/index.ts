@@ -1,10 +1,3 @@
-export {
-  DESCRIPTOR_PATH,
-  fillTemplate,
-  type Listener,
-  parseDescriptor,
-  type ServiceDescriptor,
-} from './descriptor.ts'
 export type {
   BoundListener,
   Certificate,
@@ -14,7 +7,14 @@ export type {
   ServiceStatus,
   ServiceToken,
   ServiceView,
-} from './feed.ts'
+} from 'aether/slice'
+export {
+  DESCRIPTOR_PATH,
+  fillTemplate,
+  type Listener,
+  parseDescriptor,
+  type ServiceDescriptor,
+} from './descriptor.ts'
 export { HOLDERS_MAX, type PlacedProcess, type Placement } from './placement.ts'
 export {
   isGiven,

@@ -1,4 +1,5 @@
 /** The settings that a service declares, and the schema that checks what operators give. */
+import type { SettingValues } from 'aether/slice'
 import * as z from 'zod/mini'
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
 import { boolean, integer } from '../setting-types.ts'
@@ -31,8 +32,7 @@ export type Setting = z.output<typeof Setting>
 /** By name in camelCase. */
 export type DeclaredSettings = Readonly<Record<string, Setting>>
 
-/** Checked values by name in camelCase: bytes and milliseconds as numbers, defaults filled in. */
-export type SettingValues = Readonly<Record<string, unknown>>
+export type { SettingValues }
 
 /** The schema of a table of these settings. */
 export function schemaOfSettings(declared: DeclaredSettings) {

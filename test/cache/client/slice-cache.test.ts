@@ -4,10 +4,10 @@ import { pipeline } from 'node:stream'
 import type { CacheOptions, SliceContext } from 'aether/slice'
 import { startSlices } from 'aether/slice/test'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { SliceCache } from '../../src/launch/slice-cache.driver.ts'
-import { contextOf } from '../../src/launch/slice-context.driver.ts'
-import { Place } from '../cache/redis/place.ts'
-import { sliceCacheConformance } from '../conformance/slice-cache.ts'
+import { SliceCache } from '../../../src/cache/client/slice-cache.driver.ts'
+import { contextOf } from '../../../src/launch/slice-context.driver.ts'
+import { Place } from '../../cache/redis/place.ts'
+import { sliceCacheConformance } from '../../conformance/slice-cache.ts'
 
 const place = new Place({ isOpen: false, isTimeReal: true })
 beforeAll(() => place.start())

@@ -1,6 +1,38 @@
 /** What a node and the process of a service tell each other while it runs. All of it is JSON. */
-import type { Placement } from './placement.ts'
-import type { SettingValues } from './settings.ts'
+
+/** `context.feed`: the cluster as a service sees it, and what the service reports back. */
+export type Feed = {
+  /**
+   * Calls `listener` with the current view and after each change, and resolves after the first
+   * call. While the node restarts, the last view stays valid.
+   */
+  watch(listener: (view: ServiceView) => void): Promise<void>
+  /** Sent at once, and again to a node that has restarted. */
+  report(report: ServiceReport): void
+  /**
+   * Whose token this is, by the latest view of `watch`; undefined for an unknown one. It needs no
+   * request, so applications can connect while the node restarts.
+   */
+  identify(token: string): TokenOwner | undefined
+  /**
+   * How long ago the node was lost; 0 while it is connected. Tokens may have been revoked since.
+   */
+  readonly disconnectedMs: number
+}
+
+/** Administrators and release tokens are known only with `subscribe = ["tokens"]`. */
+export type TokenOwner =
+  | { readonly kind: 'application'; readonly blueprint: string }
+  | { readonly kind: 'release'; readonly name: string; readonly blueprint: string }
+  | { readonly kind: 'administrator'; readonly name: string }
+
+/** A figure by which a blueprint can be scaled, such as the lag of its consumers. */
+export type LoadFigure = {
+  readonly blueprint: string
+  /** In snake_case, with its unit: `lag_messages`. */
+  readonly name: string
+  readonly value: number
+}
 
 /** What the process finds in the variable `AETHER_SERVICE`. It restarts when this changes. */
 export type ServiceEnvironment = {
@@ -125,3 +157,22 @@ export type Certificate = {
   /** PEM, without a passphrase. */
   readonly key: string
 }
+
+/** Checked values by name in camelCase: bytes and milliseconds as numbers, defaults filled in. */
+export type SettingValues = Readonly<Record<string, unknown>>
+
+/** Which processes of a service own what, as committed. A key belongs to a row by its hash. */
+export type Placement = {
+  /** Grows with every change. An epoch and a row name one owner for good. */
+  readonly epoch: number
+  readonly members: readonly PlacedProcess[]
+  /** Each row has a letter for each holder, the owner first: its index in `members`, in base 36. */
+  readonly rows: readonly string[]
+  /** The rows after the rebalance that is under way. They take over when all have settled. */
+  readonly target?: readonly string[] | undefined
+  /** The features that all members have reported. */
+  readonly features?: readonly string[] | undefined
+}
+
+/** Another `boot` is another process, without what the one before had in memory. */
+export type PlacedProcess = { readonly node: string; readonly boot: string }

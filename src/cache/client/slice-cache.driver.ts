@@ -1,13 +1,18 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cache, CacheOptions, CacheStats, Duration, TtlOption } from 'aether/slice'
-import { parseDuration } from '../base/quantity.ts'
-import { type Argument, ReplyError, type ReplyValue } from '../cache/redis/index.ts'
-import { RedisConnection } from '../cache/redis/protocol/connection.tcp.ts'
-import { contextError } from './context-error.ts'
+import { parseDuration } from '../../base/quantity.ts'
+import { contextError } from '../../slice/context-error.ts'
+import { type Argument, ReplyError, type ReplyValue } from '../redis/index.ts'
+import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
 
 /** Who uses the cache. */
 type Identity = { readonly artifact: string; readonly digest: string }
+
+/** The cache of that name for this instance, at the address that the platform has given it. */
+export function openCache(name: string, options: CacheOptions, identity: Identity): Cache<unknown> {
+  return new SliceCache(process.env['REDIS_URL'], name, options, identity)
+}
 
 /** A cache of the blueprint, over the connection that Redis clients have too. */
 export class SliceCache<Value> implements Cache<Value> {
@@ -108,7 +113,10 @@ export class SliceCache<Value> implements Cache<Value> {
     return this.delete(key)
   }
 
-  /** Whoever gets the claim to a key loads, and renews it for as long as that takes. All nodes with the cache know of it before. */
+  /**
+   * Whoever gets the claim to a key loads, and renews it for as long as that takes. All nodes with
+   * the cache know of it before.
+   */
   async #getOrSet(
     key: string,
     load: () => Value | Promise<Value>,

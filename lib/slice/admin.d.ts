@@ -1,0 +1,55 @@
+import type { Schema } from './index.js'
+import type { Result } from './ports.js'
+
+/**
+ * A method of a service for its operators: `POST /api/v1/services/<service>/<name>`, or
+ * `aether admin <service> <name>`. The node checks the caller's right and writes the audit entry.
+ * Throw a `CallError` to refuse: `refused-input` is 400, `unknown` 404, `overloaded` 503.
+ */
+export declare function defineAdminMethod<Checked = undefined>(
+  spec: AdminSpec<Checked>,
+  run: (input: Checked, call: AdminCall) => object | undefined | Promise<object | undefined>,
+): AdminMethod
+
+export type AdminSpec<Checked> = {
+  readonly name: string
+  readonly description: string
+  /** What the caller needs; `administer` if absent. */
+  readonly right?: Action
+  /** It changes nothing, so it takes GET too and is not audited. */
+  readonly readOnly?: boolean
+  /** `subject` is a template such as `flag {name}`, filled from the input. */
+  readonly audit?: { readonly action: string; readonly subject?: string }
+  /** Of an object. It is in the OpenAPI document if its library knows Standard JSON Schema. */
+  readonly input?: Schema<unknown, Checked>
+  /** Only for the OpenAPI document. */
+  readonly output?: Schema
+}
+
+export type AdminMethod = {
+  /** What `aether slice build` writes into the descriptor. */
+  describe(): { readonly name: string }
+  /** Checks the input and runs the method in this process. */
+  invoke(input: unknown, call: AdminCall): Promise<Result<unknown, object>>
+}
+
+export type AdminCall = {
+  readonly principal: Principal
+  /** Aborts when the client disconnects or the node stops. */
+  readonly signal: AbortSignal
+  /** Shown to the caller of a long method. It may be called for every item. */
+  progress(event: { message: string; done?: number | undefined; total?: number | undefined }): void
+  /** Writes an audit entry, for a method whose `audit` has no subject. */
+  audit(subject: string, options?: { readonly action?: string }): Promise<void>
+}
+
+/** Who has called, as the node has authenticated them. */
+export type Principal = {
+  /** The name of a token or user; never the token. */
+  readonly name: string
+  readonly isAnonymous: boolean
+  /** Whether the action is allowed on `target`, by default on everything. */
+  may(action: Action, target?: { readonly repository?: string; readonly groupId?: string }): boolean
+}
+
+export type Action = 'read' | 'deploy' | 'delete' | 'administer'

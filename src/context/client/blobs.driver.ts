@@ -1,0 +1,95 @@
+import { randomBytes } from 'node:crypto'
+import type { BlobReference, Digest } from '../../base/ids.ts'
+import type {
+  BlobExpectation,
+  BlobReader,
+  BlobStore,
+  ByteRange,
+  PartialBlob,
+} from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
+import type { NodeConnection } from './connection.tcp.ts'
+import { Upload } from './upload.driver.ts'
+
+/** As often as the node itself tries a refused release again. */
+const RELEASE_RETRY_MS = 5_000
+
+/** The service's blobs, through its node. */
+export class RemoteBlobs implements BlobStore {
+  readonly #connection: NodeConnection
+  readonly #uploads = new Map<number, Upload>()
+  #lastId = 0
+
+  constructor(connection: NodeConnection) {
+    this.#connection = connection
+    connection.handle('blob.pull', async (pull: { upload: number; storedBytes: number }) => {
+      const upload = this.#uploads.get(pull.upload)
+      if (upload === undefined) throw new Error('the upload has ended')
+      return upload.pull(pull.storedBytes)
+    })
+  }
+
+  async put(
+    bytes: AsyncIterable<Uint8Array>,
+    expected: BlobExpectation = {},
+    begun?: (blob: PartialBlob) => void,
+  ): ReturnType<BlobStore['put']> {
+    const id = ++this.#lastId
+    const upload = new Upload(this.#connection, id, bytes)
+    begun?.(upload)
+    this.#uploads.set(id, upload)
+    try {
+      return await upload.run(expected, newNonce())
+    } finally {
+      this.#uploads.delete(id)
+    }
+  }
+
+  async retain(digest: Digest): ReturnType<BlobStore['retain']> {
+    return (await this.#connection.call('blob.retain', { digest, nonce: newNonce() })).json
+  }
+
+  async release(digest: Digest, reference: BlobReference): ReturnType<BlobStore['release']> {
+    const { json } = await this.#connection.call('blob.release', { digest, reference })
+    if (!json.ok && !this.#connection.isClosed) {
+      const retry = () => this.release(digest, reference).catch(() => {})
+      setTimeout(retry, RELEASE_RETRY_MS).unref()
+    }
+    return json
+  }
+
+  async stat(digest: Digest): ReturnType<BlobStore['stat']> {
+    return (await this.#connection.call('blob.stat', { digest })).json
+  }
+
+  /** This process has no cache of blobs. */
+  cached(): undefined {}
+
+  pin(): () => void {
+    return () => {}
+  }
+
+  async get(digest: Digest, range?: ByteRange): ReturnType<BlobStore['get']> {
+    const connection = this.#connection
+    const reading = { reader: ++this.#lastId, digest, start: range?.start ?? 0, end: range?.end }
+    const opened = (await connection.call('blob.open', reading)).json
+    const close = () => connection.notify('blob.close', { reader: reading.reader })
+    if (!opened.ok) {
+      // A node that was too slow may still open it.
+      close()
+      return opened
+    }
+    // Each request names its position, so that a node that has restarted can open the blob again.
+    const next: BlobReader['next'] = async () => {
+      const { json, bytes } = await connection.call('blob.read', reading)
+      if (!json.ok) return json
+      reading.start += bytes.length
+      return ok(bytes.length === 0 ? undefined : bytes)
+    }
+    return ok({ next, close })
+  }
+}
+
+function newNonce(): string {
+  return randomBytes(10).toString('hex')
+}

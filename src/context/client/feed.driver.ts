@@ -1,0 +1,88 @@
+import { hash } from 'node:crypto'
+import type { Feed, Log, ServiceReport, ServiceView, TokenOwner } from 'aether/slice'
+import { HEARTBEAT_MS } from '../protocol.ts'
+import type { FeedUpdate } from '../replies.ts'
+import type { NodeConnection } from './connection.tcp.ts'
+
+/** A node that has missed three heartbeats is frozen, although its socket is open. */
+const SILENT_MS = 3 * HEARTBEAT_MS
+
+/** The view that the node pushes, and the reports for it. */
+export class RemoteFeed implements Feed {
+  readonly #connection: NodeConnection
+  readonly #log: Log
+  readonly #listeners: ((view: ServiceView) => void)[] = []
+  readonly #first = Promise.withResolvers<void>()
+  #view: ServiceView | undefined
+  /** By the SHA-256 of the token; made on first use after each change. */
+  #owners: ReadonlyMap<string, TokenOwner> | undefined
+  #report: ServiceReport = {}
+  #heardMs = performance.now()
+  #isConnected = false
+
+  constructor(connection: NodeConnection, log: Log) {
+    this.#connection = connection
+    this.#log = log
+    connection.handle('feed.update', async (update: FeedUpdate) => void this.#update(update))
+    connection.onDisconnect(() => {
+      if (this.disconnectedMs === 0) this.#heardMs = performance.now()
+      this.#isConnected = false
+    })
+  }
+
+  get disconnectedMs(): number {
+    const silentMs = performance.now() - this.#heardMs
+    return this.#isConnected && silentMs < SILENT_MS ? 0 : Math.max(1, silentMs)
+  }
+
+  async watch(listener: (view: ServiceView) => void): Promise<void> {
+    this.#connection.announce('feed.subscribe', {})
+    await this.#first.promise
+    this.#listeners.push(listener)
+    listener(this.#view as ServiceView)
+  }
+
+  report(report: ServiceReport): void {
+    this.#report = { ...this.#report, ...report }
+    this.#connection.announce('feed.report', this.#report)
+  }
+
+  identify(token: string): TokenOwner | undefined {
+    if (this.#view === undefined) return undefined
+    this.#owners ??= ownersIn(this.#view)
+    // By digest, so that the time of the look-up reveals nothing about the tokens.
+    return this.#owners.get(hash('sha256', token, 'hex'))
+  }
+
+  #update({ fields, changed }: FeedUpdate): void {
+    this.#heardMs = performance.now()
+    this.#isConnected = true
+    const before = this.#view ?? {}
+    if (Object.keys(changed).length === 0 && fields.length === Object.keys(before).length) return
+    const all: Readonly<Record<string, unknown>> = { ...before, ...changed }
+    const view = Object.fromEntries(fields.map((field) => [field, all[field]])) as ServiceView
+    this.#view = view
+    this.#owners = undefined
+    this.#first.resolve()
+    for (const listener of this.#listeners) {
+      try {
+        listener(view)
+      } catch (cause) {
+        const error = cause instanceof Error ? cause.stack : String(cause)
+        this.#log.error({ error }, 'a listener of the feed has failed')
+      }
+    }
+  }
+}
+
+function ownersIn({ blueprints, tokens = [] }: ServiceView): ReadonlyMap<string, TokenOwner> {
+  const owners = new Map<string, TokenOwner>()
+  for (const { sha256, name, blueprint } of tokens) {
+    if (blueprint === undefined) owners.set(sha256, { kind: 'administrator', name })
+    else owners.set(sha256, { kind: 'release', name, blueprint })
+  }
+  for (const [blueprint, { tokenSha256 }] of Object.entries(blueprints)) {
+    owners.set(tokenSha256, { kind: 'application', blueprint })
+  }
+  return owners
+}

@@ -1,0 +1,51 @@
+import type {
+  AdminMethod,
+  BlobStore,
+  ControlStore,
+  DistributedMap,
+  Feed,
+  LoadFigure,
+  ServiceEnvironment,
+} from 'aether/slice'
+import { serveAdmin } from './admin.driver.ts'
+import { RemoteBlobs } from './blobs.driver.ts'
+import { type ConnectionOptions, NodeConnection } from './connection.tcp.ts'
+import { remoteControl } from './control.driver.ts'
+import { RemoteFeed } from './feed.driver.ts'
+import { RemoteMap } from './map.driver.ts'
+
+/** The parts of `SliceContext` that only a service has. It connects on first use. */
+export class ServiceClient {
+  readonly environment: ServiceEnvironment
+  readonly map: DistributedMap
+  readonly blobs: BlobStore
+  readonly control: ControlStore
+  readonly feed: Feed
+  readonly #connection: NodeConnection
+  readonly #log: ConnectionOptions['log']
+
+  constructor(options: ConnectionOptions, environment: ServiceEnvironment) {
+    const connection = new NodeConnection(options)
+    this.#connection = connection
+    this.#log = options.log
+    this.environment = environment
+    this.map = new RemoteMap(connection)
+    this.blobs = new RemoteBlobs(connection)
+    this.control = remoteControl(connection)
+    this.feed = new RemoteFeed(connection, options.log)
+  }
+
+  reportLoad(figures: readonly LoadFigure[]): void {
+    this.#connection.announce('load.report', { figures })
+  }
+
+  /** Call it when the service has started. */
+  serveAdmin(methods: readonly AdminMethod[]): void {
+    serveAdmin(this.#connection, methods, this.#log)
+  }
+
+  /** Fails the waiting calls and ends the watches. */
+  close(): void {
+    this.#connection.close()
+  }
+}

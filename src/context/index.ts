@@ -1,0 +1,1 @@
+export { CONTEXT_MOUNT, CONTEXT_PROTOCOL } from './protocol.ts'

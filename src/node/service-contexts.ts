@@ -1,0 +1,43 @@
+import type { Logger } from 'pino'
+import { Gauge, type Registry } from 'prom-client'
+import type { Cluster } from '../cluster/cluster.driver.ts'
+import { CONTEXT_MOUNT } from '../context/index.ts'
+import { ServiceConnections } from '../context/server/connections.http.ts'
+import type { FeedSource } from '../context/server/feed.driver.ts'
+import type { HttpServer } from './http/server.ts'
+
+export type ServiceContextParts = {
+  readonly cluster: Cluster
+  readonly feed: FeedSource
+  readonly http: HttpServer
+  readonly registry: Registry
+  readonly log: Logger
+}
+
+/** Serves the contexts of services in their own processes, and shows their load in `/metrics`. */
+export function serveContexts(parts: ServiceContextParts): ServiceConnections {
+  const { cluster, feed, http, registry, log } = parts
+  const connections = new ServiceConnections({
+    map: cluster.map,
+    blobs: cluster.blobs,
+    references: cluster.transfer.blobs,
+    control: cluster.control,
+    isKnownByAll: cluster.isKnownByAll,
+    feed,
+    log,
+  })
+  http.mount(CONTEXT_MOUNT, (exchange) => connections.serve(exchange))
+  new Gauge({
+    name: 'aether_service_load',
+    help: 'Figures by which a blueprint can be scaled, as a service on this node reports them.',
+    labelNames: ['service', 'blueprint', 'figure'],
+    registers: [registry],
+    collect() {
+      this.reset()
+      for (const { service, blueprint, name, value } of connections.load()) {
+        this.set({ service, blueprint, figure: name }, value)
+      }
+    },
+  })
+  return connections
+}
