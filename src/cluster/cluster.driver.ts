@@ -211,10 +211,12 @@ async function handOver({ roles }: ClusterMember, report: Report): Promise<void>
 }
 
 const DAMAGED =
-  'stored data is damaged: it cannot be read here, nor copied to other nodes; check the disk of this node'
+  'a stored record is damaged, and stays unreadable unless another node has it; check the disk of this node'
+const REPAIRED =
+  'damaged or missing records were repaired from other nodes; check the disk of this node'
 
 function openMap(
-  { network, roles, isFounder: isFirstDisk }: ClusterMember,
+  { network, roles, control, isFounder: isFirstDisk }: ClusterMember,
   { engine, highWater }: Storage,
   { self, isAlone }: { readonly self: NodeId; readonly isAlone: boolean },
   report: Report,
@@ -222,13 +224,32 @@ function openMap(
   const setBehind = (partition: PartitionId, isBehind: boolean) =>
     roles.setBehind(partition, isBehind)
   const relaysTo = (peer: NodeId) => roles.liveness.relaysTo(peer)
-  const cluster = { directory: roles.partitions, network, isFirstDisk, setBehind, relaysTo }
+  const isKnownByAll = (feature: Feature) => control.isKnownByAll(feature)
+  const cluster = {
+    directory: roles.partitions,
+    network,
+    isKnownByAll,
+    isFirstDisk,
+    setBehind,
+    relaysTo,
+  }
   const known = new Set<PartitionId>()
   const damaged = (partition: PartitionId, reason: string) => {
     if (!known.has(partition)) report('warn', DAMAGED, { partition, reason })
     known.add(partition)
   }
-  return openReplicatedMap({ engine, highWater, self, damaged, ...(isAlone ? {} : { cluster }) })
+  const repaired = (partition: PartitionId, count: number) => {
+    known.delete(partition)
+    report('warn', REPAIRED, { partition, count })
+  }
+  return openReplicatedMap({
+    engine,
+    highWater,
+    self,
+    damaged,
+    repaired,
+    ...(isAlone ? {} : { cluster }),
+  })
 }
 
 /** How a data directory with these settings begins. */

@@ -34,6 +34,12 @@ export const FEATURES = {
   'upstream-settings': 5,
   /** Calls that export partitions, the pause of blob deletion, control keys below `backup/`. */
   backup: 5,
+  /** Writes that remove tombstones. */
+  purge: 5,
+  /** The messages with which a replica that is far behind compares ranges of keys. */
+  'range-hashes': 5,
+  /** The channel on which replicas compare and repair their records. */
+  'record-repair': 5,
   /** Blueprints with `[caches]`. The processes of the caches agree among themselves on the rest. */
   'cache-settings': 5,
   /** The data of services in their own processes: their spaces, and control keys below `service/`. */

@@ -17,6 +17,8 @@ export type EngineRange = {
   readonly reverse?: boolean
   /** Values are not read and come back empty, so damaged entries can be found and deleted. */
   readonly keysOnly?: boolean
+  /** A damaged value comes back empty instead of failing the scan. */
+  readonly includesDamaged?: boolean
 }
 
 /** Whether a scan has reached its limits, so that more may follow in its range. */

@@ -171,7 +171,7 @@ class LevelEngine implements Engine {
     let sizeBytes = 0
     // The store itself holds only small values.
     for (const { key, value: sealed } of await this.#store.scan(range, state)) {
-      const value = keysOnly ? NOTHING : await this.#opened(key, sealed)
+      const value = keysOnly ? NOTHING : await this.#opened(key, sealed, range)
       entries.push({ key, value })
       sizeBytes += key.length + value.length
       if (sizeBytes > bytesMax) break
@@ -179,9 +179,14 @@ class LevelEngine implements Engine {
     return entries
   }
 
-  async #opened(key: Uint8Array, sealed: Uint8Array): Promise<Uint8Array> {
-    const found = openSealed(key, sealed)
-    return found instanceof Uint8Array ? found : this.#values.load(found)
+  async #opened(key: Uint8Array, sealed: Uint8Array, range: EngineRange): Promise<Uint8Array> {
+    try {
+      const found = openSealed(key, sealed)
+      return found instanceof Uint8Array ? found : await this.#values.load(found)
+    } catch (error) {
+      if (range.includesDamaged && isDamage(error)) return NOTHING
+      throw error
+    }
   }
 
   async #write(

@@ -9,6 +9,9 @@ const SOURCE = 'src/cluster/map/replica/source.ts'
 const TAKEOVER = 'src/cluster/map/replica/takeover.ts'
 const RECORD = 'src/cluster/map/replica/record.ts'
 const QUORUM = 'src/cluster/map/quorum.ts'
+const PURGE = 'src/cluster/map/replica/purge.ts'
+const REPAIR = 'src/cluster/map/replica/repair.ts'
+const RANGE_HASH = 'src/cluster/map/replica/range-hash.ts'
 const LOG = 'src/cluster/map/replica/log.ts'
 
 const FENCE = 'if (message.epoch < promised) {'
@@ -125,16 +128,62 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     'isFull && last.seq >= 0',
   ),
   mutant(
-    'miss what changes during a scan',
+    'miss what changes while the log is not followed',
     FETCH,
-    'this.#since = this.#scannedSince',
-    'this.#since = at',
+    'this.#resync = { start: partitionPrefix(partition), differences: [] }',
+    'this.#resync ??= { start: partitionPrefix(partition), differences: [] }',
   ),
+  mutant(
+    'be complete before the resync has ended',
+    FETCH,
+    'this.#resync === undefined && count',
+    'count',
+  ),
+  mutant('keep keys that a copied page lacks', FETCH, '!kept.has(hex(key))', 'kept.has(hex(key))'),
+  mutant(
+    'keep keys that a compared range lacks',
+    RANGE_HASH,
+    'for (const entry of own.values()) {',
+    'for (const entry of [...own.values()].slice(own.size)) {',
+  ),
+  mutant(
+    'hash keys without their versions',
+    RANGE_HASH,
+    'writeVersion(writer.sizedBytes(key), version)',
+    'writer.sizedBytes(key)',
+  ),
+  mutant(
+    'be complete without a key that was purged later',
+    FETCH,
+    'if (purged !== undefined) this.#see(purged)',
+    '',
+  ),
+  mutant(
+    'purge a key that a write in flight puts',
+    PURGE,
+    'if (isPending(entryName(space, partitionKey, sortKey))) return []',
+    '',
+  ),
+  mutant('purge a live entry', PURGE, ' || !isTombstone(bytes)', ''),
+  mutant(
+    'purge on the primary alone',
+    COPY,
+    'const entries = written.purged\n',
+    'const entries = written.purged?.length === 0\n',
+  ),
+  mutant(
+    'overlook purges when catching up',
+    RECORD,
+    'if (purged !== undefined) return purged.map(',
+    'if (purged?.length === 0) return purged.map(',
+  ),
+  mutant('repair a key that was purged since', REPAIR, '[...written, ...pending', '[...pending'),
+  mutant('repair from another history', REPAIR, 'log.reachesBackTo(at) && ', ''),
   mutant(
     'take a page for another one',
     FETCH,
-    'page.turn !== this.#turn',
-    'this.#turn === undefined',
+    'page.turn !== this.#pending?.request.turn',
+    'this.#pending === undefined',
   ),
   mutant(
     'read past writes in flight',
@@ -169,8 +218,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   mutant(
     'send a write before it is durable here',
     PRIMARY,
-    'host.order(record, bytes, entries, append)',
-    'this.#append(this.#followers, append)\n    host.order(record, bytes, entries, append)',
+    'host.order(record, bytes, operations, append)',
+    'this.#append(this.#followers, append)\n    host.order(record, bytes, operations, append)',
   ),
   mutant(
     'take a write for committed that is not durable here yet',

@@ -2,7 +2,7 @@ import { AetherError } from '../../base/fault.ts'
 import type { Version } from '../../base/port.ts'
 import { transientBytes } from '../../base/transient.ts'
 
-/** The engine's value for an entry's key. A deleted entry stays as a tombstone: its version without a value. */
+/** The engine's value for an entry's key. Without a value it is a tombstone, until it is purged. */
 export type Entry = { readonly version: Version; readonly value: Uint8Array | undefined }
 
 /** Layout: format, live (1) or deleted (0), epoch in 4 bytes, seq in 6, the value's bytes. In `transientBytes`. */
@@ -25,6 +25,10 @@ export function decodeEntry(bytes: Uint8Array): Entry {
   const isLive = view.getUint8(1) === 1
   const version = { epoch: view.getUint32(2), seq: view.getUint16(6) * 2 ** 32 + view.getUint32(8) }
   return { version, value: isLive ? bytes.subarray(HEADER_BYTES) : undefined }
+}
+
+export function isTombstone(bytes: Uint8Array): boolean {
+  return bytes.length === HEADER_BYTES && decodeEntry(bytes).value === undefined
 }
 
 /** Refuses data of a newer Aether instead of guessing. */

@@ -1,5 +1,6 @@
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type { Engine, HighWater } from '../../storage/index.ts'
+import type { Feature } from '../feature.ts'
 import type { PartitionRow } from '../partition/index.ts'
 import type { PeerNetwork } from '../wire/index.ts'
 
@@ -13,6 +14,8 @@ export type ReplicaHostOptions = {
   readonly cluster?: HostCluster
   /** Called each time that damaged data of a partition is requested. */
   readonly damaged?: (partition: PartitionId, reason: string) => void
+  /** Called when records of a partition have been repaired from other replicas. */
+  readonly repaired?: (partition: PartitionId, count: number) => void
   /** 100 ms if absent, for which the bounds of a replica are made. */
   readonly tickMs?: number
   /** The most bytes that may wait for the disk; 64 MiB if absent. */
@@ -27,6 +30,7 @@ export type HostCluster = {
     follow(listener: () => void): void
   }
   readonly network: PeerNetwork
+  readonly isKnownByAll: (feature: Feature) => boolean
   /** As in `ReplicaOptions`. */
   readonly isFirstDisk: boolean
   /**

@@ -20,6 +20,9 @@ export const ENTRY = 0x01
 /** The first byte of a record's key. */
 export const RECORD = 0x05
 
+/** The kind and the partition. */
+const KEY_HEAD_BYTES = 3
+
 /** What the keys of all entries of one partition key begin with. */
 export function entryPrefix(
   partition: PartitionId,
@@ -41,6 +44,21 @@ export function partitionPrefix(partition: PartitionId): Uint8Array {
   return encodeBinary((writer) => writer.uint8(ENTRY).uint16(partition))
 }
 
+/** Engine keys from `start` up to and without `end`. */
+export type KeyRange = { readonly start: Uint8Array; readonly end: Uint8Array }
+
+/** The keys of all entries of a partition. */
+export function partitionRange(partition: PartitionId): KeyRange {
+  const start = partitionPrefix(partition)
+  return { start, end: prefixEnd(start) }
+}
+
+/** Whether the key is that of an entry or a record of the partition. */
+export function isKeyOf(partition: PartitionId, key: Uint8Array): boolean {
+  const [kind, high, low] = key
+  return (kind === ENTRY || kind === RECORD) && high === partition >> 8 && low === (partition & 255)
+}
+
 /** The engine key of an entry, `prefix` being its `entryPrefix`. In `transientBytes`. */
 export function entryKey(prefix: Uint8Array, sortKey: string): Uint8Array {
   return encodeTransient((writer) => writer.bytes(prefix).text(sortKey))
@@ -51,17 +69,35 @@ export function sortKeyOf(prefix: Uint8Array, key: Uint8Array): string {
   return text(key.subarray(prefix.length))
 }
 
+/** An entry's engine key without its kind and partition. */
+export function keySuffix(key: Uint8Array): Uint8Array {
+  return key.subarray(KEY_HEAD_BYTES)
+}
+
+/** The inverse of `keySuffix`. */
+export function keyInPartition(partition: PartitionId, suffix: Uint8Array): Uint8Array {
+  return concat([partitionPrefix(partition), suffix])
+}
+
 /** The parts of an entry's engine key. */
 export function parseEntryKey(key: Uint8Array): {
   readonly space: string
   readonly partitionKey: string
   readonly sortKey: string
 } {
-  // After the kind and the partition.
-  const reader = new BinaryReader(key.subarray(3))
+  const reader = new BinaryReader(keySuffix(key))
   const space = reader.sizedText()
   const partitionKey = reader.sizedText()
   return { space, partitionKey, sortKey: text(reader.rest()) }
+}
+
+/** The same; undefined for the key of a record, and for a key that is damaged. */
+export function tryParseEntryKey(key: Uint8Array): ReturnType<typeof parseEntryKey> | undefined {
+  try {
+    return key[0] === ENTRY ? parseEntryKey(key) : undefined
+  } catch {
+    return undefined
+  }
 }
 
 /**

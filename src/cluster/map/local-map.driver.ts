@@ -4,6 +4,7 @@
  * Cached entries are committed and equal to those in the engine: every change of the engine removes them from the cache.
  */
 import { compareBytes } from '../../base/bytes.ts'
+import { isDamage } from '../../base/fault.ts'
 import {
   type Page,
   SCAN_BYTES_MAX,
@@ -14,14 +15,16 @@ import {
 import { err, ok, type Result } from '../../base/result.ts'
 import { isSameVersion, VERSION_NONE } from '../../base/write-version.ts'
 import { type Engine, type EngineEntry, entriesBytes, isCut } from '../../storage/index.ts'
-import { decodeEntry } from './entry.ts'
+import { decodeEntry, isTombstone } from './entry.ts'
 import type { EntryCache } from './entry-cache.ts'
 import type { ExportCall } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
 import { entryKey, entryName, keyAfter, prefixEnd, sortKeyOf } from './key.ts'
 import type { MapAnswers, MapCall, MapRefusal, ScanRange } from './map-call.ts'
 import type { Place } from './place.ts'
+import type { RecordRepair } from './repair/record-repair.driver.ts'
 import type { MapWrite, NotServing, Replica } from './replica/index.ts'
+import type { TombstonePurger } from './tombstone-purger.driver.ts'
 
 export class LocalMap {
   readonly #parts: LocalMapParts
@@ -30,15 +33,38 @@ export class LocalMap {
     this.#parts = parts
   }
 
+  /** Repairs a damaged entry from other replicas first; rejects with `data-damaged` if it cannot. */
   async get(place: Place, sortKey: string): LocalAnswer<'get'> {
+    try {
+      return await this.#get(place, sortKey)
+    } catch (fault) {
+      if (!isDamage(fault)) throw fault
+      await this.#repairEntry(place, sortKey)
+      return this.#get(place, sortKey)
+    }
+  }
+
+  /** Treats damage as `get` does. */
+  async scan(place: Place, wanted: ScanRange): LocalAnswer<'scan'> {
+    try {
+      return await this.#scan(place, wanted)
+    } catch (fault) {
+      const range = scanRange(place.keys, wanted.prefix, wanted.after)
+      if (!isDamage(fault) || range === undefined) throw fault
+      await this.#parts.repair.repairRange(place.partition, { start: range.gte, end: range.lt })
+      return this.#scan(place, wanted)
+    }
+  }
+
+  async #get(place: Place, sortKey: string): LocalAnswer<'get'> {
     const replica = await this.#parts.host.replica(place.partition)
     const confirmed = this.#confirm(place, replica, sortKey)
-    const entry = this.#look(place, sortKey, replica)
+    const entry = this.#lookUp(place, sortKey, replica)
     const outcome = await confirmed
     return outcome.ok ? ok(entry) : outcome
   }
 
-  async scan(place: Place, { prefix, after, limit: wanted }: ScanRange): LocalAnswer<'scan'> {
+  async #scan(place: Place, { prefix, after, limit: wanted }: ScanRange): LocalAnswer<'scan'> {
     const replica = await this.#parts.host.replica(place.partition)
     const range = scanRange(place.keys, prefix, after)
     // One more than wanted shows whether a page follows. Tombstones and keys take room too; then the range is read again
@@ -56,6 +82,8 @@ export class LocalMap {
       const valueBytes = entries.reduce((sum, { value }) => sum + value.length, 0)
       const isFull = entries.length > wanted || valueBytes > SCAN_BYTES_MAX
       if (isFull || bounded === undefined || !isCut(bounded, found)) {
+        const tombstones = found.filter(({ value }) => isTombstone(value)).map(({ key }) => key)
+        this.#parts.purger.add(place.partition, tombstones)
         return ok(pageOf(entries, wanted, version))
       }
       limit = wanted + 1 + 4 * (found.length - entries.length)
@@ -72,7 +100,7 @@ export class LocalMap {
   }
 
   async write(place: Place, write: MapWrite): LocalAnswer<'write'> {
-    const { host, cache } = this.#parts
+    const { host, cache, purger } = this.#parts
     const opened = host.replica(place.partition)
     const replica = opened instanceof Promise ? await opened : opened
     for (const { kind, sortKey } of write.operations) {
@@ -82,6 +110,9 @@ export class LocalMap {
     const outcome = await host.write(place.partition, replica, write)
     if (!outcome.ok) return outcome
     const version = outcome.value
+    for (const { kind, sortKey } of write.operations) {
+      if (kind === 'delete') purger.add(place.partition, [entryKey(place.keys, sortKey)])
+    }
     // Otherwise it was a repeated write, or another one has replaced it already or is about to.
     const isLast =
       !isSameVersion(previous, version) &&
@@ -112,7 +143,7 @@ export class LocalMap {
   /** As `MapSpace.peek`. Opens the replica if necessary; until then the answer is undefined. */
   peek(place: Place, sortKey: string): Versioned | undefined {
     const replica = this.#open(place)
-    const entry = replica && this.#look(place, sortKey, replica)
+    const entry = replica && this.#lookUpIntact(place, sortKey, replica)
     return entry !== undefined && replica?.isCommitted(entry.version) ? entry : undefined
   }
 
@@ -122,7 +153,7 @@ export class LocalMap {
    */
   learn(place: Place, sortKey: string, entry: Versioned): Versioned {
     const replica = this.#open(place)
-    const own = replica && this.#look(place, sortKey, replica)
+    const own = replica && this.#lookUpIntact(place, sortKey, replica)
     if (own === undefined || !isSameVersion(own.version, entry.version)) return entry
     const name = nameOf(place, sortKey)
     if (!replica?.isPending(name)) this.#keep(name, own)
@@ -149,8 +180,24 @@ export class LocalMap {
     return host.read(partition, replica, sortKey === undefined ? read : { ...read, sortKey })
   }
 
+  /** Undefined too for a damaged entry, whose repair begins. */
+  #lookUpIntact(place: Place, sortKey: string, replica: Replica): Versioned | undefined {
+    try {
+      return this.#lookUp(place, sortKey, replica)
+    } catch (fault) {
+      if (!isDamage(fault)) throw fault
+      void this.#repairEntry(place, sortKey)
+      return undefined
+    }
+  }
+
+  #repairEntry({ partition, keys }: Place, sortKey: string): Promise<void> {
+    const start = entryKey(keys, sortKey)
+    return this.#parts.repair.repairRange(partition, { start, end: keyAfter(start) })
+  }
+
   /** The engine's current entry, committed or not. */
-  #look(place: Place, sortKey: string, replica: Replica): Versioned | undefined {
+  #lookUp(place: Place, sortKey: string, replica: Replica): Versioned | undefined {
     const { engine, cache } = this.#parts
     const name = nameOf(place, sortKey)
     const cached = cache.get(name)
@@ -185,6 +232,8 @@ export type LocalMapParts = {
   readonly host: ReplicaHost
   readonly engine: Engine
   readonly cache: EntryCache<CachedEntry>
+  readonly purger: TombstonePurger
+  readonly repair: RecordRepair
   /** There are no other nodes. */
   readonly isAlone: boolean
 }

@@ -12,9 +12,11 @@ import { LocalMap } from './local-map.driver.ts'
 import { type MapCluster, MapRouter, WAIT_MS } from './map-router.driver.ts'
 import { MapTransfer } from './map-transfer.driver.ts'
 import { PartitionExport } from './partition-export.driver.ts'
+import { RecordRepair } from './repair/record-repair.driver.ts'
 import { upgradeRecords } from './replica/index.ts'
 import { Space, type SpaceParts } from './space.driver.ts'
 import { entriesIn, partitionsWith, type StoredEntry } from './stored-values.ts'
+import { TombstonePurger } from './tombstone-purger.driver.ts'
 
 /**
  * The map over this node's engine. Rejects with an AetherError when the engine has lost durable writes (`data-damaged`) or was
@@ -23,18 +25,36 @@ import { entriesIn, partitionsWith, type StoredEntry } from './stored-values.ts'
 export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<ReplicatedMap> {
   const { engine, self, cluster, cacheBytes = CACHE_BYTES, waitMs = WAIT_MS } = options
   await upgradeRecords(engine)
-  const host = new ReplicaHost(options)
+  const host = new ReplicaHost({
+    ...options,
+    damaged: (partition, reason) => {
+      options.damaged?.(partition, reason)
+      repair.suspect(partition)
+    },
+  })
+  const purger = new TombstonePurger({
+    host,
+    isAllowed: () => cluster?.isKnownByAll('purge') ?? true,
+  })
+  const repair = new RecordRepair({ ...options, host, purger })
   const cache: SpaceParts['cache'] = new EntryCache(cacheBytes)
   host.onApplied((_, entries) => {
     for (const { space, partitionKey, sortKey } of entries) {
       cache.delete(entryName(space, partitionKey, sortKey))
     }
   })
-  const local = new LocalMap({ host, engine, cache, isAlone: cluster === undefined })
+  const local = new LocalMap({
+    host,
+    engine,
+    cache,
+    purger,
+    repair,
+    isAlone: cluster === undefined,
+  })
   const exporter = new PartitionExport({ host, engine, isAlone: cluster === undefined })
   const router = cluster && new MapRouter({ self, cluster, local, exporter, waitMs })
   await host.verify()
-  return new ReplicatedMap({ host, engine, local, cache, router, exporter })
+  return new ReplicatedMap({ host, engine, local, cache, router, exporter, purger, repair })
 }
 
 /** The whole map, wherever the primaries are. */
@@ -45,6 +65,8 @@ export class ReplicatedMap implements DistributedMap {
   readonly failed: Promise<unknown>
   /** Reads and writes whole partitions, for backups. */
   readonly transfer: MapTransfer
+  /** Checks and repairs the records of this node. */
+  readonly repair: RecordRepair
   readonly #parts: MapParts
   readonly #spaces = new Map<string, Space>()
 
@@ -52,6 +74,7 @@ export class ReplicatedMap implements DistributedMap {
   constructor(parts: MapParts) {
     this.failed = parts.host.failed
     this.transfer = new MapTransfer(parts)
+    this.repair = parts.repair
     this.#parts = parts
   }
 
@@ -92,10 +115,12 @@ export class ReplicatedMap implements DistributedMap {
   }
 
   /** Waits for the writes under way; the engine stays open. No call may follow. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#parts.router?.close()
     this.#parts.exporter.close()
-    return this.#parts.host.close()
+    this.#parts.purger.close()
+    await this.repair.close()
+    await this.#parts.host.close()
   }
 }
 
@@ -103,6 +128,8 @@ export type MapParts = SpaceParts & {
   readonly host: ReplicaHost
   readonly engine: Engine
   readonly exporter: PartitionExport
+  readonly purger: TombstonePurger
+  readonly repair: RecordRepair
 }
 
 export type ReplicatedMapOptions = ReplicaHostOptions & {

@@ -14,6 +14,7 @@ import { type Engine, type EngineEntry, type EngineSnapshot, isCut } from '../..
 import { decodeEntry } from './entry.ts'
 import { CURSOR_EMPTY, type ExportPage, type ExportQuery, type MapEntry } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
+import { isUnused } from './host/stored-history.driver.ts'
 import {
   entryKey,
   entryPrefix,
@@ -66,7 +67,8 @@ export class PartitionExport {
 
   /** The cursor of the partition's committed state. */
   async cursor(partition: PartitionId): Answer<string> {
-    if (this.#isUnused(partition)) return ok(CURSOR_EMPTY)
+    const { host, engine } = this.#parts
+    if (host.opened(partition) === undefined && isUnused(engine, partition)) return ok(CURSOR_EMPTY)
     return this.#readCommitted(partition, (seq) => this.#cursorAt(partition, seq))
   }
 
@@ -111,14 +113,6 @@ export class PartitionExport {
     const value = read(replica.version().seq)
     const outcome = await confirmed
     return outcome.ok ? ok(value) : outcome
-  }
-
-  /** Few eventual partitions are ever used, and opening one would make its primary write to it. */
-  #isUnused(partition: PartitionId): boolean {
-    const { host, engine } = this.#parts
-    if (consistencyOf(partition) === 'strong' || host.opened(partition) !== undefined) return false
-    // The first write's record is only ever replaced by a later one.
-    return engine.get(recordKey(partition, 1, RECORDS_RETAINED)) === undefined
   }
 
   /** The retained records from `seq` backwards, as far as there is no gap. */

@@ -130,6 +130,8 @@ export const REPLICA_CHANNEL: Channel = 3
 export const MAP_CHANNEL: Channel = 4
 /** Chunks of blobs. */
 export const CHUNK_CHANNEL: Channel = 5
+/** Comparison and repair of records between replicas. */
+export const REPAIR_CHANNEL: Channel = 14
 /** Calls of the map for a node that does not reach the primary itself. */
 export const RELAY_CHANNEL: Channel = 6
 /** Reports about the instances that nodes run. */

@@ -119,6 +119,7 @@ export class HostWorld {
             listener()
           },
         },
+        isKnownByAll: () => true,
         isFirstDisk: true,
         setBehind: (partition, isBehind) => {
           if (isBehind) behind.add(partition)

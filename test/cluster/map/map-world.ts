@@ -22,11 +22,13 @@ export type MapWorldOptions = {
   readonly leader?: (partition: PartitionId) => number
   readonly replicas?: readonly number[]
   readonly waitMs?: number
+  readonly tickMs?: number
 }
 
 export class MapWorld {
   readonly network: NetworkTwin
   readonly ids = ['n1', 'n2', 'n3'] as readonly string[] as readonly NodeId[]
+  hasOlderMember = false
   readonly #options: MapWorldOptions
   readonly #disks = new Map<NodeId, DiskTwin>()
   readonly #nodes = new Map<NodeId, MapNode>()
@@ -36,6 +38,7 @@ export class MapWorld {
   readonly #frozen = new Map<NodeId, ReadonlyMap<PartitionId, PartitionRow>>()
   /** While nodes look through the whole table. */
   #isTelling = false
+  #isTableClosed = false
 
   private constructor(options: MapWorldOptions) {
     this.#options = options
@@ -53,6 +56,19 @@ export class MapWorld {
     const node = this.#nodes.get(this.id(place))
     if (node === undefined) throw new Error(`node ${place} is not there`)
     return node.map
+  }
+
+  engine(place: number) {
+    return this.#nodes.get(this.id(place)).storage.engine
+  }
+
+  disk(place: number): DiskTwin {
+    return this.#disks.get(this.id(place))
+  }
+
+  /** No further partition gets a row, so a node that goes through all of them finds only these. */
+  closeTable(): void {
+    this.#isTableClosed = true
   }
 
   /** Through whom the one node reaches the other, as it has found out by now. */
@@ -123,7 +139,7 @@ export class MapWorld {
       engine,
       highWater,
       self: id,
-      tickMs: TICK_MS,
+      tickMs: this.#options.tickMs ?? TICK_MS,
       ...(waitMs !== undefined && { waitMs }),
       cluster: {
         network,
@@ -135,6 +151,7 @@ export class MapWorld {
             listener()
           },
         },
+        isKnownByAll: () => !this.hasOlderMember,
         isFirstDisk: true,
         setBehind: () => {},
       },
@@ -158,7 +175,7 @@ export class MapWorld {
 
   #row(partition: PartitionId): PartitionRow | undefined {
     const known = this.#rows.get(partition)
-    if (known !== undefined || this.#isTelling) return known
+    if (known !== undefined || this.#isTelling || this.#isTableClosed) return known
     const { leader = () => 1, replicas: places = [1, 2, 3] } = this.#options
     const primary = this.id(leader(partition))
     const replicas = places.map((place) => this.id(place))

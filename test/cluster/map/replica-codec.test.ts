@@ -5,7 +5,7 @@ import type { PartitionId, RequestId } from '../../../src/base/ids.ts'
 import { VALUE_BYTES_MAX } from '../../../src/base/port.ts'
 import { encodeEntry } from '../../../src/cluster/map/entry.ts'
 import { decodeParcel, encodeParcel } from '../../../src/cluster/map/host/replica-codec.ts'
-import { entryKey, entryPrefix } from '../../../src/cluster/map/key.ts'
+import { entryKey, entryPrefix, keySuffix, partitionRange } from '../../../src/cluster/map/key.ts'
 import { PAGE_BYTES_MAX } from '../../../src/cluster/map/replica/bound.ts'
 import type {
   Append,
@@ -29,6 +29,10 @@ const written = { version, ...names }
 const record = encodeRecord(written)
 const entry = { key, value: encodeEntry({ version, value: utf8('value') }) }
 const epoch = 3
+const purge = encodeRecord({ ...written, purged: [{ suffix: keySuffix(key), version: previous }] })
+const { start, end } = partitionRange(partition)
+const hashes = { start, ranges: [{ end, hash: new Uint8Array(16) }] }
+const windows = [{ start, end, entries: [{ key, version, sizeBytes: 17 }] }]
 
 const MESSAGES: readonly ReplicaMessage[] = [
   { kind: 'append', epoch, history, committed: previous, write: undefined },
@@ -57,6 +61,9 @@ const MESSAGES: readonly ReplicaMessage[] = [
     entries: [entry, { key, value: undefined }],
   },
   { kind: 'entries', epoch, turn: 1, at: version, entries: [entry], next: key },
+  { kind: 'records', epoch, turn: 1, older: [], newer: [purge], entries: [entry], purged: version },
+  { kind: 'compare', epoch, turn: 1, hashes },
+  { kind: 'differences', epoch, turn: 1, at: version, differences: { end, windows } },
   { kind: 'fenced', epoch, by: 4 },
 ]
 
@@ -71,7 +78,12 @@ test('whatever replicas say comes back as it was said', () => {
 test('what is of another partition is refused', () => {
   for (const { message } of PARCELS) {
     const decoded = decodeParcel(encodeParcel({ partition: 7 as PartitionId, message }))
-    const names = 'keys' in message || 'entries' in message || ('write' in message && message.write)
+    const names =
+      'hashes' in message ||
+      'differences' in message ||
+      'keys' in message ||
+      'entries' in message ||
+      ('write' in message && message.write)
     expect([message.kind, decoded === undefined]).toEqual([message.kind, Boolean(names)])
   }
 })
@@ -155,3 +167,9 @@ function normal(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, normal(part)]))
 }
+
+test('a page of records without a later purge has the five parts that 0.2.0 reads', () => {
+  const message = { kind: 'records', epoch, turn: 1, older: [], newer: [], entries: [] } as const
+  const packed = new Packr().unpack(encodeParcel({ partition, message }))
+  expect(packed).toEqual([partition, 'records', [epoch, 1, [], [], []]])
+})

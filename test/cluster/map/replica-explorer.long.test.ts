@@ -24,12 +24,16 @@ test.each([
   { nodes: 3, events: 3_000 },
   { nodes: 5, events: 3_000 },
   { nodes: 3, events: 3_000, hasOrigin: true },
+  { nodes: 3, events: 3_000, hasOlderMember: true },
   { nodes: 3, events: 3_000, consistency: 'eventual' as const },
 ])('replicas keep what they promise under any schedule: %j', (shape) => {
   const sums = exploreSeeds(shape)
   for (const name of ['takeovers', 'crashes', 'refusals', 'recordPages', 'entryPages', 'fenced']) {
     expect([name, sums[name]]).toEqual([name, expect.any(Number)])
     expect(sums[name]).toBeGreaterThan(0)
+  }
+  for (const name of ['purges', 'differencePages']) {
+    expect([name, sums[name] > 0]).toEqual([name, !shape.hasOlderMember])
   }
   for (const name of ['ok', 'conflict', 'read', 'unknown', 'retried', 'forgotten']) {
     expect(sums[name]).toBeGreaterThan(20)

@@ -4,16 +4,19 @@
  * at any moment, of which the nodes hear when they hear of it. Checked all along; at the end everything heals and
  * all replicas must come to be equal.
  */
+import { bytesOfHex } from '../../../src/base/bytes.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { compareWriteVersions } from '../../../src/base/write-version.ts'
 import type { Consistency } from '../../../src/cluster/map/quorum.ts'
 import type { ReplicaBounds } from '../../../src/cluster/map/replica/bound.ts'
 import type { Placement, ReplicaEffect } from '../../../src/cluster/map/replica/effect.ts'
 import type { ReplicaMessage } from '../../../src/cluster/map/replica/message.ts'
+import { readPromise } from '../../../src/cluster/map/replica/promise.ts'
+import type { RepairData } from '../../../src/cluster/map/replica/repair.ts'
 import { Random } from '../../sim/random.ts'
 import { ReplicaClients } from './replica-clients.ts'
 import { nameOf, ReplicaHistory } from './replica-history.ts'
-import { ReplicaNode } from './replica-node.ts'
+import { partition, ReplicaNode } from './replica-node.ts'
 
 /** So small that every bound is met. */
 export const SMALL: ReplicaBounds = {
@@ -21,6 +24,9 @@ export const SMALL: ReplicaBounds = {
   inFlight: 6,
   pageBytes: 200,
   scanEntries: 4,
+  windowEntries: 9,
+  windowBytes: 400,
+  rangeEntries: 3,
   outcomeTicks: 8,
   repeatTicks: 2,
 }
@@ -34,6 +40,8 @@ export type Exploration = {
   readonly hasOrigin?: boolean
   /** Disks are lost, each after the one before has been replaced. */
   readonly losesDisks?: boolean
+  /** A node of 0.2.0 is a member: no purges, and no comparisons of ranges. */
+  readonly hasOlderMember?: boolean
   readonly bounds?: ReplicaBounds
 }
 
@@ -47,13 +55,18 @@ export type Explored = {
   /** Of fetches by records, and from nothing. */
   readonly recordPages: number
   readonly entryPages: number
+  readonly differencePages: number
   readonly fenced: number
+  readonly purges: number
 }
 
 /** Throws at the first property that does not hold. */
 export function explore(exploration: Exploration): Explored {
   return new Explorer(exploration).run()
 }
+
+/** The client number of purges. */
+const PURGER = -1
 
 type Packet = { readonly from: NodeId; readonly to: NodeId; readonly message: ReplicaMessage }
 
@@ -75,6 +88,9 @@ class Explorer {
   #isCrippled = false
   /** Directed links that lose everything. */
   readonly #cuts = new Set<string>()
+  readonly #maintenance: Random
+  readonly #keys = new Set<string>()
+  #repairData: readonly RepairData[] = []
   readonly #known = new Map<ReplicaNode, Placement>()
   readonly #counts = {
     takeovers: 0,
@@ -83,7 +99,9 @@ class Explorer {
     refusals: 0,
     recordPages: 0,
     entryPages: 0,
+    differencePages: 0,
     fenced: 0,
+    purges: 0,
   }
 
   constructor(options: Exploration) {
@@ -94,8 +112,12 @@ class Explorer {
     const names = Array.from({ length: nodes }, (_, i) => `n${i + 1}` as NodeId)
     this.#nodes = names.map(
       (self) =>
-        new ReplicaNode({ self, bounds, consistency }, (node, effect) => this.#take(node, effect)),
+        new ReplicaNode(
+          { self, bounds, consistency, canCompare: () => !options.hasOlderMember },
+          (node, effect) => this.#take(node, effect),
+        ),
     )
+    this.#maintenance = this.#random.split('maintenance')
     this.#clients = new ReplicaClients(this.#random.split('clients'), this.#history)
     this.#placement = { epoch: 0, primary: names[0] as NodeId, replicas: names }
   }
@@ -128,6 +150,7 @@ class Explorer {
     const node = random.pick(this.#nodes)
     const chance = random.next()
     if (this.#options.losesDisks) this.#loseDisk(node)
+    if (!this.#options.hasOlderMember) this.#maintain(node)
     if (chance < 0.002) this.#elect(random.pick(this.#nodes))
     else if (chance < 0.01) this.#tell(node)
     else if (chance < 0.016) {
@@ -151,6 +174,27 @@ class Explorer {
       if (random.chance(0.05)) this.#late.push(packet)
       if (!random.chance(0.1)) this.#packets.splice(place, 1)
       if (!random.chance(0.04)) this.#deliver(packet)
+    }
+  }
+
+  /** Purges and repairs ask for all keys that this node has ever had, deleted or not. */
+  #maintain(node: ReplicaNode): void {
+    const chance = this.#maintenance.next()
+    if (chance > 0.06 || node.replica === undefined) return
+    for (const key of node.engine.dump('01').keys()) this.#keys.add(key)
+    const keys = [...this.#keys].map(bytesOfHex)
+    if (chance < 0.04) {
+      const before = node.queue.length
+      node.step({ kind: 'purge', keys, client: PURGER })
+      this.#counts.purges += node.queue.length - before
+      return
+    }
+    const data = node.replica.repairs.readForRepair(keys)
+    if (data !== undefined) this.#repairData = [...this.#repairData.slice(-3), data]
+    // Nothing is damaged here, so whatever a repair would change is wrong.
+    for (const earlier of this.#repairData) {
+      const plan = node.replica.repairs.planRepair({ ...earlier, isAbsentEverywhere: true })
+      if (plan?.length) throw new Error(`repair: ${node.self} would change intact data`)
     }
   }
 
@@ -211,9 +255,11 @@ class Explorer {
         this.#packets.push({ from: node.self, to: effect.to, message: effect.message })
         if (effect.message.kind === 'records') this.#counts.recordPages++
         if (effect.message.kind === 'entries') this.#counts.entryPages++
+        if (effect.message.kind === 'differences') this.#counts.differencePages++
         if (effect.message.kind === 'fenced') this.#counts.fenced++
         break
       case 'reply':
+        if (effect.client === PURGER) break
         if (effect.result.ok && this.#isStrong) this.#checkWritten(node)
         this.#clients.reply(effect)
         break
@@ -258,8 +304,12 @@ class Explorer {
 
   #commit(node: ReplicaNode, count?: number): void {
     if (node.queue.length === 0) return
+    const isFetching = node.replica?.isFetching
     node.commit(count)
     this.#history.observe(node.engine)
+    // A crash now would leave a replica that others rely on.
+    const isComplete = readPromise(partition, (key) => node.engine.get(key)).had === undefined
+    if (isFetching && isComplete) this.#history.checkEntries(node.engine)
   }
 
   #deliver({ from, to, message }: Packet): void {

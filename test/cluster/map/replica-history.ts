@@ -6,7 +6,8 @@ import { hex } from '../../../src/base/bytes.ts'
 import type { MapOperation, Version } from '../../../src/base/port.ts'
 import { compareWriteVersions } from '../../../src/base/write-version.ts'
 import { encodeEntry } from '../../../src/cluster/map/entry.ts'
-import { entryKey, entryPrefix } from '../../../src/cluster/map/key.ts'
+import { entryKey, entryPrefix, keyInPartition } from '../../../src/cluster/map/key.ts'
+import type { Purged } from '../../../src/cluster/map/replica/record.ts'
 import { type EngineTwin, partition } from './replica-node.ts'
 
 export type Request = {
@@ -15,7 +16,12 @@ export type Request = {
   readonly operations: readonly MapOperation[]
 }
 
-type Link = { readonly version: Version; readonly requestId: string; readonly before: string }
+type Link = {
+  readonly version: Version
+  readonly requestId: string
+  readonly before: string
+  readonly purged: readonly Purged[]
+}
 
 export class ReplicaHistory {
   readonly requests = new Map<string, Request>()
@@ -24,7 +30,7 @@ export class ReplicaHistory {
   /** Looks at a disk after a commit. Throws when a version has two contents or two pasts. */
   observe(engine: EngineTwin): void {
     let before: string | undefined
-    for (const { version, requestId } of engine.records()) {
+    for (const { version, requestId, purged = [] } of engine.records()) {
       const name = nameOf(version)
       const past = version.seq === 1 ? '' : before
       const known = this.#links.get(name)
@@ -32,7 +38,7 @@ export class ReplicaHistory {
         throw new Error(`identity: ${name} is ${known.requestId} and ${requestId}`)
       }
       if (known === undefined && past !== undefined) {
-        this.#links.set(name, { version, requestId, before: past })
+        this.#links.set(name, { version, requestId, before: past, purged })
       } else if (known !== undefined && past !== undefined && known.before !== past) {
         throw new Error(`prefix: ${name} follows ${known.before} and ${past}`)
       }
@@ -61,7 +67,12 @@ export class ReplicaHistory {
   checkEntries(engine: EngineTwin): void {
     const entries = new Map<string, { version: Version; value: Uint8Array | undefined }>()
     const seen = new Set<string>()
-    for (const { version, requestId } of this.of(engine)) {
+    for (const { version, requestId, purged } of this.of(engine)) {
+      for (const { suffix } of purged) {
+        const key = hex(keyInPartition(partition, suffix))
+        if (entries.get(key)?.value !== undefined) throw new Error(`purge: ${key} is no tombstone`)
+        entries.delete(key)
+      }
       if (requestId === '') continue
       if (seen.has(requestId)) throw new Error(`once: ${requestId} has been written twice`)
       seen.add(requestId)

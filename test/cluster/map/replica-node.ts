@@ -1,6 +1,5 @@
 import { compareBytes } from '../../../src/base/bytes.ts'
 import type { NodeId, PartitionId } from '../../../src/base/ids.ts'
-import type { Version } from '../../../src/base/port.ts'
 import { compareWriteVersions } from '../../../src/base/write-version.ts'
 import { prefixEnd, recordPrefix } from '../../../src/cluster/map/key.ts'
 import type { Consistency } from '../../../src/cluster/map/quorum.ts'
@@ -12,7 +11,7 @@ import type {
 } from '../../../src/cluster/map/replica/effect.ts'
 import { recoverHistory } from '../../../src/cluster/map/replica/history.ts'
 import { readPromise } from '../../../src/cluster/map/replica/promise.ts'
-import { decodeRecord } from '../../../src/cluster/map/replica/record.ts'
+import { decodeRecord, type WriteRecord } from '../../../src/cluster/map/replica/record.ts'
 import { Replica } from '../../../src/cluster/map/replica/replica.ts'
 import type { EngineEntry, EngineOperation, EngineRange } from '../../../src/storage/index.ts'
 
@@ -55,7 +54,7 @@ export class EngineTwin {
   }
 
   /** Of a partition, oldest first. */
-  records(of = partition): readonly { readonly version: Version; readonly requestId: string }[] {
+  records(of = partition): readonly WriteRecord[] {
     const gte = recordPrefix(of)
     const found = this.scan({ gte, lt: prefixEnd(gte), limit: Number.POSITIVE_INFINITY })
     return found
@@ -74,6 +73,7 @@ export type NodeOptions = {
   readonly self: NodeId
   readonly bounds: ReplicaBounds
   readonly consistency: Consistency
+  readonly canCompare?: () => boolean
 }
 
 /** A node with one replica, its engine, and what the replica waits for. A crash loses all but the engine. */
@@ -101,7 +101,7 @@ export class ReplicaNode {
   }
 
   start(placement: Placement | undefined): void {
-    const { self, bounds, consistency } = this.#options
+    const { self, bounds, consistency, canCompare } = this.#options
     const view = (key: Uint8Array) => this.engine.get(key)
     const isComplete = readPromise(partition, view).had === undefined
     const gte = recordPrefix(partition)
@@ -112,7 +112,16 @@ export class ReplicaNode {
     })
     const turnFirst = ++this.lives * 2 ** 32
     const isFirstDisk = this.#isFirstDisk
-    const options = { partition, self, view, bounds, consistency, isFirstDisk, turnFirst }
+    const options = {
+      partition,
+      self,
+      view,
+      bounds,
+      consistency,
+      isFirstDisk,
+      turnFirst,
+      canCompare,
+    }
     this.replica = new Replica(options, history)
     if (placement !== undefined) this.step({ kind: 'configure', placement })
   }

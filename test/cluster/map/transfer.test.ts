@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { beforeEach, expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'
 import { KEY_BYTES_MAX, OPERATIONS_MAX, VALUE_BYTES_MAX } from '../../../src/base/port.ts'
+import { ENTRY } from '../../../src/cluster/map/key.ts'
 import { writeFault } from '../../../src/cluster/map/limit.ts'
 import { BOUNDS } from '../../../src/cluster/map/replica/bound.ts'
 import { PAYLOAD_BYTES_MAX } from '../../../src/cluster/wire/frame.ts'
@@ -66,8 +67,7 @@ test('a question without an answer is repeated as it was', () => {
 test('a question that is repeated while it is being answered is answered once', () => {
   writeMany(2 * BOUNDS.retained)
   transfer.begin()
-  transfer.persist()
-  transfer.persist()
+  while (!transfer.pulls.some(({ since }) => since === undefined)) transfer.step()
   for (let i = 1; i <= 2 * BOUNDS.repeatTicks; i++) transfer.fetch.tick()
   expect(transfer.pulls).toHaveLength(3)
   transfer.hear()
@@ -143,3 +143,49 @@ test('a fetch that the other outruns begins anew', () => {
   transfer.finish()
   isEqual()
 })
+
+/** Both have 6,400 entries of 1 KB; then the source makes `count` writes alone. */
+function fallBehind(count: number): void {
+  const value = new Uint8Array(1_000)
+  for (let i = 0; i < 100; i++) {
+    const values = puts(
+      keys(64, 8).map((key) => `${key}/${i}`),
+      value,
+    )
+    for (const holder of [transfer.there, transfer.here]) holder.write(values)
+  }
+  for (let i = 0; i < count; i++) transfer.there.write(puts([`kkkkkkk${i % 10}/7`], value))
+}
+
+test('a replica that is far behind fetches what differs, and keeps its entries meanwhile', () => {
+  fallBehind(2 * BOUNDS.retained)
+  transfer.begin()
+  while (!transfer.isOver) {
+    const operations = transfer.persists.flatMap(({ operations }) => operations)
+    expect(operations.filter(({ kind, key }) => kind === 'delete' && key[0] === ENTRY)).toEqual([])
+    if (transfer.persists.length + transfer.scansHere.length > 0) transfer.persist()
+    else transfer.answer()
+  }
+  expect(transfer.frameBytes.reduce((sum, bytes) => sum + bytes)).toBeLessThan(0.01 * 6_400_000)
+  isEqual()
+})
+
+test.each([true, false])(
+  'a resync ends under writes that outlast the log (comparing: %s)',
+  (canCompare) => {
+    transfer = new Transfer({ ...BOUNDS, windowEntries: 16, scanEntries: 16 })
+    transfer.canCompare = canCompare
+    transfer.here.write(puts(['only here'], SMALL))
+    transfer.there.epoch = 2
+    for (let i = 0; i < 300; i++) transfer.there.write(puts([`k${i}`], SMALL))
+    transfer.begin()
+    let count = 0
+    while (!transfer.isOver && count < 5_000) {
+      for (let i = 0; i < 20; i++) transfer.there.write(puts([`k${(count++ * 7) % 300}`], SMALL))
+      transfer.step()
+    }
+    expect(count).toBeGreaterThan(2 * BOUNDS.retained)
+    expect(transfer.isOver).toBe(true)
+    isEqual()
+  },
+)

@@ -6,7 +6,7 @@ import { entryKey, entryPrefix, recordKey } from '../../../src/cluster/map/key.t
 import { BOUNDS, type ReplicaBounds } from '../../../src/cluster/map/replica/bound.ts'
 import { Fetch, type LogChange } from '../../../src/cluster/map/replica/fetch.ts'
 import { Log } from '../../../src/cluster/map/replica/log.ts'
-import type { Page, Pull } from '../../../src/cluster/map/replica/message.ts'
+import type { FetchRequest, Page } from '../../../src/cluster/map/replica/message.ts'
 import { encodeRecord } from '../../../src/cluster/map/replica/record.ts'
 import { Source } from '../../../src/cluster/map/replica/source.ts'
 import type { EngineOperation, EngineRange } from '../../../src/storage/index.ts'
@@ -17,7 +17,7 @@ export class Transfer {
   readonly there = new Holder()
   readonly here = new Holder()
   readonly source: Source
-  readonly pulls: Pull[] = []
+  readonly pulls: FetchRequest[] = []
   readonly pages: Page[] = []
   /** Of the frame of every page. */
   readonly frameBytes: number[] = []
@@ -29,6 +29,7 @@ export class Transfer {
   /** As a replica keeps it: see `LogChange`. */
   had: Version | undefined
   isOver = false
+  canCompare = true
   readonly #bounds: ReplicaBounds
   #fetch: Fetch | undefined
   #tokenLast = 0
@@ -66,6 +67,7 @@ export class Transfer {
       isComplete: () => this.had === undefined,
       had: undefined,
       promised: () => 2,
+      canCompare: () => this.canCompare,
       nextTurn: () => ++this.#turnLast,
       send: (_, pull) => this.pulls.push(pull),
       scan: (range) => this.#scan(this.scansHere, range),
@@ -76,7 +78,7 @@ export class Transfer {
 
   /** All questions are heard there. */
   hear(): void {
-    for (const pull of this.pulls.splice(0)) this.source.pull(HERE, pull)
+    for (const pull of this.pulls.splice(0)) this.source.answer(HERE, pull)
   }
 
   /** They are heard, and an answer is heard here. */

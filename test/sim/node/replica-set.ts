@@ -24,6 +24,9 @@ export const SIMULATED_BOUNDS: ReplicaBounds = {
   inFlight: 12,
   pageBytes: 600,
   scanEntries: 16,
+  windowEntries: 9,
+  windowBytes: 400,
+  rangeEntries: 3,
   outcomeTicks: 20,
   repeatTicks: 3,
 }

@@ -1,9 +1,7 @@
-import { BinaryReader } from '../../../base/binary.ts'
-import { text } from '../../../base/bytes.ts'
 import type { PartitionId } from '../../../base/ids.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
-import { ENTRY } from '../key.ts'
+import { tryParseEntryKey } from '../key.ts'
 
 /** An entry after another node's write; without a value it was deleted. */
 export type AppliedEntry = {
@@ -20,17 +18,10 @@ export type AppliedListener = (partition: PartitionId, entries: readonly Applied
 export function appliedEntries(operations: readonly EngineOperation[]): readonly AppliedEntry[] {
   const entries: AppliedEntry[] = []
   for (const operation of operations) {
-    const { kind, key } = operation
-    if (key[0] !== ENTRY) continue
-    const reader = new BinaryReader(key.subarray(KEY_HEAD_BYTES))
-    const space = reader.sizedText()
-    const partitionKey = reader.sizedText()
-    const sortKey = text(reader.rest())
-    const value = kind === 'put' ? decodeEntry(operation.value).value : undefined
-    entries.push({ space, partitionKey, sortKey, value })
+    const parts = tryParseEntryKey(operation.key)
+    if (parts === undefined) continue
+    const value = operation.kind === 'put' ? decodeEntry(operation.value).value : undefined
+    entries.push({ ...parts, value })
   }
   return entries
 }
-
-/** The kind and the partition. */
-const KEY_HEAD_BYTES = 3

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../base/ids.ts'
-import type { Pull } from '../replica/index.ts'
+import type { FetchRequest } from '../replica/index.ts'
 
 /**
  * Limits how many fetches of a node ask at a time, since the pages that answer them wait in memory, there for the network and
@@ -69,7 +69,7 @@ export const PULLS_MAX = 16
 /** A pull, and whether clients wait for a primary until its fetch has ended. */
 export type Question = {
   readonly to: NodeId
-  readonly pull: Pull
+  readonly pull: FetchRequest
   readonly isUrgent: boolean
 }
 

@@ -5,8 +5,15 @@ import { VALUE_BYTES_MAX, type Version } from '../../../base/port.ts'
 import type { EngineEntry } from '../../../storage/index.ts'
 import { type Field, list, MalformedError, maybe, plain, record, whole } from '../../wire/index.ts'
 import { decodeEntry } from '../entry.ts'
-import { ENTRY } from '../key.ts'
+import { ENTRY, isKeyOf } from '../key.ts'
 import { PARTITIONS_MAX } from '../partitioning.ts'
+import {
+  areDifferencesOf,
+  areHashesOf,
+  ENGINE_KEY_BYTES_MAX,
+  RANGE_DIFFERENCES,
+  RANGE_HASHES,
+} from '../range-codec.ts'
 import { decodeRecord, type RecordPage, type ReplicaMessage, type Run } from '../replica/index.ts'
 import {
   decodeWriteMessage,
@@ -70,8 +77,6 @@ const history = list(
 
 /** Kind, partition and what `entryPrefix` adds, at the least. */
 const KEY_BYTES_MIN = 11
-/** Space, partition key and sort key at their longest, and their lengths. */
-const KEY_BYTES_MAX = 8_192
 
 const entryKey = plain<Uint8Array>('key of an entry', isEntryKey)
 const entryValue = plain<Uint8Array>('entry', isEntryValue)
@@ -105,18 +110,29 @@ const FIELDS: { readonly [K in ListKind]: Field<Parts<K>> } = {
     oldest: seq,
     after: maybe(entryKey, undefined),
   }),
-  records: record<Parts<'records'>>({
+  compare: record<Parts<'compare'>>({ epoch, turn, hashes: RANGE_HASHES }),
+  differences: record<Parts<'differences'>>({
     epoch,
     turn,
-    older: list(recordBytes),
-    newer: list(recordBytes),
-    entries: list(
-      record<RecordPage['entries'][number]>({
-        key: entryKey,
-        value: maybe(entryValue, undefined),
-      }),
-    ),
+    at: version,
+    differences: RANGE_DIFFERENCES,
   }),
+  records: withOptionalLast(
+    6,
+    record<Parts<'records'>>({
+      epoch,
+      turn,
+      older: list(recordBytes),
+      newer: list(recordBytes),
+      entries: list(
+        record<RecordPage['entries'][number]>({
+          key: entryKey,
+          value: maybe(entryValue, undefined),
+        }),
+      ),
+      purged: maybe(version, undefined),
+    }),
+  ),
   entries: record<Parts<'entries'>>({
     epoch,
     turn,
@@ -127,13 +143,27 @@ const FIELDS: { readonly [K in ListKind]: Field<Parts<K>> } = {
   fenced: record<Parts<'fenced'>>({ epoch, by: epoch }),
 }
 
+/** Leaves out the last of `count` parts when it is absent, so that older nodes can read the rest. */
+function withOptionalLast<T>(count: number, field: Field<T>): Field<T> {
+  return {
+    pack(value) {
+      const parts = field.pack(value) as unknown[]
+      return parts.at(-1) === null ? parts.slice(0, -1) : parts
+    },
+    unpack: (packed) =>
+      field.unpack(
+        Array.isArray(packed) && packed.length === count - 1 ? [...packed, null] : packed,
+      ),
+  }
+}
+
 function isKind(kind: unknown): kind is ListKind {
   return typeof kind === 'string' && Object.hasOwn(FIELDS, kind)
 }
 
 /** Otherwise a message for one partition could write into another. */
 function isOfPartition({ partition, message }: Parcel): boolean {
-  const isOwn = (key: Uint8Array) => key[1] === partition >> 8 && key[2] === (partition & 255)
+  const isOwn = (key: Uint8Array) => isKeyOf(partition, key)
   const areOwn = (entries: readonly { readonly key: Uint8Array }[] = []) =>
     entries.every(({ key }) => isOwn(key))
   switch (message.kind) {
@@ -145,6 +175,10 @@ function isOfPartition({ partition, message }: Parcel): boolean {
       return areOwn(message.entries)
     case 'entries':
       return areOwn(message.entries)
+    case 'compare':
+      return areHashesOf(partition, message.hashes)
+    case 'differences':
+      return areDifferencesOf(partition, message.differences)
     default:
       return true
   }
@@ -162,7 +196,7 @@ function isEntry({ key, value }: EngineEntry): boolean {
 
 function isEntryKey(packed: unknown): boolean {
   const key = packed as Uint8Array
-  return isBytes(packed, KEY_BYTES_MAX) && key[0] === ENTRY && key.length >= KEY_BYTES_MIN
+  return isBytes(packed, ENGINE_KEY_BYTES_MAX) && key[0] === ENTRY && key.length >= KEY_BYTES_MIN
 }
 
 function isEntryValue(packed: unknown): boolean {

@@ -2,33 +2,32 @@ import { randomInt } from 'node:crypto'
 import { assert } from '../../../base/assert.ts'
 import { type AetherError, isDamage } from '../../../base/fault.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
-import type { Unavailable, Version } from '../../../base/port.ts'
+import type { Unavailable } from '../../../base/port.ts'
 import { err } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import { REPLICA_CHANNEL } from '../../wire/index.ts'
 import type { ReplicaHostOptions } from '../host-options.ts'
 import { consistencyOf, PARTITIONS_MAX } from '../partitioning.ts'
-import type { MapRead, MapWrite, ReplicaEffect, ReplicaInput } from '../replica/index.ts'
-import {
-  findRecord,
-  isForDisk,
-  isQuestion,
-  RECORDS_RETAINED,
-  Replica,
-  type ReplicaMessage,
-  readHistory,
+import type {
+  Maintenance,
+  MapRead,
+  MapWrite,
+  ReplicaEffect,
+  ReplicaInput,
 } from '../replica/index.ts'
+import { isForDisk, isQuestion, Replica, type ReplicaMessage } from '../replica/index.ts'
 import { type AppliedListener, appliedEntries } from './applied.ts'
 import { type ClientResult, Clients, type ReadOutcome, type WriteOutcome } from './clients.ts'
 import { Courier } from './courier.ts'
-import type { Hosted } from './hosted.ts'
+import type { Hosted, Persisting } from './hosted.ts'
 import { MarkTable } from './mark-table.driver.ts'
 import { type Held, Openings } from './openings.ts'
-import { operationBytes, type Persist, PersistQueue } from './persist-queue.ts'
+import { operationBytes, PersistQueue } from './persist-queue.ts'
 import { Placements } from './placements.ts'
 import { PULLS_MAX, Pulls } from './pulls.ts'
 import { decodeParcel } from './replica-codec.ts'
 import { HealthCounts, type ReplicaHealth } from './replica-health.ts'
+import { hasRecord, openHistory } from './stored-history.driver.ts'
 
 /**
  * Runs the replicas of this node: takes an input, steps the replica, performs the effects. A replica is opened when it is used,
@@ -88,13 +87,10 @@ export class ReplicaHost {
    * partition is opened, before it serves.
    */
   async verify(): Promise<void> {
-    const view = (key: Uint8Array) => this.#options.engine.get(key)
     for (let index = 0; index < PARTITIONS_MAX; index++) {
       const partition = index as PartitionId
       const mark = this.#marks.get(partition)
-      if (mark === undefined) continue
-      const isThere = findRecord(view, partition, mark, RECORDS_RETAINED) !== undefined
-      if (!isThere) await this.replica(partition)
+      if (mark && !hasRecord(this.#options.engine, partition, mark)) await this.replica(partition)
     }
   }
 
@@ -152,6 +148,13 @@ export class ReplicaHost {
     return outcome as ReadOutcome | Promise<ReadOutcome>
   }
 
+  /** Purges or repairs in an open replica. */
+  maintain(partition: PartitionId, work: Maintenance): ClientResult | Promise<ClientResult> {
+    const replica = this.opened(partition)
+    if (this.#refusal || !replica) return err(this.#refusal ?? { kind: 'not-primary' })
+    return this.#ask(partition, replica, (client) => ({ ...work, client }))
+  }
+
   health(): ReplicaHealth {
     return this.#counts.health(this.#hosted)
   }
@@ -167,12 +170,13 @@ export class ReplicaHost {
 
   async #recover(partition: PartitionId, held: readonly Held[]): Promise<Replica> {
     const { engine, self, cluster } = this.#options
-    const history = await readHistory(engine, partition, this.#marks.get(partition))
+    const history = await openHistory(this.#options, partition, this.#marks.get(partition))
     const view = (key: Uint8Array) => engine.get(key)
     const consistency = consistencyOf(partition)
     const turnFirst = this.#turnFirst
     const isFirstDisk = cluster?.isFirstDisk ?? true
-    const options = { partition, self, view, consistency, isFirstDisk, turnFirst }
+    const canCompare = () => cluster?.isKnownByAll('range-hashes') ?? false
+    const options = { partition, self, view, consistency, isFirstDisk, turnFirst, canCompare }
     const replica = new Replica(options, history)
     const hosted: Hosted = { partition, replica, role: 'replica', isCurrent: false }
     this.#hosted[partition] = hosted
@@ -295,7 +299,7 @@ export class ReplicaHost {
       switch (effect.kind) {
         case 'persist': {
           const { operations, token, version } = effect
-          const isOwn = hosted.role === 'primary'
+          const isOwn = hosted.role === 'primary' && version !== undefined
           const sizeBytes = operationBytes(operations)
           this.#queue.push({ hosted, operations, token, version, isOwn, sizeBytes })
           break
@@ -324,7 +328,7 @@ export class ReplicaHost {
 
   #send(hosted: Hosted, to: NodeId, message: ReplicaMessage): void {
     this.#counts.sent(message)
-    if (message.kind === 'pull') {
+    if (message.kind === 'pull' || message.kind === 'compare') {
       this.#setCurrent(hosted, false)
       this.#pulls.ask(hosted, { to, pull: message, isUrgent: hosted.role === 'taking-over' })
       return
@@ -373,15 +377,6 @@ export class ReplicaHost {
     this.#clients.answerAll(err({ kind: 'outcome-unknown', reason: this.#refusal.reason }))
     this.#fail(fault)
   }
-}
-
-type Persisting = Persist & {
-  readonly hosted: Hosted
-  readonly token: number
-  /** The partition's last when this is durable, if it changes. */
-  readonly version: Version | undefined
-  /** Ordered here, by the primary. */
-  readonly isOwn: boolean
 }
 
 /** `BOUNDS` counts in ticks of this length. */

@@ -16,6 +16,11 @@ export type ReplicaBounds = {
   readonly pageBytes: number
   /** Entries read at a time, if they are no more than a page. */
   readonly scanEntries: number
+  /** The most entries and bytes that a replica reads for one comparison with another. */
+  readonly windowEntries: number
+  readonly windowBytes: number
+  /** Entries under one hash. Fewer make the hashes larger, more the lists of those that differ. */
+  readonly rangeEntries: number
   /** Ticks after which a client is told that the outcome is unknown. */
   readonly outcomeTicks: number
   /** Ticks after which an unanswered question is repeated, or sent to another replica. */
@@ -28,6 +33,9 @@ export const BOUNDS: ReplicaBounds = {
   inFlight: RECORDS_RETAINED / 2,
   pageBytes: 512 * 1_024,
   scanEntries: 128,
+  windowEntries: 1_024,
+  windowBytes: 1_024 * 1_024,
+  rangeEntries: 32,
   outcomeTicks: 50,
   repeatTicks: 5,
 }

@@ -1,6 +1,7 @@
 import { assert } from '../../../base/assert.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
+import { err, ok } from '../../../base/result.ts'
 import {
   compareWriteVersions,
   isSameVersion,
@@ -10,15 +11,17 @@ import {
 import type { EngineEntry, EngineOperation } from '../../../storage/index.ts'
 import { recordKey } from '../key.ts'
 import type { ReplicaBounds } from './bound.ts'
-import type { View } from './condition.ts'
+import { readOrEmpty, type View } from './condition.ts'
 import type { Placement } from './effect.ts'
 import type { EffectList } from './effect-list.ts'
 import { Fetch, type LogChange } from './fetch.ts'
 import type { Retained } from './history.ts'
 import { endOf, Log, type Run } from './log.ts'
-import type { Append, AppendedWrite, Page, Pull, Sealed } from './message.ts'
+import type { Append, AppendedWrite, FetchRequest, Page, Sealed } from './message.ts'
 import { HAD_UNKNOWN, readPromise, sealOperation } from './promise.ts'
+import { purgeOperations } from './purge.ts'
 import { decodeRecord, findRecord } from './record.ts'
+import { planRepair, type RepairData, type RepairRequest } from './repair.ts'
 import { Source } from './source.ts'
 
 /**
@@ -37,6 +40,7 @@ export class Copy {
   #promisedDurably: number
   /** The version up to which this replica had everything, or `HAD_UNKNOWN`, while it is incomplete; else undefined. */
   #had: Version | undefined
+  readonly #lostLogEpoch: number | undefined
   #fetch: Fetch | undefined
   /**
    * A primary's question from before this node knew the table, without which a new disk cannot tell whether it replaces a lost
@@ -57,6 +61,8 @@ export class Copy {
       return record && decodeRecord(record).requestId
     })
     this.#had = promise.had
+    this.#lostLogEpoch =
+      promise.had && isSameVersion(promise.had, HAD_UNKNOWN) ? promise.epoch : undefined
     this.#promisedDurably = Math.max(promise.epoch, this.log.durable.epoch)
     this.#promised = this.#promisedDurably
     this.#source = new Source({
@@ -91,6 +97,11 @@ export class Copy {
     return this.#had === undefined && !(mayLack && this.log.durable.seq === 0)
   }
 
+  /** Whether it may have written in this epoch before a restart, and no longer knows what. */
+  hasLostLogOf(epoch: number): boolean {
+    return epoch === this.#lostLogEpoch
+  }
+
   /** Promises a later epoch, not durably yet. Everything under way in an earlier one ends. */
   promise(epoch: number): void {
     this.#promised = epoch
@@ -110,7 +121,7 @@ export class Copy {
     const key = recordKey(partition, version.seq, bounds.retained)
     const operations = [...entries, { kind: 'put', key, value: record } as const]
     this.log.push(write)
-    this.#out.persist(operations, version, { kind: 'write', version, ...then })
+    this.#out.persist(operations, version, { kind: 'write', version, operations, ...then })
   }
 
   /** The commit of `token` is durable; returns its purpose. */
@@ -127,6 +138,8 @@ export class Copy {
       this.#out.send(node, { kind: 'appended', epoch, version: item.version })
     }
     if (item.kind === 'fetch' && item.fetch === this.#fetch) this.#proceed(item.fetch)
+    if (item.kind === 'repair')
+      this.#out.reply({ client: item.client, result: ok(this.log.durable) })
     return item
   }
 
@@ -136,6 +149,10 @@ export class Copy {
     // Starts over when the primary asks again.
     const isFetch = items.some((item) => item.kind === 'fetch' && item.fetch === this.#fetch)
     if (isFetch) this.#fetch = undefined
+    for (const item of items) {
+      if (item.kind !== 'repair') continue
+      this.#out.reply({ client: item.client, result: err({ kind: 'no-space' }) })
+    }
     const first = items.find((item) => item.kind === 'write')?.version
     if (first !== undefined) this.log.cancel(first)
     return first
@@ -211,7 +228,7 @@ export class Copy {
     history: readonly Run[],
     committed: Version = VERSION_NONE,
   ): void {
-    const { partition, bounds, view, nextTurn } = this.#options
+    const { partition, bounds, view, canCompare, nextTurn } = this.#options
     const fetch: Fetch = new Fetch({
       partition,
       from,
@@ -223,8 +240,9 @@ export class Copy {
       isComplete: () => this.isComplete,
       had: this.#isBlank ? HAD_UNKNOWN : this.#had,
       promised: () => this.#promised,
+      canCompare,
       nextTurn,
-      send: (to, pull) => this.#out.send(to, pull),
+      send: (to, request) => this.#out.send(to, request),
       scan: (range) => this.#out.scan(range),
       persist: (operations, version, change) =>
         this.#out.persist(operations, version, { kind: 'fetch', fetch, change }),
@@ -239,8 +257,36 @@ export class Copy {
   }
 
   /** Answers another replica that asks for what it lacks. */
-  pull(from: NodeId, pull: Pull): void {
-    if (pull.epoch === this.#promised && this.isComplete) this.#source.pull(from, pull)
+  answer(from: NodeId, request: FetchRequest): void {
+    if (request.epoch === this.#promised && this.isComplete) this.#source.answer(from, request)
+  }
+
+  /** The values of engine keys for the repair of another replica; undefined while catching up. */
+  readForRepair(keys: readonly Uint8Array[]): RepairData | undefined {
+    if (!this.#isConsistent) return undefined
+    const values = keys.map((key) => ({ key, value: readOrEmpty(this.#options.view, key) }))
+    return { at: this.#source.storedVersion, values }
+  }
+
+  /** As `planRepair`; undefined too while catching up. */
+  planRepair(request: RepairRequest): readonly EngineOperation[] | undefined {
+    if (!this.#isConsistent) return undefined
+    const { partition, view, bounds } = this.#options
+    const pending = this.#out.items.flatMap((item) =>
+      item.kind === 'write' ? item.operations : [],
+    )
+    return planRepair(request, {
+      partition,
+      log: this.log,
+      retained: bounds.retained,
+      view,
+      pending,
+    })
+  }
+
+  /** Commits what `planRepair` has just returned, and replies when that is durable. */
+  repair(operations: readonly EngineOperation[], client: number): void {
+    this.#out.persist(operations, undefined, { kind: 'repair', client })
   }
 
   scanned(token: number, entries: readonly EngineEntry[]): void {
@@ -273,10 +319,18 @@ export class Copy {
     return isEmpty && !isFirstDisk && placement()?.origin === undefined
   }
 
+  /** Whether the entries are those of one version of the log. */
+  get #isConsistent(): boolean {
+    const isFetching = this.isFetching || this.#out.awaits(({ kind }) => kind === 'fetch')
+    return this.isComplete && !isFetching
+  }
+
   #accept(write: AppendedWrite, ackTo: AckTo): void {
     const { record, written } = write
     const { version, requestId, space, partitionKey } = written
-    const entries = write.entries.map(({ key, value }) => ({ kind: 'put' as const, key, value }))
+    const entries = written.purged
+      ? purgeOperations(this.#options.partition, written.purged, this.#options.view)
+      : write.entries.map(({ key, value }) => ({ kind: 'put' as const, key, value }))
     const retained = { version, requestId, space, partitionKey }
     this.order(retained, record, entries, { append: undefined, ackTo })
   }
@@ -307,6 +361,7 @@ export type CopyOptions = {
   readonly isFirstDisk: boolean
   readonly out: EffectList<Pending>
   readonly placement: () => Placement | undefined
+  readonly canCompare: () => boolean
   readonly nextTurn: () => number
 }
 
@@ -321,6 +376,11 @@ type Then = {
 
 /** What a commit is for. */
 export type Pending =
-  | ({ readonly kind: 'write'; readonly version: Version } & Then)
+  | ({
+      readonly kind: 'write'
+      readonly version: Version
+      readonly operations: readonly EngineOperation[]
+    } & Then)
+  | { readonly kind: 'repair'; readonly client: number }
   | { readonly kind: 'seal'; readonly epoch: number; readonly to: NodeId }
   | { readonly kind: 'fetch'; readonly fetch: Fetch; readonly change: LogChange | undefined }

@@ -15,6 +15,11 @@ export class EffectList<Pending> {
     return this.#pending.length === 0
   }
 
+  /** The purposes of the commits that wait for the disk. */
+  get items(): readonly Pending[] {
+    return this.#pending.map(({ item }) => item)
+  }
+
   /** Whether such a commit waits for the disk. */
   awaits(isOfSort: (item: Pending) => boolean): boolean {
     return this.#pending.some(({ item }) => isOfSort(item))

@@ -59,6 +59,7 @@ export const WHOLE_PARTITION: MapRead = { space: '*', partitionKey: '' }
 export type ReplicaInput =
   | { readonly kind: 'write'; readonly write: MapWrite; readonly client: number }
   | { readonly kind: 'read'; readonly read: MapRead; readonly client: number }
+  | (Maintenance & { readonly client: number })
   | { readonly kind: 'persisted'; readonly token: number }
   | { readonly kind: 'refused'; readonly token: number }
   | { readonly kind: 'scanned'; readonly token: number; readonly entries: readonly EngineEntry[] }
@@ -70,6 +71,16 @@ export type ReplicaInput =
   | { readonly kind: 'reached'; readonly peer: NodeId }
   /** At regular intervals; repeats lost messages and gives up what takes too long. */
   | { readonly kind: 'tick' }
+
+/**
+ * Answered like a write.
+ *
+ * - `purge`: removes the tombstones among these engine keys, at a primary.
+ * - `repair`: commits what `planRepair` has returned, with no other input in between.
+ */
+export type Maintenance =
+  | { readonly kind: 'purge'; readonly keys: readonly Uint8Array[] }
+  | { readonly kind: 'repair'; readonly operations: readonly EngineOperation[] }
 
 /** Whether the input reads stored data before it changes anything. */
 export function isQuestion(input: ReplicaInput): boolean {
@@ -121,3 +132,11 @@ export type NotServing = { readonly kind: 'not-primary' | 'taking-over' }
  * reach back to `committed`.
  */
 export type Forgotten = { readonly kind: 'forgotten'; readonly committed: Version }
+
+/** `isComplete`: whether it has every write up to `last`. */
+export type ReplicaStatus = {
+  readonly last: Version
+  readonly promised: number
+  readonly isComplete: boolean
+  readonly isFetching: boolean
+}

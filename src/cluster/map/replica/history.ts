@@ -12,7 +12,7 @@ import { decodeRecord, type WriteRecord } from './record.ts'
 export const RECORDS_RETAINED = 128
 
 /** The part of a record that a replica keeps in memory. */
-export type Retained = Omit<WriteRecord, 'sortKeys'>
+export type Retained = Omit<WriteRecord, 'sortKeys' | 'purged'>
 
 /**
  * The records of a partition in the engine, oldest first. A storage engine may lose what it had made durable and say nothing

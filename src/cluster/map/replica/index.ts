@@ -1,7 +1,10 @@
 /** The replica as the rest of the map uses it: its steps, their inputs and effects, and the reading of its records. */
+export { BOUNDS } from './bound.ts'
+export { readOrEmpty } from './condition.ts'
 export type {
   Answer,
   Forgotten,
+  Maintenance,
   MapRead,
   MapWrite,
   NotServing,
@@ -17,13 +20,31 @@ export {
   type Append,
   type Appended,
   type AppendedWrite,
+  type FetchRequest,
   isForDisk,
-  type Pull,
   type RecordPage,
   type ReplicaMessage,
 } from './message.ts'
+export {
+  compareRanges,
+  coveredBy,
+  type Difference,
+  differencesOf,
+  type EntrySummary,
+  endOfScan,
+  entriesIn,
+  hashRanges,
+  type KeyWindow,
+  RANGE_HASH_BYTES,
+  type RangeDifferences,
+  type RangeHashes,
+  takeBatch,
+  windowOf,
+  windowScan,
+} from './range-hash.ts'
 export { decodeRecord, findRecord } from './record.ts'
 export { upgradeRecords } from './record-upgrade.ts'
-export { readHistory } from './recovery.ts'
+export { dropHistory, readHistory } from './recovery.ts'
+export type { RepairData, RepairRequest } from './repair.ts'
 export { Replica } from './replica.ts'
 export { inspectReplica, salvageOperations } from './salvage.ts'

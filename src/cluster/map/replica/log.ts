@@ -55,6 +55,11 @@ export class Log {
     return this.#durable
   }
 
+  /** The writes that are not known to be durable, oldest first. The engine may show some. */
+  get pending(): readonly Version[] {
+    return this.#ordered.map(({ version }) => version)
+  }
+
   /** The seq of the first retained write; infinite without any. */
   get oldest(): number {
     return this.#oldest?.seq ?? Number.POSITIVE_INFINITY

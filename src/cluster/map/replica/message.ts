@@ -5,6 +5,7 @@
 import type { Version } from '../../../base/port.ts'
 import type { EngineEntry } from '../../../storage/index.ts'
 import type { Run } from './log.ts'
+import type { RangeDifferences, RangeHashes } from './range-hash.ts'
 import type { WriteRecord } from './record.ts'
 
 export type ReplicaMessage =
@@ -14,7 +15,7 @@ export type ReplicaMessage =
   | Sealed
   | Confirm
   | Confirmed
-  | Pull
+  | FetchRequest
   | Page
   | Fenced
 
@@ -88,11 +89,30 @@ export type Pull = {
   readonly after: Uint8Array | undefined
 }
 
-export type Page = RecordPage | EntryPage
+/** From a replica that resyncs: asks in which of these ranges the receiver has other entries. */
+export type Compare = {
+  readonly kind: 'compare'
+  readonly epoch: number
+  readonly turn: number
+  readonly hashes: RangeHashes
+}
+
+export type FetchRequest = Pull | Compare
+
+export type Page = RecordPage | EntryPage | DifferencePage
+
+/** The answer to `compare`. What was compared is no newer than `at`. */
+export type DifferencePage = {
+  readonly kind: 'differences'
+  readonly epoch: number
+  readonly turn: number
+  readonly at: Version
+  readonly differences: RangeDifferences
+}
 
 /**
  * Records from `since` on and the entries that they wrote, as they are now: some may be newer than
- * the last record. An entry without a value has never been written.
+ * the last record. An entry without a value was never written, or has been purged.
  */
 export type RecordPage = {
   readonly kind: 'records'
@@ -101,6 +121,8 @@ export type RecordPage = {
   readonly older: readonly Uint8Array[]
   readonly newer: readonly Uint8Array[]
   readonly entries: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[]
+  /** The last purge after these records, if any: the absence of a key may be as new as that. */
+  readonly purged?: Version | undefined
 }
 
 /** Entries in the order of their keys. `at` had been reached when this page was read. */

@@ -15,19 +15,19 @@
  *    that takes over begins with an empty write, and serves when that is committed.
  */
 import { assert } from '../../../base/assert.ts'
-import type { NodeId, PartitionId } from '../../../base/ids.ts'
+import type { NodeId } from '../../../base/ids.ts'
 import type { Unavailable, Version } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { VERSION_NONE } from '../../../base/write-version.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
 import { encodeEntry } from '../entry.ts'
 import { entryKey, entryName, entryPrefix } from '../key.ts'
-import type { ReplicaBounds } from './bound.ts'
-import { failedCondition, type Pending, type View } from './condition.ts'
+import { failedCondition, type Pending } from './condition.ts'
 import { type Answer, type MapRead, type MapWrite, WHOLE_PARTITION } from './effect.ts'
-import type { Retained } from './history.ts'
 import { type Log, NO_REQUEST } from './log.ts'
-import type { AppendedWrite, ReplicaMessage } from './message.ts'
+import type { AppendedWrite } from './message.ts'
+import type { PrimaryOptions } from './options.ts'
+import { purgeable, purgeOperations } from './purge.ts'
 import { Reads } from './reads.ts'
 import { encodeRecord, findRecord, type WriteRecord } from './record.ts'
 
@@ -128,6 +128,24 @@ export class Primary {
     if (refusal === undefined) this.#order(write, prefix, client)
     else
       this.#reads.add({ client, result: err(refusal.conflict) }, refusal.basis ?? this.#committed)
+  }
+
+  /** Orders a write that removes the tombstones among these engine keys. */
+  purge(keys: readonly Uint8Array[], client: number): void {
+    const { host, bounds, partition, view } = this.#options
+    if (this.#inFlight.length >= bounds.inFlight) {
+      host.reply({ client, result: unavailable('too many writes wait for other replicas') })
+      return
+    }
+    const purged = purgeable(keys, view, (name) => this.#overlay.has(name))
+    if (purged.length === 0) {
+      host.reply({ client, result: ok(this.#committed) })
+      return
+    }
+    const record = { ...this.#emptyRecord(), purged }
+    const answers = [{ client, result: ok(record.version) }]
+    this.#inFlight.push({ ...record, pending: [], answers, age: 0 })
+    this.#persist(record, [], purgeOperations(partition, purged, view))
   }
 
   /** Replies when the engine's current state is committed, and no other primary can have answered anything before this call. */
@@ -248,23 +266,37 @@ export class Primary {
   }
 
   #orderNothing(): void {
-    const version = this.#next()
-    const record = { version, requestId: NO_REQUEST, space: '', partitionKey: '', sortKeys: [] }
+    const record = this.#emptyRecord()
     this.#inFlight.push({ ...record, pending: [], answers: [], age: 0 })
     this.#persist(record, [])
+  }
+
+  #emptyRecord(): WriteRecord {
+    return {
+      version: this.#next(),
+      requestId: NO_REQUEST,
+      space: '',
+      partitionKey: '',
+      sortKeys: [],
+    }
   }
 
   #next(): Version {
     return { epoch: this.#options.epoch, seq: this.#log.last.seq + 1 }
   }
 
-  #persist(record: WriteRecord, entries: readonly Put[]): void {
+  /** `entries` go to the followers, which derive the `operations` of a purge themselves. */
+  #persist(
+    record: WriteRecord,
+    entries: readonly Put[],
+    operations: readonly EngineOperation[] = entries,
+  ): void {
     const { host } = this.#options
     const previous = this.#log.last
     const bytes = encodeRecord(record)
     const { isAlone } = this
     const append = isAlone ? undefined : { previous, record: bytes, written: record, entries }
-    host.order(record, bytes, entries, append)
+    host.order(record, bytes, operations, append)
   }
 
   #quietTicks(other: NodeId, acked: number): number {
@@ -341,37 +373,6 @@ export class Primary {
       this.#options.host.reply({ client, result: err({ kind: 'outcome-unknown', reason }) })
     }
   }
-}
-
-/** Fixed for the epoch. */
-export type PrimaryOptions = {
-  readonly partition: PartitionId
-  readonly epoch: number
-  /** The replicas besides this one. */
-  readonly others: readonly NodeId[]
-  /** They get every write, and count in no quorum. */
-  readonly learners: readonly NodeId[]
-  readonly writeQuorum: number
-  readonly readQuorum: number
-  readonly bounds: ReplicaBounds
-  readonly log: Log
-  readonly view: View
-  readonly nextTurn: () => number
-  readonly host: PrimaryHost
-}
-
-export type PrimaryHost = {
-  /** Orders the write in the log and persists it. */
-  order(
-    write: Retained,
-    record: Uint8Array,
-    entries: readonly EngineOperation[],
-    append: AppendedWrite | undefined,
-  ): void
-  send(to: NodeId, message: ReplicaMessage): void
-  reply(answer: Answer): void
-  /** From here on it serves. */
-  serving(epoch: number): void
 }
 
 type Put = Extract<EngineOperation, { kind: 'put' }>

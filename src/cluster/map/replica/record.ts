@@ -3,8 +3,8 @@ import type { PartitionId, RequestId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import { isSameVersion, readVersion, writeVersion } from '../../../base/write-version.ts'
 import { assertFormat } from '../entry.ts'
-import { recordKey } from '../key.ts'
-import type { View } from './condition.ts'
+import { entryKey, entryPrefix, keyInPartition, recordKey } from '../key.ts'
+import { readOrEmpty, type View } from './condition.ts'
 
 /**
  * One write of a partition. A record names the entries that the write put or deleted; values and tombstones are in the entries,
@@ -20,11 +20,16 @@ export type WriteRecord = {
   readonly space: string
   readonly partitionKey: string
   readonly sortKeys: readonly string[]
+  /** Present in a purge, which writes nothing else. */
+  readonly purged?: readonly Purged[]
 }
+
+/** A tombstone that a purge removes, by the `keySuffix` of its key. */
+export type Purged = { readonly suffix: Uint8Array; readonly version: Version }
 
 /**
  * Layout: format, version, sized request id, sized space, sized partition key, count in 2 bytes, sized
- * sort keys.
+ * sort keys. A purge goes on with sized suffixes and their versions; older programs ignore that.
  */
 export function encodeRecord(record: WriteRecord): Uint8Array {
   const { version, requestId, space, partitionKey, sortKeys } = record
@@ -33,6 +38,9 @@ export function encodeRecord(record: WriteRecord): Uint8Array {
     writer.sizedText(requestId).sizedText(space).sizedText(partitionKey)
     writer.uint16(sortKeys.length)
     for (const sortKey of sortKeys) writer.sizedText(sortKey)
+    for (const tombstone of record.purged ?? []) {
+      writeVersion(writer.sizedBytes(tombstone.suffix), tombstone.version)
+    }
   })
 }
 
@@ -44,7 +52,35 @@ export function decodeRecord(bytes: Uint8Array): WriteRecord {
   const space = reader.sizedText()
   const partitionKey = reader.sizedText()
   const sortKeys = Array.from({ length: reader.uint16() }, () => reader.sizedText())
-  return { version, requestId, space, partitionKey, sortKeys }
+  const record = { version, requestId, space, partitionKey, sortKeys }
+  if (reader.isAtEnd) return record
+  const purged: Purged[] = []
+  while (!reader.isAtEnd) purged.push({ suffix: reader.sizedBytes(), version: readVersion(reader) })
+  return { ...record, purged }
+}
+
+/** The engine keys of the entries that a record names. */
+export function keysOf(partition: PartitionId, record: Uint8Array): readonly Uint8Array[] {
+  const { space, partitionKey, sortKeys, purged } = decodeRecord(record)
+  if (purged !== undefined) return purged.map(({ suffix }) => keyInPartition(partition, suffix))
+  const prefix = entryPrefix(partition, space, partitionKey)
+  return sortKeys.map((sortKey) => entryKey(prefix, sortKey))
+}
+
+/** The engine keys that these writes name; undefined when a record is gone or damaged. */
+export function keysWrittenBy(
+  view: View,
+  partition: PartitionId,
+  versions: readonly Version[],
+  retained: number,
+): Uint8Array[] | undefined {
+  const keys: Uint8Array[] = []
+  for (const version of versions) {
+    const record = findRecord((key) => readOrEmpty(view, key), partition, version, retained)
+    if (record === undefined) return undefined
+    keys.push(...keysOf(partition, record))
+  }
+  return keys
 }
 
 /** The record of a write in the engine, unless a later one has overwritten it. */
@@ -55,6 +91,7 @@ export function findRecord(
   retained: number,
 ): Uint8Array | undefined {
   const record = view(recordKey(partition, version.seq, retained))
+  if (record?.length === 0) return undefined
   return record && isSameVersion(readHead(new BinaryReader(record)), version) ? record : undefined
 }
 

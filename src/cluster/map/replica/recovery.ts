@@ -1,9 +1,10 @@
 import type { PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
-import type { Engine } from '../../../storage/index.ts'
+import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { prefixEnd, recordPrefix } from '../key.ts'
 import { RECORDS_RETAINED, type Retained, recoverHistory } from './history.ts'
-import { readPromise } from './promise.ts'
+import { HAD_UNKNOWN, incompleteOperation, readPromise, sealOperation } from './promise.ts'
+import { decodeRecord } from './record.ts'
 
 /**
  * The history of a partition from the engine, proved complete; rejects with `data-damaged` when it is not. `mark`: a version
@@ -19,4 +20,29 @@ export async function readHistory(
   const { epoch: promised, had } = readPromise(partition, (key) => engine.get(key))
   const isComplete = had === undefined
   return recoverHistory(partition, await engine.scan(range), mark, { isComplete, promised })
+}
+
+/**
+ * The commit that drops a damaged history, so that the replica resyncs from the others. It keeps
+ * its entries and its promise, and counts like one on a replaced disk until it has caught up.
+ * Rejects with `data-damaged` when the promise itself is damaged.
+ */
+export async function dropHistory(
+  engine: Engine,
+  partition: PartitionId,
+  mark: Version | undefined,
+): Promise<EngineOperation[]> {
+  const prefix = recordPrefix(partition)
+  const range = { gte: prefix, lt: prefixEnd(prefix), limit: 2 * RECORDS_RETAINED }
+  const records = await engine.scan({ ...range, includesDamaged: true })
+  const epoch = Math.max(
+    readPromise(partition, (key) => engine.get(key)).epoch,
+    mark?.epoch ?? 0,
+    ...records.map(({ value }) => (value.length === 0 ? 0 : decodeRecord(value).version.epoch)),
+  )
+  return [
+    sealOperation(partition, epoch),
+    incompleteOperation(partition, HAD_UNKNOWN),
+    ...records.map(({ key }) => ({ kind: 'delete' as const, key })),
+  ]
 }

@@ -12,19 +12,19 @@
  * 5. A learner behaves like any other replica, but nobody asks for its promise or counts it.
  */
 import { assert } from '../../../base/assert.ts'
-import type { NodeId, PartitionId } from '../../../base/ids.ts'
+import type { NodeId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import { err } from '../../../base/result.ts'
 import { compareWriteVersions, VERSION_NONE } from '../../../base/write-version.ts'
-import { type Consistency, type Quorums, quorumsOf } from '../quorum.ts'
+import { type Quorums, quorumsOf } from '../quorum.ts'
 import { BOUNDS, type ReplicaBounds } from './bound.ts'
-import type { View } from './condition.ts'
 import { Copy, type Pending } from './copy.ts'
-import type { Placement, ReplicaEffect, ReplicaInput } from './effect.ts'
+import type { Placement, ReplicaEffect, ReplicaInput, ReplicaStatus } from './effect.ts'
 import { EffectList } from './effect-list.ts'
 import type { Retained } from './history.ts'
 import { endOf } from './log.ts'
 import type { ReplicaMessage } from './message.ts'
+import type { ReplicaOptions } from './options.ts'
 import { Primary } from './primary.ts'
 import { Takeover } from './takeover.ts'
 
@@ -47,8 +47,19 @@ export class Replica {
     this.#turnLast = turnFirst
     const placement = () => this.#placement
     const nextTurn = () => ++this.#turnLast
+    const { canCompare = () => true } = options
     this.#copy = new Copy(
-      { partition, self, view, bounds, isFirstDisk, out: this.#out, placement, nextTurn },
+      {
+        partition,
+        self,
+        view,
+        bounds,
+        isFirstDisk,
+        out: this.#out,
+        placement,
+        canCompare,
+        nextTurn,
+      },
       history,
     )
   }
@@ -63,6 +74,13 @@ export class Replica {
       case 'read':
         if (this.#primary?.isServing) this.#primary.read(input.read, input.client)
         else this.#turnAway(input.client)
+        break
+      case 'purge':
+        if (this.#primary?.isServing) this.#primary.purge(input.keys, input.client)
+        else this.#turnAway(input.client)
+        break
+      case 'repair':
+        this.#copy.repair(input.operations, input.client)
         break
       case 'persisted':
         this.#persisted(input.token)
@@ -160,6 +178,11 @@ export class Replica {
     return this.#out.isDurable
   }
 
+  /** As in `Copy`. Neither changes anything. */
+  get repairs(): Pick<Copy, 'readForRepair' | 'planRepair'> {
+    return this.#copy
+  }
+
   /** The state for operators and tests. */
   status(): ReplicaStatus {
     const { log, promised, isComplete, isFetching } = this.#copy
@@ -229,7 +252,7 @@ export class Replica {
   #persisted(token: number): void {
     const item = this.#copy.persisted(token)
     if (item.kind === 'seal') this.#answerSeal(item.to, item.epoch)
-    else if (item.kind === 'fetch') this.#adopt()
+    else if (item.kind !== 'write') this.#adopt()
     else if (item.version.epoch === this.#epoch() && item.ackTo === undefined) {
       this.#primary?.persisted(item.append)
     }
@@ -247,6 +270,7 @@ export class Replica {
       case 'seal':
       case 'confirm':
       case 'pull':
+      case 'compare':
         this.#serve(from, message)
         break
       case 'appended':
@@ -261,6 +285,7 @@ export class Replica {
         break
       case 'records':
       case 'entries':
+      case 'differences':
         this.#copy.page(from, message)
         break
       case 'fenced':
@@ -289,7 +314,8 @@ export class Replica {
         this.#out.send(from, { ...message, kind: 'confirmed' })
         break
       case 'pull':
-        if (this.#takeover === undefined && this.#isSettled) this.#copy.pull(from, message)
+      case 'compare':
+        if (this.#takeover === undefined && this.#isSettled) this.#copy.answer(from, message)
         break
     }
   }
@@ -325,6 +351,9 @@ export class Replica {
   #adopt(): void {
     const takeover = this.#takeover
     if (takeover === undefined || this.#copy.isFetching || !this.#out.isDurable) return
+    // Having lost its log, it may have issued versions of this epoch that only one replica has.
+    const isUnsure = this.#copy.hasLostLogOf(takeover.epoch)
+    if (isUnsure && takeover.missing().some((replica) => replica !== this.#options.self)) return
     const best = takeover.choose(this.#options.self, this.#bounds.repeatTicks)
     if (best === undefined) return
     const { log, isComplete } = this.#copy
@@ -364,27 +393,4 @@ export class Replica {
 /** Then another replica is asked. */
 const REPEATS_MAX = 4
 
-/** Fixed for the life of the process. */
-export type ReplicaOptions = {
-  readonly partition: PartitionId
-  readonly self: NodeId
-  /** The engine's `get`. */
-  readonly view: View
-  /** 'strong' if absent. */
-  readonly consistency?: Consistency
-  /** Whether this node's disk is as old as its partitions, so that an empty replica means that there never was data. */
-  readonly isFirstDisk?: boolean
-  /** Greater than any number in a question from before the restart, so that no old answer matches a new question. */
-  readonly turnFirst?: number
-  readonly bounds?: ReplicaBounds
-}
-
-/** `isComplete`: whether it has every write up to `last`. */
-export type ReplicaStatus = {
-  readonly last: Version
-  readonly promised: number
-  readonly isComplete: boolean
-  readonly isFetching: boolean
-}
-
-type Asking = 'append' | 'seal' | 'confirm' | 'pull'
+type Asking = 'append' | 'seal' | 'confirm' | 'pull' | 'compare'

@@ -4,18 +4,19 @@ import type { Version } from '../../../base/port.ts'
 import { compareWriteVersions } from '../../../base/write-version.ts'
 import { type EngineEntry, type EngineRange, isCut } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
-import { entryKey, entryPrefix, keyAfter, partitionPrefix, prefixEnd } from '../key.ts'
+import { keyAfter, partitionPrefix, prefixEnd } from '../key.ts'
 import { PAGE_BYTES_MAX, PULLED_BYTES_MAX, type ReplicaBounds } from './bound.ts'
-import type { View } from './condition.ts'
+import { readOrEmpty, type View } from './condition.ts'
 import type { Log } from './log.ts'
-import type { Page, Pull, RecordPage } from './message.ts'
-import { decodeRecord, findRecord } from './record.ts'
+import type { FetchRequest, Page, Pull, RecordPage } from './message.ts'
+import { compareRanges, coveredBy, windowOf, windowScan } from './range-hash.ts'
+import { decodeRecord, findRecord, keysOf } from './record.ts'
 
 /**
- * Sends other replicas what they lack, from the durable state here. Keeps nothing between two pulls.
+ * Answers the requests of a `Fetch` from the durable state here. Keeps nothing between two of them.
  *
- * The writes after `since` are sent as records with their entries. If the retained records do not reach back that far, all
- * entries newer than `since` are sent in the order of their keys, followed by the records of the writes made meanwhile.
+ * The writes after `since` are sent as records with their entries. If the retained records do not
+ * reach back that far, the answer is a page of entries, which makes the other replica resync.
  */
 export class Source {
   readonly #options: SourceOptions
@@ -26,33 +27,40 @@ export class Source {
     this.#options = options
   }
 
-  /** A replica asks. */
-  pull(from: NodeId, pull: Pull): void {
-    const { since, after, turn } = pull
+  /** The last write that the engine shows, which may be ahead of the log. */
+  get storedVersion(): Version {
+    const { log, view, partition, bounds } = this.#options
+    const intact = (key: Uint8Array) => readOrEmpty(view, key)
+    const isStored = (version: Version) => findRecord(intact, partition, version, bounds.retained)
+    return log.pending.findLast(isStored) ?? log.durable
+  }
+
+  /** Answers now, or after a scan. */
+  answer(from: NodeId, request: FetchRequest): void {
     // Repeated while the answer is being made.
-    if (this.#scans.get(from)?.pull.turn === turn) return
-    const { log, partition, bounds, scan, send } = this.#options
-    if (since !== undefined && after === undefined && log.reachesBackTo(since)) {
-      const page = this.#records(pull, since)
+    if (this.#scans.get(from)?.request.turn === request.turn) return
+    const { log, bounds, scan, send } = this.#options
+    if (request.kind === 'pull' && request.since !== undefined && request.after === undefined) {
+      const page = log.reachesBackTo(request.since) && this.#records(request, request.since)
       if (page === 'trimmed') return
-      if (page !== 'too-large') {
+      if (page && page !== 'too-large') {
         send(from, page)
         return
       }
     }
-    const prefix = partitionPrefix(partition)
-    const gte = after === undefined ? prefix : keyAfter(after)
-    const { scanEntries: limit, pageBytes: bytesMax } = bounds
-    const range = { gte, lt: prefixEnd(prefix), limit, bytesMax }
-    this.#scans.set(from, { token: scan(range), pull, range, at: log.durable })
+    const range =
+      request.kind === 'pull'
+        ? this.#pageScan(request)
+        : windowScan(coveredBy(request.hashes), bounds)
+    this.#scans.set(from, { token: scan(range), request, range, at: log.durable })
   }
 
-  /** Returns whether the scan belonged to a pull, which is answered then. */
+  /** Returns whether the scan belonged to a request, which is answered then. */
   scanned(token: number, found: readonly EngineEntry[]): boolean {
     const [from, scan] = [...this.#scans].find(([, scan]) => scan.token === token) ?? []
     if (from === undefined || scan === undefined) return false
     this.#scans.delete(from)
-    this.#options.send(from, this.#entries(scan, found))
+    this.#options.send(from, this.#pageOf(scan, found))
     return true
   }
 
@@ -60,14 +68,14 @@ export class Source {
     for (const [from, scan] of this.#scans) if (scan.token === token) this.#scans.delete(from)
   }
 
-  /** Drops questions of an earlier epoch. */
+  /** Drops requests of an earlier epoch. */
   forget(): void {
     this.#scans.clear()
   }
 
   /**
    * 'trimmed' when the engine is a commit ahead of the log and has dropped a record; the replica asks again. 'too-large' when the
-   * requested entries, or those of one record, no longer fit one page; then the replica reads all entries, page by page.
+   * requested entries, or those of one record, no longer fit one page; then the replica resyncs.
    */
   #records(
     { epoch, turn, keys, oldest }: Pull,
@@ -102,7 +110,16 @@ export class Source {
       if (newer.length + older.length > 0 && bytes > bounds.pageBytes) break
       older.unshift(record)
     }
-    return { kind: 'records', epoch, turn, older, newer, entries: [...entries.values()] }
+    const purged = this.#lastPurge([...log.after(since).slice(newer.length), ...log.pending])
+    return { kind: 'records', epoch, turn, older, newer, entries: [...entries.values()], purged }
+  }
+
+  /** The last of these writes that is a purge and in the engine. */
+  #lastPurge(versions: readonly Version[]): Version | undefined {
+    return versions.findLast((version) => {
+      const record = this.#record(version)
+      return record !== undefined && decodeRecord(record).purged !== undefined
+    })
   }
 
   /** The entries of these keys, as they are now and by name, that the page does not have yet. */
@@ -123,8 +140,20 @@ export class Source {
     return findRecord(view, partition, version, bounds.retained)
   }
 
-  #entries({ pull, range, at }: Scan, found: readonly EngineEntry[]): Page {
-    const { epoch, turn, since } = pull
+  #pageScan({ after }: Pull): EngineRange {
+    const { partition, bounds } = this.#options
+    const prefix = partitionPrefix(partition)
+    const gte = after === undefined ? prefix : keyAfter(after)
+    return { gte, lt: prefixEnd(prefix), limit: bounds.scanEntries, bytesMax: bounds.pageBytes }
+  }
+
+  #pageOf({ request, range, at }: Scan, found: readonly EngineEntry[]): Page {
+    const { epoch, turn } = request
+    if (request.kind === 'compare') {
+      const differences = compareRanges(request.hashes, windowOf(range, found))
+      return { kind: 'differences', epoch, turn, at: this.storedVersion, differences }
+    }
+    const { since } = request
     const isNewer = ({ value }: EngineEntry) =>
       since === undefined || compareWriteVersions(decodeEntry(value).version, since) > 0
     const next = isCut(range, found) ? found.at(-1)?.key : undefined
@@ -146,16 +175,9 @@ type PulledEntry = RecordPage['entries'][number]
 
 type Scan = {
   readonly token: number
-  readonly pull: Pull
+  readonly request: FetchRequest
   readonly range: EngineRange
   readonly at: Version
-}
-
-/** The engine keys of the entries that a record names. */
-export function keysOf(partition: PartitionId, record: Uint8Array): readonly Uint8Array[] {
-  const { space, partitionKey, sortKeys } = decodeRecord(record)
-  const prefix = entryPrefix(partition, space, partitionKey)
-  return sortKeys.map((sortKey) => entryKey(prefix, sortKey))
 }
 
 function bytesOf(entries: Iterable<PulledEntry>): number {

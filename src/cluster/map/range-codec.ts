@@ -1,0 +1,51 @@
+/** The fields of range comparisons, for catching up and for repair. */
+import { compareBytes } from '../../base/bytes.ts'
+import type { PartitionId } from '../../base/ids.ts'
+import type { Version } from '../../base/port.ts'
+import { blob, list, record, whole } from '../wire/index.ts'
+import { partitionRange } from './key.ts'
+import {
+  type EntrySummary,
+  type KeyWindow,
+  RANGE_HASH_BYTES,
+  type RangeDifferences,
+  type RangeHashes,
+} from './replica/index.ts'
+
+/** Space, partition key and sort key at their longest, and their lengths. */
+export const ENGINE_KEY_BYTES_MAX = 8_192
+
+const key = blob(ENGINE_KEY_BYTES_MAX)
+const version = record<Version>({ epoch: whole(0), seq: whole(0) })
+
+export const RANGE_HASHES = record<RangeHashes>({
+  start: key,
+  ranges: list(record<RangeHashes['ranges'][number]>({ end: key, hash: blob(RANGE_HASH_BYTES) })),
+})
+
+const entries = list(record<EntrySummary>({ key, version, sizeBytes: whole(0) }))
+
+export const RANGE_DIFFERENCES = record<RangeDifferences>({
+  end: key,
+  windows: list(record<KeyWindow>({ start: key, end: key, entries })),
+})
+
+/** Whether the ranges are in order and among the partition's entries. */
+export function areHashesOf(partition: PartitionId, { start, ranges }: RangeHashes): boolean {
+  return ranges.length > 0 && isAscendingIn(partition, [start, ...ranges.map(({ end }) => end)])
+}
+
+/** The same for an answer, with the keys that it lists. */
+export function areDifferencesOf(partition: PartitionId, differences: RangeDifferences): boolean {
+  const keys = differences.windows.flatMap(({ start, entries, end }) => [
+    start,
+    ...entries.map(({ key }) => key),
+    end,
+  ])
+  return isAscendingIn(partition, [...keys, differences.end])
+}
+
+function isAscendingIn(partition: PartitionId, keys: readonly Uint8Array[]): boolean {
+  const { start, end } = partitionRange(partition)
+  return [...keys, end].every((key, index) => compareBytes(keys[index - 1] ?? start, key) <= 0)
+}

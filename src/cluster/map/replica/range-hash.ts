@@ -1,0 +1,153 @@
+/**
+ * Finds the entries in which two replicas differ, without sending them. One replica reads a window
+ * of its keys and sends a hash for each range of it. The other reads the same window and lists the
+ * keys and versions of the ranges whose hashes differ. Hashes are computed on demand, so they cost
+ * writes nothing, and every comparison reads and checks the stored bytes.
+ */
+import { encodeBinary } from '../../../base/binary.ts'
+import { compareBytes, hex } from '../../../base/bytes.ts'
+import { sha256 } from '../../../base/hash.ts'
+import type { Version } from '../../../base/port.ts'
+import { isSameVersion, VERSION_NONE, writeVersion } from '../../../base/write-version.ts'
+import { type EngineEntry, type EngineRange, isCut } from '../../../storage/index.ts'
+import { decodeEntry } from '../entry.ts'
+import { type KeyRange, keyAfter } from '../key.ts'
+import type { ReplicaBounds } from './bound.ts'
+
+/** An entry without its value. The version of a damaged one is `VERSION_NONE`. */
+export type EntrySummary = {
+  readonly key: Uint8Array
+  readonly version: Version
+  readonly sizeBytes: number
+}
+
+/** All entries that a replica has in a range. */
+export type KeyWindow = KeyRange & { readonly entries: readonly EntrySummary[] }
+
+/** Adjacent ranges: the first begins at `start`, each other one at the end of the one before. */
+export type RangeHashes = {
+  readonly start: Uint8Array
+  readonly ranges: readonly { readonly end: Uint8Array; readonly hash: Uint8Array }[]
+}
+
+/** The ranges that differ, with the answering replica's entries. It has compared up to `end`. */
+export type RangeDifferences = { readonly end: Uint8Array; readonly windows: readonly KeyWindow[] }
+
+/** A key of which the replicas have different versions, or which one of them lacks. */
+export type Difference = {
+  readonly key: Uint8Array
+  readonly ours: EntrySummary | undefined
+  readonly theirs: EntrySummary | undefined
+}
+
+/** Half a SHA-256: nobody finds a collision by choosing keys. */
+export const RANGE_HASH_BYTES = 16
+
+/** The scan that reads the first window of a range. */
+export function windowScan({ start, end }: KeyRange, bounds: ReplicaBounds): EngineRange {
+  const { windowEntries: limit, windowBytes: bytesMax } = bounds
+  return { gte: start, lt: end, limit, bytesMax, includesDamaged: true }
+}
+
+/** The window that `scan` has read. It does not refer to the values. */
+export function windowOf(scan: EngineRange, found: readonly EngineEntry[]): KeyWindow {
+  const entries = found.map(({ key, value }) => {
+    const version = value.length === 0 ? VERSION_NONE : decodeEntry(value).version
+    return { key, version, sizeBytes: value.length }
+  })
+  return { start: scan.gte, end: endOfScan(scan, found), entries }
+}
+
+/** The first key that the scan has not covered. */
+export function endOfScan(scan: EngineRange, found: readonly EngineEntry[]): Uint8Array {
+  const last = isCut(scan, found) ? found.at(-1) : undefined
+  return last === undefined ? scan.lt : keyAfter(last.key)
+}
+
+/** Splits a window into ranges of `rangeEntries` entries, at least one, and hashes each. */
+export function hashRanges(window: KeyWindow, rangeEntries: number): RangeHashes {
+  const { start, end, entries } = window
+  const count = Math.max(1, Math.ceil(entries.length / rangeEntries))
+  const ranges = Array.from({ length: count }, (_, index) => {
+    const part = entries.slice(index * rangeEntries, (index + 1) * rangeEntries)
+    const last = index < count - 1 ? part.at(-1) : undefined
+    return { end: last === undefined ? end : keyAfter(last.key), hash: hashOf(part) }
+  })
+  return { start, ranges }
+}
+
+/** All keys that the hashes cover. */
+export function coveredBy({ start, ranges }: RangeHashes): KeyRange {
+  return { start, end: ranges.at(-1)?.end ?? start }
+}
+
+/** Compares another replica's hashes with `own`, which begins where they do and may end earlier. */
+export function compareRanges({ start, ranges }: RangeHashes, own: KeyWindow): RangeDifferences {
+  const windows: KeyWindow[] = []
+  let from = start
+  let first = 0
+  for (const range of ranges) {
+    if (compareBytes(from, own.end) >= 0) break
+    const end = earlierOf(range.end, own.end)
+    const last = indexOfKey(own.entries, end)
+    const entries = own.entries.slice(first, last)
+    if (compareBytes(hashOf(entries), range.hash) !== 0) windows.push({ start: from, end, entries })
+    from = end
+    first = last
+  }
+  return { end: own.end, windows }
+}
+
+/** The keys in which `theirs` differs from `ours`, which covers its range. */
+export function differencesOf(ours: KeyWindow, theirs: KeyWindow): Difference[] {
+  const own = new Map(entriesIn(ours, theirs).map((entry) => [hex(entry.key), entry]))
+  const differences: Difference[] = []
+  for (const entry of theirs.entries) {
+    const name = hex(entry.key)
+    const ownEntry = own.get(name)
+    own.delete(name)
+    if (ownEntry !== undefined && isSameVersion(ownEntry.version, entry.version)) continue
+    differences.push({ key: entry.key, ours: ownEntry, theirs: entry })
+  }
+  for (const entry of own.values()) {
+    differences.push({ key: entry.key, ours: entry, theirs: undefined })
+  }
+  return differences
+}
+
+/** Removes and returns the first differences: one, or as many as `bytesMax` has room for. */
+export function takeBatch(differences: Difference[], bytesMax: number): Difference[] {
+  let sizeBytes = 0
+  const beyond = differences.findIndex(({ key, theirs }, index) => {
+    sizeBytes += key.length + (theirs?.sizeBytes ?? 0)
+    return index > 0 && sizeBytes > bytesMax
+  })
+  return differences.splice(0, beyond < 0 ? differences.length : beyond)
+}
+
+export function entriesIn({ entries }: KeyWindow, { start, end }: KeyRange): EntrySummary[] {
+  return entries.slice(indexOfKey(entries, start), indexOfKey(entries, end))
+}
+
+export function earlierOf(a: Uint8Array, b: Uint8Array): Uint8Array {
+  return compareBytes(a, b) <= 0 ? a : b
+}
+
+/** The index of the first entry that is not before `key`. */
+function indexOfKey(entries: readonly EntrySummary[], key: Uint8Array): number {
+  let [low, high] = [0, entries.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (compareBytes((entries[middle] as EntrySummary).key, key) < 0) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/** A version identifies its value, and the engine has checked the value's checksum. */
+function hashOf(entries: readonly EntrySummary[]): Uint8Array {
+  const bytes = encodeBinary((writer) => {
+    for (const { key, version } of entries) writeVersion(writer.sizedBytes(key), version)
+  })
+  return sha256(bytes).subarray(0, RANGE_HASH_BYTES)
+}

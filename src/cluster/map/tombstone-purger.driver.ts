@@ -1,0 +1,100 @@
+/**
+ * Purges the tombstones of the partitions that this node leads, in batches. It learns of them from
+ * deletes, from listings and from the background comparison. It keeps nothing on disk: what it
+ * forgets in a restart or a failover, one of the last two finds again.
+ */
+import { bytesOfHex, hex } from '../../base/bytes.ts'
+import type { PartitionId } from '../../base/ids.ts'
+import type { ReplicaHost } from './host/replica-host.driver.ts'
+
+export type TombstonePurgerOptions = {
+  readonly host: ReplicaHost
+  /** Whether all members know purges. */
+  readonly isAllowed: () => boolean
+}
+
+/** A batch that is not full waits this long, so that many deletes share one purge. */
+const DELAY_MS = 5_000
+
+/** One purge. Its record is retained like any other, and takes some milliseconds to apply. */
+const BATCH_KEYS = 512
+const BATCH_BYTES = 64 * 1_024
+
+/** Keys that wait, in all partitions: some 30 MB with the keys of Maven files. */
+const WAITING_BYTES_MAX = 8 * 1_024 * 1_024
+
+export class TombstonePurger {
+  readonly #options: TombstonePurgerOptions
+  /** Engine keys in hex. */
+  readonly #waiting = new Map<PartitionId, Set<string>>()
+  readonly #purging = new Set<PartitionId>()
+  #waitingBytes = 0
+  #timer: NodeJS.Timeout | undefined
+  #isClosed = false
+
+  constructor(options: TombstonePurgerOptions) {
+    this.#options = options
+  }
+
+  /** These engine keys had tombstones. The primary checks each again when it orders the purge. */
+  add(partition: PartitionId, keys: readonly Uint8Array[]): void {
+    if (keys.length === 0 || this.#isClosed || !this.#options.isAllowed()) return
+    const waiting = this.#waiting.get(partition) ?? new Set()
+    this.#waiting.set(partition, waiting)
+    for (const key of keys) {
+      const name = hex(key)
+      if (this.#waitingBytes > WAITING_BYTES_MAX || waiting.has(name)) continue
+      waiting.add(name)
+      this.#waitingBytes += key.length
+    }
+    if (waiting.size >= BATCH_KEYS) void this.#purge(partition, BATCH_KEYS)
+    this.#schedule()
+  }
+
+  /** Starts no further purge. */
+  close(): void {
+    this.#isClosed = true
+    clearTimeout(this.#timer)
+  }
+
+  #schedule(): void {
+    if (this.#isClosed || this.#waiting.size === 0) return
+    this.#timer ??= setTimeout(() => void this.#purgeAll(), DELAY_MS).unref()
+  }
+
+  /** One partition at a time, which leaves the disk to the clients' writes. */
+  async #purgeAll(): Promise<void> {
+    for (const partition of [...this.#waiting.keys()]) await this.#purge(partition, 1)
+    this.#timer = undefined
+    this.#schedule()
+  }
+
+  /** Purges batches for as long as at least `keysMin` keys wait. */
+  async #purge(partition: PartitionId, keysMin: number): Promise<void> {
+    const waiting = this.#waiting.get(partition)
+    if (waiting === undefined || this.#purging.has(partition)) return
+    this.#purging.add(partition)
+    while (waiting.size >= keysMin && !this.#isClosed) {
+      const keys = firstBatch(waiting)
+      const outcome = await this.#options.host.maintain(partition, { kind: 'purge', keys })
+      if (!outcome.ok && outcome.error.kind !== 'not-primary') break
+      for (const key of keys) {
+        waiting.delete(hex(key))
+        this.#waitingBytes -= key.length
+      }
+    }
+    if (waiting.size === 0) this.#waiting.delete(partition)
+    this.#purging.delete(partition)
+  }
+}
+
+function firstBatch(waiting: ReadonlySet<string>): Uint8Array[] {
+  const keys: Uint8Array[] = []
+  let sizeBytes = 0
+  for (const name of waiting) {
+    if (keys.length >= BATCH_KEYS || sizeBytes >= BATCH_BYTES) break
+    keys.push(bytesOfHex(name))
+    sizeBytes += name.length / 2
+  }
+  return keys
+}
