@@ -28,7 +28,7 @@ export const BYTES = { mediaType: 'application/octet-stream' } as const
 export const JSON_LINES = 'application/x-ndjson'
 
 export type Endpoint = {
-  /** Below `/api/v1`. `{name}` is one segment, `{key+}` the rest of the path. */
+  /** Below `/api/v1`. `{name}` is one segment, `{key+}` the rest, `{key*}` the rest or nothing. */
   readonly path: string
   readonly summary: string
   /** With a list, any of them. */
@@ -68,20 +68,20 @@ export function successStatusOf({ status, response }: Endpoint): number {
   return status ?? (response === undefined ? 204 : 200)
 }
 
-/** Matches `{name}` and `{key+}` in a path, with the name and the plus as groups. */
-export const PATH_PARAMETER = /\{(\w+)(\+?)\}/g
+/** Matches a parameter in a path, with its name and its quantifier as groups. */
+export const PATH_PARAMETER = /\{(\w+)([+*]?)\}/g
 
 export function parameterNamesOf(path: string): string[] {
   return [...path.matchAll(PATH_PARAMETER)].map(([, name = '']) => name)
 }
 
 type ParameterNames<Path> = Path extends `${string}{${infer Name}}${infer Rest}`
-  ? (Name extends `${infer Bare}+` ? Bare : Name) | ParameterNames<Rest>
+  ? (Name extends `${infer Bare}${'+' | '*'}` ? Bare : Name) | ParameterNames<Rest>
   : never
 
-export type ParamsOf<E extends Endpoint> = string extends E['path']
+export type PathParams<Path extends string> = string extends Path
   ? Readonly<Record<string, string>>
-  : Readonly<Record<ParameterNames<E['path']>, string>>
+  : Readonly<Record<ParameterNames<Path>, string>>
 
 /** A part of a request or response after validation; undefined if it has no schema. */
 export type Parsed<E, Part extends string> =

@@ -1,10 +1,4 @@
 export type { RecoveryPlan } from '../cluster/recovery.driver.ts'
-export type {
-  BlueprintStatus,
-  ListedRoute,
-  RouteTest,
-  Service,
-  SliceChange,
-} from '../platform/index.ts'
+export type { ListedRoute, RouteTest } from '../platform/index.ts'
 export type { RemoteSummaries, RemoteSummary } from './api/remote-summary.ts'
 export { type StartOptions, startNode } from './start.ts'

@@ -11,14 +11,13 @@ import { type Cluster, openCluster } from '../cluster/cluster.driver.ts'
 import type { Report } from '../cluster/index.ts'
 import { VitalSigns } from '../cluster/vital-signs.driver.ts'
 import { Platform } from '../platform/platform.driver.ts'
-import type { Exchange, Principal, Remotes } from '../slice/index.ts'
+import type { Principal, Remotes } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { type AnonymousAccess, Authenticator } from './access/authenticator.ts'
 import { Guard, isWildcard } from './access/guard.ts'
 import { API_MOUNT, apiHandler } from './api/api.ts'
 import { type OperationParts, operationListener } from './api/operation.ts'
 import { pageHandler } from './api/page.ts'
-import { noted } from './api/platform-api.ts'
 import { remotesIn } from './api/remote-summary.ts'
 import type { PublicAddress } from './api/shown-url.ts'
 import { artifactsOf, bundledServices, clientsOf, compareVersions, remotesOf } from './artifacts.ts'
@@ -149,7 +148,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const bringUp = new BringUp({
     ...{ cluster, loaded, platform, http, newRequestId, boot: vitals.boot, log: logger },
     isAlone: config.cluster === undefined,
-    backups: backupsOf(parts, options, platform),
+    backups: backupsOf(parts, options),
     slicePlatform: slicePlatform(parts, http, logger),
   })
   const shown = {
@@ -160,7 +159,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     adminServices: () => [...slices].map((it) => ({ name: it.name, methods: it.adminMethods })),
     requestStop: (by: string) => options.onStopRequest?.(by),
     tokens: bringUp.tokens,
-    backups: bringUp.backups,
+    isInline: (service: string) => [...slices].some(({ name }) => name === service),
     platform,
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
@@ -205,11 +204,8 @@ function failureOf(ready: Promise<unknown>, url: string, options: NodeOptions): 
 function backupsOf(
   { cluster, metrics: { registry } }: NodeParts,
   { config, logger: log }: NodeOptions,
-  platform: Platform,
 ): NodeBackups {
-  const audit = (exchange: Exchange, action: string, subject: string) =>
-    noted({ exchange, platform }, action, subject)
-  const parts = { ...cluster, version: VERSION, newRequestId, audit }
+  const parts = { ...cluster, version: VERSION, newRequestId }
   return new NodeBackups({ parts, schedule: config.backup, registry, log })
 }
 

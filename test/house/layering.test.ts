@@ -14,7 +14,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   runner: ['base'],
   'bundle-format': ['base'],
   backup: ['base'],
-  'api-types': ['base', 'slice'],
+  'api-types': ['base', 'slice', 'backup'],
   maven: ['base', 'slice', 'bundle-format', 'api-types'],
   routing: ['base', 'slice', 'calls'],
   cache: ['base', 'slice'],
@@ -69,8 +69,8 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     metrics: [],
     config: ['access'],
     http: ['access', 'metrics'],
-    api: ['access', 'metrics', 'http'],
-    backup: ['config', 'http', 'api'],
+    backup: ['config'],
+    api: ['access', 'metrics', 'http', 'backup'],
   },
 }
 

@@ -6,8 +6,8 @@ import {
   type Endpoint,
   isPayload,
   PATH_PARAMETER,
-  type ParamsOf,
   type Parsed,
+  type PathParams,
   type Payload,
   parameterNamesOf,
   type Sent,
@@ -21,8 +21,8 @@ import type { Session } from './session.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
-type Arguments<E extends Endpoint> = {
-  readonly params?: ParamsOf<E>
+export type Arguments<E extends Endpoint> = {
+  readonly params?: PathParams<E['path']>
   readonly query?: Partial<Record<keyof NonNullable<Sent<E, 'query'>>, unknown>>
   readonly body?: E extends { body: Payload } ? Uint8Array : Sent<E, 'body'>
 }
@@ -41,6 +41,10 @@ export async function callApi<E extends Endpoint>(
 /** The path and query of a request to an endpoint. */
 export function targetOf<E extends Endpoint>(endpoint: E, args: Arguments<E> = {}): string {
   return target(endpoint.path, args.params ?? {}, args.query ?? {})
+}
+
+export function urlOf<E extends Endpoint>(server: Server, endpoint: E, args: Arguments<E>): string {
+  return server.url + targetOf(endpoint, args)
 }
 
 /**

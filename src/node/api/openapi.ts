@@ -4,6 +4,7 @@ import {
   API_ROOT,
   type Endpoint,
   isPayload,
+  PATH_PARAMETER,
   type Payload,
   ProblemBody,
   parameterNamesOf,
@@ -22,7 +23,7 @@ export function openApiDocument(endpoints: readonly Endpoint[], version: string)
   const schemas: Components = { Problem: jsonSchemaOf(ProblemBody) }
   const paths: Record<string, Record<string, object>> = {}
   for (const endpoint of endpoints.filter(({ isInternal }) => !isInternal)) {
-    const path = API_ROOT + endpoint.path.replace('+}', '}')
+    const path = API_ROOT + endpoint.path.replace(PATH_PARAMETER, '{$1}')
     paths[path] ??= {}
     paths[path][endpoint.method.toLowerCase()] ??= operationOf(endpoint, schemas)
   }

@@ -1,15 +1,31 @@
+import type { DistributedMap } from '../../base/port.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { TokenStore } from '../access/token-store.ts'
+import type { BackupParts } from '../backup/cluster-access.ts'
 import type { AdminService } from './admin/admin-routes.ts'
 import type { RestartRequests } from './restart-requests.ts'
 import type { Route } from './route.ts'
+import { auditRoutes } from './routes/audit.ts'
+import { backupRoutes } from './routes/backup.ts'
+import { blueprintRoutes } from './routes/blueprints.ts'
+import { callRoutes } from './routes/calls.ts'
 import { clusterRoutes } from './routes/cluster.ts'
+import { controlRoutes } from './routes/control.ts'
+import { logRoutes } from './routes/logs.ts'
+import { mapRoutes } from './routes/map.ts'
 import { type NodeRouteParts, nodeRoutes } from './routes/node.ts'
+import { secretRoutes } from './routes/secrets.ts'
+import { serviceRoutes } from './routes/services.ts'
+import { sliceMapRoutes } from './routes/slice-maps.ts'
 import { tokenRoutes } from './routes/tokens.ts'
 import type { UnconvertedParts } from './unconverted.ts'
 
 export type ApiParts = NodeRouteParts &
+  BackupParts &
   UnconvertedParts & {
+    readonly map: DistributedMap
+    /** Whether a service runs inside the node. */
+    readonly isInline: (service: string) => boolean
     readonly members: ClusterAdmin
     readonly restarts: RestartRequests
     readonly tokens: TokenStore
@@ -23,5 +39,15 @@ export function routeTable(parts: ApiParts): Route[] {
     ...nodeRoutes(parts),
     ...clusterRoutes(parts.members, parts.restarts),
     ...tokenRoutes(parts.tokens),
+    ...auditRoutes(parts.platform),
+    ...backupRoutes(parts),
+    ...blueprintRoutes(parts.platform),
+    ...logRoutes(parts.platform),
+    ...serviceRoutes(parts.platform),
+    ...secretRoutes(parts.platform),
+    ...callRoutes(parts.calls, parts.isInline),
+    ...controlRoutes(parts.control, parts.newRequestId),
+    ...mapRoutes(parts.map, parts.newRequestId),
+    ...sliceMapRoutes(parts.platform.maps, parts.newRequestId),
   ]
 }

@@ -1,7 +1,7 @@
 import {
   type Endpoint,
-  type ParamsOf,
   type Parsed,
+  type PathParams,
   type Sent,
   successStatusOf,
 } from '../../api-types/endpoint.ts'
@@ -13,7 +13,7 @@ import type { Answered, ApiRefusal } from './api-refusal.ts'
 
 /** A request whose sender has the route's right, with its parts decoded and validated. */
 export type ApiRequest<E extends Endpoint = Endpoint> = {
-  readonly params: ParamsOf<E>
+  readonly params: PathParams<E['path']>
   readonly query: Parsed<E, 'query'>
   readonly body: Parsed<E, 'body'>
   readonly principal: Principal
@@ -31,19 +31,24 @@ export type Route = {
 
 type Reply<E> = Result<Sent<E, 'response'>, ApiRefusal>
 
-/** A route that answers with JSON, or with no content if the endpoint declares no response. */
+/**
+ * A route that answers with JSON, or with no content if the endpoint declares no response. The
+ * handler may set `response.statusCode` to one of the endpoint's `otherStatuses`.
+ */
 export function route<E extends Endpoint>(
   endpoint: E,
   handler: (request: ApiRequest<E>) => Reply<E> | Promise<Reply<E>>,
 ): Route {
   const status = successStatusOf(endpoint)
   return rawRoute(endpoint, async (request) => {
+    const { params, query, body, exchange } = request
+    const { response } = exchange
+    response.statusCode = status
     const result = await handler(request)
     if (!result.ok) return result.error
-    const { params, query, body, exchange } = request
     await auditDeclared(endpoint, request, Object.assign({}, query, body, params))
-    if (result.value === undefined) exchange.response.writeHead(status).end()
-    else sendJson(exchange.response, status, result.value, exchange.request.method)
+    if (result.value === undefined) response.end()
+    else sendJson(response, response.statusCode, result.value)
     return undefined
   })
 }

@@ -35,12 +35,13 @@ type Params = Readonly<Record<string, string>>
  */
 export function createRouter(options: RouterOptions): (exchange: Exchange) => Promise<undefined> {
   const app = new Hono<{ Bindings: Exchange }>({
+    router: new TrieRouter(),
     getPath: (_, { env } = {}) => (env === undefined ? '' : pathOf(env)),
   })
   for (const route of options.routes) {
     app.on(route.endpoint.method, patternsOf(route.endpoint), async (context, next) => {
       const exchange = context.env
-      const params = context.req.param()
+      const { _slashes, ...params }: Params = context.req.param()
       if (!mayUse(exchange.principal, route.endpoint, params)) return next()
       const invalid = checkParams(context.req.path, params)
       return finish(exchange, invalid ?? (await serve(route, exchange, params, options.audit)))
@@ -153,8 +154,10 @@ function methodOf({ request: { method = '' } }: Exchange): string {
   return method === 'HEAD' ? 'GET' : method
 }
 
-/** The path in Hono's syntax, with and without a slash at its end. */
+/** The path in Hono's syntax. Slashes at the end are ignored, unless they belong to a parameter. */
 function patternsOf({ path }: Endpoint): string[] {
-  const pattern = path.replace(PATH_PARAMETER, (_, name, rest) => `:${name}${rest && '{.+}'}`)
-  return (path.endsWith('+}') ? [''] : ['', '/']).map((end) => API_ROOT + pattern + end)
+  const pattern = `${API_ROOT}${path}`.replace(PATH_PARAMETER, (_, name, quantifier) =>
+    quantifier === '' ? `:${name}` : `:${name}{.${quantifier}}`,
+  )
+  return pattern.endsWith('}') ? [pattern] : [pattern, `${pattern}/:_slashes{/*}`]
 }

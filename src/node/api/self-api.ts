@@ -8,7 +8,7 @@ import { readBody } from '../http/request-body.ts'
 import { ReportedTraffic, type RouteMetrics } from '../metrics/route-metrics.ts'
 import { ReportedMetrics, type SliceMetrics } from '../metrics/slice-metrics.ts'
 import { type ApiRefusal, badRequest, methodNotAllowed, notFound } from './api-refusal.ts'
-import { refusalOf } from './platform-api.ts'
+import { platformRefusal } from './platform-refusal.ts'
 
 /**
  * For an instance, named by its port: `GET /api/v1/self/<port>` tells what it is, `PUT …/metrics` takes its metrics, and `PUT …/routes`
@@ -100,7 +100,7 @@ async function takeRoutes(
   const registered = await platform.registered.register(registrar, parsed(body.value))
   if (!registered.ok) {
     const { kind, detail } = registered.error
-    return kind === 'invalid' ? badRequest(detail) : refusalOf(registered.error)
+    return kind === 'invalid' ? badRequest(detail) : platformRefusal(registered.error)
   }
   response.writeHead(204).end()
   return undefined

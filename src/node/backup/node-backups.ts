@@ -1,14 +1,12 @@
 import type { Logger } from 'pino'
 import { Counter, Gauge, type Registry } from 'prom-client'
 import { ControlFollower } from '../../cluster/control/follower.driver.ts'
-import type { Exchange } from '../../slice/index.ts'
-import type { ApiRefusal } from '../api/api-refusal.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
-import type { BackupApi, BackupApiParts } from './backup-api.ts'
+import type { BackupParts } from './cluster-access.ts'
 import { LAST_BACKUP } from './control-keys.ts'
 
 export type NodeBackupsOptions = {
-  readonly parts: BackupApiParts
+  readonly parts: BackupParts
   /** Undefined without `[backup]`. */
   readonly schedule: BackupSchedule | undefined
   readonly registry: Registry
@@ -17,24 +15,17 @@ export type NodeBackupsOptions = {
 
 const AGE = 'aether_backup_age_seconds'
 
-/** The backups of a node: interface, schedule and metrics. Their code is loaded on first use. */
+/** The scheduled backups of a node, and the metrics of backups. */
 export class NodeBackups {
   readonly #options: NodeBackupsOptions
   readonly #follower: ControlFollower
   readonly #closing = new AbortController()
-  #api: Promise<BackupApi> | undefined
   #running: Promise<void> | undefined
 
   constructor(options: NodeBackupsOptions) {
     this.#options = options
     const { control } = options.parts
     this.#follower = new ControlFollower({ control, worthAsking: async () => {} })
-  }
-
-  /** As `BackupApi.serve`. */
-  async serve(exchange: Exchange, rest: string): Promise<ApiRefusal | undefined> {
-    this.#api ??= import('./backup-api.ts').then((it) => new it.BackupApi(this.#options.parts))
-    return (await this.#api).serve(exchange, rest)
   }
 
   /** Call it when the node is ready. */

@@ -1,16 +1,30 @@
 import type { ServerResponse } from 'node:http'
 
-/** Answers with the value as a JSON document; without a body for HEAD. */
+/** Answers with the value as a JSON document. Node leaves out the body for HEAD. */
 export function sendJson(
   response: ServerResponse,
   status: number,
   value: object,
-  method?: string,
+  _method?: string,
 ): void {
-  const text = JSON.stringify(value)
+  sendJsonText(response, status, JSON.stringify(value))
+}
+
+export function sendJsonText(
+  response: ServerResponse,
+  status: number,
+  json: string | Uint8Array,
+): void {
   response.writeHead(status, {
     'Content-Type': 'application/json',
-    'Content-Length': Buffer.byteLength(text),
+    'Content-Length': Buffer.byteLength(json),
   })
-  response.end(method === 'HEAD' ? undefined : text)
+  response.end(json)
+}
+
+/** A stream of JSON lines gets an empty one this often: proxies close silent connections. */
+export const HEARTBEAT_MS = 15_000
+
+export function jsonLine(value: object): string {
+  return `${JSON.stringify(value)}\n`
 }

@@ -11,7 +11,7 @@ export type DeploymentPlan = {
   /** As in `BlueprintStatus`, as far as slices have registered their routes already. */
   readonly superfluous: readonly string[]
   /** The blueprint as it was understood: the tables of its file, with all defaults. */
-  readonly settings: object
+  readonly settings: Readonly<Record<string, object>>
   /** Warnings. */
   readonly notes: readonly string[]
 }

@@ -9,7 +9,8 @@ import { ControlMachine } from '../../../src/cluster/control/machine.ts'
 import { ReplicatedControlStore } from '../../../src/cluster/control/replicated-store.ts'
 import { Authenticator } from '../../../src/node/access/authenticator.ts'
 import { Guard } from '../../../src/node/access/guard.ts'
-import { controlApi } from '../../../src/node/api/control-api.ts'
+import { createRouter } from '../../../src/node/api/router.ts'
+import { controlRoutes } from '../../../src/node/api/routes/control.ts'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { HttpServer } from '../../../src/node/http/server.ts'
 import { NodeMetrics } from '../../../src/node/metrics/metrics.ts'
@@ -248,7 +249,7 @@ describe('a node that reaches no other', () => {
       machine: new ControlMachine(),
       input: () => {},
     })
-    const api = controlApi(store, () => 'generated' as RequestId)
+    const routes = controlRoutes(store, () => 'generated' as RequestId)
     http = new HttpServer({
       guard: new Guard('127.0.0.1', []),
       authenticator,
@@ -260,10 +261,7 @@ describe('a node that reaches no other', () => {
       pathPrefix: '',
       fallback: () => {},
     })
-    http.mount('/control/', async (exchange) => {
-      const refusal = await api.serve(exchange, `${exchange.request.url}`.slice('/control/'.length))
-      if (refusal !== undefined) exchange.refuse(refusal.problem, refusal.headers)
-    })
+    http.mount('/api/', createRouter({ routes }))
     lonely = new Client({ port: await http.listen('127.0.0.1', 0) }, bearer('secret'))
   })
 
@@ -284,7 +282,7 @@ describe('a node that reaches no other', () => {
   }
 
   test('does not know whether a key is absent, and says when to ask again', async () => {
-    const answer = await outlast(lonely.send('GET', '/control/user/a'))
+    const answer = await outlast(lonely.send('GET', '/api/v1/control/user/a'))
     expect(answer).toMatchObject({ status: 503, headers: { 'retry-after': '1' } })
     expect(kindOf(answer)).toBe('unavailable')
   })
@@ -295,7 +293,7 @@ describe('a node that reaches no other', () => {
       [{ body: 'x' }, 'generated'],
       [named, 'mine'],
     ] as const) {
-      const answer = await outlast(lonely.send('PUT', '/control/user/a', options))
+      const answer = await outlast(lonely.send('PUT', '/api/v1/control/user/a', options))
       expect(answer).toMatchObject({ status: 504, headers: { 'idempotency-key': key } })
       expect(answer.headers).not.toHaveProperty('retry-after')
       expect(kindOf(answer)).toBe('outcome-unknown')

@@ -1,15 +1,10 @@
-/** `BackupSource` and `RestoreTarget` as requests to `/api/v1/backup/` of a server. */
-import type {
-  BackupSource,
-  BackupStart,
-  ControlRecord,
-  RestoreEnd,
-  RestoreTarget,
-  SourcePage,
-} from '../../../backup/index.ts'
+/** `BackupSource` and `RestoreTarget` as requests to a server. */
+import * as api from '../../../api-types/backup.ts'
+import type { Endpoint } from '../../../api-types/endpoint.ts'
+import type { BackupSource, RestoreTarget, SourcePage } from '../../../backup/index.ts'
 import { BinaryReader } from '../../../base/binary.ts'
-import type { Digest } from '../../../base/ids.ts'
 import type { Result } from '../../../base/result.ts'
+import { type Arguments, callApi, urlOf } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { download } from './download.ts'
@@ -26,28 +21,21 @@ export class RequestFailed extends Error {
 
 export function sourceOf(server: Server): BackupSource {
   return {
-    begin: () => ask<BackupStart>(server, 'POST', 'lease', 'lease'),
-    async renew(lease) {
-      const path = withQuery('lease', { lease })
-      return (await ask<{ isHeld: boolean }>(server, 'PUT', path, 'isHeld')).isHeld
-    },
+    begin: () => call(server, api.beginBackup),
+    renew: async (lease) => (await call(server, api.renewBackup, { query: { lease } })).isHeld,
     async end(lease, createdMs) {
-      await ask(server, 'DELETE', withQuery('lease', { lease, createdMs }))
+      await call(server, api.endBackup, { query: { lease, createdMs } })
     },
-    async control() {
-      return (await ask<{ control: ControlRecord[] }>(server, 'GET', 'control', 'control')).control
-    },
-    async cursors() {
-      return (await ask<{ cursors: string[] }>(server, 'GET', 'cursors', 'cursors')).cursors
-    },
+    control: async () => (await call(server, api.readControl)).control,
+    cursors: async () => (await call(server, api.readCursors)).cursors,
     async page(query) {
-      const reader = new BinaryReader(await bytesOf(server, withQuery('page', query)))
+      const reader = new BinaryReader(await bytesOf(server, urlOf(server, api.readPage, { query })))
       const head = JSON.parse(reader.sizedText()) as Omit<SourcePage, 'bytes'>
       return head.cursor === undefined ? undefined : { ...head, bytes: reader.rest() }
     },
     async readBlob(digest, start, into) {
-      const path = withQuery('blob', { digest, start, size: into.length })
-      const body = await bytesOf(server, path, into)
+      const url = urlOf(server, api.readBlob, { query: { digest, start, size: into.length } })
+      const body = await bytesOf(server, url, into)
       if (body.length !== into.length) return false
       if (body !== into) into.set(body)
       return true
@@ -58,57 +46,34 @@ export function sourceOf(server: Server): BackupSource {
 export function targetOf(server: Server): RestoreTarget {
   return {
     async begin(backup) {
-      await ask(server, 'PUT', withQuery('restore', { backup }))
+      await call(server, api.beginRestore, { query: { backup } })
     },
     async retainBlobs(backup, blobs) {
-      const path = withQuery('restore/references', { backup })
-      return (await ask<{ missing: Digest[] }>(server, 'PUT', path, 'missing', { blobs })).missing
+      const args = { query: { backup }, body: { blobs } }
+      return (await call(server, api.restoreReferences, args)).missing
     },
     async putBlob(backup, { digest, reference, sizeBytes, open }) {
-      const url = urlOf(server, withQuery('restore/blob', { backup, digest, reference }))
+      const url = urlOf(server, api.restoreBlob, { query: { backup, digest, reference } })
       unwrap(await server.upload(url, { file: digest, sizeBytes, open, onProgress: () => {} }))
     },
     async putEntries(backup, page) {
-      unwrap(await server.put(urlOf(server, withQuery('restore/entries', { backup })), page))
+      unwrap(await server.put(urlOf(server, api.restoreEntries, { query: { backup } }), page))
     },
-    finish(backup, control) {
-      const path = withQuery('restore/control', { backup })
-      return ask<RestoreEnd>(server, 'PUT', path, 'renamedTokens', { control })
-    },
+    finish: (backup, control) =>
+      call(server, api.finishRestore, { query: { backup }, body: { control } }),
   }
 }
 
-async function bytesOf(server: Server, path: string, into?: Uint8Array): Promise<Uint8Array> {
-  const body = unwrap(await download(server, urlOf(server, path), into))
+async function bytesOf(server: Server, url: string, into?: Uint8Array): Promise<Uint8Array> {
+  const body = unwrap(await download(server, url, into))
   if (body === undefined) throw unsupported(server)
   return body
 }
 
-/** The JSON of the answer, which has to have `field`. */
-async function ask<T extends object>(
-  server: Server,
-  method: 'GET' | 'POST' | 'PUT' | 'DELETE',
-  path: string,
-  field?: keyof T,
-  content?: object,
-): Promise<T> {
-  const answer = await server.ask(method, `${API}${path}`, content)
+async function call<E extends Endpoint>(server: Server, endpoint: E, args?: Arguments<E>) {
+  const answer = await callApi(server, endpoint, args)
   if (!answer.ok && answer.error.statusCode === 404) throw unsupported(server)
-  const value = unwrap(answer)
-  const isObject = typeof value === 'object' && value !== null
-  if (!isObject || (field !== undefined && !(field in value))) throw unsupported(server)
-  return value as T
-}
-
-const API = '/api/v1/backup/'
-
-function urlOf(server: Server, path: string): string {
-  return `${server.url}${API}${path}`
-}
-
-function withQuery(path: string, query: Record<string, string | number | undefined>): string {
-  const given = Object.entries(query).filter(([, value]) => value !== undefined)
-  return `${path}?${new URLSearchParams(given.map(([name, value]) => [name, `${value}`]))}`
+  return unwrap(answer)
 }
 
 function unwrap<T>(result: Result<T, Failure>): T {

@@ -1,33 +1,26 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { stringify } from 'smol-toml'
-import { err, ok } from '../../../base/result.ts'
-import type { BlueprintStatus, SliceChange } from '../../../node/index.ts'
+import {
+  type Applied,
+  applyBlueprint,
+  type BlueprintStatus,
+  deleteBlueprint,
+  getBlueprintHistory,
+  listBlueprints,
+  promoteCanary,
+  type Revision,
+  rollBackBlueprint,
+  type SliceChange,
+} from '../../../api-types/blueprints.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
-import { badUsage, fileFailure } from '../../output/failure.ts'
+import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { quoted } from './blueprint-wait.ts'
-import { askBlueprint, BLUEPRINTS, untilHealthy } from './blueprint-watch.ts'
-
-type Applied = {
-  readonly name: string
-  readonly revision: number
-  readonly appliedMs: number
-  readonly by: string
-  /** Warnings for the administrator. */
-  readonly notes?: readonly string[]
-  readonly changes?: readonly SliceChange[]
-  /** An earlier node does not say it. */
-  readonly superfluous?: readonly string[]
-  /** The tables of the file as they were understood. An earlier node does not say it. */
-  readonly settings?: object
-  readonly slices: readonly {
-    readonly name: string
-    readonly artifact: string
-    readonly instances: number
-  }[]
-}
+import { askBlueprint, untilHealthy } from './blueprint-watch.ts'
 
 /** `aether blueprint apply shop.toml`: checks the file, applies it, and waits until all instances are healthy. */
 export async function apply(
@@ -58,11 +51,8 @@ export async function applyText(
   { dryRun, wait, canary }: ApplyOptions,
   session: Session,
 ): Outcome {
-  const query = new URLSearchParams()
-  if (dryRun) query.set('dry-run', 'true')
-  if (canary !== undefined) query.set('canary', String(canary))
-  const path = `${BLUEPRINTS}${query.size > 0 ? `?${query}` : ''}`
-  const applied = await session.server.askFor('POST', path, isApplied, text)
+  const query = { 'dry-run': dryRun || undefined, canary }
+  const applied = await callApi(session.server, applyBlueprint, { query, body: text })
   if (!applied.ok) return applied
   const { name, revision, slices, notes = [], changes = [], superfluous } = applied.value
   if (!session.json) {
@@ -88,7 +78,7 @@ export async function applyText(
 }
 
 export async function list({ server }: Session): Outcome {
-  const answer = await server.askFor('GET', BLUEPRINTS, isList)
+  const answer = await callApi(server, listBlueprints)
   if (!answer.ok) return answer
   const rows = answer.value.blueprints.map(({ name, revision, state, slices, canary }) => {
     const healthy = slices.reduce((sum, slice) => sum + slice.healthy, 0)
@@ -107,8 +97,7 @@ export async function status(name: string, session: Session): Outcome {
 }
 
 export async function history(name: string, { server }: Session): Outcome {
-  const path = `${BLUEPRINTS}/${encodeURIComponent(name)}/history`
-  const answer = await server.askFor('GET', path, isHistory)
+  const answer = await callApi(server, getBlueprintHistory, { params: { name } })
   if (!answer.ok) return answer
   const rows = answer.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
     `${revision}${hasFailed ? ' (failed)' : ''}`,
@@ -120,31 +109,28 @@ export async function history(name: string, { server }: Session): Outcome {
   return ok({ data: answer.value, text })
 }
 
-export function promote(name: string, session: Session): Outcome {
-  return replace(name, 'promote', {}, session)
+export async function promote(name: string, session: Session): Outcome {
+  return untilRunning(await callApi(session.server, promoteCanary, { params: { name } }), session)
 }
 
-export function rollback(name: string, revision: number | undefined, session: Session): Outcome {
-  return replace(name, 'rollback', revision === undefined ? {} : { revision }, session)
-}
-
-/** Has another version run, and waits until it does. */
-async function replace(
+export async function rollback(
   name: string,
-  how: 'promote' | 'rollback',
-  body: object,
+  revision: number | undefined,
   session: Session,
 ): Outcome {
-  const path = `${BLUEPRINTS}/${encodeURIComponent(name)}/${how}`
-  const applied = await session.server.askFor('POST', path, isApplied, body)
+  const args = { params: { name }, body: { revision } }
+  return untilRunning(await callApi(session.server, rollBackBlueprint, args), session)
+}
+
+async function untilRunning(applied: Result<Revision, Failure>, session: Session): Outcome {
   if (!applied.ok) return applied
-  const reached = await untilHealthy(name, applied.value.revision, session)
+  const reached = await untilHealthy(applied.value.name, applied.value.revision, session)
   return reached.ok ? ok({ data: reached.value, text: describe(reached.value) }) : reached
 }
 
 export async function remove(name: string, withData: boolean, { server }: Session): Outcome {
-  const path = `${BLUEPRINTS}/${encodeURIComponent(name)}${withData ? '?data=true' : ''}`
-  const removed = await server.askFor('DELETE', path, isApplied)
+  const query = { data: withData || undefined }
+  const removed = await callApi(server, deleteBlueprint, { params: { name }, query })
   if (!removed.ok) return removed
   const text = `${name} is deleted; its instances finish their requests and stop.`
   return ok({ data: removed.value, text })
@@ -224,18 +210,4 @@ function superfluousText(routes: readonly string[] = []): readonly string[] {
 function countsOf(slices: BlueprintStatus['slices']): string {
   const counts = slices.map(({ name, healthy, wanted }) => `${name} ${healthy} of ${wanted}`)
   return counts.join(', ') || 'it has no slices'
-}
-
-function isApplied(value: unknown): value is Applied {
-  return typeof value === 'object' && value !== null && 'revision' in value && 'slices' in value
-}
-
-function isList(value: unknown): value is { readonly blueprints: readonly BlueprintStatus[] } {
-  return typeof value === 'object' && value !== null && 'blueprints' in value
-}
-
-type Version = Applied & { readonly hasFailed: boolean }
-
-function isHistory(value: unknown): value is { readonly versions: readonly Version[] } {
-  return typeof value === 'object' && value !== null && 'versions' in value
 }

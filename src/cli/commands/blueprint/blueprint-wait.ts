@@ -1,5 +1,5 @@
+import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { BlueprintStatus } from '../../../node/index.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 

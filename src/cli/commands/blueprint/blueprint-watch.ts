@@ -1,18 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type BlueprintStatus, getBlueprint } from '../../../api-types/blueprints.ts'
 import { err, type Result } from '../../../base/result.ts'
-import type { BlueprintStatus } from '../../../node/index.ts'
+import { callApi } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { RolloutWait } from './blueprint-wait.ts'
 
-export const BLUEPRINTS = '/api/v1/blueprints'
-
 export function askBlueprint(
   name: string,
   { server }: Session,
 ): Promise<Result<BlueprintStatus, Failure>> {
-  return server.askFor('GET', `${BLUEPRINTS}/${encodeURIComponent(name)}`, isStatus)
+  return callApi(server, getBlueprint, { params: { name } })
 }
 
 /**
@@ -93,8 +92,4 @@ function tell(
     if (!json) surroundings.stderr.write(`  ${plain(key)}: ended\n`)
     told.delete(key)
   }
-}
-
-function isStatus(value: unknown): value is BlueprintStatus {
-  return typeof value === 'object' && value !== null && 'instances' in value && 'revision' in value
 }

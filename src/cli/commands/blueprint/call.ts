@@ -1,5 +1,7 @@
 import { text } from 'node:stream/consumers'
+import { callMethod } from '../../../api-types/calls.ts'
 import { err, ok } from '../../../base/result.ts'
+import { targetOf } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 
@@ -15,8 +17,8 @@ export async function call(
     const example = `An example: aether call ${service} ${method} '{"item":"book"}'`
     return err(badUsage(`the input is not JSON: ${input.slice(0, SHOWN_MAX)}`, example))
   }
-  const path = [...service.split('/'), method].map(encodeURIComponent).join('/')
-  const answer = await server.ask('POST', `/api/v1/call/${path}`, Buffer.from(input ?? ''))
+  const target = targetOf(callMethod, { params: { method: `${service}/${method}` } })
+  const answer = await server.ask('POST', target, Buffer.from(input ?? ''))
   if (!answer.ok) {
     const { error } = answer
     // The address of the request says nothing to people who have typed names.

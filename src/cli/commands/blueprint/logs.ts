@@ -1,17 +1,12 @@
 import type { Readable } from 'node:stream'
 import type { RequestError } from 'got'
+import { getBlueprintLog, type LogLine } from '../../../api-types/blueprints.ts'
 import { err, ok } from '../../../base/result.ts'
+import { targetOf, urlOf } from '../../client/api.ts'
 import { connectionFailure } from '../../client/server-failure.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
-
-export type Line = {
-  readonly instance: string
-  readonly timeMs: number
-  readonly stream: string
-  readonly text: string
-}
 
 /** `aether logs shop --follow`: prints the output of all instances on all nodes. */
 export async function logs(
@@ -20,13 +15,15 @@ export async function logs(
   { follow = false, lines }: { readonly follow?: boolean; readonly lines: number },
   { server, surroundings, json }: Session,
 ): Outcome {
-  const query = new URLSearchParams({ lines: String(lines) })
-  if (slice !== undefined) query.set('slice', slice)
-  const path = `/api/v1/blueprints/${encodeURIComponent(blueprint)}/log?${query}`
-  const download = await server.open(`${server.url}${path}${follow ? '&follow=true' : ''}`)
+  const params = { name: blueprint }
+  const query = { lines, slice, follow: follow || undefined }
+  const download = await server.open(urlOf(server, getBlueprintLog, { params, query }))
   if (!download.ok) return download
   if (download.value === undefined) {
-    const refusal = await server.ask('GET', path)
+    const refusal = await server.ask(
+      'GET',
+      targetOf(getBlueprintLog, { params, query: { lines, slice } }),
+    )
     return refusal.ok ? err(refused(`${server.url} has no logs of ${blueprint}`)) : refusal
   }
   const { stdout } = surroundings
@@ -34,7 +31,7 @@ export async function logs(
   try {
     for await (const text of linesOf(download.value.stream)) {
       count++
-      stdout.write(json ? `${text}\n` : `${format(JSON.parse(text) as Line)}\n`)
+      stdout.write(json ? `${text}\n` : `${format(JSON.parse(text) as LogLine)}\n`)
     }
   } catch (error) {
     return err(connectionFailure(server.url, error as RequestError))
@@ -60,7 +57,7 @@ export async function* linesOf(stream: Readable): AsyncGenerator<string> {
 }
 
 /** Without colours and control characters. */
-function format({ instance, timeMs, stream, text }: Line): string {
+function format({ instance, timeMs, stream, text }: LogLine): string {
   const time = new Date(timeMs).toISOString().slice(11, 23)
   const mark = stream === 'aether' ? ' --' : ''
   return `${time} ${instance}${mark} ${plain(text)}`

@@ -2,14 +2,12 @@ import { isUtf8 } from 'node:buffer'
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
+import * as api from '../../../api-types/secrets.ts'
 import { err, ok } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plainTable } from '../../output/table.ts'
-
-type Secret = { readonly name: string; readonly changedMs: number }
-
-const SECRETS = '/api/v1/secrets'
 
 /** `aether secret set shop-db`: asks for the value on a terminal, and reads standard input otherwise. */
 export async function setSecret(name: string, { server, surroundings }: Session): Outcome {
@@ -23,8 +21,7 @@ export async function setSecret(name: string, { server, surroundings }: Session)
       badUsage('there was no value', `Type it, or hand it in: aether secret set ${name} < file`),
     )
   }
-  const path = `${SECRETS}/${encodeURIComponent(name)}`
-  const set = await server.askFor('PUT', path, isSecret, value)
+  const set = await callApi(server, api.setSecret, { params: { name }, body: value })
   if (!set.ok) return set
   return ok({
     data: set.value,
@@ -40,7 +37,7 @@ function secretIn(input: Buffer): Buffer {
 }
 
 export async function listSecrets({ server }: Session): Outcome {
-  const listed = await server.askFor('GET', SECRETS, isList)
+  const listed = await callApi(server, api.listSecrets)
   if (!listed.ok) return listed
   const rows = listed.value.secrets.map((secret) => [
     secret.name,
@@ -52,7 +49,7 @@ export async function listSecrets({ server }: Session): Outcome {
 }
 
 export async function deleteSecret(name: string, { server }: Session): Outcome {
-  const removed = await server.askFor('DELETE', `${SECRETS}/${encodeURIComponent(name)}`, isSecret)
+  const removed = await callApi(server, api.deleteSecret, { params: { name } })
   return removed.ok ? ok({ data: removed.value, text: `${name} is deleted.` }) : removed
 }
 
@@ -71,12 +68,4 @@ export async function readSecret(
     lines.close()
     stderr.write('\n')
   }
-}
-
-function isSecret(value: unknown): value is Secret {
-  return typeof value === 'object' && value !== null && 'name' in value && 'changedMs' in value
-}
-
-function isList(value: unknown): value is { readonly secrets: readonly Secret[] } {
-  return typeof value === 'object' && value !== null && 'secrets' in value
 }

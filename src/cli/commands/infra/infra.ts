@@ -1,26 +1,20 @@
 import { resolve } from 'node:path'
+import * as api from '../../../api-types/services.ts'
 import { err, ok } from '../../../base/result.ts'
-import type { Service } from '../../../node/index.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { readSliceJar } from '../../../slice/jar.disk.ts'
+import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { refused } from '../../output/failure.ts'
 import { plainTable } from '../../output/table.ts'
 import { askStatus } from '../cluster/admin.ts'
 import { RollingRestart } from '../cluster/restart.ts'
 import { deployService } from '../deploy/deploy.ts'
-import {
-  askList,
-  askServices,
-  changeVersion,
-  isService,
-  SERVICES,
-  type VersionChange,
-} from './service-versions.ts'
+import { askServices, changeVersion, type VersionChange } from './service-versions.ts'
 
 /** `aether infra list`: the services that a blueprint can require. */
 export async function listServices(session: Session): Outcome {
-  const answer = await askList(session)
+  const answer = await callApi(session.server, api.listServices)
   if (!answer.ok) return answer
   const { services, installable = [] } = answer.value
   const rows = services.map(({ name, version, state, lifecycle = state, newer = '' }) => {
@@ -39,7 +33,7 @@ export async function listServices(session: Session): Outcome {
 /** `aether infra install caching`, or your own jar, which is stored in the repository `infra`. */
 export async function install(nameOrJar: string, session: Session): Outcome {
   if (nameOrJar.endsWith('.jar')) return installJar(nameOrJar, session)
-  const answer = await session.server.askFor('POST', SERVICES, isService, { name: nameOrJar })
+  const answer = await callApi(session.server, api.installService, { body: { name: nameOrJar } })
   if (!answer.ok) return answer
   const { name, version, newer } = answer.value
   const text =
@@ -96,7 +90,7 @@ async function installJar(jar: string, session: Session): Outcome {
   return deployService(jar, slice.value.manifest, session)
 }
 
-function noteOn({ name, next, failure }: Service): string[] {
+function noteOn({ name, next, failure }: api.Service): string[] {
   const notes: string[] = []
   if (next !== undefined) {
     const where = next.nodes.length === 0 ? 'no node yet' : next.nodes.join(', ')

@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { listServices, type Service, upgradeService } from '../../../api-types/services.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { Service } from '../../../node/index.ts'
+import { callApi } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
-
-export const SERVICES = '/api/v1/services'
 
 /** A service that changes its version. */
 export type VersionChange = {
@@ -15,18 +14,8 @@ export type VersionChange = {
   readonly isInside: boolean
 }
 
-export type ServiceList = {
-  readonly services: readonly Service[]
-  /** Names of others that came with the asked node. */
-  readonly installable?: readonly string[]
-}
-
-export function askList({ server }: Session): Promise<Result<ServiceList, Failure>> {
-  return server.askFor('GET', SERVICES, isList)
-}
-
 export async function askServices(session: Session): Promise<Result<readonly Service[], Failure>> {
-  const answer = await askList(session)
+  const answer = await callApi(session.server, listServices)
   return answer.ok ? ok(answer.value.services) : answer
 }
 
@@ -36,8 +25,8 @@ export async function changeVersion(
   to: string,
   session: Session,
 ): Promise<Result<VersionChange, Failure>> {
-  const path = `${SERVICES}/${encodeURIComponent(name)}`
-  const requested = await session.server.askFor('PUT', path, isService, { version: to })
+  const args = { params: { name }, body: { version: to } }
+  const requested = await callApi(session.server, upgradeService, args)
   if (!requested.ok) return requested
   const change = { name, from, to, isInside }
   const startMs = performance.now()
@@ -70,14 +59,6 @@ export async function findChange(
   const log = isInside ? `the log of ${node}` : `aether logs ${name}`
   const next = `${node} runs ${from} again; ${log} says more. When it is mended: aether infra upgrade ${name}`
   return err(refused(`${name} ${to} does not start on ${node}: ${reason}`, next))
-}
-
-export function isService(value: unknown): value is Service {
-  return typeof value === 'object' && value !== null && 'name' in value && 'version' in value
-}
-
-function isList(value: unknown): value is ServiceList {
-  return typeof value === 'object' && value !== null && 'services' in value
 }
 
 const POLL_MS = 250

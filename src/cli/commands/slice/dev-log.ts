@@ -1,8 +1,10 @@
 import { relative, sep } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { getBlueprintLog, type LogLine } from '../../../api-types/blueprints.ts'
+import { targetOf } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
-import { type Line, linesOf } from '../blueprint/logs.ts'
+import { linesOf } from '../blueprint/logs.ts'
 import type { SliceProject } from './project.ts'
 
 /** Prints what the instances of a blueprint write, from now on until `signal`. */
@@ -12,7 +14,8 @@ export async function followLog(
   { server, surroundings }: Session,
   signal: AbortSignal,
 ): Promise<void> {
-  const path = `/api/v1/blueprints/${encodeURIComponent(blueprint)}/log?lines=0&follow=true`
+  const query = { lines: 0, follow: true }
+  const path = targetOf(getBlueprintLog, { params: { name: blueprint }, query })
   while (!signal.aborted) {
     const download = await server.open(server.url + path)
     const stream = download.ok ? download.value?.stream : undefined
@@ -23,7 +26,7 @@ export async function followLog(
     signal.addEventListener('abort', () => stream.destroy())
     try {
       for await (const line of linesOf(stream)) {
-        surroundings.stdout.write(`${readable(JSON.parse(line) as Line, projects)}\n`)
+        surroundings.stdout.write(`${readable(JSON.parse(line) as LogLine, projects)}\n`)
       }
     } catch {
       // The node has ended, or this command has.
@@ -34,7 +37,7 @@ export async function followLog(
 const RETRY_MS = 100
 
 /** `place-order | message field=value`: lines of a slice's `context.log` are JSON. */
-function readable({ instance, text }: Line, projects: readonly SliceProject[]): string {
+function readable({ instance, text }: LogLine, projects: readonly SliceProject[]): string {
   const slice = instance.split('.')[1] ?? instance
   const folder = projects.find(({ artifactId }) => artifactId === slice)?.folder
   const lines = messageIn(text).split('\n')

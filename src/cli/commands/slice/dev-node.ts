@@ -1,7 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
+import { listBlueprints } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
 import { keepToken, keptToken } from '../../client/kept-tokens.ts'
 import { Server } from '../../client/server.ts'
 import type { Session } from '../../client/session.ts'
@@ -32,7 +34,7 @@ export async function openNode(
   const isHere = /^(localhost|127\.0\.0\.1|\[::1\])$/.test(url.hostname)
   const isTaken = await isListening(url)
   if (isTaken || !isHere) {
-    const known = await server.askFor('GET', '/api/v1/blueprints', isList)
+    const known = await callApi(server, listBlueprints)
     if (known.ok) return ok({ session })
     const { statusCode = 0 } = known.error
     if (!isHere || statusCode === 401 || statusCode === 403) return known
@@ -102,7 +104,3 @@ function isListening({ hostname, port, protocol }: URL): Promise<boolean> {
 }
 
 const CONNECT_MS = 2_000
-
-function isList(value: unknown): value is { readonly blueprints: readonly object[] } {
-  return typeof value === 'object' && value !== null && 'blueprints' in value
-}

@@ -1,13 +1,10 @@
 import { JSON_LINES } from '../../../api-types/endpoint.ts'
 import type { AdminProgress, Exchange } from '../../../slice/index.ts'
-import { sendJson } from '../../http/json.ts'
+import { HEARTBEAT_MS, jsonLine, sendJson } from '../../http/json.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
 
 /** How often a person needs to see progress. Calls that end sooner get a plain answer. */
 const PROGRESS_INTERVAL_MS = 250
-
-/** Clients and proxies give up a connection on which nothing comes. */
-const HEARTBEAT_MS = 15_000
 
 /**
  * The response to one call of an admin method. It is a JSON document, unless the client accepts
@@ -41,16 +38,16 @@ export class AdminResponse implements Disposable {
   }
 
   send(status: number, result: object): undefined {
-    const { request, response } = this.#exchange
-    if (response.headersSent) response.end(lineOf({ result }))
-    else sendJson(response, status, result, request.method)
+    const { response } = this.#exchange
+    if (response.headersSent) response.end(jsonLine({ result }))
+    else sendJson(response, status, result)
   }
 
   /** Returns the refusal if it can still be sent with its own status. */
   refuse(refusal: ApiRefusal): ApiRefusal | undefined {
     const { response, requestId } = this.#exchange
     if (!response.headersSent) return refusal
-    response.end(lineOf({ problem: { type: 'about:blank', ...refusal.problem, requestId } }))
+    response.end(jsonLine({ problem: { type: 'about:blank', ...refusal.problem, requestId } }))
     return undefined
   }
 
@@ -68,12 +65,8 @@ export class AdminResponse implements Disposable {
     const isQuiet = progress === undefined && performance.now() - this.#lastWriteMs < HEARTBEAT_MS
     if (isQuiet || response.writableNeedDrain) return
     if (!response.headersSent) response.writeHead(200, { 'Content-Type': JSON_LINES })
-    response.write(progress === undefined ? '\n' : lineOf({ progress }))
+    response.write(progress === undefined ? '\n' : jsonLine({ progress }))
     this.#unsent = undefined
     this.#lastWriteMs = performance.now()
   }
-}
-
-function lineOf(event: object): string {
-  return `${JSON.stringify(event)}\n`
 }

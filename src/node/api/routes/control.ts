@@ -1,17 +1,15 @@
 import { isUtf8 } from 'node:buffer'
-import type { RequestId } from '../../base/ids.ts'
-import type { ControlStore, Revision } from '../../base/port.ts'
-import { err, ok, type Result } from '../../base/result.ts'
-import { type ApiRefusal, badRequest } from './api-refusal.ts'
-import { decodedKey } from './client-write.ts'
-import { ValueApi, type ValueStore } from './value-api.ts'
+import { controlValue } from '../../../api-types/values.ts'
+import type { RequestId } from '../../../base/ids.ts'
+import type { ControlStore, Revision } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type ApiRefusal, badRequest } from '../api-refusal.ts'
+import type { Route } from '../route.ts'
+import { type ValueStore, valueRoutes } from './values.ts'
 
 /** The control store over HTTP. Idempotency keys are remembered for the next thousand writes. */
-export function controlApi(
-  control: ControlStore,
-  newRequestId: () => RequestId,
-): ValueApi<string, Revision> {
-  return new ValueApi(valuesOf(control), newRequestId)
+export function controlRoutes(control: ControlStore, newRequestId: () => RequestId): Route[] {
+  return valueRoutes(controlValue, valuesOf(control), newRequestId)
 }
 
 /** The only keys that are reachable from outside, never the platform's own. */
@@ -23,9 +21,8 @@ const VALUE_BYTES_MAX = 64 * 1_024
 const NOT_TEXT = badRequest('A value is text in UTF-8: encode other bytes, for instance as Base64.')
 
 /** Its values are text, and its versions revisions. */
-function valuesOf(control: ControlStore): ValueStore<string, Revision> {
+function valuesOf(control: ControlStore): ValueStore<{ key: string }, string, Revision> {
   return {
-    contentType: 'text/plain; charset=utf-8',
     valueBytesMax: VALUE_BYTES_MAX,
     keyOf,
     refusalOf: (value) => (isUtf8(value) ? undefined : NOT_TEXT),
@@ -48,10 +45,8 @@ function valuesOf(control: ControlStore): ValueStore<string, Revision> {
   }
 }
 
-function keyOf(target: string): Result<string, ApiRefusal> {
-  const key = decodedKey(target)
-  if (!key.ok) return key
-  if (key.value.startsWith(USER_KEYS) && key.value.length > USER_KEYS.length) return key
+function keyOf({ key }: { key: string }): Result<string, ApiRefusal> {
+  if (key.startsWith(USER_KEYS) && key.length > USER_KEYS.length) return ok(key)
   const detail = 'Clients can use keys below user/, such as /api/v1/control/user/name.'
   return err({ problem: { status: 403, title: 'Not a key of clients', detail } })
 }

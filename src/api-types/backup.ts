@@ -1,0 +1,155 @@
+/**
+ * `BackupSource` and `RestoreTarget` over HTTP. The client reads and writes the backup's files
+ * itself: no request names a path on the node.
+ */
+import * as z from 'zod/mini'
+import {
+  BACKUP_ID,
+  CHUNK_BYTES_MAX,
+  ControlRecord,
+  GROUPS,
+  Reference,
+  Sha256,
+} from '../backup/index.ts'
+import { utf8 } from '../base/bytes.ts'
+import { KEY_BYTES_MAX } from '../base/port.ts'
+import { BYTES, endpoint } from './endpoint.ts'
+
+/** A list of blobs with their references, or a whole control state, which nodes hold in memory. */
+const JSON_BYTES_MAX = 64 * 1_024 * 1_024
+
+const CONTROL_VALUE_BYTES_MAX = 64 * 1_024
+
+const Count = z.pipe(z.string().check(z.regex(/^\d{1,15}$/)), z.transform(Number))
+const Restore = z.object({ backup: z.string().check(z.regex(BACKUP_ID)) })
+const Nothing = z.object({})
+
+/** Only the beginning of a backup or restore is audited. */
+const STEP = { right: 'administer', audit: false } as const
+
+export const beginBackup = endpoint({
+  ...STEP,
+  method: 'POST',
+  path: '/backup/lease',
+  summary: 'Pause the deletion of blobs for five minutes',
+  response: z.object({ lease: z.string(), origin: z.string(), aetherVersion: z.string() }),
+})
+
+export const renewBackup = endpoint({
+  ...STEP,
+  method: 'PUT',
+  path: '/backup/lease',
+  summary: 'Renew the pause',
+  query: z.object({ lease: z.uuid() }),
+  response: z.object({ isHeld: z.boolean() }),
+})
+
+export const endBackup = endpoint({
+  ...STEP,
+  method: 'DELETE',
+  path: '/backup/lease',
+  summary: 'End the pause; createdMs says that the backup is complete',
+  query: z.object({ lease: z.uuid(), createdMs: z.optional(Count) }),
+  response: Nothing,
+})
+
+export const readControl = endpoint({
+  method: 'GET',
+  path: '/backup/control',
+  summary: 'Get the control state, with its secrets in the clear',
+  right: 'administer',
+  audit: { action: 'backup' },
+  response: z.object({ control: z.array(ControlRecord) }),
+})
+
+export const readCursors = endpoint({
+  ...STEP,
+  method: 'GET',
+  path: '/backup/cursors',
+  summary: 'Get for each partition a text that changes with its entries',
+  response: z.object({ cursors: z.array(z.string()) }),
+})
+
+export const readPage = endpoint({
+  ...STEP,
+  method: 'GET',
+  path: '/backup/page',
+  summary: 'Get a sized JSON head with cursor, isUpdate and next, then a page of entries',
+  query: z.object({
+    group: z.enum(GROUPS),
+    partition: Count,
+    since: z.optional(z.string().check(z.maxLength(64))),
+    after: z.optional(z.string().check(z.regex(/^[0-9a-f-]{36}\.[0-9a-f]{1,8400}$/))),
+  }),
+  response: BYTES,
+})
+
+export const readBlob = endpoint({
+  ...STEP,
+  method: 'GET',
+  path: '/backup/blob',
+  summary: 'Get up to 4 MiB of a blob; empty when they are damaged',
+  query: z.object({ digest: Sha256, start: Count, size: Count.check(z.lte(CHUNK_BYTES_MAX)) }),
+  response: BYTES,
+})
+
+export const beginRestore = endpoint({
+  method: 'PUT',
+  path: '/backup/restore',
+  summary: 'Begin or continue a restore; refused unless the server is empty',
+  right: 'administer',
+  audit: { action: 'restore', subject: 'backup {backup}' },
+  query: Restore,
+  response: Nothing,
+})
+
+export const restoreReferences = endpoint({
+  ...STEP,
+  method: 'PUT',
+  path: '/backup/restore/references',
+  summary: 'Add references to the blobs that exist, and get the digests of the others',
+  query: Restore,
+  body: z.object({
+    blobs: z.array(
+      z.object({ digest: Sha256, references: z.array(Reference).check(z.minLength(1)) }),
+    ),
+  }),
+  bodyBytesMax: JSON_BYTES_MAX,
+  response: z.object({ missing: z.array(Sha256) }),
+})
+
+export const restoreBlob = endpoint({
+  ...STEP,
+  method: 'PUT',
+  path: '/backup/restore/blob',
+  summary: 'Restore a blob',
+  query: z.extend(Restore, { digest: Sha256, reference: Reference }),
+  body: BYTES,
+  response: Nothing,
+})
+
+export const restoreEntries = endpoint({
+  ...STEP,
+  method: 'PUT',
+  path: '/backup/restore/entries',
+  summary: 'Restore a page of entries',
+  query: Restore,
+  body: BYTES,
+  response: Nothing,
+})
+
+export const finishRestore = endpoint({
+  ...STEP,
+  method: 'PUT',
+  path: '/backup/restore/control',
+  summary: 'Restore the control state, which ends the restore',
+  query: Restore,
+  body: z.object({ control: z.array(ControlRecord.refine(fitsControlState)) }),
+  bodyBytesMax: JSON_BYTES_MAX,
+  response: z.object({ renamedTokens: z.array(z.object({ from: z.string(), to: z.string() })) }),
+})
+
+function fitsControlState({ key, value }: ControlRecord): boolean {
+  const fits = (text: string, max: number) => text.isWellFormed() && utf8(text).length <= max
+  return fits(key, KEY_BYTES_MAX) && fits(value, CONTROL_VALUE_BYTES_MAX)
+}

@@ -1,0 +1,268 @@
+import * as z from 'zod/mini'
+import { endpoint, type Infer, JSON_LINES } from './endpoint.ts'
+
+/** The states that slices and services share. */
+export const Lifecycle = z.enum([
+  'LOAD',
+  'LOADING',
+  'LOADED',
+  'ACTIVATE',
+  'ACTIVATING',
+  'ACTIVE',
+  'DEACTIVATE',
+  'DEACTIVATING',
+  'FAILED',
+])
+
+const Texts = z.array(z.string())
+
+export const Instance = z.object({
+  id: z.string(),
+  node: z.string(),
+  blueprint: z.string(),
+  slice: z.string(),
+  artifact: z.string(),
+  /** `leaving`: it gets no further requests. `lost`: the answering node does not reach its node. */
+  state: z.enum([
+    'starting',
+    'healthy',
+    'unhealthy',
+    'stopping',
+    'waiting',
+    'failed',
+    'leaving',
+    'lost',
+  ]),
+  lifecycle: Lifecycle,
+  /** Why it is not healthy. */
+  reason: z.optional(z.string()),
+  port: z.number(),
+  ports: z.optional(z.record(z.string(), z.number())),
+  isWorker: z.optional(z.boolean()),
+  isCanary: z.optional(z.boolean()),
+  pid: z.optional(z.number()),
+  startedMs: z.number(),
+  healthyMs: z.optional(z.number()),
+  restarts: z.number(),
+  memoryBytes: z.number(),
+  cpuMs: z.number(),
+  requests: z.optional(z.number()),
+  failures: z.optional(z.number()),
+  /** The end of its output, while something is wrong with it. */
+  log: z.optional(Texts),
+})
+export type Instance = Infer<typeof Instance>
+
+export const SliceSummary = z.object({
+  name: z.string(),
+  artifact: z.string(),
+  /** The desired and the healthy number of instances. */
+  wanted: z.number(),
+  healthy: z.number(),
+  /** Of all its instances, through routes. */
+  requests: z.number(),
+  failures: z.number(),
+})
+export type SliceSummary = Infer<typeof SliceSummary>
+
+const Route = z.object({
+  method: z.optional(z.string()),
+  host: z.optional(z.string()),
+  path: z.string(),
+  slice: z.string(),
+  call: z.optional(z.object({ method: z.string(), parameters: Texts })),
+  keepsPrefix: z.optional(z.boolean()),
+  skipsRewrite: z.optional(z.boolean()),
+})
+
+const BlueprintSummary = z.object({
+  name: z.string(),
+  revision: z.number(),
+  state: z.enum(['changing', 'healthy', 'degraded', 'failed', 'deleting']),
+  slices: z.array(SliceSummary),
+  routes: z.array(Route),
+  /** The version that runs beside this one and gets `percent` of the requests to its slices. */
+  canary: z.optional(
+    z.object({
+      revision: z.number(),
+      percent: z.number(),
+      /** All its instances have stayed healthy for `minHealthyMs`. */
+      hasStarted: z.optional(z.boolean()),
+      slices: z.array(SliceSummary),
+    }),
+  ),
+})
+
+export const BlueprintStatus = z.extend(BlueprintSummary, {
+  appliedMs: z.number(),
+  by: z.string(),
+  requires: z.array(z.object({ service: z.string(), range: z.optional(z.string()) })),
+  /** The URLs of its routes on the answering node. */
+  urls: Texts,
+  /** The lines of `[routing]` that can go, since slices register the same routes. */
+  superfluous: z.optional(Texts),
+  instances: z.array(Instance),
+  /** Of the latest version, which may be the canary. */
+  minHealthyMs: z.optional(z.number()),
+  /** The longest of its slices. */
+  startTimeoutMs: z.optional(z.number()),
+  /** Why the last change was rolled back or has failed. */
+  failure: z.optional(
+    z.object({
+      revision: z.number(),
+      slice: z.string(),
+      instance: z.optional(z.string()),
+      reason: z.string(),
+      log: Texts,
+    }),
+  ),
+  /** Services that are not ACTIVE yet, and those of them that do not start. */
+  waitingFor: Texts,
+  failedServices: z.optional(Texts),
+})
+export type BlueprintStatus = Infer<typeof BlueprintStatus>
+
+/** One version of a blueprint. */
+export const Revision = z.object({
+  name: z.string(),
+  revision: z.number(),
+  appliedMs: z.number(),
+  by: z.string(),
+  slices: z.array(z.object({ name: z.string(), artifact: z.string(), instances: z.number() })),
+})
+export type Revision = Infer<typeof Revision>
+
+/** What applying a blueprint does to one of its slices. */
+export const SliceChange = z.object({
+  slice: z.string(),
+  /** `scaled`: the same build, in another number. */
+  kind: z.enum(['new', 'replaced', 'scaled', 'unchanged', 'removed']),
+  instances: z.number(),
+  /** What runs now and what will: only the digests may differ, as with a SNAPSHOT. */
+  from: z.optional(z.string()),
+  to: z.optional(z.string()),
+})
+export type SliceChange = Infer<typeof SliceChange>
+
+export const Applied = z.extend(Revision, {
+  changes: z.optional(z.array(SliceChange)),
+  superfluous: z.optional(Texts),
+  /** The tables of the file as they were understood, with all defaults. */
+  settings: z.optional(z.record(z.string(), z.unknown())),
+  /** Warnings. */
+  notes: z.optional(Texts),
+})
+export type Applied = Infer<typeof Applied>
+
+export const LogLine = z.object({
+  instance: z.string(),
+  timeMs: z.number(),
+  stream: z.enum(['stdout', 'stderr', 'aether']),
+  text: z.string(),
+})
+export type LogLine = Infer<typeof LogLine>
+
+/** A query parameter that is on when it is `true`. */
+const Switch = z.optional(
+  z.pipe(
+    z.string(),
+    z.transform((text) => text === 'true'),
+  ),
+)
+
+export const listBlueprints = endpoint({
+  method: 'GET',
+  path: '/blueprints',
+  summary: 'List all blueprints with their state, slices and routes',
+  right: 'administer',
+  response: z.object({ blueprints: z.array(BlueprintSummary) }),
+})
+
+export const applyBlueprint = endpoint({
+  method: 'POST',
+  path: '/blueprints',
+  summary: 'Apply a blueprint, or with canary give it that percentage of the requests',
+  right: 'release',
+  audit: { action: 'apply' },
+  query: z.object({
+    'dry-run': Switch,
+    canary: z.optional(z.coerce.number().check(z.multipleOf(1), z.gte(1), z.lte(100))),
+  }),
+  body: { mediaType: 'application/toml' },
+  usage: 'The share of a canary is a whole number of percent, 1 to 100.',
+  status: 202,
+  otherStatuses: { 200: 'A dry run has found no fault' },
+  response: Applied,
+})
+
+export const getBlueprint = endpoint({
+  method: 'GET',
+  path: '/blueprints/{name}',
+  summary: 'Get the slices and instances of a blueprint, and why its last change failed',
+  right: 'release',
+  response: BlueprintStatus,
+})
+
+export const deleteBlueprint = endpoint({
+  method: 'DELETE',
+  path: '/blueprints/{name}',
+  summary: 'Delete a blueprint, with data=true also its maps and data directories',
+  right: 'administer',
+  audit: { action: 'delete' },
+  query: z.object({ data: Switch }),
+  response: Revision,
+})
+
+export const getBlueprintHistory = endpoint({
+  method: 'GET',
+  path: '/blueprints/{name}/history',
+  summary: 'List the revisions that are kept',
+  right: 'administer',
+  response: z.object({
+    versions: z.array(z.extend(Revision, { hasFailed: z.boolean(), text: z.string() })),
+  }),
+})
+
+export const promoteCanary = endpoint({
+  method: 'POST',
+  path: '/blueprints/{name}/promote',
+  summary: 'Let the canary replace the version beside it',
+  right: 'release',
+  audit: { action: 'promote' },
+  status: 202,
+  response: Revision,
+})
+
+export const rollBackBlueprint = endpoint({
+  method: 'POST',
+  path: '/blueprints/{name}/rollback',
+  summary: 'Return to the previous revision, or to the one that is named',
+  right: 'release',
+  audit: { action: 'rollback' },
+  body: z.strictObject({ revision: z.optional(z.int().check(z.gte(1))) }),
+  usage: 'The body names the revision or is {}.',
+  status: 202,
+  response: Revision,
+})
+
+export const getBlueprintLog = endpoint({
+  method: 'GET',
+  path: '/blueprints/{name}/log',
+  summary: 'Get the last lines of all instances, with follow=true also those to come',
+  right: 'release',
+  query: z.object({
+    lines: z.optional(z.string()),
+    follow: Switch,
+    slice: z.optional(z.string()),
+    instance: z.optional(z.string()),
+  }),
+  response: { mediaType: JSON_LINES, schema: LogLine },
+})
+
+export const listInstances = endpoint({
+  method: 'GET',
+  path: '/instances',
+  summary: 'List all instances of the cluster',
+  right: 'administer',
+  response: z.object({ instances: z.array(Instance) }),
+})

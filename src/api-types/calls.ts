@@ -1,0 +1,23 @@
+import { endpoint } from './endpoint.ts'
+
+const ANY_JSON = { mediaType: 'application/json' } as const
+
+export const callMethod = endpoint({
+  method: 'POST',
+  path: '/call/{method+}',
+  summary: 'Call a method of a slice or service, named as [<blueprint>/]<service>/<method>',
+  // Everybody else reaches only services inside the node, which check the caller's rights.
+  right: ['administer', 'instance', 'read:somewhere'],
+  audit: false,
+  body: ANY_JSON,
+  otherStatuses: { 204: 'The method has returned nothing' },
+  response: ANY_JSON,
+})
+
+export const openCallConnection = endpoint({
+  method: 'GET',
+  path: '/call',
+  summary: 'Upgrade the connection to call frames',
+  right: ['administer', 'instance'],
+  status: 101,
+})

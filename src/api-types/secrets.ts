@@ -1,0 +1,32 @@
+import * as z from 'zod/mini'
+import { BYTES, endpoint } from './endpoint.ts'
+
+/** No route gives out a value. */
+const Secret = z.object({ name: z.string(), changedMs: z.number() })
+
+export const listSecrets = endpoint({
+  method: 'GET',
+  path: '/secrets',
+  summary: 'List the names of all secrets',
+  right: 'administer',
+  response: z.object({ secrets: z.array(Secret) }),
+})
+
+export const setSecret = endpoint({
+  method: 'PUT',
+  path: '/secrets/{name}',
+  summary: 'Set a secret to the body, text or binary',
+  right: 'administer',
+  audit: { action: 'set', subject: 'secret {name}' },
+  body: BYTES,
+  response: Secret,
+})
+
+export const deleteSecret = endpoint({
+  method: 'DELETE',
+  path: '/secrets/{name}',
+  summary: 'Delete a secret',
+  right: 'administer',
+  audit: { action: 'delete', subject: 'secret {name}' },
+  response: Secret,
+})

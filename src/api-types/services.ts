@@ -1,0 +1,56 @@
+import * as z from 'zod/mini'
+import { Lifecycle } from './blueprints.ts'
+import { endpoint, type Infer } from './endpoint.ts'
+
+/** An infrastructure service as administrators see it. */
+export const Service = z.object({
+  name: z.string(),
+  /** What runs, or would run if a blueprint required it. */
+  version: z.string(),
+  state: z.enum(['ACTIVE', 'STARTING', 'FAILED', 'AVAILABLE']),
+  /** Absent when it does not run. */
+  lifecycle: z.optional(Lifecycle),
+  /** It changes its version when nodes restart. */
+  isInside: z.boolean(),
+  /** The version that `aether infra upgrade` takes. */
+  newer: z.optional(z.string()),
+  /** The version that a rolling restart takes: it is in the repository `infra`, and has not failed. */
+  deployed: z.optional(z.string()),
+  /** The change that is under way, with the nodes that have made it. */
+  next: z.optional(z.object({ version: z.string(), nodes: z.array(z.string()) })),
+  /** Why the last change has stopped. */
+  failure: z.optional(z.object({ version: z.string(), node: z.string(), reason: z.string() })),
+})
+export type Service = Infer<typeof Service>
+
+export const listServices = endpoint({
+  method: 'GET',
+  path: '/services',
+  summary: 'List the services that blueprints can require, and others that came with this node',
+  right: 'administer',
+  response: z.object({ services: z.array(Service), installable: z.optional(z.array(z.string())) }),
+})
+
+export const installService = endpoint({
+  method: 'POST',
+  path: '/services',
+  summary: 'Install a service that came with this node',
+  right: 'administer',
+  audit: { action: 'install', subject: 'service {name}' },
+  body: z.strictObject({ name: z.string().check(z.minLength(1)) }),
+  usage: 'The body names the service: {"name":"caching"}.',
+  status: 201,
+  response: Service,
+})
+
+export const upgradeService = endpoint({
+  method: 'PUT',
+  path: '/services/{name}',
+  summary: 'Run another version of a service, on one node after the other',
+  right: 'administer',
+  audit: { action: 'upgrade', subject: 'service {name} to {version}' },
+  body: z.strictObject({ version: z.string().check(z.minLength(1)) }),
+  usage: 'The body names the version: {"version":"1.2.0"}.',
+  status: 202,
+  response: Service,
+})

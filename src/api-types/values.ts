@@ -1,0 +1,68 @@
+/**
+ * The key-value stores. A key is a resource, and the version of its value the ETag. PUT and DELETE
+ * take `If-Match` and `If-None-Match: *` as compare-and-set, and an `Idempotency-Key`.
+ */
+import * as z from 'zod/mini'
+import { BYTES, endpoint, type Payload, type Right } from './endpoint.ts'
+
+function valueEndpoints<const Path extends string>(
+  path: Path,
+  what: string,
+  right: Right,
+  value: Payload,
+) {
+  const otherStatuses = { 304: 'The value has the ETag in If-None-Match' }
+  const change = { path, right, audit: false } as const
+  return {
+    get: endpoint({
+      method: 'GET',
+      path,
+      right,
+      summary: `Read ${what}`,
+      response: value,
+      otherStatuses,
+    }),
+    put: endpoint({ ...change, method: 'PUT', summary: `Write ${what}`, body: value }),
+    delete: endpoint({ ...change, method: 'DELETE', summary: `Delete ${what}` }),
+  }
+}
+
+export type ValueEndpoints<Path extends string> = ReturnType<typeof valueEndpoints<Path>>
+
+export const controlValue = valueEndpoints(
+  '/control/{key*}',
+  'a key below user/ of the control state',
+  'administer',
+  { mediaType: 'text/plain; charset=utf-8' },
+)
+
+export const mapValue = valueEndpoints(
+  '/map/user/{partitionKey}/{sortKey+}',
+  'an entry of the replicated map',
+  'administer',
+  BYTES,
+)
+
+export const sliceMapValue = valueEndpoints(
+  '/maps/{map}/{key+}',
+  "an entry of a map of the instance's blueprint",
+  'instance',
+  { mediaType: 'application/json' },
+)
+
+export const listSliceMap = endpoint({
+  method: 'GET',
+  path: '/maps/{map}',
+  summary: "List a map of the instance's blueprint, a page at a time",
+  right: 'instance',
+  query: z.object({
+    prefix: z.optional(z.string()),
+    after: z.optional(z.string()),
+    limit: z.optional(z.string()),
+  }),
+  response: z.object({
+    entries: z.array(z.object({ key: z.string(), version: z.string(), value: z.unknown() })),
+    /** The `after` of the next page. */
+    next: z.optional(z.string()),
+  }),
+})

@@ -1,0 +1,27 @@
+import { err, type Result } from '../../base/result.ts'
+import type { PlatformRefusal } from '../../platform/index.ts'
+import { RETRY_SOON } from '../http/refusal.ts'
+import type { ApiRefusal } from './api-refusal.ts'
+
+const STATUS: Readonly<Record<PlatformRefusal['kind'], readonly [number, string]>> = {
+  invalid: [422, 'Invalid'],
+  'not-found': [404, 'Not found'],
+  forbidden: [403, 'Forbidden'],
+  conflict: [409, 'Conflict'],
+  unavailable: [503, 'Unavailable'],
+  'outcome-unknown': [504, 'Outcome unknown'],
+}
+
+const WHO_ANSWERS = 'aether cluster status shows which nodes answer.'
+
+export function platformRefusal({ kind, detail, faults, ...more }: PlatformRefusal): ApiRefusal {
+  const [status, title] = STATUS[kind]
+  const next = more.next ?? (status >= 500 ? WHO_ANSWERS : undefined)
+  const problem = { status, title, detail, kind, ...(next && { next }), ...(faults && { faults }) }
+  return status === 503 ? { problem, headers: RETRY_SOON } : { problem }
+}
+
+/** A result of the platform, with its refusal in the form of the API. */
+export function fromPlatform<T>(result: Result<T, PlatformRefusal>): Result<T, ApiRefusal> {
+  return result.ok ? result : err(platformRefusal(result.error))
+}

@@ -1,0 +1,147 @@
+import type { ServerResponse } from 'node:http'
+import { finished } from 'node:stream/promises'
+import * as backup from '../../../api-types/backup.ts'
+import { BYTES } from '../../../api-types/endpoint.ts'
+import { CHUNK_BYTES_MAX } from '../../../backup/index.ts'
+import { encodeBinary } from '../../../base/binary.ts'
+import { isDamage } from '../../../base/fault.ts'
+import { ok } from '../../../base/result.ts'
+import { Semaphore } from '../../../base/semaphore.ts'
+import { type BackupParts, BackupRefusal } from '../../backup/cluster-access.ts'
+import { ClusterSource } from '../../backup/cluster-source.ts'
+import { ClusterTarget } from '../../backup/cluster-target.ts'
+import { RETRY_SOON } from '../../http/refusal.ts'
+import { type ApiRefusal, badRequest } from '../api-refusal.ts'
+import { readBytes } from '../request.ts'
+import { type Route, rawRoute, route } from '../route.ts'
+
+/** The largest write of the map, in a page. */
+const PAGE_BYTES_MAX = 8 * 1_024 * 1_024
+
+/** Chunks that are being sent, 4 MiB each, and requests that wait for their turn. */
+const CHUNKS_AT_ONCE = 8
+const CHUNKS_WAITING_MAX = 64
+
+/** Source and target refuse by throwing. */
+export function backupRoutes(parts: BackupParts): Route[] {
+  const source = new ClusterSource(parts)
+  const routes = [
+    ...sourceRoutes(source, parts.transfer.partitionCount),
+    blobRoute(source),
+    ...targetRoutes(new ClusterTarget(parts)),
+  ]
+  return routes.map(({ endpoint, serve }) => ({
+    endpoint,
+    serve: (request) => Promise.resolve(serve(request)).catch(refusalOf),
+  }))
+}
+
+function sourceRoutes(source: ClusterSource, partitionCount: number): Route[] {
+  return [
+    route(backup.beginBackup, async () => ok(await source.begin())),
+
+    route(backup.renewBackup, async ({ query }) => ok({ isHeld: await source.renew(query.lease) })),
+
+    route(backup.endBackup, async ({ query }) => {
+      await source.end(query.lease, query.createdMs)
+      return ok({})
+    }),
+
+    route(backup.readControl, async ({ exchange, audit }) => {
+      await audit('all data and secrets')
+      exchange.response.setHeader('Cache-Control', 'no-store')
+      return ok({ control: await source.control() })
+    }),
+
+    route(backup.readCursors, async () => ok({ cursors: await source.cursors() })),
+
+    rawRoute(backup.readPage, async ({ query, exchange }) => {
+      if (query.partition >= partitionCount) return badRequest('There is no such partition.')
+      const { bytes = new Uint8Array(), ...head } = (await source.page(query)) ?? {}
+      const body = encodeBinary((writer) => writer.sizedText(JSON.stringify(head)).bytes(bytes))
+      return sendBytes(exchange.response, body)
+    }),
+  ]
+}
+
+function blobRoute(source: ClusterSource): Route {
+  const sending = new Semaphore(CHUNKS_AT_ONCE, CHUNKS_WAITING_MAX)
+  // Reused from chunk to chunk, and left to the garbage collector between backups.
+  let pool = new WeakRef<Uint8Array[]>([])
+  return rawRoute(backup.readBlob, async ({ query, exchange: { response } }) => {
+    const isSent = await sending.take(async () => {
+      const buffers = pool.deref() ?? []
+      pool = new WeakRef(buffers)
+      const buffer = buffers.pop() ?? new Uint8Array(CHUNK_BYTES_MAX)
+      const bytes = buffer.subarray(0, query.size)
+      const isRead = await source.readBlob(query.digest, query.start, bytes)
+      sendBytes(response, isRead ? bytes : new Uint8Array())
+      // The socket of a client that has gone may still refer to the buffer.
+      await finished(response).then(
+        () => buffers.push(buffer),
+        () => {},
+      )
+      return true
+    })
+    if (isSent) return undefined
+    throw new BackupRefusal('unavailable', 'Too many backups read from this node.', 'Try again.')
+  })
+}
+
+function targetRoutes(target: ClusterTarget): Route[] {
+  return [
+    route(backup.beginRestore, async ({ query }) => {
+      await target.begin(query.backup)
+      return ok({})
+    }),
+
+    route(backup.restoreReferences, async ({ query, body }) =>
+      ok({ missing: await target.retainBlobs(query.backup, body.blobs) }),
+    ),
+
+    route(backup.restoreBlob, async ({ query, exchange }) => {
+      const open = () => {
+        exchange.acceptBody()
+        // A refusal half-way must leave the connection open for the answer.
+        return exchange.request.iterator({ destroyOnReturn: false })
+      }
+      await target.putBlob(query.backup, { digest: query.digest, reference: query.reference, open })
+      return ok({})
+    }),
+
+    route(backup.restoreEntries, async ({ query, exchange }) => {
+      const page = await readBytes(exchange, PAGE_BYTES_MAX)
+      if (!page.ok) return page
+      await target.putEntries(query.backup, page.value)
+      return ok({})
+    }),
+
+    route(backup.finishRestore, async ({ query, body }) =>
+      ok(await target.finish(query.backup, body.control)),
+    ),
+  ]
+}
+
+function sendBytes(response: ServerResponse, body: Uint8Array): undefined {
+  response.writeHead(200, { 'Content-Type': BYTES.mediaType, 'Content-Length': body.length })
+  response.end(body)
+}
+
+const STATUS = {
+  invalid: [400, 'Bad request'],
+  conflict: [409, 'Conflict'],
+  unavailable: [503, 'Unavailable'],
+  'no-space': [507, 'Insufficient storage'],
+} as const
+
+function refusalOf(error: unknown): ApiRefusal {
+  if (isDamage(error)) {
+    const { message: detail, next } = error
+    return { problem: { status: 500, title: 'Stored data is damaged', detail, next } }
+  }
+  if (!(error instanceof BackupRefusal)) throw error
+  const { kind, message: detail, next } = error
+  const [status, title] = STATUS[kind]
+  const problem = { status, title, detail, kind, next }
+  return kind === 'unavailable' ? { problem, headers: RETRY_SOON } : { problem }
+}

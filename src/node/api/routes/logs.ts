@@ -1,0 +1,56 @@
+import { once } from 'node:events'
+import type { ServerResponse } from 'node:http'
+import { getBlueprintLog } from '../../../api-types/blueprints.ts'
+import { JSON_LINES } from '../../../api-types/endpoint.ts'
+import type { Platform } from '../../../platform/platform.driver.ts'
+import { HEARTBEAT_MS, jsonLine } from '../../http/json.ts'
+import { type ApiRefusal, notFound } from '../api-refusal.ts'
+import { platformRefusal } from '../platform-refusal.ts'
+import { type Route, rawRoute } from '../route.ts'
+
+const LINES_DEFAULT = 100
+
+/** They are sorted in memory. */
+const LINES_MAX = 10_000
+
+export function logRoutes(platform: Platform): Route[] {
+  const { logs } = platform
+  return [
+    rawRoute(getBlueprintLog, async ({ params: { name }, query, exchange }) => {
+      const { request, response } = exchange
+      const owner = [name, query.slice, query.instance].filter(Boolean).join('.')
+      const count = Math.max(0, Math.min(Number(query.lines ?? LINES_DEFAULT) || 0, LINES_MAX))
+      const lines = query.follow ? [] : await logs.last(owner, count)
+      // A deleted blueprint has left its logs.
+      const hasLogs = lines.length > 0 || (await logs.last(owner, 1)).length > 0
+      const refusal = hasLogs ? undefined : refuseUnknown(platform, name, query.slice)
+      if (refusal !== undefined) return refusal
+      response.writeHead(200, { 'Content-Type': JSON_LINES })
+      if (query.follow && request.method !== 'HEAD') await follow(response, platform, owner, count)
+      response.end(lines.map(jsonLine).join(''))
+      return undefined
+    }),
+  ]
+}
+
+function refuseUnknown(platform: Platform, name: string, slice?: string): ApiRefusal | undefined {
+  const found = platform.statuses().find((it) => it.name === name)
+  if (found === undefined) return platformRefusal(platform.deployments.unknown(name))
+  const names = found.slices.map((it) => it.name)
+  if (slice === undefined || names.includes(slice)) return undefined
+  return notFound(`${name} has no slice '${slice}'. There are ${names.join(', ') || 'none'}.`)
+}
+
+/** Sends lines until the client disconnects or the node stops. */
+async function follow(response: ServerResponse, platform: Platform, owner: string, count: number) {
+  if (response.destroyed) return
+  const disconnected = new AbortController()
+  response.on('close', () => disconnected.abort())
+  const signal = AbortSignal.any([disconnected.signal, platform.stopping])
+  response.flushHeaders()
+  using _heartbeat = setInterval(() => response.write('\n'), HEARTBEAT_MS)
+  for await (const line of platform.logs.follow(owner, count, signal)) {
+    if (signal.aborted) break
+    if (!response.write(jsonLine(line))) await once(response, 'drain', { signal }).catch(() => {})
+  }
+}

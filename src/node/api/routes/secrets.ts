@@ -1,0 +1,22 @@
+import { deleteSecret, listSecrets, setSecret } from '../../../api-types/secrets.ts'
+import { ok } from '../../../base/result.ts'
+import type { Platform } from '../../../platform/platform.driver.ts'
+import { fromPlatform } from '../platform-refusal.ts'
+import { readBytes } from '../request.ts'
+import { type Route, route } from '../route.ts'
+
+/** A certificate with its key. */
+const SECRET_BYTES_MAX = 32 * 1_024
+
+export function secretRoutes({ secrets }: Platform): Route[] {
+  return [
+    route(listSecrets, () => ok({ secrets: secrets.list() })),
+
+    route(setSecret, async ({ params, exchange }) => {
+      const value = await readBytes(exchange, SECRET_BYTES_MAX)
+      return value.ok ? fromPlatform(await secrets.set(params.name, value.value)) : value
+    }),
+
+    route(deleteSecret, async ({ params }) => fromPlatform(await secrets.remove(params.name))),
+  ]
+}

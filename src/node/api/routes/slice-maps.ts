@@ -1,0 +1,65 @@
+import { listSliceMap, sliceMapValue } from '../../../api-types/values.ts'
+import type { RequestId } from '../../../base/ids.ts'
+import { VALUE_BYTES_MAX, type Version } from '../../../base/port.ts'
+import { err, ok } from '../../../base/result.ts'
+import type { SliceMaps } from '../../../platform/calls/slice-maps.driver.ts'
+import { sendJsonText } from '../../http/json.ts'
+import { badRequest } from '../api-refusal.ts'
+import { unavailable } from '../client-write.ts'
+import { type Route, rawRoute } from '../route.ts'
+import { formatVersion, parseVersion } from './map.ts'
+import { type ValueStore, valueRoutes } from './values.ts'
+
+const MAP_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/
+const NOT_A_NAME = badRequest(
+  'The name of a map has lowercase letters, digits and dashes, 63 at most.',
+)
+
+/** The durable maps of slices. Each instance reaches the maps of its own blueprint. */
+export function sliceMapRoutes(maps: SliceMaps, newRequestId: () => RequestId): Route[] {
+  const list = rawRoute(listSliceMap, async ({ params: { map }, query, principal, exchange }) => {
+    if (!MAP_NAME.test(map)) return NOT_A_NAME
+    const { prefix = '', after, limit } = query
+    const page = await maps.list(principal.instanceOf ?? '', `${map}/${prefix}`, {
+      ...(after !== undefined && { after: `${map}/${after}` }),
+      ...(limit !== undefined && { limit: Math.max(1, Number(limit) || 1) }),
+    })
+    if (!page.ok) return unavailable(page.error)
+    const keyOf = (sortKey: string) => JSON.stringify(sortKey.slice(map.length + 1))
+    const { entries, next } = page.value
+    // The values are JSON already.
+    const texts = entries.map(
+      ({ sortKey, value, version }) =>
+        `{"key":${keyOf(sortKey)},"version":"${formatVersion(version)}","value":${Buffer.from(value)}}`,
+    )
+    const rest = next === undefined ? '' : `,"next":${keyOf(next)}`
+    sendJsonText(exchange.response, 200, `{"entries":[${texts.join()}]${rest}}`)
+    return undefined
+  })
+  return [list, ...valueRoutes(sliceMapValue, valuesOf(maps), newRequestId)]
+}
+
+type EntryKey = { readonly owner: string; readonly sortKey: string }
+
+function valuesOf(maps: SliceMaps): ValueStore<{ map: string; key: string }, EntryKey, Version> {
+  return {
+    valueBytesMax: VALUE_BYTES_MAX,
+    keyOf: ({ map, key }, { instanceOf: owner = '' }) =>
+      MAP_NAME.test(map) ? ok({ owner, sortKey: `${map}/${key}` }) : err(NOT_A_NAME),
+    refusalOf: (value) => (isJson(value) ? undefined : badRequest('A value is JSON.')),
+    formatVersion,
+    parseVersion,
+    read: ({ owner, sortKey }) => maps.get(owner, sortKey),
+    write: ({ owner, sortKey }, value, { condition, requestId }) =>
+      maps.write(owner, sortKey, { value, condition, requestId }),
+  }
+}
+
+function isJson(value: Buffer): boolean {
+  try {
+    JSON.parse(value.toString())
+    return true
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,129 @@
+import type { PathParams } from '../../../api-types/endpoint.ts'
+import type { ValueEndpoints } from '../../../api-types/values.ts'
+import type { RequestId } from '../../../base/ids.ts'
+import type { Unavailable } from '../../../base/port.ts'
+import type { Result } from '../../../base/result.ts'
+import type { Exchange, Principal } from '../../../slice/index.ts'
+import { type Answered, type ApiRefusal, badRequest, notFound } from '../api-refusal.ts'
+import {
+  clientRequestId,
+  conditionOf,
+  idempotencyKeyOf,
+  preconditionFailed,
+  unavailable,
+  type WriteFailure,
+  writeRefusal,
+} from '../client-write.ts'
+import { readBytes } from '../request.ts'
+import { type Route, rawRoute } from '../route.ts'
+
+/**
+ * The routes of a store of versioned values; each request costs one operation of the store. GET is
+ * linearizable: after a 404 the key has no acknowledged value on any node. A write that is repeated
+ * with its `Idempotency-Key` does nothing and gets the first answer, while the store remembers it.
+ */
+export function valueRoutes<Path extends string, Key, V>(
+  endpoints: ValueEndpoints<Path>,
+  store: ValueStore<PathParams<Path>, Key, V>,
+  newRequestId: () => RequestId,
+): Route[] {
+  type Request = { params: PathParams<Path>; exchange: Exchange }
+  const withKey = (serve: (exchange: Exchange, key: Key) => Answered) => {
+    return ({ params, exchange }: Request) => {
+      if (exchange.request.url?.includes('?')) return HAS_QUERY
+      const key = store.keyOf(params, exchange.principal)
+      return key.ok ? serve(exchange, key.value) : key.error
+    }
+  }
+  const { mediaType } = endpoints.get.response
+  const get = withKey((exchange, key) => read(exchange, store, key, mediaType))
+  const put = withKey(async (exchange, key) => {
+    const body = await readBytes(exchange, store.valueBytesMax, tooLarge)
+    if (!body.ok) return body.error
+    const { value } = body
+    return store.refusalOf?.(value) ?? (await write(exchange, store, { key, value, newRequestId }))
+  })
+  const remove = withKey((exchange, key) => write(exchange, store, { key, newRequestId }))
+  return [
+    rawRoute(endpoints.get, get),
+    rawRoute(endpoints.put, put),
+    rawRoute(endpoints.delete, remove),
+  ]
+}
+
+/** If the query was ignored, `a?b` would change the value of `a`. */
+const HAS_QUERY = badRequest('Write a ? in a key as %3F; there is no query.')
+
+async function read<Key, V>(
+  { request, response }: Exchange,
+  store: ValueStore<never, Key, V>,
+  key: Key,
+  mediaType: string,
+): Promise<ApiRefusal | undefined> {
+  const found = await store.read(key)
+  if (!found.ok) return unavailable(found.error)
+  if (found.value === undefined) return notFound('The key has no value.')
+  const { value, version } = found.value
+  const etag = `"${store.formatVersion(version)}"`
+  if (request.headers['if-none-match'] === etag) {
+    response.writeHead(304, { ETag: etag }).end()
+    return undefined
+  }
+  const length = Buffer.byteLength(value)
+  response.writeHead(200, { 'Content-Type': mediaType, 'Content-Length': length, ETag: etag })
+  response.end(value)
+  return undefined
+}
+
+/** Without a value the key is deleted. */
+async function write<Key, V>(
+  { request, response }: Exchange,
+  store: ValueStore<never, Key, V>,
+  { key, value, newRequestId }: { key: Key; value?: Buffer; newRequestId: () => RequestId },
+): Promise<ApiRefusal | undefined> {
+  const condition = conditionOf(request.headers, store.parseVersion)
+  if (!condition.ok) return condition.error
+  const idempotencyKey = idempotencyKeyOf(request.headers, newRequestId)
+  if (!idempotencyKey.ok) return idempotencyKey.error
+  const written = await store.write(key, value, {
+    condition: condition.value,
+    requestId: clientRequestId(idempotencyKey.value),
+  })
+  const etagOf = (version: V) => `"${store.formatVersion(version)}"`
+  if (written.ok) {
+    response.writeHead(204, value === undefined ? {} : { ETag: etagOf(written.value) }).end()
+    return undefined
+  }
+  const { error } = written
+  if (error.kind !== 'conflict') return writeRefusal(error, idempotencyKey.value)
+  return preconditionFailed(error.current === undefined ? undefined : etagOf(error.current))
+}
+
+/** The store behind the routes: its keys and versions in a URL and an ETag, and its operations. */
+export type ValueStore<Params, Key, V> = {
+  readonly valueBytesMax: number
+  /** The key that a path names, or why clients cannot have such a key. */
+  readonly keyOf: (params: Params, principal: Principal) => Result<Key, ApiRefusal>
+  /** Why the store refuses such a value, if it does. */
+  readonly refusalOf?: (value: Buffer) => ApiRefusal | undefined
+  /** To digits and dots, for an ETag. */
+  readonly formatVersion: (version: V) => string
+  /** Undefined when it is no version of this store. */
+  readonly parseVersion: (text: string) => V | undefined
+  readonly read: (key: Key) => Promise<Result<VersionedValue<V> | undefined, Unavailable>>
+  /** Without a value the key is deleted. `condition` is the version that the key must have, if any. */
+  readonly write: (
+    key: Key,
+    value: Buffer | undefined,
+    options: { readonly condition: V | 'absent' | undefined; readonly requestId: RequestId },
+  ) => Promise<Result<V, WriteConflict<V> | WriteFailure>>
+}
+
+type VersionedValue<V> = { readonly value: string | Uint8Array; readonly version: V }
+
+type WriteConflict<V> = { readonly kind: 'conflict'; readonly current: V | undefined }
+
+function tooLarge(valueBytesMax: number): ApiRefusal {
+  const detail = `A value has at most ${valueBytesMax} bytes; store larger ones in a repository.`
+  return { problem: { status: 413, title: 'Too large', detail } }
+}
