@@ -56,6 +56,11 @@ export interface Engine {
   snapshot(): EngineSnapshot
   /** Ownership of the bytes passes to the engine. With `no-space` nothing of it was written. */
   commit(operations: readonly EngineOperation[]): Promise<Result<void, NoSpace>>
+  /**
+   * Makes scans between the two bounds fast again after many deletes, which they would otherwise
+   * have to skip. Neither bound may be a key. Does nothing on a full disk.
+   */
+  compact(start: Uint8Array, end: Uint8Array): Promise<void>
   /** Waits for commits in flight. No call may follow. */
   close(): Promise<void>
 }

@@ -17,20 +17,9 @@ import type { Engine, EngineEntry, EngineOperation, EngineRange, EngineSnapshot 
 import type { FailStop } from './fail-stop.ts'
 import { type Disk, isNoSpace } from './file-system.ts'
 import type { SpaceGuard } from './free-space.ts'
+import type { LevelStore } from './level-store.ts'
 import { openSealed, sealValue, type ValuePointer } from './sealed-value.ts'
 import { openValueFiles, type ValueFiles } from './value-files.ts'
-
-/** What the engine needs of LevelDB. Reads see the state of a snapshot. */
-export interface LevelStore<Snapshot = unknown> {
-  get(key: Uint8Array, snapshot: Snapshot): Uint8Array | undefined
-  scan(range: EngineRange, snapshot: Snapshot): Promise<EngineEntry[]>
-  /** All operations or none. With `sync` they survive power loss when it resolves. */
-  write(operations: readonly EngineOperation[], options: { readonly sync: boolean }): Promise<void>
-  snapshot(): Snapshot
-  /** The snapshot is not used for new reads; those under way may still end. */
-  release(snapshot: Snapshot): void
-  close(): Promise<void>
-}
 
 /** `space` and `failStop` are shared by all writers to the data directory. Both directories stay. */
 export type LevelEngineOptions = {
@@ -53,6 +42,9 @@ const COLLECT_STEP = 500
 
 /** A move needs this many times its size as free space: others write meanwhile, and a move must not stop half-way. */
 const MOVE_ROOM = 1.5
+
+/** What LevelDB writes in a compaction before it frees anything, at most: 25 of its files. */
+const COMPACTION_BYTES = 50 * 1_024 * 1_024
 
 const NO_SPACE = err({ kind: 'no-space' } as const)
 
@@ -147,6 +139,14 @@ class LevelEngine implements Engine {
     this.#assertOpen()
     this.#failStop.check()
     return this.#queue.commit(operations)
+  }
+
+  async compact(start: Uint8Array, end: Uint8Array): Promise<void> {
+    this.#assertOpen()
+    const compacting = this.#space
+      .admit(COMPACTION_BYTES, 'records')
+      .then((hasRoom) => (hasRoom ? this.#store.compact(start, end) : undefined))
+    await this.#track(compacting)
   }
 
   async close(): Promise<void> {

@@ -2,7 +2,7 @@ import { Level } from 'level'
 import { AetherError } from '../base/fault.ts'
 import type { EngineEntry, EngineOperation, EngineRange } from './engine.ts'
 import { errorCode } from './file-system.ts'
-import type { LevelStore } from './level-engine.ts'
+import type { LevelStore } from './level-store.ts'
 
 /** LevelDB's table in memory, twice at most: large enough that flushes are rare, small beside the memory budget. */
 const WRITE_BUFFER_BYTES = 8 * 1_024 * 1_024
@@ -40,6 +40,9 @@ export async function openLevelStore(directory: string): Promise<LevelStore<Snap
 }
 
 type Database = Level<Uint8Array, Uint8Array>
+
+/** The types of `level` leave out what only its binding for Node has. */
+type Compacting = { compactRange(start: Uint8Array, end: Uint8Array): Promise<void> }
 
 /** LevelDB's snapshot in the form its reads take it. */
 type Snapshot = {
@@ -95,6 +98,15 @@ class ClassicLevelStore implements LevelStore<Snapshot> {
     { sync }: { readonly sync: boolean },
   ): Promise<void> {
     return this.#database.batch(operations.map(batchOperation), { sync })
+  }
+
+  async compact(start: Uint8Array, end: Uint8Array): Promise<void> {
+    const database = this.#database as Database & Compacting
+    await database.compactRange(start, end)
+    // That has flushed the deletes into a file of the last level, which is only rewritten when a
+    // newer file overlaps it.
+    await database.batch([start, end].map((key) => ({ type: 'del', key })))
+    await database.compactRange(start, end)
   }
 
   snapshot(): Snapshot {

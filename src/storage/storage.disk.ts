@@ -8,7 +8,8 @@ import { type Disk, isNoSpace, parentDirectory } from './file-system.ts'
 import { SpaceGuard } from './free-space.ts'
 import { openHighWater } from './high-water.disk.ts'
 import type { HighWater } from './high-water.ts'
-import { type LevelStore, openLevelEngine } from './level-engine.ts'
+import { openLevelEngine } from './level-engine.ts'
+import type { LevelStore } from './level-store.ts'
 
 /** Everything durable of one node. `failed` resolves when the disk has failed: the node stops then. */
 export type Storage = {

@@ -183,6 +183,18 @@ export function engineConformance(harness: {
     await engine.close()
   })
 
+  test('a compaction changes no entry, nor what a snapshot shows', async () => {
+    const engine = await open()
+    await engine.commit([put('b', 'stays'), put('c', 'goes')])
+    const snapshot = engine.snapshot()
+    await engine.commit([remove('c')])
+    await engine.compact(utf8('a'), utf8('z'))
+    expect(await snapshot.scan({ gte: utf8('a'), lt: utf8('z'), limit: 9 })).toHaveLength(2)
+    snapshot.release()
+    expect(await keys(engine, 'a', 'z')).toEqual(['b'])
+    await engine.close()
+  })
+
   test('has everything when it is opened again', async () => {
     let engine = await open()
     await engine.commit([put('a', '1'), put('b', '2')])

@@ -2,7 +2,7 @@ import { deserialize, serialize } from 'node:v8'
 import { compareBytes } from '../../src/base/bytes.ts'
 import { crc32 } from '../../src/base/hash.ts'
 import type { EngineEntry, EngineOperation, EngineRange } from '../../src/storage/engine.ts'
-import type { LevelStore } from '../../src/storage/level-engine.ts'
+import type { LevelStore } from '../../src/storage/level-store.ts'
 import { type DiskTwin, sourceSite, type TwinFile } from './disk.ts'
 
 /**
@@ -73,6 +73,8 @@ class LevelTwin implements LevelStore<State> {
   }
 
   release(): void {}
+
+  async compact(): Promise<void> {}
 
   close(): Promise<void> {
     return this.#log.close()

@@ -34,6 +34,7 @@ export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<
   })
   const purger = new TombstonePurger({
     host,
+    engine,
     isAllowed: () => cluster?.isKnownByAll('purge') ?? true,
   })
   const repair = new RecordRepair({ ...options, host, purger })

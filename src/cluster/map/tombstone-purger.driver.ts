@@ -5,10 +5,13 @@
  */
 import { bytesOfHex, hex } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
+import type { Engine } from '../../storage/index.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
+import { partitionRange } from './key.ts'
 
 export type TombstonePurgerOptions = {
   readonly host: ReplicaHost
+  readonly engine: Engine
   /** Whether all members know purges. */
   readonly isAllowed: () => boolean
 }
@@ -23,11 +26,20 @@ const BATCH_BYTES = 64 * 1_024
 /** Keys that wait, in all partitions: some 30 MB with the keys of Maven files. */
 const WAITING_BYTES_MAX = 8 * 1_024 * 1_024
 
+/** Purged keys of a partition that make a compaction worthwhile: a scan skips them in a millisecond. */
+const COMPACTION_KEYS = 4_096
+
+/** After a compaction, the next one waits this many times as long as it took. */
+const COMPACTION_PAUSE_FACTOR = 20
+
 export class TombstonePurger {
   readonly #options: TombstonePurgerOptions
   /** Engine keys in hex. */
   readonly #waiting = new Map<PartitionId, Set<string>>()
   readonly #purging = new Set<PartitionId>()
+  /** The number of keys purged since the partition's last compaction. */
+  readonly #purged = new Map<PartitionId, number>()
+  #compactsAtMs = 0
   #waitingBytes = 0
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
@@ -58,15 +70,32 @@ export class TombstonePurger {
   }
 
   #schedule(): void {
-    if (this.#isClosed || this.#waiting.size === 0) return
+    if (this.#isClosed || (this.#waiting.size === 0 && this.#toCompact() === undefined)) return
     this.#timer ??= setTimeout(() => void this.#purgeAll(), DELAY_MS).unref()
   }
 
   /** One partition at a time, which leaves the disk to the clients' writes. */
   async #purgeAll(): Promise<void> {
     for (const partition of [...this.#waiting.keys()]) await this.#purge(partition, 1)
+    await this.#compact()
     this.#timer = undefined
     this.#schedule()
+  }
+
+  /** LevelDB keeps a marker for each removed key until it compacts that range. */
+  async #compact(): Promise<void> {
+    const partition = this.#toCompact()
+    const startMs = performance.now()
+    if (partition === undefined || startMs < this.#compactsAtMs || this.#isClosed) return
+    this.#purged.delete(partition)
+    const { start, end } = partitionRange(partition)
+    // A failed disk fails the next commit too, which stops the node.
+    await this.#options.engine.compact(start, end).catch(() => {})
+    this.#compactsAtMs = startMs + COMPACTION_PAUSE_FACTOR * (performance.now() - startMs)
+  }
+
+  #toCompact(): PartitionId | undefined {
+    return [...this.#purged].find(([, count]) => count >= COMPACTION_KEYS)?.[0]
   }
 
   /** Purges batches for as long as at least `keysMin` keys wait. */
@@ -78,6 +107,7 @@ export class TombstonePurger {
       const keys = firstBatch(waiting)
       const outcome = await this.#options.host.maintain(partition, { kind: 'purge', keys })
       if (!outcome.ok && outcome.error.kind !== 'not-primary') break
+      if (outcome.ok) this.#purged.set(partition, (this.#purged.get(partition) ?? 0) + keys.length)
       for (const key of keys) {
         waiting.delete(hex(key))
         this.#waitingBytes -= key.length

@@ -143,6 +143,7 @@ export class HostWorld {
         await this.diskHolds.get(id)
         return engine.commit(operations)
       },
+      compact: (start, end) => engine.compact(start, end),
       close: () => engine.close(),
     }
   }
