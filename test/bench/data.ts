@@ -14,6 +14,7 @@ import { concurrently } from '../../src/base/concurrently.ts'
 import { parseBytes, showBytes } from '../../src/base/quantity.ts'
 import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
+import { measureMap } from './data-map.ts'
 import { describeMachine } from './machine.ts'
 import { PinnedProcess } from './process.ts'
 import { round, table } from './report.ts'
@@ -35,7 +36,12 @@ process.exitCode = await runBench({
   packages: { rsync: 'rsync' },
   lack: () => (sizeBytes === 0 ? '--size takes an amount such as 500MB' : undefined),
   machine: describeMachine,
-  measure,
+  measure: async (scratch, running) => {
+    const backup = await measure(scratch, running)
+    const map = await measureMap(scratch, Math.max(sizeBytes / 5, 200e6))
+    const report = { ...backup.report, map: map.report }
+    return { passed: backup.passed && map.passed, text: `${backup.text}\n${map.text}`, report }
+  },
 })
 
 async function measure(scratch: string, running: Running): Promise<Outcome> {
