@@ -15,8 +15,8 @@ export const MESSAGE_BYTES_MAX = 32 * 1_024 ** 2
 /** What the calls in flight on one connection may cost together; see `costOf`. */
 export const WINDOW_BYTES = 64 * 1_024 ** 2
 
-/** Blobs travel in pieces of this size, the size in which the node verifies them. */
-export const PIECE_BYTES = 256 * 1_024
+/** Blobs travel in pieces of up to this size. Each takes a round trip, and one is sent ahead. */
+export const PIECE_BYTES = 1_024 ** 2
 
 /** One read of an upload in progress: a chunk. */
 export const PARTIAL_BYTES_MAX = 4 * 1_024 ** 2

@@ -36,8 +36,8 @@ export type Replies = {
   'blob.retain': Of<BlobStore['retain']>
   'blob.release': Of<BlobStore['release']>
   'blob.stat': Of<BlobStore['stat']>
-  'blob.open': Result<void, Missing | Corrupt | Unavailable>
-  /** Without bytes at the end of the range. */
+  /** Where the range ends. */
+  'blob.open': Result<number, Missing | Corrupt | Unavailable>
   'blob.read': Result<void, Missing | Corrupt | Unavailable>
   'control.get': Of<ControlStore['get']>
   'control.list': Of<ControlStore['list']>

@@ -150,3 +150,12 @@ export class ContextNode {
     return () => this.#watchers.delete(listener)
   }
 }
+
+export function newWrite() {
+  return { requestId: crypto.randomUUID() }
+}
+
+/** Writes one entry of the partition key `p`. */
+export function putValue(space, sortKey, value, options = newWrite()) {
+  return space.write('p', [{ kind: 'put', sortKey, value: Buffer.from(value) }], options)
+}

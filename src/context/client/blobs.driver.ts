@@ -8,6 +8,7 @@ import type {
   PartialBlob,
 } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
+import type { Request } from '../requests.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 import { Upload } from './upload.driver.ts'
 
@@ -70,23 +71,53 @@ export class RemoteBlobs implements BlobStore {
   }
 
   async get(digest: Digest, range?: ByteRange): ReturnType<BlobStore['get']> {
-    const connection = this.#connection
     const reading = { reader: ++this.#lastId, digest, start: range?.start ?? 0, end: range?.end }
-    const opened = (await connection.call('blob.open', reading)).json
-    const close = () => connection.notify('blob.close', { reader: reading.reader })
-    if (!opened.ok) {
-      // A node that was too slow may still open it.
-      close()
-      return opened
-    }
-    // Each request names its position, so that a node that has restarted can open the blob again.
-    const next: BlobReader['next'] = async () => {
-      const { json, bytes } = await connection.call('blob.read', reading)
-      if (!json.ok) return json
-      reading.start += bytes.length
-      return ok(bytes.length === 0 ? undefined : bytes)
-    }
-    return ok({ next, close })
+    const opened = (await this.#connection.call('blob.open', reading)).json
+    if (opened.ok) return ok(new RemoteReader(this.#connection, reading, opened.value))
+    // A node that was too slow may still open it.
+    this.#connection.notify('blob.close', { reader: reading.reader })
+    return opened
+  }
+}
+
+/** Each request names its position, so that a node that has restarted can open the blob again. */
+class RemoteReader implements BlobReader {
+  readonly #connection: NodeConnection
+  readonly #reading: Request<'blob.read'> & { end: number }
+  /** The piece that is read while the caller works on the one before. */
+  #ahead: ReturnType<BlobReader['next']> | undefined
+  #isClosed = false
+
+  constructor(connection: NodeConnection, reading: Request<'blob.read'>, end: number) {
+    this.#connection = connection
+    this.#reading = { ...reading, end }
+  }
+
+  async next(): ReturnType<BlobReader['next']> {
+    const piece = await (this.#ahead ?? this.#read())
+    this.#ahead = piece.ok ? this.#read() : undefined
+    this.#ahead?.catch(() => {})
+    return piece
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#closeOnNode()
+  }
+
+  async #read(): ReturnType<BlobReader['next']> {
+    const reading = this.#reading
+    if (this.#isClosed || reading.start >= reading.end) return ok(undefined)
+    const { json, bytes } = await this.#connection.call('blob.read', reading)
+    // A request that has waited in the queue has opened the blob again.
+    if (this.#isClosed) this.#closeOnNode()
+    if (!json.ok) return json
+    reading.start += bytes.length
+    return ok(bytes)
+  }
+
+  #closeOnNode(): void {
+    this.#connection.notify('blob.close', { reader: this.#reading.reader })
   }
 }
 

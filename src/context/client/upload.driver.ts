@@ -4,6 +4,9 @@ import type { Outgoing } from '../channel.tcp.ts'
 import { PARTIAL_BYTES_MAX, PIECE_BYTES } from '../protocol.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 
+/** Most blobs are smaller, and need no buffer of a whole piece. */
+const SMALL_BYTES = 64 * 1_024
+
 /**
  * One `put`. Its request carries the first piece; the node pulls each further one when it has room,
  * so the source is read no faster than the disks write.
@@ -16,7 +19,7 @@ export class Upload implements PartialBlob {
   readonly #id: number
   readonly #source: AsyncIterator<Uint8Array>
   /** Reused, since the node has received a piece before it pulls the next. */
-  readonly #piece = Buffer.allocUnsafe(PIECE_BYTES)
+  #piece = Buffer.allocUnsafe(SMALL_BYTES)
   /** What the source has given beyond the last piece. */
   #rest: Uint8Array = new Uint8Array(0)
   #isAtEnd = false
@@ -97,6 +100,11 @@ export class Upload implements PartialBlob {
         this.#rest = step.value
       }
       const part = this.#rest.subarray(0, PIECE_BYTES - filled)
+      if (filled + part.length > this.#piece.length) {
+        const small = this.#piece
+        this.#piece = Buffer.allocUnsafe(PIECE_BYTES)
+        small.copy(this.#piece, 0, 0, filled)
+      }
       this.#piece.set(part, filled)
       this.#rest = this.#rest.subarray(part.length)
       filled += part.length

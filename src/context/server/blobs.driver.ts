@@ -42,7 +42,7 @@ export type BlobParts = {
 /** A quarter of the node's uploads, so that services leave room for `mvn deploy`. */
 const UPLOADS_MAX = 64
 
-/** Each holds up to a megabyte. */
+/** Each holds a megabyte or two. */
 const READERS_MAX = 256
 
 const MISSING = err({ kind: 'missing' } as const)
@@ -74,7 +74,7 @@ export class BlobHandlers {
     'blob.stat': async ({ digest }) => ({ json: await this.#stat(digest) }),
     'blob.open': async (request) => {
       const opened = await this.#open(request)
-      return { json: opened.ok ? ok(undefined) : opened }
+      return { json: opened.ok ? ok(opened.value.end) : opened }
     },
     'blob.read': async (request) => {
       const opened = await this.#open(request)
@@ -107,18 +107,20 @@ export class BlobHandlers {
     }
   }
 
+  /** The service fills the next piece while the store takes this one. */
   async *#pieces({ upload, isLast }: Request<'blob.put'>, first: Uint8Array) {
-    yield first
-    for (let isAtEnd = isLast; !isAtEnd; ) {
+    let piece = { json: { isLast }, bytes: first }
+    while (!piece.json.isLast) {
       const json = { upload, storedBytes: this.#uploads.get(upload)?.sizeBytes ?? 0 }
-      const piece = await this.#parts.channel.call<{ isLast: boolean }>(
-        'blob.pull',
-        encode({ json }),
-      )
-      if (piece === undefined) throw new Error('the connection to the service was lost')
-      isAtEnd = piece.json.isLast
+      const pulled = this.#parts.channel.call<{ isLast: boolean }>('blob.pull', encode({ json }))
+      // Nobody awaits it when the store refuses the piece before.
+      pulled.catch(() => {})
       yield piece.bytes
+      const next = await pulled
+      if (next === undefined) throw new Error('the connection to the service was lost')
+      piece = next
     }
+    yield piece.bytes
   }
 
   async #retain({ digest, nonce }: Request<'blob.retain'>): Promise<Replies['blob.retain']> {
@@ -159,7 +161,7 @@ export class BlobHandlers {
       const range = { start, end: end ?? blob.value.sizeBytes }
       const opened = await this.#parts.blobs.get(digest, range)
       if (!opened.ok) return opened
-      reading.use(opened.value)
+      reading.use(opened.value, range.end)
       isOpen = true
       return ok(reading)
     } finally {
@@ -175,6 +177,7 @@ export class BlobHandlers {
 
 /** A reader of the store, cut into pieces for the connection. It may be closed at any moment. */
 class Reading {
+  end = 0
   #reader: BlobReader | undefined
   #position: number
   #rest: Uint8Array = new Uint8Array(0)
@@ -189,7 +192,8 @@ class Reading {
     return !this.#isBusy && position === this.#position
   }
 
-  use(reader: BlobReader): void {
+  use(reader: BlobReader, end: number): void {
+    this.end = end
     this.#isBusy = false
     if (this.#isClosed) reader.close()
     else this.#reader = reader
