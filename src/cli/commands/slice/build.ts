@@ -7,6 +7,7 @@ import { formatManifest, MANIFEST_PATH } from '../../../slice/index.ts'
 import type { Outcome, Surroundings } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { bundleOptions, describeMessages, mainOf, nativePackagesIn } from './bundle.ts'
+import { descriptorOf } from './descriptor.ts'
 import { type JarEntry, packJar } from './jar.ts'
 import { findSlices, type SliceProject } from './project.ts'
 
@@ -65,7 +66,11 @@ export async function buildSlice(
   warnings.push(...(await describeMessages('warning', bundled.warnings, { folder, color })))
   const module = bundled.outputFiles[0].contents
   const extra = filesOf(project)
-  return extra.ok ? ok({ jar: await jarOf(project, module, extra.value), warnings }) : extra
+  if (!extra.ok) return extra
+  const main = { name: mainOf(project), contents: module }
+  const descriptor = await descriptorOf(project, [...extra.value, main])
+  if (!descriptor.ok) return descriptor
+  return ok({ jar: await jarOf(project, module, [...extra.value, ...descriptor.value]), warnings })
 }
 
 /** The coordinates are there twice: for this platform, and where Maven leaves them. */
