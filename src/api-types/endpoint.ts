@@ -16,6 +16,8 @@ export type Right =
   | 'instance'
   /** An instance of this service. */
   | `service:${string}`
+  /** A person, with the token of a sign-in. */
+  | 'user'
   | 'authenticated'
   | 'anyone'
 

@@ -5,27 +5,89 @@ export const Role = z.enum(['read', 'deploy', 'release', 'admin'])
 export type Role = Infer<typeof Role>
 
 /** The name is in the log and in the records of files, where `anonymous` means no token. */
-export const TokenName = z.string().check(z.regex(/^(?!anonymous$)[a-z0-9][a-z0-9_-]{0,62}$/))
+export const TokenName = z
+  .string()
+  .check(
+    z.regex(
+      /^(?!anonymous$)[a-z0-9][a-z0-9_-]{0,62}$/,
+      'must have lowercase letters, digits, - and _, at most 63, and not be "anonymous"',
+    ),
+  )
+
+export const RepositoryName = z
+  .string()
+  .check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be the name of a repository'))
+
+export const GroupId = z
+  .string()
+  .check(
+    z.maxLength(255),
+    z.regex(/^[\w-]+(?:\.[\w-]+)*$/, 'must be a groupId like com.acme, without * or artifactId'),
+  )
+
+/** Each repository is combined with each group. More than these are better given as grants. */
+const SCOPE_ENTRIES_MAX = 20
+
+const scopeList = (entry: z.ZodMiniString) =>
+  z.optional(z.array(entry).check(z.minLength(1), z.maxLength(SCOPE_ENTRIES_MAX)))
+
+/** A role, and the part of the artifacts to which it is limited. An absent list means all. */
+export const ScopedRole = z.object({
+  role: Role,
+  repositories: scopeList(RepositoryName),
+  groupIds: scopeList(GroupId),
+  /** The blueprint that the role `release` may update. */
+  blueprint: z.optional(z.string().check(z.minLength(1), z.maxLength(63))),
+})
+export type ScopedRole = Infer<typeof ScopedRole>
 
 /** The public part of a token. */
-export const Token = z.object({
+export const Token = z.extend(ScopedRole, {
   name: Word,
-  role: Role,
+  blueprint: z.optional(z.string()),
   /** By the clock of the node that made it; unknown for old tokens. */
   createdMs: z.optional(z.number()),
-  /** The blueprint that a token with the role `release` may update. */
-  blueprint: z.optional(z.string()),
+  /** Absent for a token that never expires. */
+  expiresMs: z.optional(z.number()),
+  /** Up to ten minutes earlier than the true last use; absent when none is known. */
+  lastUsedMs: z.optional(z.number()),
   /** The closed site for which the files that it asks for are noted. */
   records: z.optional(z.string()),
+  /** It was issued by a sign-in, and may manage the other tokens of its user. */
+  isLogin: z.optional(z.boolean()),
 })
 export type Token = Infer<typeof Token>
+
+/** The text of a personal token. The group is the key of its owner's record. */
+export const PERSONAL_TOKEN = /^aether_u([0-9a-f]{24})_[\w-]{43}$/
+
+/** Only the answer to its creation has the text of a token. */
+export const NewToken = z.extend(Token, { token: Word })
+
+/** A hundred years: any longer would leave the range of dates. */
+const LIFETIME_MS_MAX = 36_500 * 86_400_000
+
+export const TokenRequest = z.strictObject({
+  ...ScopedRole.shape,
+  name: TokenName,
+  lifetimeMs: z.optional(z.int().check(z.minimum(1), z.maximum(LIFETIME_MS_MAX))),
+})
+export type TokenRequest = Infer<typeof TokenRequest>
+
+const TokenList = z.object({ tokens: z.array(Token) })
+
+const CREATION_USAGE =
+  'The body names the token and its role: {"name":"ci","role":"deploy"}. ' +
+  `Roles are ${Role.options.join(', ')}; ` +
+  'a name has lowercase letters, digits, - and _, at most 63, and is not "anonymous". ' +
+  'Optional: "repositories":["releases"], "groupIds":["com.acme"] and "lifetimeMs".'
 
 export const listTokens = endpoint({
   method: 'GET',
   path: '/tokens',
-  summary: 'List the names and roles of all tokens',
+  summary: 'List the tokens of the cluster',
   right: 'administer',
-  response: z.object({ tokens: z.array(Token) }),
+  response: TokenList,
 })
 
 export const createToken = endpoint({
@@ -33,25 +95,54 @@ export const createToken = endpoint({
   path: '/tokens',
   summary: 'Create a token, which only this answer contains',
   right: 'administer',
-  audit: { action: 'create', subject: 'token {name}' },
-  body: z.strictObject({
-    name: TokenName,
-    role: Role,
-    blueprint: z.optional(z.string().check(z.minLength(1), z.maxLength(63))),
-  }),
-  usage:
-    'The body names the token and its role: {"name":"ci","role":"deploy"}. ' +
-    `Roles are ${Role.options.join(', ')}; ` +
-    'a name has lowercase letters, digits, - and _, at most 63, and is not "anonymous".',
+  audit: { action: 'create' },
+  body: TokenRequest,
+  usage: CREATION_USAGE,
   status: 201,
-  response: z.extend(Token, { token: Word }),
+  response: NewToken,
 })
 
 export const revokeToken = endpoint({
   method: 'DELETE',
   path: '/tokens/{name}',
-  summary: 'Revoke a token',
+  summary: 'Revoke a token, and remove its grants',
   right: 'administer',
-  audit: { action: 'revoke', subject: 'token {name}' },
+  audit: { action: 'revoke' },
   response: Token,
 })
+
+export const listOwnTokens = endpoint({
+  method: 'GET',
+  path: '/me/tokens',
+  summary: 'List your personal tokens',
+  right: 'user',
+  response: TokenList,
+})
+
+export const createOwnToken = endpoint({
+  method: 'POST',
+  path: '/me/tokens',
+  summary: 'Create a personal token, which never has more rights than you',
+  right: 'user',
+  audit: { action: 'create' },
+  body: TokenRequest,
+  usage: CREATION_USAGE,
+  status: 201,
+  response: NewToken,
+})
+
+export const revokeOwnToken = endpoint({
+  method: 'DELETE',
+  path: '/me/tokens/{name}',
+  summary: 'Revoke one of your personal tokens',
+  right: 'user',
+  audit: { action: 'revoke', subject: 'personal token {name}' },
+  response: Token,
+})
+
+/** Such as `deploy com.acme, com.example in releases`, or `release shop`. */
+export function describeRole({ role, blueprint, groupIds, repositories }: ScopedRole): string {
+  const where = repositories && `in ${repositories.join(', ')}`
+  const groups = groupIds && `${blueprint === undefined ? '' : 'and '}${groupIds.join(', ')}`
+  return [role, blueprint, groups, where].filter((part) => part !== undefined).join(' ')
+}

@@ -44,6 +44,8 @@ export const FEATURES = {
   'cache-settings': 5,
   /** The data of services in their own processes: their spaces, and control keys below `service/`. */
   'service-data': 5,
+  /** Grants, trust rules, users, tokens with limits, and the last uses of tokens. */
+  access: 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

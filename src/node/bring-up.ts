@@ -4,7 +4,7 @@ import type { RequestId } from '../base/ids.ts'
 import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
-import { TokenStore } from './access/token-store.ts'
+import { AccessControl, type AccessSettings } from './access/access-control.ts'
 import { RestartRequests } from './api/restart-requests.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
 import type { HttpServer } from './http/server.ts'
@@ -13,7 +13,8 @@ import type { LoadedSlices } from './slices.ts'
 
 export type BringUpParts = {
   readonly cluster: Cluster
-  readonly http: Pick<HttpServer, 'useTokens'>
+  readonly http: Pick<HttpServer, 'useAccess'>
+  readonly accessSettings: AccessSettings
   readonly loaded: LoadedSlices
   /** There is no other node. */
   readonly isAlone: boolean
@@ -30,7 +31,7 @@ export type BringUpParts = {
 export class BringUp {
   /** Followed from the moment at which the control state answers. */
   readonly restarts: RestartRequests
-  readonly tokens: TokenStore
+  readonly access: AccessControl
   readonly backups: NodeBackups
   readonly #parts: BringUpParts
   readonly #versions: SliceVersions
@@ -43,11 +44,14 @@ export class BringUp {
     this.backups = parts.backups
     const { cluster, http, newRequestId, boot } = parts
     const worthAsking = () => this.#untilAnswering()
-    this.tokens = new TokenStore({
-      control: cluster.control,
-      newRequestId,
-      use: (tokens) => http.useTokens(tokens),
-      worthAsking,
+    this.access = new AccessControl({
+      settings: parts.accessSettings,
+      audit: (action, subject) => this.#audit(action, subject),
+      control: { control: cluster.control, newRequestId, worthAsking },
+      map: cluster.map,
+      isKnownByAll: () => cluster.isKnownByAll('access'),
+      onChange: (state) => http.useAccess(state),
+      log: parts.log,
     })
     this.restarts = new RestartRequests({
       control: cluster.control,
@@ -70,7 +74,7 @@ export class BringUp {
    */
   async run(newAdminToken: boolean): Promise<{ readonly freshToken: string | undefined }> {
     void this.restarts.follow()
-    await this.tokens.open()
+    await this.access.open()
     const { cluster, loaded, slicePlatform, platform } = this.#parts
     const { slices } = loaded
     if (!this.#isStopped) {
@@ -83,7 +87,7 @@ export class BringUp {
     if (!this.#isStopped) await platform.open(() => this.#untilAnswering())
     await this.restarts.ready()
     // Last, since the token is shown only once, and a node that fails to start could not show it.
-    const freshToken = await (newAdminToken ? this.tokens.renew() : this.tokens.claim())
+    const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.access.tokens.claim())
     if (this.#isStopped) return new Promise(() => {})
     this.#settled = this.#versions.settle(slices.named('artifact-repo'))
     this.backups.start()
@@ -93,12 +97,24 @@ export class BringUp {
   /** Stops the start; resolves when no slice is being started and no service is being stored. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    this.tokens.close()
+    const accessClosed = this.access.close()
     this.restarts.close()
     this.#versions.close()
     await this.#slicesStart?.catch(() => {})
     await this.#settled
+    await accessClosed
     await this.backups.close()
+  }
+
+  async #renewAdminToken(): Promise<string | undefined> {
+    const text = await this.access.tokens.renew()
+    if (text !== undefined) await this.#audit('replace', 'token admin')
+    return text
+  }
+
+  async #audit(action: string, subject: string): Promise<void> {
+    const entry = { by: 'aether', from: '', action, subject, timeMs: Date.now() }
+    await this.#parts.platform.history.note(entry)
   }
 
   #untilAnswering(): Promise<void> {

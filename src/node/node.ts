@@ -13,8 +13,9 @@ import { VitalSigns } from '../cluster/vital-signs.driver.ts'
 import { Platform } from '../platform/platform.driver.ts'
 import type { Principal, Remotes } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
-import { type AnonymousAccess, Authenticator } from './access/authenticator.ts'
+import { Authenticator } from './access/authenticator.ts'
 import { Guard, isWildcard } from './access/guard.ts'
+import { accessFromElsewhere, accessSettingsOf, anonymousAccess } from './access-options.ts'
 import { API_MOUNT, apiHandler } from './api/api.ts'
 import { type OperationParts, operationListener } from './api/operation.ts'
 import { pageHandler } from './api/page.ts'
@@ -40,7 +41,7 @@ import { RouteMetrics } from './metrics/route-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
 import { VERSION } from './program-version.ts'
 import { BUNDLED_SLICES, LoadedSlices } from './slices.ts'
-import { isForThisMachine, stopDelaySeconds } from './stop-delay.ts'
+import { stopDelaySeconds } from './stop-delay.ts'
 
 export type NodeOptions = {
   readonly config: Config
@@ -148,6 +149,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const bringUp = new BringUp({
     ...{ cluster, loaded, platform, http, newRequestId, boot: vitals.boot, log: logger },
     isAlone: config.cluster === undefined,
+    accessSettings: accessSettingsOf(config),
     backups: backupsOf(parts, options),
     slicePlatform: slicePlatform(parts, http, logger),
   })
@@ -158,7 +160,8 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     restarts: bringUp.restarts,
     adminServices: () => [...slices].map((it) => ({ name: it.name, methods: it.adminMethods })),
     requestStop: (by: string) => options.onStopRequest?.(by),
-    tokens: bringUp.tokens,
+    access: bringUp.access,
+    tokens: bringUp.access.tokens,
     isInline: (service: string) => [...slices].some(({ name }) => name === service),
     platform,
     calls,
@@ -333,14 +336,6 @@ const REMOTES: Remotes = {
 }
 let remotes: Promise<Remotes> | undefined
 
-/**
- * Open on loopback, which only users of this machine reach; closed everywhere else. A node with further names is reachable for
- * others, for instance through a proxy on this machine.
- */
-function anonymousAccess(config: Config): AnonymousAccess {
-  return isForThisMachine(config) ? 'all' : accessFromElsewhere(config)
-}
-
 /** Reports that the node is not ready, and waits until load balancers have noticed. */
 async function drain(
   { http, platform, vitals }: { http: HttpServer; platform: Platform; vitals: VitalSigns },
@@ -353,10 +348,6 @@ async function drain(
   if (delaySeconds === 0) return
   logger.info({ delaySeconds }, STOP_DELAY)
   await sleep(delaySeconds * 1_000)
-}
-
-function accessFromElsewhere({ anonymousRead }: Config): AnonymousAccess {
-  return anonymousRead ? 'read' : 'none'
 }
 
 function tlsOf({ tlsCertificate, tlsKey }: Config, logger: Logger): TlsIdentity | undefined {

@@ -1,11 +1,14 @@
-import type { Principal } from './principal.ts'
+import { describePermission, type Permission, type Principal } from './principal.ts'
 import type { Problem } from './problem.ts'
 
 /** RFC 7617; Maven sends its credentials only after it has been asked for them. */
 export const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="aether", charset="UTF-8"' }
 
 /** The answer to a caller who is not allowed to do this: 401 asks for credentials, 403 means that they are not sufficient. */
-export function challengeOf({ isAnonymous, name }: Principal): {
+export function challengeOf(
+  { isAnonymous, name }: Principal,
+  needed?: Permission,
+): {
   readonly problem: Problem
   readonly headers: Readonly<Record<string, string>>
 } {
@@ -13,6 +16,8 @@ export function challengeOf({ isAnonymous, name }: Principal): {
     const detail = 'This needs a token: send it as `Bearer <token>` or as the password of Basic.'
     return { problem: { status: 401, title: 'Token needed', detail }, headers: CHALLENGE }
   }
-  const detail = `The token '${name}' does not allow this.`
+  const missing =
+    needed === undefined ? '' : ` It needs the right to ${describePermission(needed)}.`
+  const detail = `The token '${name}' does not allow this.${missing}`
   return { problem: { status: 403, title: 'Forbidden', detail }, headers: {} }
 }

@@ -45,6 +45,7 @@ export {
   ACTIONS,
   type Action,
   createPrincipal,
+  describePermission,
   intersect,
   maySomewhere,
   type Permission,

@@ -28,6 +28,8 @@ export type Principal = {
   may(action: Action, target?: Target): boolean
   /** What `may` decides by. Absent on nodes of 0.2.0, where every right is on everything. */
   readonly permissions?: readonly Permission[] | undefined
+  /** The person and the name of the token, if the token comes straight from a sign-in. */
+  readonly login?: { readonly user: string; readonly token: string } | undefined
   /** The one blueprint that it may update; administrators may apply any. */
   readonly releases?: string | undefined
   /** The closed site for which the files that it asks for are noted, if any. */
@@ -57,6 +59,12 @@ export function intersect(a: Permission, b: Permission): Permission | undefined 
   if (!isWithin(inner.groupId, outer.groupId)) return undefined
   const action = includes(a.action, b.action) ? b.action : a.action
   return { action, repository, groupId: inner.groupId }
+}
+
+/** Such as `deploy com.acme in releases`, or `read everything`. */
+export function describePermission({ action, repository, groupId }: Permission): string {
+  if (action === 'administer') return action
+  return `${action} ${groupId ?? 'everything'}${repository === undefined ? '' : ` in ${repository}`}`
 }
 
 /** Finds the permission that allows an action, in a time that is independent of their number. */

@@ -41,7 +41,7 @@ let url: string
 beforeAll(async () => {
   mkdirSync(bundled)
   mkdirSync(join(modules, 'of-an-older-version'), { recursive: true })
-  http.useTokens([])
+  http.useAccess({ tokens: [] })
   url = `http://127.0.0.1:${await http.listen('127.0.0.1', 0)}`
   await bundle('alpha', `context.http.mount('/alpha/', ${ANSWER})`)
   await bundle('beta', `context.http.mount('/beta/', ${ANSWER})`)

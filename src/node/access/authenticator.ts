@@ -1,79 +1,16 @@
-import { hash, timingSafeEqual } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
-import type { Action, Principal } from '../../slice/index.ts'
-
-/**
- * Finds out who sends a request. Tokens are stored in the control state as SHA-256 digests; a token has 256 random bits, so a
- * fast hash is safe.
- */
-export class Authenticator {
-  #tokens: readonly StoredToken[] | undefined
-  readonly #anonymous: Principal
-  readonly #forwarded: Principal
-  #instances: Instances | undefined
-  #admitted = new WeakMap<object, { readonly header: string; readonly principal: Principal }>()
-
-  /** The rights of requests without credentials: of `direct` ones, and of those that a proxy has `forwarded`. */
-  constructor(direct: AnonymousAccess, forwarded = direct) {
-    this.#anonymous = anonymousPrincipal(direct)
-    this.#forwarded = anonymousPrincipal(forwarded)
-  }
-
-  /** Whether the tokens are known; before that nobody can be authenticated. */
-  get isReady(): boolean {
-    return this.#tokens !== undefined
-  }
-
-  /** Replaces the known tokens. */
-  use(tokens: readonly StoredToken[]): void {
-    this.#tokens = tokens
-    this.#admitted = new WeakMap()
-  }
-
-  /** Recognises the instances on this node from now on. */
-  useInstances(instances: Instances): void {
-    this.#instances = instances
-  }
-
-  /** The principal of a request without an `Authorization` header. An instance has only the rights of its token. */
-  anonymous(headers: IncomingHttpHeaders, socket?: Socket): Principal {
-    if (socket !== undefined && this.#instances?.isInstance(socket)) return NOBODY
-    return isForwarded(headers) ? this.#forwarded : this.#anonymous
-  }
-
-  /**
-   * The principal of an `Authorization` header, or undefined when its credentials are wrong or of an unknown kind. Valid
-   * credentials are cached per connection until the tokens change, since clients repeat them with every request.
-   */
-  authenticate(header: string, connection: object): Principal | undefined {
-    const admitted = this.#admitted.get(connection)
-    if (admitted !== undefined && isSame(admitted.header, header)) return admitted.principal
-    const principal = this.#principalOf(header)
-    if (principal !== undefined) this.#admitted.set(connection, { header, principal })
-    return principal
-  }
-
-  /** Whether wrong credentials may turn out to be right: after its start a node does not know all tokens. */
-  mayAdmitLater(header: string): boolean {
-    const token = tokenOf(header)
-    return !this.isReady || (token !== undefined && this.#instances?.mayOwnLater(token) === true)
-  }
-
-  #principalOf(header: string): Principal | undefined {
-    const token = tokenOf(header)
-    if (token === undefined) return undefined
-    const owner = this.#instances?.ownerOf(token)
-    if (owner !== undefined) return instancePrincipal(owner)
-    const digest = digestOf(token)
-    let found: Principal | undefined
-    for (const stored of this.#tokens ?? []) {
-      // No early exit, so that the time reveals nothing about the tokens.
-      if (timingSafeEqual(stored.digest, digest)) found = stored.principal
-    }
-    return found
-  }
-}
+import { err, ok, type Result } from '../../base/result.ts'
+import { createPrincipal, type Principal, type Problem } from '../../slice/index.ts'
+import {
+  type Credential,
+  digestOf,
+  expiredToken,
+  type TokenVerifier,
+  tokenOf,
+} from './credential.ts'
+import { AccessPolicy, type AnonymousAccess } from './policy.ts'
+import { isExpired, type TokenRecord } from './token.ts'
 
 export type Instances = {
   /** The blueprint or service whose instance has this token; undefined for other tokens. */
@@ -84,57 +21,186 @@ export type Instances = {
   isInstance(socket: Socket): boolean
 }
 
-function instancePrincipal(owner: string): Principal {
-  return { name: `instance of ${owner}`, isAnonymous: false, may: () => false, instanceOf: owner }
+/** Everything that decides who a token belongs to and what they may do. */
+export type AccessState = {
+  readonly tokens: readonly TokenRecord[]
+  readonly policy?: AccessPolicy
+  readonly verifiers?: readonly TokenVerifier[]
+  /** Called with the digest of one of `tokens` when it is used, at most once a minute. */
+  readonly onUse?: (sha256: string) => void
 }
 
-/** `all` means to read, deploy and delete, but not to administer. */
-export type AnonymousAccess = 'all' | 'read' | 'none'
+/** After this time a token of the cluster is looked up again, which notes its use. */
+const LOOKUP_INTERVAL_MS = 60_000
 
-export type StoredToken = { readonly digest: Buffer; readonly principal: Principal }
+/** More tokens in use than these are only verified more often. */
+const CACHED_MAX = 10_000
 
-/** Whether a proxy has forwarded the request (RFC 7239, RFC 9110 §7.6.3), which may then come from anywhere. */
+type ConnectionCredential = Credential & { readonly header: string }
+
+/** Finds out who sends a request. */
+export class Authenticator {
+  readonly #access: Readonly<Record<'direct' | 'forwarded', AnonymousAccess>>
+  #state: AccessState | undefined
+  #policy = new AccessPolicy()
+  #anonymous: Readonly<Record<'direct' | 'forwarded', Principal>>
+  #tokens: ReadonlyMap<string, TokenRecord> = new Map()
+  #instances: Instances | undefined
+  /** Both caches are replaced with the state, so a verification under way cannot fill the new. */
+  #byDigest = new Map<string, Credential>()
+  #byConnection = new WeakMap<object, ConnectionCredential>()
+
+  /** The rights of requests without credentials: `direct` ones, and those that a proxy passed. */
+  constructor(direct: AnonymousAccess, forwarded = direct) {
+    this.#access = { direct, forwarded }
+    this.#anonymous = this.#anonymousPrincipals()
+  }
+
+  /** Whether the tokens are known; before that nobody can be authenticated. */
+  get isReady(): boolean {
+    return this.#state !== undefined
+  }
+
+  /** Replaces the state, and forgets every token that was verified with the old one. */
+  use(state: AccessState): void {
+    this.#state = state
+    this.#policy = state.policy ?? new AccessPolicy()
+    this.#anonymous = this.#anonymousPrincipals()
+    this.#tokens = new Map(state.tokens.map((token) => [token.sha256, token]))
+    this.#byDigest = new Map()
+    this.#byConnection = new WeakMap()
+  }
+
+  /** Recognises the instances on this node from now on. */
+  useInstances(instances: Instances): void {
+    this.#instances = instances
+  }
+
+  /** The principal of a request without credentials. An instance has only its token's rights. */
+  anonymous(headers: IncomingHttpHeaders, socket?: Socket): Principal {
+    if (socket !== undefined && this.#instances?.isInstance(socket)) return NOBODY
+    return isForwarded(headers) ? this.#anonymous.forwarded : this.#anonymous.direct
+  }
+
+  /**
+   * The principal of an `Authorization` header, if it is known without waiting; otherwise call
+   * `verify`. Cached for the connection, since clients repeat the header with every request.
+   */
+  authenticate(header: string, connection: object): Principal | undefined {
+    const nowMs = Date.now()
+    const cached = this.#byConnection.get(connection)
+    if (cached !== undefined && nowMs < cached.validUntilMs && isSame(cached.header, header)) {
+      return cached.principal
+    }
+    const token = tokenOf(header)
+    const credential = token === undefined ? undefined : this.#lookUp(token, nowMs)
+    if (credential !== undefined) this.#byConnection.set(connection, { ...credential, header })
+    return credential?.principal
+  }
+
+  /** Who a token of any kind belongs to; undefined for an unknown one. */
+  async verify(token: string): Promise<Result<Credential | undefined, Problem>> {
+    const known = this.#lookUp(token, Date.now())
+    if (known !== undefined) return ok(known)
+    if (this.#state === undefined || this.#instances?.mayOwnLater(token)) return err(NOT_READY)
+    const sha256 = digestOf(token)
+    const expiresMs = this.#tokens.get(sha256)?.expiresMs
+    if (expiresMs !== undefined) return err(expiredToken(expiresMs, ASK_ADMINISTRATOR))
+    const cache = this.#byDigest
+    const verifier = this.#state.verifiers?.find((each) => each.recognises(token))
+    const verified = (await verifier?.verify(token)) ?? ok(undefined)
+    if (verified.ok && verified.value !== undefined) remember(cache, sha256, verified.value)
+    return verified
+  }
+
+  /** Whether a header that was accepted has a token of the cluster that is no longer valid. */
+  isRevoked(header: string): boolean {
+    const token = tokenOf(header) ?? ''
+    if (this.#state?.verifiers?.some((each) => each.recognises(token))) return false
+    return this.#lookUp(token, Date.now()) === undefined
+  }
+
+  /** Looked up by digest, so the time that it takes reveals nothing about the text of a token. */
+  #lookUp(text: string, nowMs: number): Credential | undefined {
+    const owner = this.#instances?.ownerOf(text)
+    if (owner !== undefined) return { principal: instancePrincipal(owner), validUntilMs: Infinity }
+    const sha256 = digestOf(text)
+    const cached = this.#byDigest.get(sha256)
+    if (cached !== undefined && nowMs < cached.validUntilMs) return cached
+    const token = this.#tokens.get(sha256)
+    if (token === undefined || isExpired(token, nowMs)) return undefined
+    const validUntilMs = Math.min(token.expiresMs ?? Infinity, nowMs + LOOKUP_INTERVAL_MS)
+    const principal = cached?.principal ?? tokenPrincipal(token, this.#policy)
+    this.#state?.onUse?.(sha256)
+    return remember(this.#byDigest, sha256, { principal, validUntilMs })
+  }
+
+  #anonymousPrincipals() {
+    const { direct, forwarded } = this.#access
+    const principalWith = (access: AnonymousAccess) =>
+      createPrincipal({ ...ANONYMOUS, permissions: this.#policy.ofAnonymous(access) })
+    return { direct: principalWith(direct), forwarded: principalWith(forwarded) }
+  }
+}
+
+const ANONYMOUS = { name: 'anonymous', isAnonymous: true }
+
+const NOBODY = createPrincipal(ANONYMOUS)
+
+const ASK_ADMINISTRATOR = 'An administrator makes a new one with aether token create.'
+
+/** The token may be valid, but cannot be checked yet. */
+const NOT_READY: Problem = {
+  status: 503,
+  title: 'Not ready',
+  detail: 'This node does not know the tokens yet; /health/ready tells what it waits for.',
+}
+
+function tokenPrincipal(token: TokenRecord, policy: AccessPolicy): Principal {
+  const { name, role, blueprint, records } = token
+  return createPrincipal({
+    name,
+    isAnonymous: false,
+    permissions: policy.ofRole(`token:${name}`, token),
+    releases: role === 'release' ? blueprint : undefined,
+    records,
+  })
+}
+
+function instancePrincipal(owner: string): Principal {
+  return createPrincipal({ name: `instance of ${owner}`, isAnonymous: false, instanceOf: owner })
+}
+
+function remember(
+  cache: Map<string, Credential>,
+  sha256: string,
+  credential: Credential,
+): Credential {
+  if (cache.size >= CACHED_MAX) cache.clear()
+  cache.set(sha256, credential)
+  return credential
+}
+
+/** Whether a proxy has forwarded the request (RFC 7239, RFC 9110 §7.6.3), from anywhere. */
 function isForwarded(headers: IncomingHttpHeaders): boolean {
   return PROXY_HEADERS.some((name) => headers[name] !== undefined)
 }
 
 const PROXY_HEADERS = [
-  ...['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto'],
-  ...['x-forwarded-port', 'x-forwarded-prefix', 'x-real-ip'],
+  'forwarded',
+  'via',
+  'x-forwarded-for',
+  'x-forwarded-host',
+  'x-forwarded-port',
+  'x-forwarded-prefix',
+  'x-forwarded-proto',
+  'x-real-ip',
 ]
 
-function anonymousPrincipal(access: AnonymousAccess): Principal {
-  const allowed: Readonly<Record<AnonymousAccess, readonly Action[]>> = {
-    all: ['read', 'deploy', 'delete'],
-    read: ['read'],
-    none: [],
-  }
-  const actions = new Set(allowed[access])
-  return { name: 'anonymous', isAnonymous: true, may: (action) => actions.has(action) }
-}
-
-const NOBODY = anonymousPrincipal('none')
-
-/** In constant time for a length, since a proxy sends the requests of many clients over one connection. */
+/** In constant time for a length: a proxy sends the requests of many clients on one connection. */
 function isSame(known: string, given: string): boolean {
   let difference = known.length ^ given.length
   for (let at = 0; at < given.length; at++)
     difference |= known.charCodeAt(at) ^ given.charCodeAt(at)
   return difference === 0
-}
-
-/** `Bearer <token>` (RFC 6750), or `Basic` (RFC 7617) with the token as password and any user name. */
-export function tokenOf(header: string): string | undefined {
-  const bearer = /^Bearer +(\S+)$/i.exec(header)
-  if (bearer) return bearer[1]
-  const basic = /^Basic +([A-Za-z0-9+/=_-]+)$/i.exec(header)
-  if (!basic) return undefined
-  const credentials = Buffer.from(basic[1] as string, 'base64').toString('utf8')
-  const colon = credentials.indexOf(':')
-  return colon < 0 ? undefined : credentials.slice(colon + 1)
-}
-
-/** How a token is stored. */
-export function digestOf(token: string): Buffer {
-  return hash('sha256', token, 'buffer')
 }

@@ -16,6 +16,8 @@ export function isAllowed(
       return true
     case 'authenticated':
       return !principal.isAnonymous
+    case 'user':
+      return principal.login !== undefined
     case 'read:somewhere':
       return maySomewhere(principal, 'read')
     case 'deploy:somewhere':

@@ -1,82 +1,57 @@
 import { randomBytes } from 'node:crypto'
-import * as z from 'zod'
-import type { Action, Principal } from '../../slice/index.ts'
-import { digestOf } from './authenticator.ts'
+import * as z from 'zod/mini'
+import { Role, Token } from '../../api-types/tokens.ts'
 
-export const Role = z.enum(['read', 'deploy', 'release', 'admin'])
-export type Role = z.output<typeof Role>
-
-/** Only administrators delete: no build needs to, and deployed artifacts should stay. */
-const ACTIONS: Readonly<Record<Role, readonly Action[]>> = {
-  read: ['read'],
-  deploy: ['read', 'deploy'],
-  release: ['read', 'deploy'],
-  admin: ['read', 'deploy', 'delete', 'administer'],
-}
-
-/** The same rule as for repositories. The name is in the log and in the records of files, where `anonymous` means no token. */
-export const TokenName = z.string().regex(/^(?!anonymous$)[a-z0-9][a-z0-9_-]{0,62}$/)
-
-/** The public part of a token. */
-export type Token = {
-  readonly name: string
-  readonly role: Role
-  /** By the clock of the node that made it; unknown for old tokens. */
-  readonly createdMs?: number | undefined
-  /** The blueprint that a token with the role `release` may update. */
-  readonly blueprint?: string | undefined
-  /** The closed site for which the files that it asks for are noted. */
-  readonly records?: string | undefined
-}
-
-export function principalOf({ name, role, blueprint, records }: Token): Principal {
-  const actions = new Set(ACTIONS[role])
-  const may = (action: Action) => actions.has(action)
-  const releases = role === 'release' ? blueprint : undefined
-  return { name, isAnonymous: false, may, releases, records }
-}
-
-/** The text of a new token. */
-export function makeTokenText(): string {
-  return PREFIX + randomBytes(32).toString('base64url')
-}
+/** A token with the digest of its text, which is stored nowhere. */
+export type TokenRecord = Token & { readonly sha256: string }
 
 /** Lets people and scanners for leaked secrets recognise a token. */
 const PREFIX = 'aether_'
 
-/** The stored form of a token, with only a digest of its text. */
-export function formatToken(token: Omit<Token, 'name'>, text: string): string {
-  const { role, createdMs, blueprint, records } = token
-  const sha256 = digestOf(text).toString('hex')
-  return JSON.stringify({ format: 1, sha256, role, createdMs, blueprint, records })
+/** The text of a new token. `owner` goes between the prefix and the random part. */
+export function makeTokenText(owner = ''): string {
+  return PREFIX + owner + randomBytes(32).toString('base64url')
+}
+
+export function isExpired({ expiresMs }: Token, nowMs: number): boolean {
+  return expiresMs !== undefined && expiresMs <= nowMs
+}
+
+/** Whether the token has a limit that nodes of 0.2.0 would ignore. */
+export function isRestricted(
+  token: Pick<Token, 'repositories' | 'groupIds' | 'expiresMs'>,
+): boolean {
+  return (token.repositories ?? token.groupIds ?? token.expiresMs) !== undefined
+}
+
+/** The token as the API shows it. `lastUses` are by digest. */
+export function showToken(
+  { sha256, ...token }: TokenRecord,
+  lastUses?: ReadonlyMap<string, number>,
+): Token {
+  return { ...token, lastUsedMs: lastUses?.get(sha256) }
+}
+
+/** The stored form. Restricted tokens have format 2, which nodes of 0.2.0 refuse. */
+export function formatToken({ name: _name, ...token }: TokenRecord): string {
+  return JSON.stringify({ format: isRestricted(token) ? 2 : 1, ...token })
 }
 
 /** Undefined for a form that this version does not understand; such a token is invalid. */
-export function parseToken(
-  name: string,
-  value: string,
-): { readonly token: Token; readonly digest: Buffer } | undefined {
-  const kept = Kept.safeParse(parseJson(value)).data
-  if (kept === undefined) return undefined
-  const { sha256, role, createdMs, blueprint, records } = kept
-  const token = { name, role, createdMs, blueprint, records }
-  return { token, digest: Buffer.from(sha256, 'hex') }
+export function parseToken(name: string, json: unknown): TokenRecord | undefined {
+  const stored = Stored.safeParse(json).data
+  if (stored === undefined) return undefined
+  const { format: _format, ...token } = stored
+  return { name, ...token }
 }
 
-const Kept = z.object({
-  format: z.literal(1),
-  sha256: z.string().regex(/^[0-9a-f]{64}$/),
-  /** Tokens from before there were roles are administrators'. */
-  role: Role.default('admin'),
-  createdMs: z.number().optional(),
-  blueprint: z.string().optional(),
-  records: z.string().optional(),
+const Fields = z.extend(z.omit(Token, { name: true }), {
+  sha256: z.string().check(z.regex(/^[0-9a-f]{64}$/)),
 })
 
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
-}
+const Stored = z.union([
+  // Tokens from before there were roles are administrators'.
+  z.extend(Fields, { format: z.literal(1), role: z._default(Role, 'admin') }),
+  // An unknown field may be a further limit.
+  z.strictObject({ ...Fields.shape, format: z.literal(2) }),
+])

@@ -1,5 +1,5 @@
 import type { Principal, Problem } from '../../slice/index.ts'
-import { tokenOf } from './authenticator.ts'
+import { tokenOf } from './credential.ts'
 
 /**
  * The answer to unknown credentials. Older Maven shows only the title, so it contains the remedy: the variable for the token is

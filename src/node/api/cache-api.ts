@@ -72,12 +72,9 @@ async function tell(
   const look = () =>
     cacheServiceConfig(
       platform.state.records,
-      tokens.known.flatMap(({ digest, principal }) => {
-        const isAdministrator = principal.may('administer')
-        if (!isAdministrator && principal.releases === undefined) return []
-        const blueprint = isAdministrator ? undefined : principal.releases
-        return [{ digest: digest.toString('hex'), name: principal.name, blueprint }]
-      }),
+      tokens.permanent
+        .filter(({ role }) => role === 'admin' || role === 'release')
+        .map(({ sha256, name, blueprint }) => ({ digest: sha256, name, blueprint })),
       platform.caches.view(),
     )
   const endMs = performance.now() + WAIT_MS

@@ -187,7 +187,7 @@ export class MirrorApi {
     const opened = await mirror.open(site)
     if (!opened.ok) return refusalOf(opened.error)
     const name = `record-${site}-${Date.now().toString(36)}`
-    const created = await tokens.create(name, 'read', { records: site })
+    const created = await tokens.create({ name, role: 'read', records: site })
     if (!created.ok) {
       const { error } = created
       return unanswered(
@@ -195,7 +195,7 @@ export class MirrorApi {
         'Try again.',
       )
     }
-    sendJson(exchange.response, 201, { name, site, token: created.value.text })
+    sendJson(exchange.response, 201, { name, site, token: created.value.token })
     return undefined
   }
 

@@ -1,10 +1,10 @@
 import type { DistributedMap } from '../../base/port.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import type { TokenStore } from '../access/token-store.ts'
 import type { BackupParts } from '../backup/cluster-access.ts'
 import type { AdminService } from './admin/admin-routes.ts'
 import type { RestartRequests } from './restart-requests.ts'
 import type { Route } from './route.ts'
+import { type AccessRouteParts, accessRoutes } from './routes/access/index.ts'
 import { auditRoutes } from './routes/audit.ts'
 import { backupRoutes } from './routes/backup.ts'
 import { blueprintRoutes } from './routes/blueprints.ts'
@@ -17,10 +17,10 @@ import { type NodeRouteParts, nodeRoutes } from './routes/node.ts'
 import { secretRoutes } from './routes/secrets.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { sliceMapRoutes } from './routes/slice-maps.ts'
-import { tokenRoutes } from './routes/tokens.ts'
 import type { UnconvertedParts } from './unconverted.ts'
 
 export type ApiParts = NodeRouteParts &
+  AccessRouteParts &
   BackupParts &
   UnconvertedParts & {
     readonly map: DistributedMap
@@ -28,7 +28,6 @@ export type ApiParts = NodeRouteParts &
     readonly isInline: (service: string) => boolean
     readonly members: ClusterAdmin
     readonly restarts: RestartRequests
-    readonly tokens: TokenStore
     /** The services that have admin methods now; asked for each request to one of them. */
     readonly adminServices: () => readonly AdminService[]
   }
@@ -38,7 +37,7 @@ export function routeTable(parts: ApiParts): Route[] {
   return [
     ...nodeRoutes(parts),
     ...clusterRoutes(parts.members, parts.restarts),
-    ...tokenRoutes(parts.tokens),
+    ...accessRoutes(parts),
     ...auditRoutes(parts.platform),
     ...backupRoutes(parts),
     ...blueprintRoutes(parts.platform),

@@ -13,6 +13,7 @@ import { concurrently } from '../../base/concurrently.ts'
 import type { Digest, PartitionId } from '../../base/ids.ts'
 import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
+import { LAST_USE_SPACE } from '../access/last-use.ts'
 import {
   type BackupParts,
   BackupRefusal,
@@ -155,5 +156,6 @@ export class ClusterTarget implements RestoreTarget {
 /** A new cluster stores its bundled services in the repository `infra`, and keeps an audit log. */
 function isWrittenByNodes({ space, partitionKey }: Entry): boolean {
   if (space === 'artifacts') return partitionKey.startsWith('infra/')
+  if (space === LAST_USE_SPACE) return true
   return space === 'platform' && partitionKey.startsWith('audit ')
 }

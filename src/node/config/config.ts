@@ -4,6 +4,7 @@ import { parseBytes } from '../../base/quantity.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { readPublicKey } from '../../bundle-format/index.ts'
 import { boolean, integer, readSettings, type SliceSettings } from '../../slice/index.ts'
+import { SignInSection } from '../access/users/settings.ts'
 import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
@@ -105,6 +106,8 @@ const Settings = z.strictObject({
       memory: CacheMemory.default(256 * MiB),
     })
     .prefault({}),
+  /** The identity provider at which people sign in. */
+  signIn: SignInSection.optional(),
   backup: BackupSection.optional(),
   cluster: ClusterSection.optional(),
 })

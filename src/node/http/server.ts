@@ -10,18 +10,17 @@ import type { AddressInfo, Socket } from 'node:net'
 import type { Logger } from 'pino'
 import { FRAME_PROTOCOL } from '../../calls/index.ts'
 import { CONTEXT_PROTOCOL } from '../../context/index.ts'
-import { CHALLENGE } from '../../slice/challenge.http.ts'
+import { CHALLENGE, challengeOf } from '../../slice/challenge.http.ts'
 import type { HttpHandler, Principal, Problem } from '../../slice/index.ts'
-import type { Authenticator, StoredToken } from '../access/authenticator.ts'
+import type { AccessState, Authenticator } from '../access/authenticator.ts'
 import type { Guard } from '../access/guard.ts'
-import { wrongCredentials } from '../access/wrong-credentials.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
 import { connectionLimit } from './connection-limit.ts'
 import { Connections, SILENT_MS } from './connections.ts'
+import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { HttpExchange } from './exchange.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
-import { RETRY_SOON } from './refusal.ts'
 import type { TlsIdentity } from './tls.ts'
 
 /** A client that has not sent its head by then is slow on purpose. */
@@ -170,12 +169,12 @@ export class HttpServer {
     })
   }
 
-  /** Replaces the tokens. Requests with a removed one end within a second. */
-  useTokens(tokens: readonly StoredToken[]): void {
+  /** Replaces tokens and rights. Requests with a revoked token end within a second. */
+  useAccess(state: AccessState): void {
     const { authenticator } = this.#parts
-    authenticator.use(tokens)
-    this.#connections.end(({ headers: { authorization }, socket }) => {
-      return authorization !== undefined && !authenticator.authenticate(authorization, socket)
+    authenticator.use(state)
+    this.#connections.end(({ headers: { authorization } }) => {
+      return authorization !== undefined && authenticator.isRevoked(authorization)
     })
   }
 
@@ -213,17 +212,27 @@ export class HttpServer {
     }
     const principal = this.#principalOf(request, isProbe)
     if (principal === undefined) {
-      this.#refuseCredentials(exchange)
+      this.#run(async () => {
+        const isVerified = await verifyCredentials(this.#parts.authenticator, exchange)
+        if (isVerified) this.#dispatch(exchange, path, isProbe)
+      }, exchange)
       return
     }
     exchange.principal = principal
+    this.#dispatch(exchange, path, isProbe)
+  }
+
+  #dispatch(exchange: HttpExchange, path: string, isProbe: boolean): void {
+    const { request, response, principal } = exchange
+    if (asksForFrames(request)) closeWhenUnauthorized(this.#parts.authenticator, exchange)
     const handler = this.#mounts.find(path) ?? (isForPage(request, path) ? this.#page : undefined)
     if (handler !== undefined) {
       this.#run(handler, exchange)
       return
     }
     if (!isProbe && !principal.may('read')) {
-      exchange.refuse(TOKEN_NEEDED, CHALLENGE)
+      if (principal.isAnonymous || principal.instanceOf) exchange.refuse(TOKEN_NEEDED, CHALLENGE)
+      else exchange.refuse(challengeOf(principal).problem)
       return
     }
     // It is unknown whether an unrequested body follows, so the next request on this connection could not be recognised.
@@ -231,23 +240,12 @@ export class HttpServer {
     this.#parts.fallback(request, response)
   }
 
-  /** Undefined when its credentials are wrong, or cannot be checked yet; a probe is answered even then. */
+  /** Undefined when its credentials have to be verified first. Probes never wait for tokens. */
   #principalOf({ headers, socket }: IncomingMessage, isProbe: boolean): Principal | undefined {
     const { authenticator } = this.#parts
     const credentials = isProbe && !authenticator.isReady ? undefined : headers.authorization
     if (credentials === undefined) return authenticator.anonymous(headers, socket)
     return authenticator.authenticate(credentials, socket)
-  }
-
-  #refuseCredentials(exchange: HttpExchange): void {
-    const { authenticator } = this.#parts
-    const { headers } = exchange.request
-    if (authenticator.mayAdmitLater(headers.authorization ?? '')) {
-      exchange.refuse(NOT_READY, RETRY_SOON)
-      return
-    }
-    const anonymous = authenticator.anonymous(headers)
-    exchange.refuse(wrongCredentials(headers.authorization ?? '', anonymous), CHALLENGE)
   }
 
   #run(handler: HttpHandler, exchange: HttpExchange): void {
@@ -359,13 +357,6 @@ const GUARD_PROBLEMS = {
   'foreign-origin': (detail: string) => ({ status: 403, title: 'Foreign origin', detail }),
   'bad-request': (detail: string) => ({ status: 400, title: 'Bad request', detail }),
 } as const
-
-/** The token may be valid, but cannot be checked yet. */
-const NOT_READY: Problem = {
-  status: 503,
-  title: 'Not ready',
-  detail: 'This node does not know the tokens yet; /health/ready tells what it waits for.',
-}
 
 const TOKEN_NEEDED: Problem = {
   status: 401,

@@ -1,24 +1,21 @@
-import { expect, test } from 'vitest'
-import {
-  Authenticator,
-  digestOf,
-  type StoredToken,
-} from '../../../src/node/access/authenticator.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Authenticator } from '../../../src/node/access/authenticator.ts'
+import { digestOf } from '../../../src/node/access/credential.ts'
 import {
   isInstanceToken,
   makeInstanceToken,
   ownerOfToken,
 } from '../../../src/platform/agent/instance-token.ts'
 
-function stored(name: string, token: string): StoredToken {
-  return { digest: digestOf(token), principal: { name, isAnonymous: false, may: () => true } }
+function stored(name: string, token: string) {
+  return { name, role: 'admin', sha256: digestOf(token) }
 }
 
 const TOKENS = [stored('ci', 'aether_one'), stored('ops', 'aether_two')]
 
 test('each request of a connection is from whom its own header names', () => {
   const authenticator = new Authenticator('none')
-  authenticator.use(TOKENS)
+  authenticator.use({ tokens: TOKENS })
   const connection = {}
   const nameOf = (header: string) => authenticator.authenticate(header, connection)?.name
   const headers = [
@@ -49,16 +46,16 @@ test.each([
 
 test('a token that is revoked is refused on the connection that has used it', () => {
   const authenticator = new Authenticator('none')
-  authenticator.use(TOKENS)
+  authenticator.use({ tokens: TOKENS })
   const connection = {}
   expect(authenticator.authenticate('Bearer aether_one', connection)?.name).toBe('ci')
-  authenticator.use(TOKENS.slice(1))
+  authenticator.use({ tokens: TOKENS.slice(1) })
   expect(authenticator.authenticate('Bearer aether_one', connection)).toBeUndefined()
 })
 
-test('an instance is not refused for good before its node knows the key of its token', () => {
+test('an instance is not refused for good before its node knows the key of its token', async () => {
   const authenticator = new Authenticator('none')
-  authenticator.use(TOKENS)
+  authenticator.use({ tokens: TOKENS })
   let key: Uint8Array | undefined
   authenticator.useInstances({
     ownerOf: (token) => key && ownerOfToken(key, token),
@@ -67,8 +64,22 @@ test('an instance is not refused for good before its node knows the key of its t
   })
   const header = `Bearer ${makeInstanceToken(new Uint8Array(32), 'shop')}`
   expect(authenticator.authenticate(header, {})).toBeUndefined()
-  expect(authenticator.mayAdmitLater(header)).toBe(true)
-  expect(authenticator.mayAdmitLater('Bearer aether_three')).toBe(false)
+  expect(await authenticator.verify(header.slice(7))).toMatchObject({ error: { status: 503 } })
+  expect(await authenticator.verify('aether_three')).toEqual({ ok: true, value: undefined })
   key = new Uint8Array(32)
   expect(authenticator.authenticate(header, {})?.instanceOf).toBe('shop')
+})
+
+test('a token expires on the connection that has used it', async () => {
+  vi.useFakeTimers({ toFake: ['Date'], now: 1_000 })
+  onTestFinished(() => void vi.useRealTimers())
+  const authenticator = new Authenticator('none')
+  authenticator.use({ tokens: [{ ...stored('ci', 'aether_one'), expiresMs: 2_000 }] })
+  const connection = {}
+  expect(authenticator.authenticate('Bearer aether_one', connection)?.name).toBe('ci')
+  vi.setSystemTime(2_000)
+  expect(authenticator.authenticate('Bearer aether_one', connection)).toBeUndefined()
+  expect(await authenticator.verify('aether_one')).toMatchObject({
+    error: { status: 401, title: 'Token expired' },
+  })
 })

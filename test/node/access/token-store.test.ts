@@ -18,15 +18,17 @@ function open(control: ControlStore) {
   const authenticator = new Authenticator('none')
   const changed = Promise.withResolvers<void>()
   let waiting = changed
-  const store = new TokenStore({
-    control,
-    newRequestId: () => `token ${++requests}` as RequestId,
-    worthAsking: async () => {},
-    use: (tokens) => {
-      authenticator.use(tokens)
+  const store = new TokenStore(
+    {
+      control,
+      newRequestId: () => `token ${++requests}` as RequestId,
+      worthAsking: async () => {},
+    },
+    (tokens) => {
+      authenticator.use({ tokens })
       waiting.resolve()
     },
-  })
+  )
   stores.push(store)
   return {
     store,
@@ -115,7 +117,7 @@ test('no token is made for a cluster that has another administrator', async () =
   const { store } = open(host.tenant)
   await store.open()
   await store.claim()
-  await store.create('alice', 'admin')
+  await store.create({ name: 'alice', role: 'admin' })
   expect(await store.revoke('admin')).toMatchObject({ ok: true })
   expect(await open(host.tenant).store.claim()).toBeUndefined()
   expect(await store.list()).toMatchObject({ value: [{ name: 'alice' }] })
@@ -136,8 +138,8 @@ test('what was changed here holds here at once, before anybody hears of it', asy
   const host = hostReplicated(1)
   const { store, isKnown } = open(host.tenant)
   await store.claim()
-  const created = await store.create('ci', 'deploy')
-  const text = created.ok ? created.value.text : ''
+  const created = await store.create({ name: 'ci', role: 'deploy' })
+  const text = created.ok ? created.value.token : ''
   expect(isKnown(text)).toBe(true)
   await store.revoke('ci')
   expect(isKnown(text)).toBe(false)
@@ -148,7 +150,7 @@ test('of two administrators who revoke each other at once one remains', async ()
   const host = hostReplicated(3)
   const stores = [open(host.tenant).store, open(host.tenant).store]
   await stores[0]?.claim()
-  await stores[0]?.create('alice', 'admin')
+  await stores[0]?.create({ name: 'alice', role: 'admin' })
   const revoked = await Promise.all([stores[0]?.revoke('alice'), stores[1]?.revoke('admin')])
   expect(revoked.map((it) => it?.ok).sort()).toEqual([false, true])
   expect(revoked.find((it) => !it?.ok)).toMatchObject({ error: { kind: 'last-administrator' } })
@@ -157,7 +159,12 @@ test('of two administrators who revoke each other at once one remains', async ()
 
 test.each([
   ['no JSON', () => 'aether'],
-  ['another format', (sha256: string) => JSON.stringify({ format: 2, sha256 })],
+  ['another format', (sha256: string) => JSON.stringify({ format: 3, sha256 })],
+  ['limits and no role', (sha256: string) => JSON.stringify({ format: 2, sha256 })],
+  [
+    'an unknown limit',
+    (sha256: string) => JSON.stringify({ format: 2, sha256, role: 'read', networks: [] }),
+  ],
   ['half a digest', (sha256: string) => JSON.stringify({ format: 1, sha256: sha256.slice(32) })],
   ['an unknown role', (sha256: string) => JSON.stringify({ format: 1, sha256, role: 'owner' })],
 ])('an entry with %s lets nobody in, and keeps nobody out', async (_what, entryOf) => {
@@ -178,4 +185,27 @@ test('before they are known nobody gets in by a token', () => {
   const { authenticator } = open(control)
   expect(authenticator.isReady).toBe(false)
   expect(authenticator.authenticate('Bearer aether_any', {})).toBeUndefined()
+})
+
+test('an administrator whose token expires does not count as the remaining one', async () => {
+  const host = hostReplicated(1)
+  const { store } = open(host.tenant)
+  await store.claim()
+  await store.create({ name: 'alice', role: 'admin', expiresMs: Date.now() + 60_000 })
+  expect(await store.revoke('admin')).toMatchObject({ error: { kind: 'last-administrator' } })
+  expect(store.permanent.map(({ name }) => name)).toEqual(['admin'])
+  await host.close()
+})
+
+test.each([
+  [{}, 1],
+  [{ expiresMs: 1 }, 2],
+  [{ groupIds: ['com.acme'] }, 2],
+  [{ repositories: ['releases'] }, 2],
+])('a token with %j is stored in format %i: older nodes take only 1', async (limits, format) => {
+  const host = hostReplicated(1)
+  await open(host.tenant).store.create({ name: 'ci', role: 'deploy', ...limits })
+  const entry = await host.tenant.get('tokens/ci')
+  expect(JSON.parse(entry.value.value).format).toBe(format)
+  await host.close()
 })

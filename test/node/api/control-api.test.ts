@@ -242,7 +242,7 @@ describe('a node that reaches no other', () => {
 
   beforeAll(async () => {
     const authenticator = new Authenticator('none')
-    authenticator.use([administrator('secret')])
+    authenticator.use({ tokens: [administrator('secret')] })
     store = new ReplicatedControlStore({
       node: 'n1' as NodeId,
       boot: 'a',
@@ -310,8 +310,8 @@ function bearer(token: string | undefined): Record<string, string> {
 }
 
 function administrator(token: string) {
-  const digest = createHash('sha256').update(token).digest()
-  return { digest, principal: { name: 'admin', isAnonymous: false, may: () => true } }
+  const digest = createHash('sha256').update(token).digest('hex')
+  return { name: 'admin', role: 'admin', sha256: digest }
 }
 
 function portOf(url: string): number {

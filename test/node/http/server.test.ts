@@ -3,11 +3,8 @@ import { connect, type Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import {
-  Authenticator,
-  digestOf,
-  type StoredToken,
-} from '../../../src/node/access/authenticator.ts'
+import { Authenticator } from '../../../src/node/access/authenticator.ts'
+import { digestOf } from '../../../src/node/access/credential.ts'
 import { Guard } from '../../../src/node/access/guard.ts'
 import { HttpServer } from '../../../src/node/http/server.ts'
 import { NodeMetrics } from '../../../src/node/metrics/metrics.ts'
@@ -16,12 +13,7 @@ import type { Exchange } from '../../../src/slice/index.ts'
 /** More than the system takes for a client that reads nothing. */
 const BODY = Buffer.alloc(64 * 1_024 * 1_024)
 
-const TOKENS = ['alice', 'bob'].map(
-  (name): StoredToken => ({
-    digest: digestOf(name),
-    principal: { name, isAnonymous: false, may: () => true },
-  }),
-)
+const TOKENS = ['alice', 'bob'].map((name) => ({ name, role: 'admin', sha256: digestOf(name) }))
 
 let http: HttpServer
 let port: number
@@ -38,7 +30,7 @@ beforeEach(async () => {
     pathPrefix: '',
     fallback: (_request, response) => response.end(),
   })
-  http.useTokens(TOKENS)
+  http.useAccess({ tokens: TOKENS })
   port = await http.listen('127.0.0.1', 0)
 })
 
@@ -120,7 +112,7 @@ test('a revoked token ends what it is used for, and nothing that others do after
   const second = nextRequest()
   ask(shared, 'alice')
   const { response: ofAlice } = await second
-  http.useTokens(TOKENS.slice(1))
+  http.useAccess({ tokens: TOKENS.slice(1) })
   ofAlice.end()
   const third = nextRequest()
   ask(shared, 'bob')

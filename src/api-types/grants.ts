@@ -1,0 +1,74 @@
+import * as z from 'zod/mini'
+import { ACTIONS } from '../slice/index.ts'
+import { endpoint, type Infer } from './endpoint.ts'
+import { GroupId, RepositoryName } from './tokens.ts'
+
+/** `group:` is a group of people at the identity provider, `trust:` the CI jobs of a trust rule. */
+export const Subject = z
+  .string()
+  .check(
+    z.regex(
+      /^(?:anonymous|authenticated|(?:token|user|group|trust):\P{C}{1,256})$/u,
+      'must be user:<name>, group:<name>, token:<name>, trust:<name>, authenticated or anonymous',
+    ),
+  )
+
+/** An absent repository or groupId means all of them. */
+export const Permission = z.object({
+  action: z.enum(ACTIONS),
+  repository: z.optional(RepositoryName),
+  groupId: z.optional(GroupId),
+})
+
+export const Grant = z.strictObject({ subject: Subject, ...Permission.shape })
+export type Grant = Infer<typeof Grant>
+
+/** A permission with where it comes from, such as `the grant to group:payments`. */
+export const ExplainedPermission = z.extend(Permission, { source: z.string() })
+export type ExplainedPermission = Infer<typeof ExplainedPermission>
+
+export const listGrants = endpoint({
+  method: 'GET',
+  path: '/grants',
+  summary: 'List all grants',
+  right: 'administer',
+  response: z.object({ grants: z.array(Grant) }),
+})
+
+export const addGrant = endpoint({
+  method: 'POST',
+  path: '/grants',
+  summary: 'Allow an action on a repository and a groupId',
+  right: 'administer',
+  audit: { action: 'grant' },
+  body: Grant,
+  response: z.object({ grant: Grant, isNew: z.boolean() }),
+})
+
+export const removeGrant = endpoint({
+  method: 'DELETE',
+  path: '/grants',
+  summary: 'Remove the grant with exactly these fields',
+  right: 'administer',
+  audit: { action: 'revoke' },
+  query: Grant,
+  response: z.object({ grant: Grant }),
+})
+
+export const checkAccess = endpoint({
+  method: 'GET',
+  path: '/access',
+  summary: 'Explain whether a subject may do something',
+  right: 'administer',
+  query: Grant,
+  response: z.object({
+    /** One for each member of a group repository, otherwise one. `by` is absent for a refusal. */
+    decisions: z.array(
+      z.object({ repository: z.optional(z.string()), by: z.optional(ExplainedPermission) }),
+    ),
+    /** Everything that the subject may do. */
+    permissions: z.array(ExplainedPermission),
+    /** Why the subject has no rights of its own now, such as an expired token. */
+    note: z.optional(z.string()),
+  }),
+})

@@ -1,0 +1,53 @@
+import * as z from 'zod/mini'
+import { endpoint, type Infer } from './endpoint.ts'
+import { ScopedRole, TokenName } from './tokens.ts'
+
+const Text = z.string().check(z.regex(/^\P{C}{1,512}$/u, 'must be a line of 1 to 512 characters'))
+
+/** A public key as in RFC 7517. */
+const PublicKey = z
+  .looseObject({ kty: z.enum(['RSA', 'EC', 'OKP']) })
+  .check(z.refine((key) => !('d' in key), 'must be a public key, and this one is private'))
+
+/** Gives a role to every CI job whose OIDC token has this issuer, audience and claims. */
+export const TrustRule = z.strictObject({
+  ...ScopedRole.shape,
+  name: TokenName,
+  issuer: Text,
+  audience: Text,
+  /** All must match. In a value `*` stands for any text. */
+  claims: z.record(Text, Text),
+  /** The signing keys of an issuer that cannot be asked for them. */
+  keys: z.optional(z.array(PublicKey).check(z.minLength(1))),
+})
+export type TrustRule = Infer<typeof TrustRule>
+
+export const listTrustRules = endpoint({
+  method: 'GET',
+  path: '/trust',
+  summary: 'List the trust rules for CI jobs',
+  right: 'administer',
+  response: z.object({ rules: z.array(TrustRule) }),
+})
+
+export const addTrustRule = endpoint({
+  method: 'POST',
+  path: '/trust',
+  summary: 'Accept the OIDC tokens of certain CI jobs as passwords',
+  right: 'administer',
+  audit: { action: 'trust' },
+  body: TrustRule,
+  // The rule has to fit into one value of the control state.
+  bodyBytesMax: 32 * 1_024,
+  status: 201,
+  response: TrustRule,
+})
+
+export const removeTrustRule = endpoint({
+  method: 'DELETE',
+  path: '/trust/{name}',
+  summary: 'Remove a trust rule and its grants',
+  right: 'administer',
+  audit: { action: 'distrust', subject: 'trust:{name}' },
+  response: TrustRule,
+})

@@ -1,0 +1,110 @@
+import * as z from 'zod/mini'
+import { endpoint, type Infer, Word } from './endpoint.ts'
+import { Permission } from './grants.ts'
+import { NewToken, Token } from './tokens.ts'
+
+/** A person who has signed in. */
+export const User = z.object({
+  name: z.string(),
+  groups: z.array(z.string()),
+  signedInMs: z.number(),
+  /** When the identity provider last confirmed the account and its groups. */
+  confirmedMs: z.number(),
+  /** When the identity provider stopped accepting the account, which ended its tokens. */
+  leftMs: z.optional(z.number()),
+  tokens: z.array(Token),
+})
+export type User = Infer<typeof User>
+
+export const SignedIn = z.extend(NewToken, { user: z.string(), groups: z.array(z.string()) })
+export type SignedIn = Infer<typeof SignedIn>
+
+const Url = z.url({ protocol: /^https?$/ }).check(z.maxLength(8_192))
+
+/** 43 to 128 characters, as RFC 7636 has them for a code verifier. */
+const RandomText = z.string().check(z.regex(/^[\w.~-]{43,128}$/))
+
+export const signInMethod = endpoint({
+  method: 'GET',
+  path: '/sign-in',
+  summary: 'Tell how people sign in here',
+  right: 'anyone',
+  response: z.object({ method: z.enum(['oidc', 'ldap', 'none']) }),
+})
+
+export const signInWithPassword = endpoint({
+  method: 'POST',
+  path: '/sign-in/password',
+  summary: 'Sign in with the password of an LDAP account',
+  right: 'anyone',
+  audit: { action: 'sign in' },
+  body: z.strictObject({
+    username: z.string().check(z.maxLength(256)),
+    password: z.string().check(z.maxLength(1_024)),
+  }),
+  response: SignedIn,
+})
+
+export const startSignIn = endpoint({
+  method: 'GET',
+  path: '/sign-in/authorization',
+  summary: 'Get the URL at which a browser signs in with OpenID Connect',
+  right: 'anyone',
+  query: z.object({ redirectUri: Url, state: RandomText, codeChallenge: RandomText }),
+  response: z.object({ url: Url }),
+})
+
+export const signInCallback = endpoint({
+  method: 'GET',
+  path: '/sign-in/callback',
+  summary: 'Pass the answer of the OpenID provider on to aether login',
+  right: 'anyone',
+  query: z.object({ state: RandomText }),
+  otherStatuses: { 303: 'To the loopback port with which `state` begins' },
+  response: { mediaType: 'text/plain' },
+})
+
+export const finishSignIn = endpoint({
+  method: 'POST',
+  path: '/sign-in/code',
+  summary: 'Sign in with the answer of the OpenID provider',
+  right: 'anyone',
+  audit: { action: 'sign in' },
+  body: z.strictObject({
+    /** The redirect URI with the query that the provider has added. */
+    callbackUrl: Url,
+    state: RandomText,
+    codeVerifier: RandomText,
+  }),
+  response: SignedIn,
+})
+
+export const whoAmI = endpoint({
+  method: 'GET',
+  path: '/me',
+  summary: 'Tell who the sender is, and what they may do',
+  right: 'anyone',
+  response: z.object({
+    name: z.string(),
+    permissions: z.array(Permission),
+    /** The name of the token, if it comes from a sign-in. */
+    loginToken: z.optional(Word),
+  }),
+})
+
+export const listUsers = endpoint({
+  method: 'GET',
+  path: '/users',
+  summary: 'List the people who have signed in, with their groups and tokens',
+  right: 'administer',
+  response: z.object({ users: z.array(User) }),
+})
+
+export const removeUser = endpoint({
+  method: 'DELETE',
+  path: '/users/{name}',
+  summary: 'Remove a user with their tokens and grants',
+  right: 'administer',
+  audit: { action: 'remove', subject: 'user:{name}' },
+  response: User,
+})

@@ -1,0 +1,135 @@
+import type { TrustRule } from '../../api-types/trust.ts'
+import type { DistributedMap } from '../../base/port.ts'
+import type { Log } from '../../slice/index.ts'
+import type { AccessState } from './authenticator.ts'
+import type { ControlAccess } from './control-table.ts'
+import type { TokenVerifier } from './credential.ts'
+import { GrantStore } from './grant-store.ts'
+import { LastUse } from './last-use.ts'
+import { AccessPolicy, type AnonymousAccess } from './policy.ts'
+import type { TokenRecord } from './token.ts'
+import { TokenStore } from './token-store.ts'
+import { JobTokens } from './trust/job-tokens.ts'
+import { TrustStore } from './trust/trust-store.ts'
+import { Accounts } from './users/accounts.ts'
+import { PersonalTokens } from './users/personal-tokens.ts'
+import { Recheck } from './users/recheck.ts'
+import type { SignInSettings } from './users/settings.ts'
+import { type UserChange, UserStore } from './users/user-store.ts'
+
+export type AccessSettings = {
+  readonly anonymous: AnonymousAccess
+  readonly anonymousRead: boolean
+  readonly signIn?: SignInSettings | undefined
+}
+
+export type AccessControlOptions = {
+  readonly settings: AccessSettings
+  readonly control: ControlAccess
+  readonly map: DistributedMap
+  /** Whether all nodes know grants, users and restricted tokens. */
+  readonly isKnownByAll: () => boolean
+  /** Called after each change that can affect a request, first when everything has been read. */
+  readonly onChange: (state: AccessState) => void
+  /** Records a change that no request has made. */
+  readonly audit: (action: string, subject: string) => Promise<void>
+  readonly log: Log
+}
+
+/** Puts together the tokens, grants, trust rules and users of the cluster, as this node has them. */
+export class AccessControl {
+  readonly tokens: TokenStore
+  readonly grants: GrantStore
+  readonly trust: TrustStore
+  readonly users: UserStore
+  readonly lastUse: LastUse
+  /** Undefined without an identity provider. Then no personal token is accepted either. */
+  readonly accounts: Accounts | undefined
+  readonly isKnownByAll: () => boolean
+  readonly #options: AccessControlOptions
+  readonly #personalTokens: PersonalTokens
+  readonly #verifiers: readonly TokenVerifier[]
+  readonly #recheck: Recheck | undefined
+  #policy: AccessPolicy
+  #tokens: readonly TokenRecord[] | undefined
+  #rules: readonly TrustRule[] = []
+
+  constructor(options: AccessControlOptions) {
+    const { settings, control, map, isKnownByAll, audit, log } = options
+    const { anonymousRead, signIn } = settings
+    const { newRequestId } = control
+    this.#options = options
+    this.isKnownByAll = isKnownByAll
+    this.#policy = new AccessPolicy([], anonymousRead)
+    this.tokens = new TokenStore(control, (tokens) => {
+      this.#tokens = tokens
+      this.#publish()
+    })
+    this.grants = new GrantStore(control, (grants) => {
+      this.#policy = new AccessPolicy(grants, anonymousRead)
+      this.#publish()
+    })
+    this.trust = new TrustStore(control, (rules) => {
+      this.#rules = rules
+      this.#publish()
+    })
+    const users = new UserStore({ map, newRequestId, onChange: (it) => this.#onUserChange(it) })
+    this.users = users
+    this.lastUse = new LastUse({ map, newRequestId, canWrite: isKnownByAll })
+    const policy = () => this.#policy
+    this.#personalTokens = new PersonalTokens({ users, policy, onUse: this.#onUse })
+    const jobTokens = new JobTokens({ rules: () => this.#rules, policy, log })
+    this.#verifiers = signIn === undefined ? [jobTokens] : [jobTokens, this.#personalTokens]
+    if (signIn === undefined) return
+    const accounts = new Accounts({ settings: signIn, users, log })
+    const provider = () => accounts.provider()
+    this.accounts = accounts
+    this.#recheck = new Recheck({ users, provider, intervalMs: signIn.recheck, audit, log })
+  }
+
+  /** With the grants as they were read last. */
+  get policy(): AccessPolicy {
+    return this.#policy
+  }
+
+  /** What the settings allow to a direct request without a token. */
+  get anonymous(): AnonymousAccess {
+    return this.#options.settings.anonymous
+  }
+
+  /** Resolves when requests can be decided. Tokens come last, so that none lacks its grants. */
+  async open(): Promise<void> {
+    await Promise.all([this.grants.open(), this.trust.open()])
+    await this.tokens.open()
+    this.#recheck?.start()
+  }
+
+  async close(): Promise<void> {
+    this.tokens.close()
+    this.grants.close()
+    this.trust.close()
+    await this.#recheck?.close()
+  }
+
+  readonly #onUse = (sha256: string): void => this.lastUse.note(sha256)
+
+  #publish(): void {
+    if (this.#tokens === undefined) return
+    this.#options.onChange({
+      tokens: this.#tokens,
+      policy: this.#policy,
+      verifiers: this.#verifiers,
+      onUse: this.#onUse,
+    })
+  }
+
+  #onUserChange({ before, after }: UserChange): void {
+    if (before === undefined) return
+    const remaining = new Set(after?.tokens.map(({ sha256 }) => sha256))
+    const ended = before.tokens.filter(({ sha256 }) => !remaining.has(sha256))
+    if (ended.length === 0 && before.groups.join('\n') === after?.groups.join('\n')) return
+    for (const { sha256 } of ended) this.lastUse.forget(sha256)
+    this.#personalTokens.forget(before.name)
+    this.#publish()
+  }
+}

@@ -1,0 +1,36 @@
+import { hash } from 'node:crypto'
+import type { Result } from '../../base/result.ts'
+import type { Principal, Problem } from '../../slice/index.ts'
+
+/** A verified token. After `validUntilMs`, by the wall clock, it has to be verified again. */
+export type Credential = { readonly principal: Principal; readonly validUntilMs: number }
+
+/** Verifies tokens that are in no list of the node: personal ones, and those of CI jobs. */
+export type TokenVerifier = {
+  /** Whether the text has the form of this kind of token. */
+  recognises(token: string): boolean
+  /** Undefined for an unknown token. A problem with the status 503 means "cannot tell now". */
+  verify(token: string): Promise<Result<Credential | undefined, Problem>>
+}
+
+/** `Bearer <token>` (RFC 6750), or `Basic` (RFC 7617) with any user and the token as password. */
+export function tokenOf(header: string): string | undefined {
+  const bearer = /^Bearer +(\S+)$/i.exec(header)
+  if (bearer) return bearer[1]
+  const basic = /^Basic +([A-Za-z0-9+/=_-]+)$/i.exec(header)
+  if (!basic) return undefined
+  const credentials = Buffer.from(basic[1] as string, 'base64').toString('utf8')
+  const colon = credentials.indexOf(':')
+  return colon < 0 ? undefined : credentials.slice(colon + 1)
+}
+
+/** How a token is stored: its SHA-256 in hex. It has 256 random bits, so a fast hash is safe. */
+export function digestOf(token: string): string {
+  return hash('sha256', token)
+}
+
+/** `remedy` is a sentence. Older Maven shows only the title. */
+export function expiredToken(expiresMs: number, remedy: string): Problem {
+  const detail = `The token expired at ${new Date(expiresMs).toISOString()}. ${remedy}`
+  return { status: 401, title: 'Token expired', kind: 'token-expired', detail }
+}

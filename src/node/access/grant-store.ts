@@ -1,0 +1,86 @@
+import { hash } from 'node:crypto'
+import { Grant } from '../../api-types/grants.ts'
+import { OPERATIONS_MAX, type Unavailable } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type ControlAccess, ControlTable, type NoAnswer, type Row } from './control-table.ts'
+
+const PREFIX = 'access/grant/'
+
+/** Every node reads all of them after each change. Fifty for each of 200 teams fit. */
+export const GRANTS_MAX = 10_000
+
+/** The grants of the cluster, one key of the control state for each. */
+export class GrantStore {
+  readonly #table: ControlTable<Grant>
+
+  constructor(access: ControlAccess, onChange: (grants: readonly Grant[]) => void) {
+    this.#table = new ControlTable({
+      access,
+      prefix: PREFIX,
+      parse: (_name, json) => Grant.safeParse(json).data,
+      onChange: (rows) => onChange(rows.map(({ value }) => value)),
+    })
+  }
+
+  open(): Promise<void> {
+    return this.#table.open()
+  }
+
+  close(): void {
+    this.#table.close()
+  }
+
+  /** Ascending by subject, repository and groupId. */
+  async list(): Promise<Result<readonly Grant[], Unavailable>> {
+    const rows = await this.#table.read()
+    if (!rows.ok) return rows
+    const grants = rows.value.map(({ value }) => ({ value, order: identityOf(value) }))
+    return ok(grants.sort((a, b) => (a.order < b.order ? -1 : 1)).map(({ value }) => value))
+  }
+
+  /** False when the grant existed already. */
+  async add(grant: Grant): Promise<Result<boolean, NoAnswer | { readonly kind: 'too-many' }>> {
+    if (this.#table.rows.length >= GRANTS_MAX) return err({ kind: 'too-many' })
+    const key = keyOf(grant)
+    const written = await this.#table.write(
+      [{ kind: 'put', key, value: JSON.stringify(grant) }],
+      [{ key, revision: 'absent' }],
+    )
+    if (written.ok) return ok(true)
+    return written.error.kind === 'conflict' ? ok(false) : err(written.error)
+  }
+
+  /** False when there is no such grant. */
+  async remove(grant: Grant): Promise<Result<boolean, NoAnswer>> {
+    const key = keyOf(grant)
+    const removed = await this.#removeWhere((row) => row.key === key)
+    return removed.ok ? ok(removed.value > 0) : removed
+  }
+
+  /** Call it for a subject that goes away, or the next one of its name would get its grants. */
+  removeAllOf(subject: string): Promise<Result<number, NoAnswer>> {
+    return this.#removeWhere(({ value }) => value.subject === subject)
+  }
+
+  async #removeWhere(isRemoved: (row: Row<Grant>) => boolean): Promise<Result<number, NoAnswer>> {
+    const rows = await this.#table.read()
+    if (!rows.ok) return rows
+    const deletes = rows.value
+      .filter(isRemoved)
+      .map(({ key }) => ({ kind: 'delete' as const, key }))
+    for (let at = 0; at < deletes.length; at += OPERATIONS_MAX) {
+      const written = await this.#table.write(deletes.slice(at, at + OPERATIONS_MAX))
+      if (!written.ok && written.error.kind !== 'conflict') return err(written.error)
+    }
+    return ok(deletes.length)
+  }
+}
+
+function keyOf(grant: Grant): string {
+  return PREFIX + hash('sha256', identityOf(grant)).slice(0, 32)
+}
+
+/** No field contains a line break. */
+function identityOf({ subject, repository = '', groupId = '', action }: Grant): string {
+  return [subject, repository, groupId, action].join('\n')
+}

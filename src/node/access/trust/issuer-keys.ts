@@ -1,0 +1,87 @@
+import * as z from 'zod/mini'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Log } from '../../../slice/index.ts'
+import { isSecureUrl, reasonOf } from '../secure-url.ts'
+
+/** A key that the issuer has withdrawn stops working about this long afterwards. */
+const REFRESH_MS = 10 * 60_000
+
+/** Anyone can send tokens with unknown key ids, which must not flood the issuer with requests. */
+const COOLDOWN_MS = 5_000
+
+/** For each of the two requests. Maven and Gradle wait longer than both together. */
+const TIMEOUT_MS = 5_000
+
+/** Real documents have some kilobytes. */
+const DOCUMENT_BYTES_MAX = 1_024 * 1_024
+
+const Discovery = z.object({ issuer: z.string(), jwks_uri: z.string() })
+const KeySet = z.object({ keys: z.array(z.looseObject({ kid: z.optional(z.string()) })) })
+
+export type Keys = readonly Readonly<Record<string, unknown>>[]
+
+/**
+ * The signing keys of one issuer, found by OpenID Connect Discovery. Unlike the remote key set of
+ * `jose` it keeps the last keys for as long as the issuer is down.
+ */
+export class IssuerKeys {
+  readonly #issuer: string
+  readonly #log: Log
+  #keys: Keys = []
+  #failure: string | undefined
+  #fetchedMs = -Infinity
+  #attemptedMs = -Infinity
+  #fetching: Promise<void> | undefined
+
+  constructor(issuer: string, log: Log) {
+    this.#issuer = issuer
+    this.#log = log
+  }
+
+  /** Waits for the issuer only if the key is not known yet. An error is the reason, as a clause. */
+  async including(keyId: string | undefined): Promise<Result<Keys, string>> {
+    const isKnown = () => this.#keys.some((key) => keyId === undefined || key['kid'] === keyId)
+    const nowMs = Date.now()
+    const isDue = !isKnown() || nowMs - this.#fetchedMs > REFRESH_MS
+    if (isDue && nowMs - this.#attemptedMs > COOLDOWN_MS) this.#fetching ??= this.#fetch()
+    if (!isKnown()) await this.#fetching
+    return isKnown() || this.#failure === undefined ? ok(this.#keys) : err(this.#failure)
+  }
+
+  async #fetch(): Promise<void> {
+    const issuer = this.#issuer
+    try {
+      const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`
+      const discovery = await fetchJson(url, Discovery)
+      if (discovery.issuer !== issuer) throw new Error(`it calls itself ${discovery.issuer}`)
+      this.#keys = (await fetchJson(discovery.jwks_uri, KeySet)).keys
+      this.#fetchedMs = Date.now()
+      this.#failure = undefined
+    } catch (cause) {
+      const reason = reasonOf(cause)
+      if (reason !== this.#failure) this.#log.warn({ issuer, reason }, NO_KEYS)
+      this.#failure = reason
+    } finally {
+      this.#attemptedMs = Date.now()
+      this.#fetching = undefined
+    }
+  }
+}
+
+const NO_KEYS = 'the signing keys of a trusted issuer cannot be fetched'
+
+async function fetchJson<T>(url: string, schema: z.ZodMiniType<T>): Promise<T> {
+  if (!isSecureUrl(url)) throw new Error(`${url} is not an https URL`)
+  const response = await fetch(url, { redirect: 'error', signal: AbortSignal.timeout(TIMEOUT_MS) })
+  const pieces: Uint8Array[] = []
+  let sizeBytes = 0
+  for await (const piece of response.body ?? []) {
+    sizeBytes += piece.length
+    if (sizeBytes > DOCUMENT_BYTES_MAX) throw new Error(`${url} is too large`)
+    pieces.push(piece)
+  }
+  if (!response.ok) throw new Error(`${url} answers with ${response.status}`)
+  const parsed = schema.safeParse(JSON.parse(Buffer.concat(pieces).toString()))
+  if (!parsed.success) throw new Error(`${url} is not a document of OpenID Connect`)
+  return parsed.data
+}

@@ -1,0 +1,119 @@
+import type { TrustRule } from '../../../api-types/trust.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { createPrincipal, type Log, type Problem } from '../../../slice/index.ts'
+import { type Credential, expiredToken, type TokenVerifier } from '../credential.ts'
+import type { AccessPolicy } from '../policy.ts'
+import { reasonOf } from '../secure-url.ts'
+import { type Claims, mismatchedClaims, valuesOf } from './claims.ts'
+import { IssuerKeys } from './issuer-keys.ts'
+
+export type JobTokensOptions = {
+  readonly rules: () => readonly TrustRule[]
+  readonly policy: () => AccessPolicy
+  readonly log: Log
+}
+
+/** The clocks of the issuer and of this node may differ by this much. */
+const CLOCK_TOLERANCE_MS = 30_000
+
+/** A token with a long life is verified again after this time, with the keys of then. */
+const VERIFIED_MS = 60_000
+
+/** A JSON Web Token in compact form: its header begins with `{"`. */
+const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]*$/
+
+/** Accepts the OIDC token of a CI job as its password, if a trust rule matches its claims. */
+export class JobTokens implements TokenVerifier {
+  readonly #options: JobTokensOptions
+  readonly #issuers = new Map<string, IssuerKeys>()
+
+  constructor(options: JobTokensOptions) {
+    this.#options = options
+  }
+
+  recognises(token: string): boolean {
+    return JWT.test(token)
+  }
+
+  async verify(token: string): Promise<Result<Credential | undefined, Problem>> {
+    if (this.#options.rules().length === 0) return ok(undefined)
+    const decoded = await decode(token)
+    if (decoded === undefined) return ok(undefined)
+    // The claims are not verified yet: they only select the rules whose keys are tried.
+    const { claims, keyId } = decoded
+    const ofIssuer = this.#options.rules().filter(({ issuer }) => issuer === claims['iss'])
+    const candidates = ofIssuer.filter((rule) => mismatchedClaims(rule, claims).length === 0)
+    const matched: TrustRule[] = []
+    let problem: Problem | undefined
+    for (const rule of candidates) {
+      const verified = await this.#verifySignature(token, rule, keyId)
+      if (verified.ok) matched.push(rule)
+      else if (problem?.status !== 503) problem = verified.error
+    }
+    const [first] = matched
+    if (first === undefined) return err(problem ?? noRuleFor(claims, ofIssuer.length > 0))
+    const policy = this.#options.policy()
+    const principal = createPrincipal({
+      name: `trust:${first.name}`,
+      isAnonymous: false,
+      permissions: matched.flatMap((rule) => policy.ofRole(`trust:${rule.name}`, rule)),
+      releases: matched.find(({ role }) => role === 'release')?.blueprint,
+    })
+    const expiresMs = Number(claims['exp']) * 1_000 + CLOCK_TOLERANCE_MS
+    return ok({ principal, validUntilMs: Math.min(expiresMs, Date.now() + VERIFIED_MS) })
+  }
+
+  /** Checks the signature and the times. A local key set takes no `none` and no shared secret. */
+  async #verifySignature(
+    token: string,
+    { issuer, keys: given }: TrustRule,
+    keyId: string | undefined,
+  ): Promise<Result<void, Problem>> {
+    const keys = given === undefined ? await this.#keysOf(issuer).including(keyId) : ok(given)
+    if (!keys.ok) {
+      const detail = `The keys of ${issuer} cannot be fetched now: ${keys.error}.`
+      return err({ status: 503, title: 'Issuer unavailable', detail })
+    }
+    const { createLocalJWKSet, errors, jwtVerify } = await import('jose')
+    try {
+      await jwtVerify(token, createLocalJWKSet({ keys: [...keys.value] }), {
+        issuer,
+        requiredClaims: ['exp'],
+        clockTolerance: CLOCK_TOLERANCE_MS / 1_000,
+      })
+      return ok(undefined)
+    } catch (cause) {
+      if (cause instanceof errors.JWTExpired) {
+        return err(expiredToken(Number(cause.payload.exp) * 1_000, REQUEST_LATER))
+      }
+      const detail = `The token of this job is not valid: ${reasonOf(cause)}.`
+      return err({ status: 401, title: 'Invalid job token', detail })
+    }
+  }
+
+  #keysOf(issuer: string): IssuerKeys {
+    const keys = this.#issuers.get(issuer) ?? new IssuerKeys(issuer, this.#options.log)
+    this.#issuers.set(issuer, keys)
+    return keys
+  }
+}
+
+const REQUEST_LATER = 'Have the job request it right before the step that uses it.'
+
+/** Undefined for a text that is no JSON Web Token. */
+async function decode(token: string) {
+  const { decodeJwt, decodeProtectedHeader } = await import('jose')
+  try {
+    return { claims: decodeJwt(token) as Claims, keyId: decodeProtectedHeader(token).kid }
+  } catch {
+    return undefined
+  }
+}
+
+/** Shows what the token says, never what the rules ask for: the sender may be anyone. */
+function noRuleFor(claims: Claims, isIssuerKnown: boolean): Problem {
+  const show = (name: string) => `${name} ${JSON.stringify(valuesOf(claims, name).join(' '))}`
+  const what = isIssuerKnown ? `matches ${show('aud')} and ${show('sub')}` : `has ${show('iss')}`
+  const detail = `No trust rule ${what}. An administrator sees the rules with aether trust list.`
+  return { status: 401, title: 'No trust rule matches this job', detail }
+}

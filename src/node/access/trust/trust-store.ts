@@ -1,0 +1,55 @@
+import { TrustRule } from '../../../api-types/trust.ts'
+import type { Unavailable } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type ControlAccess, ControlTable, type NoAnswer } from '../control-table.ts'
+
+const PREFIX = 'access/trust/'
+
+/** The trust rules of the cluster, one key of the control state for each. */
+export class TrustStore {
+  readonly #table: ControlTable<TrustRule>
+
+  constructor(access: ControlAccess, onChange: (rules: readonly TrustRule[]) => void) {
+    this.#table = new ControlTable<TrustRule>({
+      access,
+      prefix: PREFIX,
+      parse: (_name, json) => TrustRule.safeParse(json).data,
+      onChange: (rows) => onChange(rows.map(({ value }) => value)),
+    })
+  }
+
+  open(): Promise<void> {
+    return this.#table.open()
+  }
+
+  close(): void {
+    this.#table.close()
+  }
+
+  /** Ascending by name. */
+  async list(): Promise<Result<readonly TrustRule[], Unavailable>> {
+    const rows = await this.#table.read()
+    return rows.ok ? ok(rows.value.map(({ value }) => value)) : rows
+  }
+
+  /** False when a rule of this name exists. */
+  async add(rule: TrustRule): Promise<Result<boolean, NoAnswer>> {
+    const key = PREFIX + rule.name
+    const written = await this.#table.write(
+      [{ kind: 'put', key, value: JSON.stringify(rule) }],
+      [{ key, revision: 'absent' }],
+    )
+    if (written.ok) return ok(true)
+    return written.error.kind === 'conflict' ? ok(false) : err(written.error)
+  }
+
+  /** Undefined when there is no such rule. */
+  async remove(name: string): Promise<Result<TrustRule | undefined, NoAnswer>> {
+    const rules = await this.list()
+    if (!rules.ok) return rules
+    const rule = rules.value.find((each) => each.name === name)
+    if (rule === undefined) return ok(undefined)
+    const written = await this.#table.write([{ kind: 'delete', key: PREFIX + name }])
+    return written.ok || written.error.kind === 'conflict' ? ok(rule) : err(written.error)
+  }
+}

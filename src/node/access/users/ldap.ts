@@ -1,0 +1,167 @@
+import { readFile } from 'node:fs/promises'
+import { connect, isIP } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type ConnectionOptions, connect as connectTls } from 'node:tls'
+import { Client, type Entry, escapeFilter, Filter, InvalidCredentialsError } from 'ldapts'
+import { err, ok } from '../../../base/result.ts'
+import { isLoopback } from '../guard.ts'
+import { reasonOf } from '../secure-url.ts'
+import {
+  type Account,
+  type AccountStatus,
+  type IdentityProvider,
+  normalUserName,
+  PROVIDER_TIMEOUT_MS,
+  readSecretFile,
+  type SignInResult,
+} from './identity-provider.ts'
+import { accountIdOf, isDisabled, STATUS_ATTRIBUTES, textsOf } from './ldap-entry.ts'
+import type { LdapSettings } from './settings.ts'
+
+/** The same for an unknown name, so that nobody can try out which names exist. */
+const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is wrong' } as const
+
+/** Below the page limits of OpenLDAP (500) and Active Directory (1,000). */
+const GROUPS_PER_PAGE = 200
+
+/** Signs people in at an LDAP directory or Active Directory, with a connection for each time. */
+export class LdapProvider implements IdentityProvider {
+  readonly method = 'ldap'
+  readonly #settings: LdapSettings
+
+  constructor(settings: LdapSettings) {
+    this.#settings = settings
+  }
+
+  /** `name` is in normal form. */
+  async signIn(name: string, password: string): Promise<SignInResult> {
+    // A bind without a password succeeds as an anonymous one (RFC 4513 §5.1.2).
+    if (password === '') return err(WRONG_PASSWORD)
+    try {
+      return await this.#connected(async (client) => {
+        const entry = await this.#findUser(client, name)
+        if (entry === undefined) return err(WRONG_PASSWORD)
+        // Before the bind: the person may lack the right to search for groups.
+        const groups = await this.#findGroups(client, entry.dn, name)
+        if (!(await canBind(client, entry.dn, password))) return err(WRONG_PASSWORD)
+        return ok({ name, subject: accountIdOf(entry), groups })
+      })
+    } catch (cause) {
+      return err({ kind: 'unavailable', reason: describe(cause) })
+    }
+  }
+
+  canRecheck(): boolean {
+    return true
+  }
+
+  async recheck({ name, subject }: Account): Promise<AccountStatus> {
+    try {
+      return await this.#connected<AccountStatus>(async (client) => {
+        const entry = await this.#findUser(client, name)
+        if (entry === undefined || accountIdOf(entry) !== subject) return { kind: 'left' }
+        return { kind: 'active', groups: await this.#findGroups(client, entry.dn, name) }
+      })
+    } catch (cause) {
+      return { kind: 'unavailable', reason: describe(cause) }
+    }
+  }
+
+  /** Undefined for an account that is unknown or disabled. */
+  async #findUser(client: Client, name: string): Promise<Entry | undefined> {
+    const { base, userAttribute, userFilter } = this.#settings
+    const { searchEntries } = await client.search(base, {
+      filter: `(&${escapeFilter`(${userAttribute}=${name})`}${userFilter})`,
+      attributes: [userAttribute, ...STATUS_ATTRIBUTES],
+      explicitBufferAttributes: ['objectGUID'],
+    })
+    // Directories also match other spellings, each of which would become a user of its own.
+    const [entry, other] = searchEntries.filter((each) =>
+      textsOf(each, userAttribute).map(normalUserName).includes(name),
+    )
+    if (other !== undefined) throw new Error(`several entries have this ${userAttribute}`)
+    return entry === undefined || isDisabled(entry, Date.now()) ? undefined : entry
+  }
+
+  async #findGroups(client: Client, dn: string, name: string): Promise<string[]> {
+    const { base, groupBase = base, groupFilter } = this.#settings
+    const { searchEntries } = await client.search(groupBase, {
+      filter: groupFilter.replace(/\{(dn|name)\}/g, (_, key) =>
+        Filter.escape(key === 'dn' ? dn : name),
+      ),
+      attributes: ['cn'],
+      paged: { pageSize: GROUPS_PER_PAGE },
+    })
+    return searchEntries.flatMap((entry) => textsOf(entry, 'cn'))
+  }
+
+  /** Runs `work` on a new connection that is encrypted, and bound as the search account. */
+  async #connected<T>(work: (client: Client) => Promise<T>): Promise<T> {
+    const { url, bindDn, bindPasswordFile, certificateAuthority } = this.#settings
+    const { protocol, hostname } = new URL(url)
+    const tlsOptions = await tlsOptionsFor(hostname, certificateAuthority)
+    const client = new Client({
+      url,
+      timeout: PROVIDER_TIMEOUT_MS,
+      connectTimeout: PROVIDER_TIMEOUT_MS,
+      createConnection: onlyOnce(connect),
+      createSecureConnection: onlyOnce(connectTls),
+      ...(protocol === 'ldaps:' && { tlsOptions }),
+    })
+    try {
+      const wantsTls = !isLoopback(hostname) || certificateAuthority !== undefined
+      if (protocol === 'ldap:' && wantsTls) await startTls(client, tlsOptions)
+      if (bindDn !== undefined && bindPasswordFile !== undefined) {
+        const isBound = await canBind(client, bindDn, await readSecretFile(bindPasswordFile))
+        if (!isBound) throw new Error('the directory refuses bind_dn and its password')
+      }
+      return await work(client)
+    } finally {
+      client.unbind().catch(() => {})
+    }
+  }
+}
+
+/** The client would replace a lost connection by one that is neither encrypted nor bound. */
+function onlyOnce<Connect extends (...args: never[]) => unknown>(open: Connect): Connect {
+  let isUsed = false
+  const guarded = (...args: never[]) => {
+    if (isUsed) throw new Error('the connection was lost')
+    isUsed = true
+    return open(...args)
+  }
+  return guarded as Connect
+}
+
+async function tlsOptionsFor(hostname: string, authority?: string): Promise<ConnectionOptions> {
+  const host = hostname.replace(/^\[|\]$/g, '')
+  return {
+    // After StartTLS the certificate would otherwise be checked against `localhost`.
+    host,
+    ...(isIP(host) === 0 && { servername: host }),
+    ...(authority !== undefined && { ca: await readFile(authority) }),
+  }
+}
+
+/** The time limits of the client do not cover this handshake. */
+async function startTls(client: Client, options: ConnectionOptions): Promise<void> {
+  const started = client.startTLS(options).then(() => true)
+  const isStarted = await Promise.race([started, sleep(PROVIDER_TIMEOUT_MS, false, { ref: false })])
+  if (!isStarted) throw new Error('StartTLS takes too long')
+}
+
+async function canBind(client: Client, dn: string, password: string): Promise<boolean> {
+  try {
+    await client.bind(dn, password)
+    return true
+  } catch (cause) {
+    if (cause instanceof InvalidCredentialsError) return false
+    throw cause
+  }
+}
+
+/** The message of an LDAP error is often only its code, and its name says more. */
+function describe(cause: unknown): string {
+  const isNamed = cause instanceof Error && cause.name !== 'Error'
+  return isNamed ? `${cause.name}: ${reasonOf(cause).trim()}` : reasonOf(cause)
+}

@@ -1,0 +1,97 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { PERSONAL_TOKEN } from '../../../api-types/tokens.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { createPrincipal, type Principal, type Problem } from '../../../slice/index.ts'
+import { type Credential, digestOf, expiredToken, type TokenVerifier } from '../credential.ts'
+import type { AccessPolicy } from '../policy.ts'
+import { makeTokenText, type TokenRecord } from '../token.ts'
+import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
+
+export type PersonalTokensOptions = {
+  readonly users: UserStore
+  readonly policy: () => AccessPolicy
+  readonly onUse: (sha256: string) => void
+}
+
+/** The map has no watch, so other nodes notice a revoked token after at most this time. */
+const FRESH_MS = 2_000
+
+/** Without a quorum a build waits this long, and then goes on with the last known record. */
+const READ_TIMEOUT_MS = 1_000
+
+/** How long that record is used before the map is asked again. */
+const FALLBACK_MS = 10_000
+
+/** Users whose last known record is kept, a few kilobytes each. */
+const KNOWN_MAX = 5_000
+
+/** The text of a new personal token. It tells in which record its digest is. */
+export function makePersonalTokenText(user: string): string {
+  return makeTokenText(`u${userIdOf(user)}_`)
+}
+
+/** Verifies personal tokens by their owner's record. It never asks the identity provider. */
+export class PersonalTokens implements TokenVerifier {
+  readonly #options: PersonalTokensOptions
+  readonly #lastKnown = new Map<string, UserRecord>()
+
+  constructor(options: PersonalTokensOptions) {
+    this.#options = options
+  }
+
+  recognises(token: string): boolean {
+    return PERSONAL_TOKEN.test(token)
+  }
+
+  async verify(text: string): Promise<Result<Credential, Problem>> {
+    const { user, isCurrent } = await this.#read(PERSONAL_TOKEN.exec(text)?.[1] ?? '')
+    const sha256 = digestOf(text)
+    const token = user?.tokens.find((each) => each.sha256 === sha256)
+    if (user === undefined || token === undefined) return err(isCurrent ? ENDED : UNAVAILABLE)
+    const { expiresMs = 0 } = token
+    const nowMs = Date.now()
+    if (expiresMs <= nowMs) return err(expiredToken(expiresMs, SIGN_IN_AGAIN))
+    this.#options.onUse(sha256)
+    const validUntilMs = Math.min(expiresMs, nowMs + (isCurrent ? FRESH_MS : FALLBACK_MS))
+    return ok({ principal: this.#principalOf(user, token), validUntilMs })
+  }
+
+  /** Call it when this node has changed a user, so that no older record is fallen back on. */
+  forget(name: string): void {
+    this.#lastKnown.delete(userIdOf(name))
+  }
+
+  async #read(id: string): Promise<{ user: UserRecord | undefined; isCurrent: boolean }> {
+    const { users } = this.#options
+    const timeout = sleep(READ_TIMEOUT_MS, undefined, { ref: false })
+    const read = await Promise.race([users.get(id), timeout])
+    if (!read?.ok) return { user: this.#lastKnown.get(id) ?? users.peek(id), isCurrent: false }
+    if (this.#lastKnown.size >= KNOWN_MAX) this.#lastKnown.clear()
+    if (read.value === undefined) this.#lastKnown.delete(id)
+    else this.#lastKnown.set(id, read.value)
+    return { user: read.value, isCurrent: true }
+  }
+
+  #principalOf(user: UserRecord, token: TokenRecord): Principal {
+    return createPrincipal({
+      name: `user:${user.name}`,
+      isAnonymous: false,
+      permissions: this.#options.policy().ofUser(user, token),
+      login: token.isLogin ? { user: user.name, token: token.name } : undefined,
+    })
+  }
+}
+
+const SIGN_IN_AGAIN = 'Get a new one with aether login.'
+
+const ENDED: Problem = {
+  status: 401,
+  title: 'Wrong credentials - run aether login',
+  detail: `The token was revoked, or the identity provider has ended its sign-in. ${SIGN_IN_AGAIN}`,
+}
+
+const UNAVAILABLE: Problem = {
+  status: 503,
+  title: 'Unavailable',
+  detail: 'This node cannot reach enough others to check a personal token. Try again.',
+}

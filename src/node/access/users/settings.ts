@@ -1,0 +1,71 @@
+import { resolve } from 'node:path'
+import * as z from 'zod'
+import { parseDuration } from '../../../base/quantity.ts'
+import { boolean } from '../../../slice/index.ts'
+import { isSecureUrl } from '../secure-url.ts'
+
+const Text = z.string().min(1)
+
+const Path = Text.transform((path) => resolve(path))
+
+/** In milliseconds. A bare number is refused: it could mean days as well as seconds. */
+const Duration = z.union([z.string(), z.number()]).transform((given, { issues }) => {
+  const ms = typeof given === 'string' ? parseDuration(given) : undefined
+  if (ms !== undefined) return ms
+  issues.push({ code: 'custom', message: 'must be a time such as "10m" or "90d"', input: given })
+  return z.NEVER
+})
+
+const LdapFilter = z.string().regex(/^\(.+\)$/, 'must be an LDAP filter in parentheses')
+
+const LdapSection = z.strictObject({
+  /** `ldap://` is upgraded with StartTLS, except on loopback. */
+  url: z.string().regex(/^ldaps?:\/\/[^/\s]+\/?$/, 'must be like ldaps://ldap.example.com'),
+  certificateAuthority: Path.optional(),
+  /** The account that searches for people and groups. Without one the search is anonymous. */
+  bindDn: Text.optional(),
+  bindPasswordFile: Path.optional(),
+  base: Text,
+  userAttribute: z
+    .string()
+    .regex(/^[a-z][a-z0-9-]*$/i, 'must be an attribute such as uid or sAMAccountName')
+    .default('uid'),
+  /** An account that stops matching it has left. */
+  userFilter: LdapFilter.default('(objectClass=*)'),
+  groupBase: Text.optional(),
+  groupFilter: LdapFilter.default('(|(member={dn})(uniqueMember={dn})(memberUid={name}))'),
+})
+
+const OidcSection = z.strictObject({
+  issuer: z.string().refine(isSecureUrl, 'must be an https URL'),
+  clientId: Text,
+  clientSecretFile: Path.optional(),
+  /** By default `openid` and those of the usual ones that the provider announces. */
+  scopes: z.array(Text).optional(),
+  usernameClaim: Text.default('preferred_username'),
+  groupsClaim: Text.default('groups'),
+  /** Sends `prompt=consent`, without which a provider may ignore `offline_access`. */
+  promptConsent: z._default(boolean(), true),
+})
+
+/** `[sign_in]` of aether.toml. One provider only, so that a user's name means one person. */
+export const SignInSection = z
+  .strictObject({
+    /** The default and the longest life of a personal token. */
+    tokenLifetime: Duration.default(90 * 86_400_000),
+    /** How often the provider is asked whether a user is still there, and in which groups. */
+    recheck: Duration.default(10 * 60_000),
+    ldap: LdapSection.refine(
+      ({ bindDn, bindPasswordFile }) => (bindDn === undefined) === (bindPasswordFile === undefined),
+      'needs bind_dn and bind_password_file together',
+    ).optional(),
+    oidc: OidcSection.optional(),
+  })
+  .refine(
+    ({ ldap, oidc }) => (ldap === undefined) !== (oidc === undefined),
+    'needs either [sign_in.oidc] or [sign_in.ldap]',
+  )
+
+export type SignInSettings = z.output<typeof SignInSection>
+export type LdapSettings = z.output<typeof LdapSection>
+export type OidcSettings = z.output<typeof OidcSection>

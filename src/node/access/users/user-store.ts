@@ -1,0 +1,126 @@
+import { hash } from 'node:crypto'
+import * as z from 'zod/mini'
+import type { Infer } from '../../../api-types/endpoint.ts'
+import { Token } from '../../../api-types/tokens.ts'
+import { User } from '../../../api-types/users.ts'
+import type { RequestId } from '../../../base/ids.ts'
+import {
+  type DistributedMap,
+  type MapOperation,
+  type MapSpace,
+  type OutcomeUnknown,
+  type Unavailable,
+  VALUE_BYTES_MAX,
+} from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { scanAll } from '../scan-all.ts'
+
+const UserRecord = z.extend(User, {
+  format: z.literal(1),
+  subject: z.string(),
+  refreshToken: z.optional(z.string()),
+  /** When a node last began to ask the provider. It keeps the other nodes from asking too. */
+  checkedMs: z.number(),
+  tokens: z.array(z.strictObject({ ...Token.shape, sha256: z.string() })),
+})
+
+/** A person with all their tokens, so that one write ends them all. */
+export type UserRecord = Infer<typeof UserRecord>
+
+export type UserChange = {
+  readonly before: UserRecord | undefined
+  readonly after: UserRecord | undefined
+}
+
+export type UserStoreOptions = {
+  readonly map: DistributedMap
+  readonly newRequestId: () => RequestId
+  /** Called after each change that this node has made. */
+  readonly onChange: (change: UserChange) => void
+}
+
+const PARTITION_KEY = 'users'
+
+/** The key of a user's record. Personal tokens contain it, so it does not reveal the name. */
+export function userIdOf(name: string): string {
+  return hash('sha256', name).slice(0, 24)
+}
+
+/** The people who have signed in, in the replicated map. */
+export class UserStore {
+  readonly #options: UserStoreOptions
+
+  constructor(options: UserStoreOptions) {
+    this.#options = options
+  }
+
+  async get(id: string): Promise<Result<UserRecord | undefined, Unavailable>> {
+    const entry = await this.#space.get(PARTITION_KEY, id)
+    return entry.ok ? ok(entry.value && decode(entry.value.value)) : entry
+  }
+
+  /** This node's own copy, which may be out of date; undefined if it has none. */
+  peek(id: string): UserRecord | undefined {
+    const entry = this.#space.peek(PARTITION_KEY, id)
+    return entry && decode(entry.value)
+  }
+
+  /** Ascending by name. */
+  async list(): Promise<Result<readonly UserRecord[], Unavailable>> {
+    const users: UserRecord[] = []
+    for await (const entry of scanAll(this.#space, PARTITION_KEY)) {
+      if (!entry.ok) return entry
+      const user = decode(entry.value.value)
+      if (user !== undefined) users.push(user)
+    }
+    return ok(users.sort((a, b) => (a.name < b.name ? -1 : 1)))
+  }
+
+  /**
+   * Replaces a record atomically by what `decide` makes of it; undefined removes it. `decide` is
+   * called again if somebody else has changed the record meanwhile.
+   */
+  async change<E>(
+    name: string,
+    decide: (user: UserRecord | undefined) => Result<UserRecord | undefined, E>,
+  ): Promise<Result<UserChange, E | Unavailable | OutcomeUnknown>> {
+    const { newRequestId, onChange } = this.#options
+    const sortKey = userIdOf(name)
+    for (;;) {
+      const entry = await this.#space.get(PARTITION_KEY, sortKey)
+      if (!entry.ok) return entry
+      const before = entry.value && decode(entry.value.value)
+      const decided = decide(before)
+      if (!decided.ok) return decided
+      const change = { before, after: decided.value }
+      if (change.after === before) return ok(change)
+      const value = change.after && Buffer.from(JSON.stringify(change.after))
+      if (value !== undefined && value.length > VALUE_BYTES_MAX) return err(TOO_LARGE)
+      const condition = entry.value?.version ?? 'absent'
+      const operation: MapOperation =
+        value === undefined
+          ? { kind: 'delete', sortKey, condition }
+          : { kind: 'put', sortKey, value, condition }
+      const options = { requestId: newRequestId() }
+      const written = await this.#space.write(PARTITION_KEY, [operation], options)
+      if (written.ok) {
+        onChange(change)
+        return ok(change)
+      }
+      if (written.error.kind === 'no-space') return err(DISK_FULL)
+      if (written.error.kind !== 'conflict') return err(written.error)
+    }
+  }
+
+  get #space(): MapSpace {
+    return this.#options.map.space('users')
+  }
+}
+
+const TOO_LARGE = { kind: 'unavailable', reason: 'the user has too many groups to store' } as const
+const DISK_FULL = { kind: 'unavailable', reason: 'the disk is full' } as const
+
+/** Undefined for a record of a later format, whose tokens are then refused. */
+function decode(bytes: Uint8Array): UserRecord | undefined {
+  return UserRecord.safeParse(JSON.parse(Buffer.from(bytes).toString())).data
+}

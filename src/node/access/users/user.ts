@@ -1,0 +1,72 @@
+/** How the record of a user changes. Pure. */
+import type { User } from '../../../api-types/users.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { isExpired, showToken, type TokenRecord } from '../token.ts'
+import { type Account, isPrintableName } from './identity-provider.ts'
+import type { UserRecord } from './user-store.ts'
+
+/** All tokens of a user are in one record, which is read for their requests. */
+export const OWN_TOKENS_MAX = 100
+
+/** One for each machine and browser. A further sign-in ends the oldest. */
+const LOGIN_TOKENS_MAX = 20
+
+export type UserRefusal = {
+  readonly kind: 'other-account' | 'name-taken' | 'too-many' | 'unknown-token' | 'signed-out'
+}
+
+/** The record after a sign-in that has issued `token`. */
+export function afterSignIn(
+  user: UserRecord | undefined,
+  account: Account,
+  token: TokenRecord,
+  nowMs: number,
+): Result<UserRecord, UserRefusal> {
+  // A new person with the name of an earlier one must not inherit their grants.
+  if (user !== undefined && user.subject !== account.subject) return err({ kind: 'other-account' })
+  const valid = user?.tokens.filter((each) => !isExpired(each, nowMs)) ?? []
+  const logins = [...valid.filter(({ isLogin }) => isLogin), token].slice(-LOGIN_TOKENS_MAX)
+  return ok({
+    format: 1,
+    name: account.name,
+    subject: account.subject,
+    groups: normalGroups(account.groups),
+    // Some providers issue a refresh token only at the first consent.
+    refreshToken: account.refreshToken ?? user?.refreshToken,
+    signedInMs: nowMs,
+    confirmedMs: nowMs,
+    checkedMs: nowMs,
+    tokens: [...valid.filter(({ isLogin }) => !isLogin), ...logins],
+  })
+}
+
+/** Expired tokens make room for it, and free their names. */
+export function withToken(
+  user: UserRecord,
+  token: TokenRecord,
+  nowMs: number,
+): Result<UserRecord, UserRefusal> {
+  const valid = user.tokens.filter((each) => !isExpired(each, nowMs))
+  if (valid.some(({ name }) => name === token.name)) return err({ kind: 'name-taken' })
+  if (valid.length >= OWN_TOKENS_MAX) return err({ kind: 'too-many' })
+  return ok({ ...user, tokens: [...valid, token] })
+}
+
+export function withoutToken(user: UserRecord, name: string): Result<UserRecord, UserRefusal> {
+  const tokens = user.tokens.filter((token) => token.name !== name)
+  return tokens.length < user.tokens.length
+    ? ok({ ...user, tokens })
+    : err({ kind: 'unknown-token' })
+}
+
+/** Ascending and each once, without those that no grant could name. */
+export function normalGroups(groups: readonly string[]): string[] {
+  return [...new Set(groups.filter(isPrintableName))].sort()
+}
+
+/** The user as the API shows them, without secrets. `lastUses` are by digest. */
+export function showUser(user: UserRecord, lastUses?: ReadonlyMap<string, number>): User {
+  const { name, groups, signedInMs, confirmedMs, leftMs } = user
+  const tokens = user.tokens.map((token) => showToken(token, lastUses))
+  return { name, groups, signedInMs, confirmedMs, leftMs, tokens }
+}

@@ -1,0 +1,76 @@
+/** What the routes for rights check before they change something. */
+import * as z from 'zod/mini'
+import type { ScopedRole } from '../../../../api-types/tokens.ts'
+import { err, ok, type Result } from '../../../../base/result.ts'
+import { waitForFeature } from '../../../../platform/state/wait-for-feature.driver.ts'
+import type { AccessControl } from '../../../access/access-control.ts'
+import { type ApiRefusal, badRequest, notFound, unanswered } from '../../api-refusal.ts'
+
+export type AccessRouteParts = {
+  readonly access: AccessControl
+  readonly repositories: { readonly list: () => Promise<Result<unknown, unknown>> }
+}
+
+/** Older nodes would refuse what is created, so that builds fail now and then. */
+export async function requireUpgrade(access: AccessControl): Promise<ApiRefusal | undefined> {
+  if (await waitForFeature(access.isKnownByAll)) return undefined
+  const reason = 'Some nodes have yet to be updated to an Aether that knows this, or are down'
+  return unanswered({ kind: 'unavailable', reason }, 'See their versions: aether cluster status')
+}
+
+export function checkRole(scoped: ScopedRole): ApiRefusal | undefined {
+  const { role, blueprint, repositories, groupIds } = scoped
+  if ((role === 'release') !== (blueprint !== undefined)) return NOT_BOUND
+  return role === 'admin' && (repositories ?? groupIds) !== undefined ? ADMIN_IS_GLOBAL : undefined
+}
+
+const NOT_BOUND = badRequest(
+  'A token with the role release, and no other, names the blueprint that it may update: ' +
+    '"blueprint":"shop".',
+)
+
+export const ADMIN_IS_GLOBAL = badRequest(
+  'An administrator may do everything everywhere. To allow deleting in a repository or a group: ' +
+    'aether grant <who> delete --repository <name> --group <groupId>',
+)
+
+/** Rights name repositories that exist and hold files. Any other name would allow nothing. */
+export async function checkRepositories(
+  parts: AccessRouteParts,
+  names: readonly string[] = [],
+): Promise<ApiRefusal | undefined> {
+  for (const name of names) {
+    const members = await membersOf(parts, name)
+    if (!members.ok) return members.error
+    if (members.value.includes(name)) continue
+    const detail = `'${name}' is a group, which shows each reader the members that they may read.`
+    return badRequest(`${detail} Name one of them: ${members.value.join(', ')}.`)
+  }
+  return undefined
+}
+
+const Repositories = z.array(
+  z.object({ name: z.string(), members: z.optional(z.array(z.string())) }),
+)
+
+/** The hosted and proxy repositories behind a name: itself, unless it is a group. */
+export async function membersOf(
+  { repositories }: AccessRouteParts,
+  name: string,
+): Promise<Result<readonly string[], ApiRefusal>> {
+  const listed = await repositories.list()
+  const all = listed.ok ? Repositories.safeParse(listed.value).data : undefined
+  if (all === undefined) {
+    const reason = 'The repositories cannot be listed now'
+    return err(unanswered({ kind: 'unavailable', reason }, 'Try again.'))
+  }
+  const members = new Map(all.map((repository) => [repository.name, repository.members]))
+  if (!members.has(name)) {
+    const known = [...members.keys()].join(', ')
+    return err(notFound(`There is no repository '${name}'. There are ${known}.`))
+  }
+  // A set also visits what is added while it is iterated.
+  const reached = new Set([name])
+  for (const each of reached) for (const member of members.get(each) ?? []) reached.add(member)
+  return ok([...reached].filter((each) => members.get(each) === undefined))
+}

@@ -1,0 +1,21 @@
+import type { Route } from '../../route.ts'
+import type { AccessRouteParts } from './checks.ts'
+import { grantRoutes } from './grants.ts'
+import { signInRoutes } from './sign-in.ts'
+import { tokenRoutes } from './tokens.ts'
+import { trustRoutes } from './trust.ts'
+import { ownRoutes, userRoutes } from './users.ts'
+
+export type { AccessRouteParts }
+
+/** Everything that decides who may do what. */
+export function accessRoutes(parts: AccessRouteParts): Route[] {
+  return [
+    ...tokenRoutes(parts),
+    ...grantRoutes(parts),
+    ...trustRoutes(parts),
+    ...signInRoutes(parts.access),
+    ...ownRoutes(parts.access),
+    ...userRoutes(parts.access),
+  ]
+}

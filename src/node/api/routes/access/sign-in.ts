@@ -1,0 +1,85 @@
+import {
+  finishSignIn,
+  type SignedIn,
+  signInCallback,
+  signInMethod,
+  signInWithPassword,
+  startSignIn,
+} from '../../../../api-types/users.ts'
+import { err, ok, type Result } from '../../../../base/result.ts'
+import type { Exchange } from '../../../../slice/index.ts'
+import type { AccessControl } from '../../../access/access-control.ts'
+import type { AccountRefusal, Accounts } from '../../../access/users/accounts.ts'
+import type { ApiRefusal } from '../../api-refusal.ts'
+import { queryOf } from '../../request.ts'
+import { type ApiRequest, type Route, rawRoute, route } from '../../route.ts'
+import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
+import { requireUpgrade } from './checks.ts'
+
+/** How `aether login` and pages in a browser sign people in. */
+export function signInRoutes(access: AccessControl): Route[] {
+  const { accounts } = access
+  return [
+    route(signInMethod, () => ok({ method: accounts?.method ?? 'none' })),
+
+    route(signInWithPassword, ({ body: { username, password }, ...request }) =>
+      signIn(access, request, (it, address) => it.signInWithPassword(username, password, address)),
+    ),
+
+    route(startSignIn, async ({ query }) => {
+      if (accounts === undefined) return err(NO_PROVIDER)
+      const url = await accounts.authorizationUrl(query)
+      return url.ok ? ok({ url: url.value }) : err(refusalOfAccount(url.error))
+    }),
+
+    rawRoute(signInCallback, ({ query: { state }, exchange }) =>
+      accounts?.method === 'oidc' ? passOn(exchange, state) : NO_PROVIDER,
+    ),
+
+    route(finishSignIn, ({ body, ...request }) =>
+      signIn(access, request, (it, address) => it.signInWithCode(body, address)),
+    ),
+  ]
+}
+
+async function signIn(
+  access: AccessControl,
+  { exchange, audit }: Pick<ApiRequest, 'exchange' | 'audit'>,
+  attempt: (accounts: Accounts, address: string) => Promise<Result<SignedIn, AccountRefusal>>,
+): Promise<Result<SignedIn, ApiRefusal>> {
+  if (access.accounts === undefined) return err(NO_PROVIDER)
+  const address = exchange.request.socket.remoteAddress ?? ''
+  const mixed = await requireUpgrade(access)
+  if (mixed !== undefined) return err(mixed)
+  const signedIn = await attempt(access.accounts, address)
+  if (!signedIn.ok) return err(refusalOfAccount(signedIn.error))
+  const { user, name, groups } = signedIn.value
+  await audit(`personal token ${name} (groups: ${groups.join(', ')})`, { by: `user:${user}` })
+  return signedIn
+}
+
+/**
+ * Sends the browser on to `aether login`, so that the provider needs to know only one redirect
+ * URI. Without a port in `state` the person copies the answer. It is useless without the code
+ * verifier, which never leaves the client before.
+ */
+function passOn(exchange: Exchange, state: string): undefined {
+  const { request, response } = exchange
+  const [, port] = /^([1-9]\d{0,4})\./.exec(state) ?? []
+  const query = queryOf(exchange).toString()
+  const text = port === undefined ? `${COPY_THIS}\n\n${query}\n` : ''
+  response.writeHead(port === undefined ? 200 : 303, {
+    ...(port !== undefined && { Location: `http://127.0.0.1:${port}/?${query}` }),
+    'Content-Type': 'text/plain; charset=utf-8',
+    'Content-Length': Buffer.byteLength(text),
+    'Cache-Control': 'no-store',
+    'Referrer-Policy': 'no-referrer',
+    'X-Content-Type-Options': 'nosniff',
+  })
+  response.end(request.method === 'HEAD' ? undefined : text)
+  return undefined
+}
+
+const COPY_THIS =
+  'Paste this line into the "aether login" that you have started yourself.\n' +
+  'Give it to nobody else: it signs them in as you.'

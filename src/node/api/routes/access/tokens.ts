@@ -1,0 +1,64 @@
+import { createToken, describeRole, listTokens, revokeToken } from '../../../../api-types/tokens.ts'
+import { err, ok } from '../../../../base/result.ts'
+import { isRestricted, showToken } from '../../../access/token.ts'
+import { conflict, notFound, unanswered } from '../../api-refusal.ts'
+import { type Route, route } from '../../route.ts'
+import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
+
+/** The tokens of the cluster. A change is answered when it is in effect on this node. */
+export function tokenRoutes(parts: AccessRouteParts): Route[] {
+  const { access } = parts
+  const { tokens, grants, lastUse } = access
+  return [
+    route(listTokens, async () => {
+      const [listed, lastUses] = await Promise.all([tokens.list(), lastUse.all()])
+      if (!listed.ok) return err(unanswered(listed.error, 'Try again.'))
+      // An administrator has to find and revoke a token even while the map cannot be read.
+      const times = lastUses.ok ? lastUses.value : undefined
+      return ok({ tokens: listed.value.map((token) => showToken(token, times)) })
+    }),
+
+    route(createToken, async ({ body: { lifetimeMs, ...fields }, audit }) => {
+      const { name } = fields
+      const token = { ...fields, expiresMs: lifetimeMs && Date.now() + lifetimeMs }
+      const refusal =
+        checkRole(token) ??
+        (await checkRepositories(parts, token.repositories)) ??
+        (isRestricted(token) ? await requireUpgrade(access) : undefined)
+      if (refusal !== undefined) return err(refusal)
+      const created = await tokens.create(token)
+      if (created.ok) {
+        await audit(`token ${name} (${describeRole(token)})`)
+        return created
+      }
+      if (created.error.kind !== 'name-taken') return err(unanswered(created.error, SEE_TOKENS))
+      const next = `Choose another name, or revoke that one first: aether token revoke ${name}`
+      return err(conflict(created.error.kind, `The token '${name}' exists already.`, next))
+    }),
+
+    route(revokeToken, async ({ params: { name }, audit }) => {
+      const revoked = await tokens.revoke(name)
+      if (revoked.ok) {
+        lastUse.forget(revoked.value.sha256)
+        await audit(`token ${name}`)
+        const removed = await grants.removeAllOf(`token:${name}`)
+        return removed.ok
+          ? ok(showToken(revoked.value))
+          : err(unanswered(removed.error, SEE_GRANTS))
+      }
+      const { error } = revoked
+      if (error.kind === 'unknown-token') {
+        const { problem } = notFound(`There is no such token; there are ${error.names.join(', ')}.`)
+        return err({ problem: { ...problem, kind: error.kind } })
+      }
+      if (error.kind !== 'last-administrator') return err(unanswered(error, SEE_TOKENS))
+      const detail = `'${name}' is the only administrator's token that never expires: ${LOCKED_OUT}`
+      const next = 'Make another one first: aether token create <name> --role admin'
+      return err(conflict(error.kind, detail, next))
+    }),
+  ]
+}
+
+const SEE_TOKENS = 'See the current tokens: aether token list'
+const SEE_GRANTS = 'The token is revoked. See whether it still has grants: aether access list'
+const LOCKED_OUT = 'without it nobody could make others.'

@@ -1,0 +1,52 @@
+import type { Socket } from 'node:net'
+import { CHALLENGE } from '../../slice/challenge.http.ts'
+import type { Authenticator } from '../access/authenticator.ts'
+import { tokenOf } from '../access/credential.ts'
+import { wrongCredentials } from '../access/wrong-credentials.ts'
+import type { HttpExchange } from './exchange.ts'
+import { RETRY_SOON } from './refusal.ts'
+
+/** A connection for calls outlives its token, or a change of its rights, by at most this time. */
+const REVERIFY_MS = 5_000
+
+/**
+ * Verifies credentials that the authenticator does not know at once, and sets the principal. False
+ * when the request has been refused, or its client is gone.
+ */
+export async function verifyCredentials(
+  authenticator: Authenticator,
+  exchange: HttpExchange,
+): Promise<boolean> {
+  const { headers } = exchange.request
+  const { authorization = '' } = headers
+  const verified = await authenticator.verify(tokenOf(authorization) ?? '')
+  if (exchange.response.destroyed) return false
+  if (!verified.ok) {
+    exchange.refuse(verified.error, verified.error.status === 503 ? RETRY_SOON : CHALLENGE)
+    return false
+  }
+  if (verified.value === undefined) {
+    exchange.refuse(wrongCredentials(authorization, authenticator.anonymous(headers)), CHALLENGE)
+    return false
+  }
+  exchange.principal = verified.value.principal
+  return true
+}
+
+/** An upgraded connection carries no further credentials, so those of its start are watched. */
+export function closeWhenUnauthorized(
+  authenticator: Authenticator,
+  { request, principal }: HttpExchange,
+): void {
+  if (!principal.may('administer')) return
+  const socket: Socket = request.socket
+  const token = tokenOf(request.headers.authorization ?? '') ?? ''
+  const reverify = async () => {
+    const verified = await authenticator.verify(token)
+    return verified.ok && verified.value?.principal.may('administer') === true
+  }
+  const timer = setInterval(async () => {
+    if (!(await reverify().catch(() => false))) socket.destroy()
+  }, REVERIFY_MS).unref()
+  socket.once('close', () => clearInterval(timer))
+}
