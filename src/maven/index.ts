@@ -1,5 +1,6 @@
 /** The part of the Maven rules that clients of a repository need too. The service itself is loaded from its jar. */
 
+export { groupIdOfDirectory, groupIdOfFile } from './access/group-id.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { renderMetadata } from './metadata/metadata-xml.ts'
 export {

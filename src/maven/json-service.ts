@@ -1,7 +1,9 @@
 import * as z from 'zod/mini'
 import { concat } from '../base/bytes.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import type { Action, Principal } from '../slice/index.ts'
+import { maySomewhere, type Principal } from '../slice/index.ts'
+import { checkDeploy, findWritable } from './access/writable.ts'
+import { artifactPath, parseCoordinates } from './model/coordinates.ts'
 import { forbidden, type Refusal, refusal } from './model/refusal.ts'
 import type { Repositories } from './repositories/repository.ts'
 import type { ArtifactService } from './service.ts'
@@ -30,18 +32,18 @@ export class JsonService {
     switch (method) {
       case 'exists':
         return this.#read(input, caller, ({ repository = PUBLIC, artifact }) =>
-          this.#service.exists(repository, artifact),
+          this.#service.exists(repository, artifact, caller),
         )
       case 'versions':
         return this.#read(input, caller, ({ repository = PUBLIC, artifact }) => {
           const [groupId = '', artifactId, ...rest] = artifact.split(':')
-          if (artifactId !== undefined && rest.length === 0)
-            return this.#service.versions(repository, groupId, artifactId)
+          if (artifactId !== undefined && rest.length === 0 && !artifact.includes('/'))
+            return this.#service.versions(repository, groupId, artifactId, caller)
           return err(refusal('invalid', `'${artifact}' is not 'groupId:artifactId'.`))
         })
       case 'resolve':
         return this.#read(input, caller, ({ repository = PUBLIC, artifact }) =>
-          this.#resolve(repository, artifact),
+          this.#resolve(repository, artifact, caller),
         )
       case 'deploy':
         return this.#deploy(input, caller)
@@ -55,13 +57,17 @@ export class JsonService {
     caller: Principal,
     read: (wanted: z.infer<typeof Wanted>) => Awaitable<Result<unknown, Refusal>>,
   ): Promise<Result<unknown, Refusal>> {
-    if (!caller.may('read' satisfies Action)) return err(forbidden())
+    if (!maySomewhere(caller, 'read')) return err(forbidden())
     const wanted = Wanted.safeParse(input)
     return wanted.success ? read(wanted.data) : err(invalid(wanted.error))
   }
 
-  async #resolve(repository: string, artifact: string): Promise<Result<unknown, Refusal>> {
-    const resolved = await this.#service.resolve(repository, artifact)
+  async #resolve(
+    repository: string,
+    artifact: string,
+    caller: Principal,
+  ): Promise<Result<unknown, Refusal>> {
+    const resolved = await this.#service.resolve(repository, artifact, caller)
     if (!resolved.ok) return resolved
     const { sizeBytes, sha256, bytes } = resolved.value
     if (sizeBytes > CONTENT_BYTES_MAX) {
@@ -74,12 +80,16 @@ export class JsonService {
   }
 
   async #deploy(input: unknown, caller: Principal): Promise<Result<unknown, Refusal>> {
-    if (!caller.may('deploy')) return err(forbidden())
+    if (!maySomewhere(caller, 'deploy')) return err(forbidden())
     const given = Given.safeParse(input)
     if (!given.success) return err(invalid(given.error))
     const { repository, artifact, content } = given.data
-    const allowed = this.#repositories.findAllowed(repository, caller, 'deploy')
+    const allowed = findWritable(this.#repositories, caller, repository, 'deploy')
     if (!allowed.ok) return allowed
+    const coordinates = parseCoordinates(artifact)
+    if (!coordinates.ok) return err(refusal('invalid', coordinates.error.detail))
+    const denied = checkDeploy(caller, allowed.value, artifactPath(coordinates.value))
+    if (denied !== undefined) return err(denied)
     return this.#service.deploy(repository, artifact, once(content), caller.name)
   }
 }

@@ -1,10 +1,12 @@
 import type { Digest } from '../base/ids.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { createPrincipal, type Principal } from '../slice/index.ts'
+import { findReadable, redact } from './access/readable.ts'
 import type { Deployer, Stored } from './deploy/deployer.ts'
 import { artifactPath, type Coordinates, parseCoordinates } from './model/coordinates.ts'
 import { type ArtifactPath, parseLayout } from './model/layout.ts'
 import { type Refusal, refusal } from './model/refusal.ts'
-import type { Reader } from './read/reader.ts'
+import type { FoundFile, Reader } from './read/reader.ts'
 import type { Repositories } from './repositories/repository.ts'
 import { pieces } from './store/content.ts'
 import type { ArtifactStore } from './store/store.ts'
@@ -62,14 +64,14 @@ export class ArtifactService {
   async resolve(
     repository: string | undefined,
     coordinates: string,
+    caller = PLATFORM,
   ): Promise<Result<Resolved, Refusal>> {
     const path = pathOf(coordinates)
     if (!path.ok) return path
-    const { repositories } = this.#parts
-    const found =
-      repository === undefined ? ok(repositories.allHosted()) : repositories.find(repository)
-    if (!found.ok) return found
-    const file = await this.#parts.reader.file(found.value, path.value)
+    const { repositories, reader } = this.#parts
+    const file = await (repository === undefined
+      ? reader.file(repositories.allHosted(), path.value)
+      : this.#file(repository, path.value, caller))
     if (!file.ok && file.error.kind === 'not-found' && repository === undefined) {
       const detail = `no repository has ${coordinates}; store it with: aether deploy <jar>`
       return err(refusal('not-found', detail))
@@ -87,8 +89,9 @@ export class ArtifactService {
     repository: string,
     groupId: string,
     artifactId: string,
+    caller = PLATFORM,
   ): Promise<Result<readonly string[], Refusal>> {
-    const found = this.#parts.repositories.find(repository)
+    const found = findReadable(this.#parts.repositories, caller, repository, groupId)
     return found.ok ? this.#parts.reader.versions(found.value, { groupId, artifactId }) : found
   }
 
@@ -102,16 +105,35 @@ export class ArtifactService {
     return this.#parts.tree.directories(repository, groupId.replaceAll('.', '/'))
   }
 
-  async exists(repository: string, coordinates: string): Promise<Result<boolean, Refusal>> {
+  async exists(
+    repository: string,
+    coordinates: string,
+    caller = PLATFORM,
+  ): Promise<Result<boolean, Refusal>> {
     const path = pathOf(coordinates)
     if (!path.ok) return path
-    const found = this.#parts.repositories.find(repository)
-    if (!found.ok) return found
-    const file = await this.#parts.reader.file(found.value, path.value)
+    const file = await this.#file(repository, path.value, caller)
     if (file.ok) return ok(true)
     return file.error.kind === 'not-found' ? ok(false) : file
   }
+
+  async #file(
+    name: string,
+    path: ArtifactPath,
+    caller: Principal,
+  ): Promise<Result<FoundFile, Refusal>> {
+    const found = findReadable(this.#parts.repositories, caller, name, path.coordinates.groupId)
+    const file = found.ok ? await this.#parts.reader.file(found.value, path) : found
+    return file.ok ? file : err(redact(file.error, caller, name, path))
+  }
 }
+
+/** The caller when the node itself reads. */
+const PLATFORM = createPrincipal({
+  name: 'aether',
+  isAnonymous: false,
+  permissions: [{ action: 'read' }],
+})
 
 /** Keeps the given coordinates, since the path alone could be split in another way. */
 function pathOf(text: string): Result<ArtifactPath, Refusal> {

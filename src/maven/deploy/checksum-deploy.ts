@@ -1,6 +1,7 @@
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { pieces, readRefusal } from '../store/content.ts'
 import type { AnnouncedSums } from './announced-sums.ts'
@@ -17,8 +18,10 @@ type Known = {
 export async function knownBody(
   blobs: BlobStore,
   { sha256 }: AnnouncedSums,
+  principal: Principal,
 ): Promise<Result<Known, Refusal>> {
-  const digest = sha256 as Digest | undefined
+  // Otherwise a checksum would be enough to get a copy of a hidden file.
+  const digest = principal.may('read') ? (sha256 as Digest | undefined) : undefined
   const found = digest === undefined ? undefined : await blobs.stat(digest)
   if (
     digest === undefined ||

@@ -1,5 +1,7 @@
 import { utf8 } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
+import { checkDeploy } from '../access/writable.ts'
 import { checksumExtension } from '../model/checksum.ts'
 import {
   artifactPath,
@@ -10,7 +12,7 @@ import {
 import { parseLayout } from '../model/layout.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from '../model/pom.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { checkVersionPolicy } from '../repositories/repository.ts'
+import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
 import { bytesOf, sumsOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Deployer, Stored, UploadRequest } from './deployer.ts'
@@ -25,14 +27,16 @@ export type ComponentParts = { readonly deployer: Deployer; readonly store: Arti
 export class ComponentUpload {
   readonly #parts: ComponentParts
   readonly #request: Pick<UploadRequest, 'repository' | 'publisher'>
+  readonly #principal: Principal
   readonly #fields = new Map<string, string>()
   readonly #files = new Map<string, Content>()
   /** Not stored yet. */
   readonly #waiting = new Set<Content>()
 
-  constructor(parts: ComponentParts, request: Pick<UploadRequest, 'repository' | 'publisher'>) {
+  constructor(parts: ComponentParts, repository: HostedRepository, principal: Principal) {
     this.#parts = parts
-    this.#request = request
+    this.#principal = principal
+    this.#request = { repository, publisher: principal.name }
   }
 
   /** Every field is applied or refused, never ignored. */
@@ -68,6 +72,8 @@ export class ComponentUpload {
     if (!assets.ok) return assets
     const uploads: PendingFile[] = []
     for (const [path, { name, content, kind }] of assets.value) {
+      const denied = checkDeploy(this.#principal, this.#request.repository, path)
+      if (denied !== undefined) return err(denied)
       const request = { ...this.#request, path, kind }
       const upload = await this.#parts.deployer.beginTaken(request, content)
       if (!upload.ok) return err(about(name, upload.error))
@@ -96,7 +102,10 @@ export class ComponentUpload {
     const [groupId, artifactId, version] = PROJECT.map((key) => this.#fields.get(`maven2.${key}`))
     if (!groupId || !artifactId || !version) return ok(undefined)
     const path = pathOf({ groupId, artifactId, version, extension: 'pom' })
-    return path.ok ? checkVersionPolicy(this.#request.repository, parseLayout(path.value)) : path
+    if (!path.ok) return path
+    const { repository } = this.#request
+    const denied = checkDeploy(this.#principal, repository, path.value)
+    return denied ? err(denied) : checkVersionPolicy(repository, parseLayout(path.value))
   }
 
   /** The files by their paths, in the order in which they are stored. */

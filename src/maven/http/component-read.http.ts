@@ -1,6 +1,7 @@
 import { ownValue } from '../../base/own-value.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Exchange } from '../../slice/index.ts'
+import { type Exchange, maySomewhere } from '../../slice/index.ts'
+import { findReadable, visibleRepositories } from '../access/readable.ts'
 import { artifactPath } from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
@@ -38,9 +39,11 @@ export function readOfNexus(
 }
 
 function listRepositories({ repositories }: ReadParts, exchange: Exchange): Refusal | undefined {
-  if (!exchange.principal.may('read')) return forbidden()
+  if (!maySomewhere(exchange.principal, 'read')) return forbidden()
   // The node's own services are nobody else's.
-  const known = repositories.all().filter((each) => each.type !== 'hosted' || !each.adminOnly)
+  const known = visibleRepositories(repositories, exchange.principal).filter(
+    (each) => each.type !== 'hosted' || !each.adminOnly,
+  )
   const listed = known.map((repository) => ({
     name: repository.name,
     format: 'maven2',
@@ -58,11 +61,12 @@ async function findAsset(
   exchange: Exchange,
   query: URLSearchParams,
 ): Promise<Refusal | undefined> {
-  if (!exchange.principal.may('read')) return forbidden()
+  const { principal } = exchange
+  if (!maySomewhere(principal, 'read')) return forbidden()
   const wanted = wantedBy(query)
   if (!wanted.ok) return wanted.error
-  const { repositories } = parts
-  const repository = repositories.find(query.get('repository') ?? 'public')
+  const name = query.get('repository') ?? 'public'
+  const repository = findReadable(parts.repositories, principal, name, wanted.value.groupId)
   if (!repository.ok) return repository.error
   const path = await pathOf(parts.reader, repository.value, wanted.value)
   if (!path.ok) return path.error
@@ -114,9 +118,12 @@ function wantedBy(query: URLSearchParams): Result<Wanted, Refusal> {
   const [groupId, artifactId, extension] = ['groupId', 'artifactId', 'extension'].map((name) =>
     given.get(`maven.${name}`),
   )
-  if (!groupId || !artifactId || !extension || /\*/.test(groupId + artifactId)) {
+  if (!groupId || !artifactId || !extension || /[*/]/.test(groupId + artifactId)) {
     return err(
-      refusal('invalid', 'Name maven.groupId, maven.artifactId and maven.extension, without *.'),
+      refusal(
+        'invalid',
+        'Name maven.groupId, maven.artifactId and maven.extension, without * and /.',
+      ),
     )
   }
   const { sort = '', direction = '', prerelease } = Object.fromEntries(given)

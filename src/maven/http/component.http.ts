@@ -2,7 +2,8 @@ import type { IncomingMessage } from 'node:http'
 import { PassThrough, pipeline, type Readable } from 'node:stream'
 import busboy from 'busboy'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Exchange } from '../../slice/index.ts'
+import { type Exchange, maySomewhere } from '../../slice/index.ts'
+import { findWritable } from '../access/writable.ts'
 import { announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { type ComponentParts, ComponentUpload } from '../deploy/component-upload.ts'
 import { interrupted } from '../deploy/intake.ts'
@@ -54,10 +55,10 @@ export class ComponentHttp {
     const { request, principal } = exchange
     const target = COMPONENTS.exec(request.url ?? '')
     if (request.method !== 'POST' || target === null) {
-      return err(principal.may('read') ? refusal('not-found', ONLY_THIS) : forbidden())
+      return err(maySomewhere(principal, 'read') ? refusal('not-found', ONLY_THIS) : forbidden())
     }
     const [name = '', ...others] = new URLSearchParams(target[1]).getAll('repository')
-    const repository = this.#parts.repositories.findAllowed(name, principal, 'deploy')
+    const repository = findWritable(this.#parts.repositories, principal, name, 'deploy')
     if (!repository.ok) return repository
     if (others.length > 0) return err(refusal('invalid', ONE_REPOSITORY))
     if (preconditionOf(request.headers) !== undefined) return err(notConditional())
@@ -69,8 +70,7 @@ export class ComponentHttp {
       return err(refusal('unavailable', `${FORMS_MAX} forms are under way already. Try again.`))
     }
     this.#forms += 1
-    const publisher = principal.name
-    const upload = new ComponentUpload(this.#parts, { repository: repository.value, publisher })
+    const upload = new ComponentUpload(this.#parts, repository.value, principal)
     try {
       exchange.acceptBody()
       const body = new CheckedBody(bodyOf(request), sums.value)

@@ -1,25 +1,32 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Digest } from '../../base/ids.ts'
-import { ok, type Result } from '../../base/result.ts'
-import { SingleFlight } from '../../base/single-flight.ts'
 import type { Exchange } from '../../slice/index.ts'
+import {
+  findBrowsable,
+  findReadable,
+  findReadableFor,
+  needsCredentials,
+  redact,
+} from '../access/readable.ts'
+import { checkDelete, checkDeploy, findWritable } from '../access/writable.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { knownBody } from '../deploy/checksum-deploy.ts'
 import type { Deployer, Stored, UploadRequest } from '../deploy/deployer.ts'
 import { preconditionOf } from '../deploy/precondition.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
-import { encodePath, parseRequestUrl, type RequestPath } from '../model/path.ts'
+import { parseRequestUrl, type RequestPath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { adopt, isAdoption } from '../proxy/adoption.http.ts'
 import type { Adoption } from '../proxy/index.ts'
 import { hasPassed, seenVia, viaOf } from '../proxy/index.ts'
-import { type Child, isDirectory, listDirectory, renderListing } from '../read/listing.ts'
+import { isDirectory } from '../read/listing.ts'
 import type { FoundFile, Generated, Reader } from '../read/reader.ts'
 import type { HostedRepository, Repositories, Repository } from '../repositories/repository.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { bodyOf } from './body.http.ts'
+import { DirectoryHttp, redirectToListing } from './directory.http.ts'
 import { arrivingHead, fileHead, generatedHead, type Head } from './head.http.ts'
 import { refuse } from './problem.http.ts'
 import { isConditional, pinWhileSent, sendArriving, sendBytes, sendFile } from './response.http.ts'
@@ -55,10 +62,11 @@ export class MavenHttp {
   #uploads = 0
   readonly #heads = new WeakMap<StoredFile, { path: string; isFinal: boolean; head: Head }>()
   readonly #metadataHeads = new WeakMap<Generated, Head>()
-  readonly #listings = new SingleFlight<Result<Page | undefined, Refusal>>()
+  readonly #directories: DirectoryHttp
 
   constructor(parts: MavenHttpParts) {
     this.#parts = parts
+    this.#directories = new DirectoryHttp(parts)
   }
 
   readonly handle = (exchange: Exchange): Promise<void> | undefined =>
@@ -67,12 +75,14 @@ export class MavenHttp {
   /** Answers synchronously if possible, which spares most requests a dozen promises. */
   #sendAtHand(exchange: Exchange): boolean {
     const { request, principal } = exchange
-    if (!isReading(request) || !principal.may('read')) return false
+    if (!isReading(request)) return false
     const target = parseRequestUrl(request.url ?? '')
     if (!target.ok || target.value.isDirectory) return false
     const { repository, path } = target.value
-    const known = this.#parts.repositories.find(repository)
     const layout = parseLayout(path)
+    if (layout.kind !== 'artifact') return false
+    const { groupId } = layout.coordinates
+    const known = findReadable(this.#parts.repositories, principal, repository, groupId)
     const atHand = known.ok ? this.#parts.reader.atHand(known.value, layout) : undefined
     if (atHand === undefined) return false
     const { found, bytes } = atHand
@@ -91,7 +101,9 @@ export class MavenHttp {
   /** Answers, or returns why not. */
   async #dispatch(exchange: Exchange): Promise<Refusal | undefined> {
     const { request } = exchange
-    if (isReading(request) && ROOT.test(request.url ?? '')) return this.#listRepositories(exchange)
+    if (isReading(request) && ROOT.test(request.url ?? '')) {
+      return this.#directories.listRepositories(exchange)
+    }
     const parsed = parseRequestUrl(request.url ?? '')
     if (!parsed.ok) return refusal('invalid', parsed.error.detail)
     switch (request.method) {
@@ -117,22 +129,40 @@ export class MavenHttp {
   }
 
   async #read(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
-    if (!exchange.principal.may('read')) return forbidden()
-    const found = this.#parts.repositories.find(target.repository)
+    const { principal } = exchange
+    const { repositories, serverId } = this.#parts
+    const { repository: name, path } = target
+    if (target.isDirectory) return this.#readDirectory(exchange, target)
+    const layout = parseLayout(path)
+    const prefixes = prefixesAt(layout)
+    // These two belong to the repository as a whole, and tell nothing about its files.
+    const isCommon = path === '' || prefixes !== undefined
+    const found = isCommon
+      ? findBrowsable(repositories, principal, name, '')
+      : await findReadableFor(this.#parts, principal, name, layout)
     if (!found.ok) return found.error
     const via = viaOf(exchange.request.headers)
-    if (via !== undefined && hasPassed(via, this.#parts.serverId)) {
+    if (via !== undefined && hasPassed(via, serverId)) {
       return refusal('looped', 'This server has asked for the file itself.')
     }
-    const repository = via === undefined ? found.value : seenVia(found.value, via)
-    if (target.isDirectory) return this.#readDirectory(exchange, target, repository)
-    if (target.path === '') return redirectToListing(exchange, repository.name)
-    const layout = parseLayout(target.path)
-    const prefixes = prefixesAt(layout)
+    if (path === '') return redirectToListing(exchange, name)
     if (prefixes !== undefined) {
       sendBytes(exchange, generatedHead('text/plain', prefixes), prefixes)
       return undefined
     }
+    const repository = via === undefined ? found.value : seenVia(found.value, via)
+    const refused = await this.#readFile(exchange, target, repository, layout)
+    const shown = refused && redact(refused, principal, name, layout)
+    const isMiss = shown?.kind === 'not-found'
+    return isMiss && needsCredentials(repositories, principal, found.value) ? forbidden() : shown
+  }
+
+  async #readFile(
+    exchange: Exchange,
+    target: RequestPath,
+    repository: Repository,
+    layout: LayoutPath,
+  ): Promise<Refusal | undefined> {
     const { reader } = this.#parts
     if (layout.kind === 'checksum') {
       const sum = await reader.checksum(repository, layout)
@@ -179,57 +209,25 @@ export class MavenHttp {
   }
 
   /** The directory's `index.html`, or else its listing. */
-  async #readDirectory(
-    exchange: Exchange,
-    target: RequestPath,
-    repository: Repository,
-  ): Promise<Refusal | undefined> {
+  async #readDirectory(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
     const layout = parseLayout([...target.segments, 'index.html'].join('/'))
-    if (layout.kind === 'other') {
-      const page = await this.#parts.reader.file(repository, layout)
+    const found = await findReadableFor(this.#parts, exchange.principal, target.repository, layout)
+    if (found.ok && layout.kind === 'other') {
+      const page = await this.#parts.reader.file(found.value, layout)
       if (page.ok) return this.#sendFound(exchange, page.value, layout.path)
       if (page.error.kind !== 'not-found') return page.error
     }
-    return this.#list(exchange, target, repository)
-  }
-
-  /** For people who look around. */
-  #listRepositories(exchange: Exchange): Refusal | undefined {
-    if (!exchange.principal.may('read')) return forbidden()
-    const names = this.#parts.repositories.names().sort()
-    const children = names.map((name) => ({ name, isDirectory: true }))
-    const { head, bytes } = pageOf([], children)
-    sendBytes(exchange, head, bytes)
-    return undefined
-  }
-
-  async #list(
-    exchange: Exchange,
-    target: RequestPath,
-    repository: Repository,
-  ): Promise<Refusal | undefined> {
-    const { path } = target
-    const listed = await this.#listings.of(`${repository.name}/${path}`, async () => {
-      const children = await listDirectory(this.#parts, repository, path)
-      if (!children.ok) return children
-      if (children.value === undefined && path !== '') return ok(undefined)
-      const names = path.split('/').filter(Boolean)
-      return ok(pageOf([repository.name, ...names], children.value ?? []))
-    })
-    if (!listed.ok) return listed.error
-    if (listed.value === undefined) {
-      return refusal('not-found', `'${repository.name}' has no directory ${path}/.`)
-    }
-    sendBytes(exchange, listed.value.head, listed.value.bytes)
-    return undefined
+    return this.#directories.list(exchange, target)
   }
 
   async #write(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
     const { request, principal } = exchange
     const { repositories, adoption } = this.#parts
     if (isAdoption(exchange)) return adopt(adoption, exchange, target)
-    const hosted = repositories.findAllowed(target.repository, principal, 'deploy')
+    const hosted = findWritable(repositories, principal, target.repository, 'deploy')
     if (!hosted.ok) return hosted.error
+    const denied = checkDeploy(principal, hosted.value, target.path)
+    if (denied !== undefined) return denied
     if (target.isDirectory || target.path === '') {
       return refusal('invalid', 'This is a directory. Add the name of the file.')
     }
@@ -257,7 +255,9 @@ export class MavenHttp {
   ): Promise<Refusal | undefined> {
     const { request, principal } = exchange
     const isByChecksum = request.headers['x-checksum-deploy'] === 'true'
-    const known = isByChecksum ? await knownBody(this.#parts.store.blobs, sums) : undefined
+    const known = isByChecksum
+      ? await knownBody(this.#parts.store.blobs, sums, principal)
+      : undefined
     if (known?.ok === false) return known.error
     const upload = await this.#parts.deployer.begin({
       repository,
@@ -278,10 +278,12 @@ export class MavenHttp {
   async #remove(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
     const { response, principal } = exchange
     const { repositories } = this.#parts
-    const hosted = repositories.findAllowed(target.repository, principal, 'delete')
+    const hosted = findWritable(repositories, principal, target.repository, 'delete')
     if (!hosted.ok) return hosted.error
     if (target.isResolved) return refusal('invalid', NOT_EXACT)
     if (target.path === '') return refusal('policy', 'A repository cannot be deleted as a whole.')
+    const allowed = await checkDelete(this.#parts.store, principal, hosted.value, target.path)
+    if (!allowed.ok) return allowed.error
     const precondition = preconditionOf(exchange.request.headers)
     const removed = await this.#parts.deployer.remove(hosted.value, target.path, precondition)
     if (!removed.ok) return removed.error
@@ -306,19 +308,6 @@ export class MavenHttp {
     this.#heads.set(stored, { path, isFinal, head })
     return head
   }
-}
-
-type Page = { readonly head: Head; readonly bytes: Uint8Array }
-
-function pageOf(path: readonly string[], children: readonly Child[]): Page {
-  const bytes = Buffer.from(renderListing(path, children))
-  return { head: generatedHead('text/html; charset=utf-8', bytes), bytes }
-}
-
-/** The links of a listing are relative to its slash. */
-function redirectToListing({ response }: Exchange, name: string): undefined {
-  response.writeHead(301, { Location: `${encodePath(name)}/`, 'Content-Length': 0 }).end()
-  return undefined
 }
 
 /** The server's own `.meta/prefixes.txt` and its checksums, the same in every repository. */

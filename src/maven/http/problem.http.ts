@@ -40,7 +40,7 @@ export const NOT_A_FAILURE = { 'Content-Type': 'application/json' }
 export function refuse(exchange: Exchange, why: Refusal): void {
   const { method } = exchange.request
   const { problem, headers } =
-    why.kind === 'forbidden' ? challengeOf(exchange.principal) : problemOf(why)
+    why.kind === 'forbidden' ? challengeOf(exchange.principal, why.needed) : problemOf(why)
   const isAnswer = why.kind === 'not-found' && (method === 'GET' || method === 'HEAD')
   exchange.refuse(problem, isAnswer ? NOT_A_FAILURE : headers)
 }

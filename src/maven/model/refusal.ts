@@ -1,4 +1,5 @@
 import type { Conflict, NoSpace, OutcomeUnknown, Unavailable } from '../../base/port.ts'
+import type { Permission } from '../../slice/index.ts'
 
 /** Why the repository refuses a request. `detail` is a sentence for the user. */
 export type Refusal = {
@@ -6,6 +7,10 @@ export type Refusal = {
   readonly detail: string
   /** When it may be worth another try. */
   readonly retryAfterS?: number
+  /** The right that the principal lacks. */
+  readonly needed?: Permission | undefined
+  /** `detail` tells what another repository holds, which not every reader may know. */
+  readonly namesOtherRepository?: boolean
 }
 
 export type RefusalKind =
@@ -44,8 +49,8 @@ export function refusal(kind: RefusalKind, detail: string): Refusal {
 }
 
 /** The answer depends on the principal: see `refuse`. */
-export function forbidden(): Refusal {
-  return refusal('forbidden', 'This needs a token that allows it.')
+export function forbidden(needed?: Permission): Refusal {
+  return { kind: 'forbidden', detail: 'This needs a token that allows it.', needed }
 }
 
 /** Translates a refusal of the store for a client. A conflict here means that others keep writing the same key. */

@@ -2,6 +2,11 @@
 declare module 'sax' {
   /** Set the listener of each event that is needed. */
   type Parser = {
+    /** How many characters were read, and how many up to the `<` of the current tag. */
+    readonly position: number
+    readonly startTagPosition: number
+    /** From 0. */
+    readonly line: number
     onopentag: (tag: { readonly name: string }) => void
     onclosetag: () => void
     ontext: (text: string) => void

@@ -290,7 +290,9 @@ function sparedRefusal(
   { proxy, reason, remedy = '' }: Spared,
 ): Refusal {
   const why = `'${proxy.name}' is not asked for it, since ${reason}. ${remedy}`.trim()
-  return repository.type === 'proxy'
-    ? refusal('withheld', why)
-    : refusal('not-found', `'${repository.name}' has no ${path}. ${why}`)
+  const refused =
+    repository.type === 'proxy'
+      ? refusal('withheld', why)
+      : refusal('not-found', `'${repository.name}' has no ${path}. ${why}`)
+  return { ...refused, namesOtherRepository: remedy !== '' }
 }

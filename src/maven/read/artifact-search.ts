@@ -1,4 +1,6 @@
 import { ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
+import { groupIdOfArtifactAt } from '../access/group-id.ts'
 import type { FactSource } from '../metadata/facts.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
@@ -65,23 +67,28 @@ export class ArtifactSearch {
   }
 
   /** Each word of `text` is a part of the groupId or the artifactId; `groupId:artifactId` works too. Asks no other server. */
-  async search(text: string): Promise<Result<Findings, Refusal>> {
+  async search(text: string, principal?: Principal): Promise<Result<Findings, Refusal>> {
     const words = text
       .toLowerCase()
       .split(/[\s:/]+/)
       .filter((word) => word !== '')
     if (words.length === 0) return ok({ artifacts: [], isComplete: true })
     const { known, isComplete } = await this.#current()
+    const readableIn = (home: string) =>
+      (known.get(home)?.repositories ?? []).filter(
+        (repository) =>
+          principal?.may('read', { repository, groupId: groupIdOfArtifactAt(home) }) ?? true,
+      )
     const matching = [...known]
       .map(([home, { hasBelow }]) => ({ home, rank: rankOf(home, words) + (hasBelow ? 0.5 : 0) }))
-      .filter(({ rank }) => rank < NO_MATCH)
+      .filter(({ home, rank }) => rank < NO_MATCH && readableIn(home).length > 0)
       .sort((a, b) => a.rank - b.rank || (a.home < b.home ? -1 : 1))
     const artifacts: FoundArtifact[] = []
     let looks = 0
     for (const { home } of matching) {
       if (artifacts.length === FOUND_MAX || looks === LOOKUPS_MAX) break
       looks += 1
-      const found = await this.#describe(home, known.get(home)?.repositories ?? [])
+      const found = await this.#describe(home, readableIn(home))
       if (!found.ok) return found
       if (found.value !== undefined) artifacts.push(found.value)
     }

@@ -1,4 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
+import { maySeeDirectory, maySeeFile, withoutHiddenVersions } from '../access/readable.ts'
 import { checksumExtension } from '../model/checksum.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
@@ -11,7 +13,7 @@ import type { Reader } from './reader.ts'
 
 export type Child = { readonly name: string; readonly isDirectory: boolean }
 
-type ListingParts = {
+export type ListingParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly reader: Reader
@@ -35,6 +37,7 @@ export async function listDirectory(
   parts: ListingParts,
   repository: Repository,
   directory: string,
+  principal: Principal,
 ): Promise<Result<readonly Child[] | undefined, Refusal>> {
   const files = new Set<string>()
   const directories = new Set<string>()
@@ -44,6 +47,7 @@ export async function listDirectory(
       const stored = await storedBelow(parts.store, member, home, directory)
       if (!stored.ok) return stored
       for (const path of stored.value) {
+        if (!maySeeFile(principal, member, under(directory, path))) continue
         const slash = path.indexOf('/')
         if (slash < 0) files.add(path)
         else directories.add(path.slice(0, slash))
@@ -51,7 +55,10 @@ export async function listDirectory(
     }
     const below = await parts.tree.directories(member.name, directory)
     if (!below.ok) return below
-    const unknown = below.value.filter((name) => !directories.has(name))
+    const unknown = below.value.filter(
+      (name) =>
+        !directories.has(name) && maySeeDirectory(principal, member, under(directory, name)),
+    )
     const leading = await thoseThatLead(parts, member, directory, unknown)
     if (!leading.ok) return leading
     for (const name of leading.value) directories.add(name)
@@ -60,8 +67,10 @@ export async function listDirectory(
   if (layout.kind === 'metadata') {
     // Browsing shows what is stored here and causes no requests to other servers.
     const { name } = repository
-    const own = { type: 'group', name, members: hostedOf(repository) } as const
-    const metadata = await parts.reader.metadata(own, layout)
+    const members = hostedOf(repository).filter((it) => maySeeFile(principal, it, layout.path))
+    const hosted = { type: 'group', name, members } as const
+    const own = await withoutHiddenVersions(parts.store, principal, hosted, layout)
+    const metadata = own.ok ? await parts.reader.metadata(own.value, layout) : own
     if (metadata.ok) files.add(METADATA_FILE)
     else if (metadata.error.kind !== 'not-found') return metadata
   }

@@ -1,8 +1,8 @@
 import type { Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Action, Principal, Remote } from '../../slice/index.ts'
+import type { Remote } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
-import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 
 /** A repository stores artifacts, shows those of another server, or shows several others as one. */
@@ -185,18 +185,6 @@ export class Repositories {
     const what = repository.type === 'proxy' ? `a copy of ${repository.url}` : 'a group'
     const names = hosted.map((member) => member.name).join(' or ')
     return err(refusal('read-only', `'${name}' is ${what}: deploy to ${names}.`))
-  }
-
-  /** The same, if `principal` may do this there. A principal without that right is not told which repositories exist. */
-  findAllowed(
-    name: string,
-    principal: Principal,
-    action: Action,
-  ): Result<HostedRepository, Refusal> {
-    if (!principal.may(action)) return err(forbidden())
-    const hosted = this.findHosted(name)
-    if (hosted.ok && hosted.value.adminOnly && !principal.may('administer')) return err(forbidden())
-    return hosted
   }
 }
 

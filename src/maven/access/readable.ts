@@ -1,0 +1,155 @@
+/** What a principal sees of the repositories. Hidden things look like things that do not exist. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { maySomewhere, type Principal } from '../../slice/index.ts'
+import { type LayoutPath, parseLayout } from '../model/layout.ts'
+import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import {
+  type Member,
+  membersOf,
+  type Repositories,
+  type Repository,
+} from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { groupIdOfArtifactAt, groupIdOfDirectory, groupIdOfFile } from './group-id.ts'
+
+/**
+ * The repository with only the members in which the principal may read the group. Whether an
+ * artifact is our own is still decided by all repositories, so no upstream replaces a hidden one.
+ */
+export function findReadable(
+  repositories: Repositories,
+  principal: Principal,
+  name: string,
+  groupId: string | undefined,
+): Result<Repository, Refusal> {
+  const found = repositories.find(name)
+  if (principal.may('read', { groupId })) return found
+  const isReadable = (member: Member) => principal.may('read', { repository: member.name, groupId })
+  const readable = found.ok ? withMembers(found.value, isReadable) : undefined
+  return readable ? ok(readable) : err(forbidden({ action: 'read', repository: name, groupId }))
+}
+
+/** As `findReadable`, for the file at a path. */
+export async function findReadableFor(
+  { repositories, store }: { readonly repositories: Repositories; readonly store: ArtifactStore },
+  principal: Principal,
+  name: string,
+  layout: LayoutPath,
+): Promise<Result<Repository, Refusal>> {
+  const found = findReadable(repositories, principal, name, groupIdOfFile(layout))
+  return found.ok ? withoutHiddenVersions(store, principal, found.value, layout) : found
+}
+
+/**
+ * `com/acme/shop/maven-metadata.xml` lists the plugins of the group `com.acme.shop`, but also the
+ * versions of the artifact `com.acme:shop`. This leaves out members where those are hidden.
+ */
+export async function withoutHiddenVersions(
+  store: ArtifactStore,
+  principal: Principal,
+  repository: Repository,
+  layout: LayoutPath,
+): Promise<Result<Repository, Refusal>> {
+  const file = layout.kind === 'checksum' ? layout.target : layout
+  if (file.kind !== 'metadata' || file.level.kind === 'version') return ok(repository)
+  const groupId = groupIdOfArtifactAt(file.home)
+  const all = membersOf(repository)
+  const members: Member[] = []
+  for (const member of all) {
+    const isHidden = principal.may('read', { repository: member.name, groupId })
+      ? ok(false)
+      : await hasArtifactFiles(store, member, file.home, file.home)
+    if (!isHidden.ok) return isHidden
+    if (!isHidden.value) members.push(member)
+  }
+  return ok(
+    members.length === all.length ? repository : { type: 'group', name: repository.name, members },
+  )
+}
+
+/** Whether files of the artifact whose directory is `home` lie below `directory`. */
+export async function hasArtifactFiles(
+  store: ArtifactStore,
+  { name }: Member,
+  home: string,
+  directory: string,
+): Promise<Result<boolean, Refusal>> {
+  const scanned = await store.scan(`${name}/${home}`, `${directory}/`, ({ sortKey }) =>
+    sortKey.includes('/', home.length + 1),
+  )
+  return scanned.ok ? ok(scanned.value.entries.includes(true)) : scanned
+}
+
+/** The repository with only the members in which the principal may see the directory. */
+export function findBrowsable(
+  repositories: Repositories,
+  principal: Principal,
+  name: string,
+  directory: string,
+): Result<Repository, Refusal> {
+  const found = repositories.find(name)
+  if (principal.may('read')) return found
+  const isVisible = (member: Member) => maySeeDirectory(principal, member, directory)
+  const visible = found.ok ? withMembers(found.value, isVisible) : undefined
+  const groupId = groupIdOfDirectory(directory)
+  return visible ? ok(visible) : err(forbidden({ action: 'read', repository: name, groupId }))
+}
+
+/** Whether the directory is in a group that the principal may read, or on the way to one. */
+export function maySeeDirectory(principal: Principal, member: Member, directory: string): boolean {
+  const target = { repository: member.name, groupId: groupIdOfDirectory(directory) }
+  const canHoldGroups = !directory.includes('.')
+  return canHoldGroups ? maySomewhere(principal, 'read', target) : principal.may('read', target)
+}
+
+export function maySeeFile(principal: Principal, { name }: Member, path: string): boolean {
+  if (principal.may('read')) return true
+  return principal.may('read', { repository: name, groupId: groupIdOfFile(parseLayout(path)) })
+}
+
+/** Those in which the principal may read anything, with only such members. */
+export function visibleRepositories(
+  repositories: Repositories,
+  principal: Principal,
+): readonly Repository[] {
+  if (principal.may('read')) return repositories.all()
+  const isVisible = (member: Member) => maySeeDirectory(principal, member, '')
+  return repositories.all().flatMap((repository) => withMembers(repository, isVisible) ?? [])
+}
+
+/** The refusal of a read, without what it says about repositories that the principal cannot see. */
+export function redact(
+  why: Refusal,
+  principal: Principal,
+  name: string,
+  layout: LayoutPath,
+): Refusal {
+  if (!why.namesOtherRepository) return why
+  if (principal.may('read', { groupId: groupIdOfFile(layout) })) return why
+  const { path } = layout.kind === 'checksum' ? layout.target : layout
+  return refusal('not-found', `'${name}' has no ${path}.`)
+}
+
+/**
+ * Maven and Gradle send credentials only when they are asked for them. So a miss without any is
+ * answered with the challenge if a member was hidden, whether or not that member has the file.
+ */
+export function needsCredentials(
+  repositories: Repositories,
+  principal: Principal,
+  readable: Repository,
+): boolean {
+  if (!principal.isAnonymous) return false
+  const whole = repositories.find(readable.name)
+  return whole.ok && membersOf(whole.value).length > membersOf(readable).length
+}
+
+/** Undefined when no member is left. */
+function withMembers(
+  repository: Repository,
+  isKept: (member: Member) => boolean,
+): Repository | undefined {
+  if (repository.type !== 'group') return isKept(repository) ? repository : undefined
+  const members = repository.members.filter(isKept)
+  return members.length === 0 ? undefined : { type: 'group', name: repository.name, members }
+}
