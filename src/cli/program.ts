@@ -1,19 +1,20 @@
 import { Command, CommanderError } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { keptToken } from './client/kept-tokens.ts'
+import { keptLogin, keptToken } from './client/kept-tokens.ts'
 import type { Outcome, Report, Session, StartFlags, Surroundings } from './client/session.ts'
+import { defineAccess } from './commands/access/command.ts'
 import { defineAdmin } from './commands/admin/command.ts'
 import { defineBackup } from './commands/backup/command.ts'
 import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
 import { defineCluster } from './commands/cluster/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
+import { defineLogin } from './commands/login/command.ts'
 import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
 import { defineSliceCommands } from './commands/slice/command.ts'
-import { defineToken } from './commands/token/token.ts'
 import { numberFlag } from './input/number-flag.ts'
 import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
 
@@ -87,7 +88,8 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
     else finish(run)
   })
   defineBackup(program, run)
-  defineToken(program, run)
+  defineLogin(program, run)
+  defineAccess(program, run)
   defineRepo(program, run)
   defineMirror(program, run)
   defineCache(program, run)
@@ -231,6 +233,8 @@ async function openSession(
     // The address may belong to a node with another data directory by now, which does not know this token.
     const known = await server.ask('GET', '/api/v1/status')
     const isStale = !known.ok && known.error.statusCode === 401
+    if (isStale && token === keptLogin(url.value, env))
+      notice('your sign-in has ended: aether login')
     if (isStale) server = new Server(url.value, undefined, notice)
   }
   return ok({ server, repository, surroundings, json: flags.json === true })

@@ -6,19 +6,36 @@ type Environment = Readonly<Record<string, string | undefined>>
 const TOKENS = 'tokens.json'
 
 /**
- * The administrator's token of a node that this user has started, so that it need not be copied on that machine. Undefined when
- * there is none for `server`, or the user has no folder for settings.
+ * The token of this user's sign-in, or else the administrator's token of a node that this user
+ * has started. Undefined when there is none for `server`, or the user has no folder for settings.
  */
 export function keptToken(server: string, env: Environment): string | undefined {
-  const file = userFile(TOKENS, env)
-  return file === undefined ? undefined : read(file)[addressOf(server)]
+  return keptLogin(server, env) ?? find(addressOf(server), env)
 }
 
-/** Stores it in a file that only this user may read. Rejects with the system's error. */
+export function keptLogin(server: string, env: Environment): string | undefined {
+  return find(`login ${addressOf(server)}`, env)
+}
+
+/** Stores it in a file that only this user may read. Throws the system's error. */
 export function keepToken(server: string, token: string, env: Environment): void {
+  keep(addressOf(server), token, env)
+}
+
+/** The same for a sign-in, which never replaces the administrator's token. Undefined removes it. */
+export function keepLogin(server: string, token: string | undefined, env: Environment): void {
+  keep(`login ${addressOf(server)}`, token, env)
+}
+
+function find(key: string, env: Environment): string | undefined {
+  const file = userFile(TOKENS, env)
+  return file === undefined ? undefined : read(file)[key]
+}
+
+function keep(key: string, token: string | undefined, env: Environment): void {
   const file = userFile(TOKENS, env)
   if (file === undefined) return
-  const tokens = { ...read(file), [addressOf(server)]: token }
+  const tokens = { ...read(file), [key]: token }
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
   const part = `${file}.${process.pid}`
   writeFileSync(part, `${JSON.stringify(tokens, null, 2)}\n`, { mode: 0o600 })

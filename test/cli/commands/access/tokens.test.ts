@@ -27,7 +27,8 @@ test('list shows a table', async () => {
   expect(await run(['list'])).toEqual({
     exitCode: 0,
     stderr: '',
-    stdout: 'name   role    created\nadmin  admin   ?\nci     deploy  2026-03-01\n',
+    stdout:
+      'name   role    created     expires  last used\nadmin  admin   ?           never    -\nci     deploy  2026-03-01  never    -\n',
   })
 })
 
@@ -35,7 +36,7 @@ test('list names the blueprint that a token may release', async () => {
   const token = { name: 'shop-ci', role: 'release', blueprint: 'shop' }
   const { run } = await answering({ tokens: [token] })
   expect((await run(['list'])).stdout).toBe(
-    'name     role          created\nshop-ci  release shop  ?\n',
+    'name     role          created  expires  last used\nshop-ci  release shop  ?        never    -\n',
   )
 })
 

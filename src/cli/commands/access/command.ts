@@ -1,0 +1,137 @@
+import { Argument, type Command, Option } from 'commander'
+import type { Role } from '../../../api-types/tokens.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import type { GrantFlags } from './grants.ts'
+import type { TokenFlags } from './tokens.ts'
+import type { TrustFlags } from './trust.ts'
+
+type Run = (work: (session: Session) => Outcome) => Promise<void>
+
+/** Adds the commands that decide who may do what. `run` runs commands that ask a server. */
+export function defineAccess(program: Command, run: Run): void {
+  defineToken(program, run)
+  defineGrants(program, run)
+  defineTrust(program, run)
+  defineUser(program, run)
+}
+
+function defineToken(program: Command, run: Run): void {
+  const tokens = () => import('./tokens.ts')
+  const token = program
+    .command('token')
+    .description(
+      "manage access tokens: your own after aether login, an administrator the cluster's",
+    )
+  const personal = ['--personal', 'your own tokens, although you are an administrator'] as const
+  withRole(token.command('create <name>'))
+    .description('make a token and print it, only now; --repository and --group limit it')
+    .option('--expires <time>', 'its lifetime, such as 12h or 90d')
+    .option(...personal)
+    .action((name: string, flags: TokenFlags) =>
+      run(async (session) => (await tokens()).tokenCreate(name, flags, session)),
+    )
+  token
+    .command('list')
+    .description('list the tokens with their roles, expiry and last use')
+    .option(...personal)
+    .action((flags: TokenFlags) =>
+      run(async (session) => (await tokens()).tokenList(flags, session)),
+    )
+  token
+    .command('revoke <name>')
+    .description('make a token invalid')
+    .option(...personal)
+    .action((name: string, flags: TokenFlags) =>
+      run(async (session) => (await tokens()).tokenRevoke(name, flags, session)),
+    )
+}
+
+function defineGrants(program: Command, run: Run): void {
+  const grants = () => import('./grants.ts')
+  withGrant(program.command('grant'))
+    .description('allow an action, everywhere or only in a --repository and a --group')
+    .action((who: string, action: string, flags: GrantFlags) =>
+      run(async (session) => (await grants()).grant(who, action, flags, session)),
+    )
+  const access = program.command('access').description('list, explain and revoke grants')
+  access
+    .command('list [who]')
+    .description('list the grants')
+    .action((who?: string) => run(async (session) => (await grants()).list(who, session)))
+  withGrant(access.command('revoke'))
+    .description('remove a grant, named as it was given')
+    .action((who: string, action: string, flags: GrantFlags) =>
+      run(async (session) => (await grants()).revoke(who, action, flags, session)),
+    )
+  withGrant(access.command('check'))
+    .description('explain whether someone may do something; exits with 1 if not')
+    .argument('[what]', 'releases, com.acme, com.acme:app:1.0 or releases/com.acme')
+    .action((who: string, action: string, what: string | undefined, flags: GrantFlags) =>
+      run(async (session) => (await grants()).check(who, action, { ...flags, what }, session)),
+    )
+}
+
+function defineTrust(program: Command, run: Run): void {
+  const rules = () => import('./trust.ts')
+  const trust = program
+    .command('trust')
+    .description('let CI jobs use their own OIDC tokens as passwords')
+  withRole(trust.command('add <name>'))
+    .description('give a role to the jobs with certain claims; --repository and --group limit it')
+    .requiredOption('--issuer <url>', 'the claim iss of their tokens')
+    .option('--claim <name=value>', 'a claim that must match, * for any text; repeatable', collect)
+    .option('--audience <text>', 'the claim aud (default: the URL of the server)')
+    .option('--keys <file>', 'the JSON Web Key Set of an issuer that the server cannot ask')
+    .action((name: string, flags: TrustFlags) =>
+      run(async (session) => (await rules()).trustAdd(name, flags, session)),
+    )
+  trust
+    .command('list')
+    .description('list the trust rules')
+    .action(() => run(async (session) => (await rules()).trustList(session)))
+  trust
+    .command('remove <name>')
+    .description('remove a trust rule and its grants')
+    .action((name: string) => run(async (session) => (await rules()).trustRemove(name, session)))
+}
+
+function defineUser(program: Command, run: Run): void {
+  const users = () => import('./users.ts')
+  const user = program.command('user').description('manage the people who have signed in')
+  user
+    .command('list')
+    .description('list the users with their groups')
+    .action(() => run(async (session) => (await users()).userList(session)))
+  user
+    .command('remove <name>')
+    .description('end all tokens of a user at once, and remove their grants')
+    .action((name: string) => run(async (session) => (await users()).userRemove(name, session)))
+  program
+    .command('whoami')
+    .description('say who the server takes you for, and what you may do')
+    .action(() => run(async (session) => (await users()).whoami(session)))
+}
+
+/** The first is the default, since it may do the least. */
+const ROLES: readonly Role[] = ['read', 'deploy', 'release', 'admin']
+
+function withRole(command: Command): Command {
+  const role = new Option('--role <role>', 'what it may do; each role includes the one before')
+  return command
+    .addOption(role.choices(ROLES).default(ROLES[0]))
+    .option('--group <groupId>', 'only this group and those below it; repeatable', collect)
+    .option('--blueprint <name>', 'the blueprint that the role release may update')
+}
+
+function withGrant(command: Command): Command {
+  const who = 'user:<name>, group:<name>, token:<name>, trust:<name>, authenticated or anonymous'
+  const action = new Argument('<action>', 'each includes the one before')
+  return command
+    .argument('<who>', who)
+    .addArgument(action.choices(['read', 'deploy', 'delete', 'admin', 'administer']))
+    .option('--group <groupId>', 'only this group and those below it', collect)
+}
+
+function collect(value: string, earlier: readonly string[] = []): string[] {
+  return [...earlier, value]
+}

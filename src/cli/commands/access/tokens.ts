@@ -1,0 +1,95 @@
+import {
+  createOwnToken,
+  createToken,
+  describeRole,
+  listOwnTokens,
+  listTokens,
+  PERSONAL_TOKEN,
+  revokeOwnToken,
+  revokeToken,
+  type Token,
+  TokenRequest,
+} from '../../../api-types/tokens.ts'
+import { whoAmI } from '../../../api-types/users.ts'
+import { parseDuration } from '../../../base/quantity.ts'
+import { err, ok } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { checkUsage, type RoleFlags, scopedRoleOf, showDay } from './role.ts'
+
+export type TokenFlags = RoleFlags & { readonly expires?: string; readonly personal?: boolean }
+
+/** `aether token create ci`: only the token goes to stdout, so that a script can take it. */
+export async function tokenCreate(name: string, flags: TokenFlags, session: Session): Outcome {
+  if (!isTokenName(name)) return err(notAName(name))
+  const lifetimeMs = flags.expires === undefined ? undefined : parseDuration(flags.expires)
+  if (flags.expires !== undefined && lifetimeMs === undefined) {
+    return err(badUsage(`--expires ${flags.expires} is not a time`, 'Examples: 30m, 12h, 90d.'))
+  }
+  const body = checkUsage(TokenRequest, { name, ...scopedRoleOf(flags, session), lifetimeMs })
+  if (!body.ok) return body
+  const endpoint = (await isPersonal(flags, session)) ? createOwnToken : createToken
+  const created = await callApi(session.server, endpoint, { body: body.value })
+  if (!created.ok) return created
+  const { expiresMs, token } = created.value
+  const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
+  const heading = `The token ${name} (${describeRole(body.value)}${until}), shown this once:`
+  if (!session.json) session.surroundings.stderr.write(`${plain(heading)}\n`)
+  return ok({ data: created.value, text: token })
+}
+
+/** `aether token list`: never the tokens themselves. */
+export async function tokenList(flags: TokenFlags, session: Session): Outcome {
+  const endpoint = (await isPersonal(flags, session)) ? listOwnTokens : listTokens
+  const listed = await callApi(session.server, endpoint)
+  if (!listed.ok) return listed
+  const headings = ['name', 'role', 'created', 'expires', 'last used']
+  return ok({ data: listed.value, text: plainTable(headings, listed.value.tokens.map(rowOf)) })
+}
+
+/** `aether token revoke ci`: for good; a new token may get its name. */
+export async function tokenRevoke(name: string, flags: TokenFlags, session: Session): Outcome {
+  if (!isTokenName(name)) return err(notAName(name))
+  const endpoint = (await isPersonal(flags, session)) ? revokeOwnToken : revokeToken
+  const revoked = await callApi(session.server, endpoint, { params: { name } })
+  if (!revoked.ok) return revoked
+  return ok({ data: revoked.value, text: `${name} is revoked and no longer valid.` })
+}
+
+/** People mean their own tokens, unless they are administrators. */
+async function isPersonal({ personal }: TokenFlags, { server }: Session): Promise<boolean> {
+  if (personal === true) return true
+  if (!isPersonalToken(server.headers['authorization'])) return false
+  const me = await callApi(server, whoAmI)
+  return me.ok && !me.value.permissions.some(({ action }) => action === 'administer')
+}
+
+function isPersonalToken(authorization = ''): boolean {
+  return PERSONAL_TOKEN.test(authorization.replace(/^Bearer /, ''))
+}
+
+function rowOf(token: Token): string[] {
+  const { name, isLogin, createdMs, expiresMs, lastUsedMs } = token
+  const isExpired = expiresMs !== undefined && expiresMs <= Date.now()
+  return [
+    name,
+    isLogin ? 'sign-in' : describeRole(token),
+    showDay(createdMs, '?'),
+    isExpired ? 'expired' : showDay(expiresMs, 'never'),
+    showDay(lastUsedMs, '-'),
+  ]
+}
+
+function isTokenName(name: string): boolean {
+  return /^[a-z0-9][a-z0-9_-]{0,62}$/.test(name)
+}
+
+function notAName(name: string): Failure {
+  return badUsage(
+    `"${name}" is not a valid name of a token`,
+    'Names have lowercase letters, digits, - and _, at most 63.',
+  )
+}

@@ -1,0 +1,85 @@
+import { readFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { describeRole } from '../../../api-types/tokens.ts'
+import {
+  addTrustRule,
+  listTrustRules,
+  removeTrustRule,
+  TrustRule,
+} from '../../../api-types/trust.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
+import { plainTable } from '../../output/table.ts'
+import { checkUsage, type RoleFlags, scopedRoleOf } from './role.ts'
+
+export type TrustFlags = RoleFlags & {
+  readonly issuer: string
+  readonly claim?: readonly string[]
+  readonly audience?: string
+  readonly keys?: string
+}
+
+/** `aether trust add shop-ci --issuer https://ci.example.com --claim project_path=acme/shop` */
+export async function trustAdd(name: string, flags: TrustFlags, session: Session): Outcome {
+  const { issuer, audience = session.server.url } = flags
+  const claims = parseClaims(flags.claim ?? [])
+  if (!claims.ok) return claims
+  const keys = flags.keys === undefined ? ok(undefined) : await readKeys(flags.keys, session)
+  if (!keys.ok) return keys
+  const role = scopedRoleOf(flags, session)
+  const rule = { name, issuer, audience, claims: claims.value, keys: keys.value, ...role }
+  const body = checkUsage(TrustRule, rule)
+  const added = body.ok ? await callApi(session.server, addTrustRule, { body: body.value }) : body
+  if (!added.ok) return added
+  const text =
+    `Jobs that match ${name} have the role ${describeRole(role)}.\n` +
+    `Have them request a token for the audience ${audience}, and send it as the password.`
+  return ok({ data: added.value, text })
+}
+
+export async function trustList({ server }: Session): Outcome {
+  const listed = await callApi(server, listTrustRules)
+  if (!listed.ok) return listed
+  const rows = listed.value.rules.map((rule) => {
+    const claims = Object.entries(rule.claims).map(([name, value]) => `${name}=${value}`)
+    return [rule.name, describeRole(rule), rule.issuer, rule.audience, claims.join(' ')]
+  })
+  const table = plainTable(['name', 'role', 'issuer', 'audience', 'claims'], rows)
+  const none = 'There is no trust rule: aether trust add --help'
+  return ok({ data: listed.value, text: rows.length === 0 ? none : table })
+}
+
+export async function trustRemove(name: string, { server }: Session): Outcome {
+  const removed = await callApi(server, removeTrustRule, { params: { name } })
+  return removed.ok ? ok({ data: removed.value, text: `${name} is no longer trusted.` }) : removed
+}
+
+function parseClaims(texts: readonly string[]): Result<Record<string, string>, Failure> {
+  const claims = new Map<string, string>()
+  for (const text of texts) {
+    const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? []
+    if (name === undefined || value === undefined) {
+      return err(badUsage(`--claim ${text} is not name=value`, 'An example: repository=acme/shop'))
+    }
+    if (claims.has(name)) {
+      return err(badUsage(`the claim ${name} is given twice`, 'Make one rule for each value.'))
+    }
+    claims.set(name, value)
+  }
+  return ok(Object.fromEntries(claims))
+}
+
+async function readKeys(
+  file: string,
+  { surroundings }: Session,
+): Promise<Result<unknown, Failure>> {
+  const notKeys = badUsage(`${file} is not a JSON Web Key Set`, 'It has the form {"keys":[…]}.')
+  try {
+    const keys: unknown = JSON.parse(await readFile(resolve(surroundings.cwd, file), 'utf8'))?.keys
+    return Array.isArray(keys) ? ok(keys) : err(notKeys)
+  } catch (cause) {
+    return err(cause instanceof SyntaxError ? notKeys : fileFailure(file, cause))
+  }
+}

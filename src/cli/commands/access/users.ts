@@ -1,0 +1,40 @@
+import { listUsers, removeUser, whoAmI } from '../../../api-types/users.ts'
+import { ok } from '../../../base/result.ts'
+import { describePermission } from '../../../slice/index.ts'
+import { callApi } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { showDay } from './role.ts'
+
+export async function userList({ server }: Session): Outcome {
+  const listed = await callApi(server, listUsers)
+  if (!listed.ok) return listed
+  const rows = listed.value.users.map(({ name, signedInMs, leftMs, tokens, groups }) => [
+    name,
+    showDay(signedInMs, ''),
+    leftMs === undefined ? String(tokens.length) : `ended ${showDay(leftMs, '')}`,
+    groups.join(', '),
+  ])
+  const table = plainTable(['user', 'signed in', 'tokens', 'groups'], rows)
+  return ok({ data: listed.value, text: rows.length === 0 ? 'Nobody has signed in yet.' : table })
+}
+
+export async function userRemove(given: string, { server }: Session): Outcome {
+  const name = given.replace(/^user:/, '')
+  const removed = await callApi(server, removeUser, { params: { name } })
+  if (!removed.ok) return removed
+  const text =
+    `${name} is removed, with their tokens and grants.\n` +
+    'They can sign in again for as long as the identity provider accepts them.'
+  return ok({ data: removed.value, text })
+}
+
+export async function whoami({ server }: Session): Outcome {
+  const me = await callApi(server, whoAmI)
+  if (!me.ok) return me
+  const rights = [...new Set(me.value.permissions.map(describePermission))]
+  const heading = `You are ${me.value.name}, and may ${rights.length === 0 ? 'do nothing.' : 'do this:'}`
+  const lines = [heading, ...rights.map((right) => `  ${right}`)]
+  return ok({ data: me.value, text: lines.map(plain).join('\n') })
+}

@@ -1,0 +1,102 @@
+import { spawn } from 'node:child_process'
+import { hash, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { API_ROOT } from '../../../api-types/endpoint.ts'
+import {
+  finishSignIn,
+  type SignedIn,
+  signInCallback,
+  startSignIn,
+} from '../../../api-types/users.ts'
+import { err, type Result } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
+import type { Server } from '../../client/server.ts'
+import type { Surroundings } from '../../client/session.ts'
+import { askLine } from '../../input/prompt.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+
+/** Time to find a password and a second factor. */
+const SIGN_IN_MS = 10 * 60_000
+
+/** Receives the provider's answer, which is the query of the callback; empty if none comes. */
+type Receiver = { readonly state: string; receive(): Promise<string>; close(): void }
+
+/**
+ * OpenID Connect. The server's callback sends the browser on to a port of this process, or shows
+ * the answer for pasting when the browser is on another machine.
+ */
+export async function signInWithBrowser(
+  server: Server,
+  wantsBrowser: boolean,
+  surroundings: Surroundings,
+): Promise<Result<SignedIn, Failure>> {
+  const isLocal = wantsBrowser && !surroundings.env['SSH_CONNECTION']
+  const receiver = isLocal ? await listen() : paste(surroundings)
+  try {
+    const { state } = receiver
+    const codeVerifier = randomText()
+    const codeChallenge = hash('sha256', codeVerifier, 'base64url')
+    const redirectUri = server.url + API_ROOT + signInCallback.path
+    const query = { redirectUri, state, codeChallenge }
+    const started = await callApi(server, startSignIn, { query })
+    if (!started.ok) return started
+    const { href } = new URL(started.value.url)
+    surroundings.stderr.write(`Sign in at:\n\n  ${href}\n\n`)
+    if (isLocal && surroundings.stderr.isTTY === true) openBrowser(href)
+    const answer = new URLSearchParams(await receiver.receive())
+    if (answer.get('state') !== state) {
+      return err(refused('no answer to this sign-in has arrived', 'Try again: aether login'))
+    }
+    const body = { callbackUrl: `${redirectUri}?${answer}`, state, codeVerifier }
+    return await callApi(server, finishSignIn, { body })
+  } finally {
+    receiver.close()
+  }
+}
+
+function paste(surroundings: Surroundings): Receiver {
+  const question = 'Paste the line that the browser shows then: '
+  const receive = async () => (await askLine(question, surroundings)).trim()
+  return { state: randomText(), receive, close: () => {} }
+}
+
+async function listen(): Promise<Receiver> {
+  const listener = createServer().listen(0, '127.0.0.1')
+  await once(listener, 'listening')
+  const state = `${(listener.address() as AddressInfo).port}.${randomText()}`
+  const { promise: answer, resolve } = Promise.withResolvers<string>()
+  const timer = setTimeout(resolve, SIGN_IN_MS, '')
+  listener.on('request', ({ url = '' }, response) => {
+    const query = url.slice(url.indexOf('?') + 1)
+    const isAnswer = new URLSearchParams(query).get('state') === state
+    const headers = { 'Content-Type': 'text/plain; charset=utf-8', Connection: 'close' }
+    response.writeHead(isAnswer ? 200 : 404, headers)
+    response.end(isAnswer ? 'You can close this page, and return to the terminal.\n' : '')
+    if (isAnswer) resolve(query)
+  })
+  const close = () => {
+    clearTimeout(timer)
+    listener.close()
+    // Browsers open connections in advance, which would keep this process alive.
+    listener.closeAllConnections()
+  }
+  return { state, receive: () => answer, close }
+}
+
+/** Without a shell. If it fails, the person still has the URL. */
+function openBrowser(url: string): void {
+  const commands: Partial<Record<NodeJS.Platform, string[]>> = {
+    darwin: ['open'],
+    win32: ['rundll32', 'url.dll,FileProtocolHandler'],
+  }
+  const [command = 'xdg-open', ...args] = commands[process.platform] ?? []
+  spawn(command, [...args, url], { stdio: 'ignore', detached: true })
+    .on('error', () => {})
+    .unref()
+}
+
+function randomText(): string {
+  return randomBytes(32).toString('base64url')
+}

@@ -1,0 +1,28 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+import type { LoginFlags } from './login.ts'
+
+/** Adds `aether login` and `aether logout`. `run` runs commands that ask a server. */
+export function defineLogin(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  program
+    .command('login')
+    .description("sign in with your company's account; offers to set up Maven and Gradle")
+    .option('--user <name>', 'for LDAP; without a terminal the password is read from stdin')
+    .option('--no-browser', 'for OpenID Connect: sign in on another machine, and paste the answer')
+    .option(
+      '--write-settings',
+      'put a token into settings.xml and gradle.properties without asking',
+    )
+    .option('--no-write-settings', 'leave these files alone')
+    .option('--id <id>', 'the name of the repository in builds', 'aether')
+    .action((flags: LoginFlags) =>
+      run(async (session) => (await import('./login.ts')).login(flags, session)),
+    )
+  program
+    .command('logout')
+    .description('end the sign-in on this machine; the tokens that you have made stay valid')
+    .action(() => run(async (session) => (await import('./login.ts')).logout(session)))
+}

@@ -1,0 +1,121 @@
+import { revokeOwnToken } from '../../../api-types/tokens.ts'
+import {
+  type SignedIn,
+  signInMethod,
+  signInWithPassword,
+  whoAmI,
+} from '../../../api-types/users.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
+import { keepLogin, keptLogin, userFile } from '../../client/kept-tokens.ts'
+import { Server } from '../../client/server.ts'
+import type { Outcome, Session, Surroundings } from '../../client/session.ts'
+import { askLine } from '../../input/prompt.ts'
+import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { showDay } from '../access/role.ts'
+import { signInWithBrowser } from './browser.ts'
+import { buildFilesOf, setUpBuildTools } from './build-tools.ts'
+
+export type LoginFlags = {
+  readonly user?: string
+  readonly browser: boolean
+  /** Undefined: ask, on a terminal. */
+  readonly writeSettings?: boolean
+  readonly id: string
+}
+
+/** `aether login`: keeps the token of the sign-in for later commands, and never prints it. */
+export async function login(
+  flags: LoginFlags,
+  { server: { url }, surroundings }: Session,
+): Outcome {
+  const { env, stderr } = surroundings
+  // Gradle makes the names of properties from it.
+  if (!/^[a-z][a-z0-9]*$/i.test(flags.id)) return err(badUsage('--id has only letters and digits'))
+  const folder = userFile('', env)
+  if (folder === undefined) return err(refused('there is no folder for your token', 'Set HOME.'))
+  const signedIn = await signIn(connect(url, undefined, surroundings), flags, surroundings)
+  if (!signedIn.ok) return signedIn
+  const { user, groups, expiresMs, token } = signedIn.value
+  try {
+    keepLogin(url, token, env)
+  } catch (cause) {
+    return err(fileFailure(folder, cause))
+  }
+  const memberOf = groups.length === 0 ? 'in no group' : `in the groups ${groups.join(', ')}`
+  stderr.write(`${plain(`Signed in as ${user}, ${memberOf}, until ${showDay(expiresMs, '')}.`)}\n`)
+  if (env['AETHER_TOKEN']) stderr.write('AETHER_TOKEN is set, and commands use that instead.\n')
+  const data = { user, groups, expiresMs }
+  if (!(await wantsSettings(flags, surroundings))) {
+    return ok({ data: { ...data, files: [] }, text: FOR_BUILDS })
+  }
+  const setUp = await setUpBuildTools(connect(url, token, surroundings), flags.id, env)
+  if (!setUp.ok) return err({ ...setUp.error, data })
+  return ok({ data: { ...data, files: setUp.value.files }, text: setUp.value.text })
+}
+
+const FOR_BUILDS = 'A token for your builds: aether token create <name> --role deploy --personal'
+
+/** `aether logout` */
+export async function logout({ server: { url }, surroundings }: Session): Outcome {
+  const token = keptLogin(url, surroundings.env)
+  if (token === undefined) return ok({ data: {}, text: `You are not signed in at ${url}.` })
+  const server = connect(url, token, surroundings)
+  const me = await callApi(server, whoAmI)
+  const params = { name: me.ok ? `${me.value.loginToken}` : '' }
+  const revoked = me.ok ? await callApi(server, revokeOwnToken, { params }) : me
+  // With 401 the token has ended already.
+  if (!revoked.ok && revoked.error.statusCode !== 401) return revoked
+  keepLogin(url, undefined, surroundings.env)
+  return ok({ data: {}, text: `You are signed out at ${url}.` })
+}
+
+function connect(url: string, token: string | undefined, { stderr }: Surroundings): Server {
+  return new Server(url, token, (text) => void stderr.write(`aether: ${text}\n`))
+}
+
+async function signIn(
+  server: Server,
+  { user, browser }: LoginFlags,
+  surroundings: Surroundings,
+): Promise<Result<SignedIn, Failure>> {
+  const asked = await callApi(server, signInMethod)
+  if (!asked.ok) return asked
+  switch (asked.value.method) {
+    case 'ldap':
+      return askForPassword(server, user, surroundings)
+    case 'oidc':
+      return signInWithBrowser(server, browser, surroundings)
+    default:
+      return err(refused(`${server.url} has no identity provider`, NO_PROVIDER))
+  }
+}
+
+const NO_PROVIDER =
+  'Use a token, or have an administrator add [sign_in.oidc] or [sign_in.ldap] to aether.toml.'
+
+async function askForPassword(
+  server: Server,
+  user: string | undefined,
+  surroundings: Surroundings,
+): Promise<Result<SignedIn, Failure>> {
+  if (user === undefined && surroundings.stdin.isTTY !== true) {
+    return err(badUsage('the name is missing', 'aether login --user <name> < password-file'))
+  }
+  if (/^http:\/\/(?!localhost\b|127\.|\[::1\])/.test(server.url)) {
+    surroundings.stderr.write(`aether: ${server.url} has no TLS: others can read your password\n`)
+  }
+  const username = user ?? (await askLine('Name: ', surroundings))
+  const password = await askLine(`Password of ${username}: `, surroundings, { isSecret: true })
+  if (password === '') return err(badUsage('there was no password'))
+  return callApi(server, signInWithPassword, { body: { username, password } })
+}
+
+async function wantsSettings(flags: LoginFlags, surroundings: Surroundings): Promise<boolean> {
+  if (flags.writeSettings !== undefined) return flags.writeSettings
+  if (surroundings.stdin.isTTY !== true) return false
+  const files = buildFilesOf(surroundings.env).join(' and ')
+  const question = `Put a token for your builds into ${files}, as "${flags.id}"? [y/N] `
+  return /^y(es)?$/i.test((await askLine(question, surroundings)).trim())
+}

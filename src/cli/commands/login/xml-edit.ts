@@ -1,0 +1,69 @@
+/** Changes an XML document in its text, so that comments, order and white space stay. */
+import sax from 'sax'
+import { err, ok, type Result } from '../../../base/result.ts'
+
+export type XmlElement = {
+  readonly name: string
+  readonly children: XmlElement[]
+  text: string
+  /** Offsets in the document: of its first `<`, and after its last `>`. */
+  readonly start: number
+  end: number
+}
+
+/** The root element. An error is a clause. */
+export function parseXml(xml: string): Result<XmlElement, string> {
+  const parser = sax.parser(true)
+  const document: XmlElement = { name: '', children: [], text: '', start: 0, end: xml.length }
+  const open = [document]
+  const addText = (text: string) => {
+    const current = open.at(-1)
+    if (current !== undefined) current.text += text
+  }
+  parser.ontext = addText
+  parser.oncdata = addText
+  parser.onopentag = ({ name }) => {
+    const element = { name, children: [], text: '', start: parser.startTagPosition - 1, end: 0 }
+    open.at(-1)?.children.push(element)
+    open.push(element)
+  }
+  parser.onclosetag = () => {
+    const element = open.pop()
+    if (element !== undefined) element.end = parser.position
+  }
+  parser.onerror = (error) => {
+    throw error
+  }
+  try {
+    // The text is Latin-1, in which the byte order mark of UTF-8 is three characters.
+    parser.write(xml.replace(/^\xef\xbb\xbf/, '   ')).close()
+  } catch (cause) {
+    return err(`line ${parser.line + 1}: ${(cause as Error).message.split('\n')[0]}`)
+  }
+  const [root] = document.children
+  return root === undefined ? err('it has no element') : ok(root)
+}
+
+export function childOf({ children }: XmlElement, name: string): XmlElement | undefined {
+  return children.find((child) => child.name === name)
+}
+
+/** Adds lines of XML at the end of an element, one level deeper than it. */
+export function append(xml: string, parent: XmlElement, lines: readonly string[]): string {
+  const { name, start, end } = parent
+  const lineEnd = xml.includes('\r\n') ? '\r\n' : '\n'
+  const indent = /^[ \t]*/.exec(xml.slice(xml.lastIndexOf('\n', start) + 1, start))?.[0] ?? ''
+  const added = lines.map((line) => `${lineEnd}${indent}  ${line}`).join('')
+  const before = xml.startsWith('/>', end - 2)
+    ? `${xml.slice(0, end - 2)}>`
+    : xml.slice(0, xml.lastIndexOf('</', end - 1)).replace(/[ \t\r\n]+$/, '')
+  return `${before}${added}${lineEnd}${indent}</${name}>${xml.slice(end)}`
+}
+
+/** Replaces or adds a child that has only text. `content` is escaped already. */
+export function setChild(xml: string, parent: XmlElement, name: string, content: string): string {
+  const line = `<${name}>${content}</${name}>`
+  const child = childOf(parent, name)
+  if (child === undefined) return append(xml, parent, [line])
+  return xml.slice(0, child.start) + line + xml.slice(child.end)
+}
