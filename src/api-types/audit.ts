@@ -1,20 +1,51 @@
 import * as z from 'zod/mini'
-import { endpoint } from './endpoint.ts'
+import { endpoint, type Infer } from './endpoint.ts'
 
-const AuditEntry = z.object({
+/** Entries of one answer. */
+export const AUDIT_COUNT_MAX = 1_000
+
+const Text = z.optional(z.string())
+const TimeMs = z.optional(z.coerce.number().check(z.gte(0), z.lte(Date.UTC(9999, 0))))
+
+export const AuditEntry = z.object({
   timeMs: z.number(),
   by: z.string(),
+  /** The client's address; empty for what the server does by itself. */
   from: z.string(),
   action: z.string(),
   subject: z.string(),
-  detail: z.optional(z.string()),
+  detail: Text,
+  artifact: z.optional(
+    z.object({
+      change: z.enum(['deployed', 'deleted']),
+      repository: z.string(),
+      path: z.string(),
+      groupId: Text,
+      artifactId: Text,
+      version: Text,
+      classifier: Text,
+      extension: Text,
+      sha256: Text,
+      sizeBytes: z.optional(z.number()),
+    }),
+  ),
 })
+export type AuditEntry = Infer<typeof AuditEntry>
 
 export const listAudit = endpoint({
   method: 'GET',
   path: '/audit',
-  summary: 'List who changed what, when and from where, newest first',
+  summary: 'List changes, newest first; pass `next` as `after` for the following page',
   right: 'administer',
-  query: z.object({ count: z.optional(z.string()) }),
-  response: z.object({ entries: z.array(AuditEntry) }),
+  query: z.object({
+    count: Text,
+    by: Text,
+    action: Text,
+    /** A part of the subject, the detail or the coordinates. */
+    subject: Text,
+    sinceMs: TimeMs,
+    untilMs: TimeMs,
+    after: z.optional(z.string().check(z.regex(/^\d{15} [\x21-\x7e]{0,100}$/))),
+  }),
+  response: z.object({ entries: z.array(AuditEntry), next: Text }),
 })

@@ -5,6 +5,7 @@ import { keptLogin, keptToken } from './client/kept-tokens.ts'
 import type { Outcome, Report, Session, StartFlags, Surroundings } from './client/session.ts'
 import { defineAccess } from './commands/access/command.ts'
 import { defineAdmin } from './commands/admin/command.ts'
+import { defineAudit } from './commands/audit/command.ts'
 import { defineBackup } from './commands/backup/command.ts'
 import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
@@ -15,6 +16,7 @@ import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
 import { defineSliceCommands } from './commands/slice/command.ts'
+import { defineWebhook } from './commands/webhook/command.ts'
 import { numberFlag } from './input/number-flag.ts'
 import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
 
@@ -90,6 +92,8 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
   defineBackup(program, run)
   defineLogin(program, run)
   defineAccess(program, run)
+  defineAudit(program, run)
+  defineWebhook(program, run)
   defineRepo(program, run)
   defineMirror(program, run)
   defineCache(program, run)

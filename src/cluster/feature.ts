@@ -24,6 +24,8 @@ export const FEATURES = {
   'mirror-answers': 5,
   /** Two versions of an application side by side. */
   canaries: 4,
+  /** The audit log in the space `audit`. Webhooks are sent at once: older nodes ignore them. */
+  audit: 5,
   /** Routes with `keep_prefix` or `rewrite`, and slices with sticky sessions. */
   'route-options': 5,
   /** Slices with `files`, `ports` or `port = false`, and the binary secrets for their files. */

@@ -108,7 +108,7 @@ export const slice = defineSlice({
     const store = new ArtifactStore(context)
     const tree = new Tree(store)
     const facts = new FactSource(store)
-    const { remotes, log } = context
+    const { remotes, log, audit } = context
     const sleep = (ms: number) => setTimeout(ms, undefined, { ref: false })
     const count = context.metrics.counter(
       'aether_remote_requests_total',
@@ -128,13 +128,13 @@ export const slice = defineSlice({
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts })
     search = new ArtifactSearch({ repositories, tree, facts, sleep, ...context.clock })
     const reader = new Reader({ store, tree, facts, proxies })
-    const deployer = new Deployer({ store, tree, facts, uploadBytesMax })
+    const deployer = new Deployer({ store, tree, facts, audit, uploadBytesMax })
     service = new ArtifactService({ repositories, reader, deployer, store, tree })
     jsonService = new JsonService(service, repositories)
     const adoption = new Adoption({ repositories, store, storage, tree, uploadBytesMax })
     const served = (found: FoundFile) => proxies?.served(found)
     const carried = { repositories, reader, deployer, adoption, store, tree }
-    const http = new MavenHttp({ serverId, served, ...carried })
+    const http = new MavenHttp({ serverId, served, audit, ...carried })
     mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
     context.http.mount('/repository/', recorded(http.handle, mirror))
     context.http.mount(

@@ -90,7 +90,7 @@ export class JsonService {
     if (!coordinates.ok) return err(refusal('invalid', coordinates.error.detail))
     const denied = checkDeploy(caller, allowed.value, artifactPath(coordinates.value))
     if (denied !== undefined) return err(denied)
-    return this.#service.deploy(repository, artifact, once(content), caller.name)
+    return this.#service.deploy(repository, artifact, once(content), caller.name, 'call')
   }
 }
 

@@ -44,6 +44,7 @@ export class ArtifactService {
     coordinates: string,
     content: AsyncIterable<Uint8Array>,
     publisher: string,
+    from?: string,
   ): Promise<Result<Stored, Refusal>> {
     const path = pathOf(coordinates)
     if (!path.ok) return path
@@ -56,6 +57,7 @@ export class ArtifactService {
       kind: { classifier, extension },
       sizeBytes: undefined,
       publisher,
+      from,
     })
     return upload.ok ? upload.value.receive(content) : upload
   }

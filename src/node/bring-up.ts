@@ -4,6 +4,7 @@ import type { RequestId } from '../base/ids.ts'
 import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
+import type { AuditRecorder } from '../slice/index.ts'
 import { AccessControl, type AccessSettings } from './access/access-control.ts'
 import { RestartRequests } from './api/restart-requests.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
@@ -21,6 +22,7 @@ export type BringUpParts = {
   readonly slicePlatform: SlicePlatform
   readonly platform: Platform
   readonly backups: NodeBackups
+  readonly audit: AuditRecorder
   readonly log: Logger
   readonly newRequestId: () => RequestId
   /** The random name of this process; each start has another. */
@@ -112,9 +114,8 @@ export class BringUp {
     return text
   }
 
-  async #audit(action: string, subject: string): Promise<void> {
-    const entry = { by: 'aether', from: '', action, subject, timeMs: Date.now() }
-    await this.#parts.platform.history.note(entry)
+  #audit(action: string, subject: string): Promise<void> {
+    return this.#parts.audit.record({ by: 'aether', action, subject })
   }
 
   #untilAnswering(): Promise<void> {

@@ -22,6 +22,7 @@ import { pageHandler } from './api/page.ts'
 import { remotesIn } from './api/remote-summary.ts'
 import type { PublicAddress } from './api/shown-url.ts'
 import { artifactsOf, bundledServices, clientsOf, compareVersions, remotesOf } from './artifacts.ts'
+import { type Auditor, auditorOf } from './audit/auditor.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import { cachingOf, cachingPort } from './caching.ts'
@@ -116,7 +117,8 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     showReplication(metrics.registry, () => cluster.health())
     const repository = loaded.slices.named('artifact-repo')
     showRemotes(metrics.registry, async () => remotesIn(await remotesOf(repository)))
-    return await openOn({ cluster, metrics, loaded, certificates }, options)
+    const auditor = auditorOf(cluster, newRequestId, logger)
+    return await openOn({ cluster, metrics, loaded, certificates, auditor }, options)
   } catch (cause) {
     certificates.close()
     await cluster.close()
@@ -129,6 +131,7 @@ type NodeParts = {
   readonly cluster: Cluster
   readonly metrics: NodeMetrics
   readonly certificates: Certificates
+  readonly auditor: Auditor
 }
 
 async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNode> {
@@ -137,10 +140,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const { config, logger, newAdminToken = false } = options
   const authenticator = new Authenticator(anonymousAccess(config), accessFromElsewhere(config))
   const http = httpOf(options, { metrics, authenticator, notReady: () => notReady() })
-  const notReady = () => {
-    if (http.isDraining) return 'the node is stopping'
-    return cluster.obstacle() ?? cluster.shortfall() ?? slices.obstacle()
-  }
+  const notReady = (): string | undefined => reasonNotReady(http, parts)
   const isReady = () => notReady() === undefined
   const vitals = vitalSigns(cluster, config, isReady)
   const platform = openPlatform(parts, options, () => url)
@@ -150,6 +150,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     ...{ cluster, loaded, platform, http, newRequestId, boot: vitals.boot, log: logger },
     isAlone: config.cluster === undefined,
     accessSettings: accessSettingsOf(config),
+    audit: parts.auditor,
     backups: backupsOf(parts, options),
     slicePlatform: slicePlatform(parts, http, logger),
   })
@@ -163,6 +164,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     access: bringUp.access,
     tokens: bringUp.access.tokens,
     isInline: (service: string) => [...slices].some(({ name }) => name === service),
+    auditor: parts.auditor,
     platform,
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
@@ -190,10 +192,16 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
         () => platform.close(endsInstances),
         async () => parts.certificates.close(),
         () => slices.stop(),
+        () => parts.auditor.close(),
         async () => vitals.stop(),
         () => cluster.close(),
       ]),
   }
+}
+
+function reasonNotReady(http: HttpServer, { cluster, loaded }: NodeParts): string | undefined {
+  if (http.isDraining) return 'the node is stopping'
+  return cluster.obstacle() ?? cluster.shortfall() ?? loaded.slices.obstacle()
 }
 
 /** Logs when the node is ready, or resolves with the reason why it cannot be. */
@@ -250,13 +258,14 @@ function placeOf({ host, hosts, pathPrefix }: Config): PublicAddress {
 async function listen(
   http: HttpServer,
   vitals: VitalSigns,
-  { cluster }: NodeParts,
+  { cluster, auditor }: NodeParts,
   config: Config,
 ): Promise<number> {
   const port = await http.listen(config.host, config.port)
   try {
     await vitals.start()
     await cluster.start()
+    auditor.start()
     return port
   } catch (cause) {
     vitals.stop()
@@ -277,7 +286,7 @@ function vitalSigns(cluster: Cluster, { data }: Config, isReady: () => boolean):
 
 /** The applications of this node; does nothing until it is opened. */
 function openPlatform(
-  { cluster, loaded: { slices }, certificates }: NodeParts,
+  { cluster, loaded: { slices }, certificates, auditor }: NodeParts,
   { config, logger, slices: bundled = BUNDLED_SLICES }: NodeOptions,
   url: () => string,
 ): Platform {
@@ -287,6 +296,7 @@ function openPlatform(
     directory: config.data,
     zone: config.cluster?.zone,
     isAlone: config.cluster === undefined,
+    audit: auditor,
     artifacts: artifactsOf(slices.named('artifact-repo')),
     remotes: () => remotesOf(slices.named('artifact-repo')),
     bundled: () => bundledServices(bundled),
@@ -305,7 +315,7 @@ function openPlatform(
 }
 
 function slicePlatform(
-  { cluster, metrics, loaded: { configurations } }: NodeParts,
+  { cluster, metrics, loaded: { configurations }, auditor }: NodeParts,
   server: HttpServer,
   logger: Logger,
 ): SlicePlatform {
@@ -322,6 +332,7 @@ function slicePlatform(
       blobs: cluster.blobs,
       http,
       remotes: REMOTES,
+      audit: auditor,
       newRequestId,
     }),
   }

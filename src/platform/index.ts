@@ -19,6 +19,7 @@ export {
   requestOf,
   testRoute,
 } from './routes/route-list.ts'
+export { isLeader } from './scheduler/leader.ts'
 export { taken, takenBack } from './services/service-change.ts'
 export { type ServiceRecord, sliceOf } from './state/records.ts'
 export type { InstanceReport } from './state/report.ts'

@@ -46,7 +46,7 @@ import { PlatformPeers, type Question } from './state/peers.driver.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
 
-export type PlatformOptions = {
+export type PlatformOptions = Pick<DeploymentsOptions, 'audit' | 'isKnownByAll'> & {
   readonly self: NodeId
   /** The data directory. */
   readonly directory: string
@@ -58,7 +58,6 @@ export type PlatformOptions = {
   readonly blobs: BlobStore
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly network: PeerNetwork
-  readonly isKnownByAll: DeploymentsOptions['isKnownByAll']
   readonly artifacts: Artifacts
   readonly remotes: () => Promise<unknown>
   readonly bundled: () => Promise<readonly Bundled[]>

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { DistributedMap, SliceContext } from 'aether/slice'
+import type { AuditRecorder } from './audit.ts'
 import type { Principal } from './principal.ts'
 import type { Problem } from './problem.ts'
 import type { Remotes } from './remotes.ts'
@@ -19,6 +20,7 @@ export type InlineContext = Pick<
   readonly map: DistributedMap
   readonly http: HttpMounts
   readonly remotes: Remotes
+  readonly audit: AuditRecorder
 }
 
 /** Structured logging; fields are logged as they are, so never pass a secret. */

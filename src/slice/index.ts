@@ -16,6 +16,7 @@ export {
   jsonSchemaOf,
   type WriteAudit,
 } from './admin-method.ts'
+export type { ArtifactChange, AuditEvent, AuditRecorder } from './audit.ts'
 export type {
   Exchange,
   HttpHandler,

@@ -66,11 +66,12 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
   },
   node: {
     access: [],
+    audit: [],
     metrics: [],
     config: ['access'],
     http: ['access', 'metrics'],
     backup: ['access', 'config'],
-    api: ['access', 'metrics', 'http', 'backup'],
+    api: ['access', 'audit', 'metrics', 'http', 'backup'],
   },
 }
 

@@ -38,7 +38,9 @@ export async function openRepository(
   let passedMs = 0
   const clock = { nowMs: () => Date.UTC(2024, 0, 2, 3, 4, 5 + count) + passedMs }
   const store = new ArtifactStore({ map, blobs, clock, newRequestId })
-  const parts = { store, tree: new Tree(store), facts: new FactSource(store) }
+  const events = []
+  const audit = { record: async (it) => void events.push(it), enqueue: (it) => events.push(it) }
+  const parts = { store, tree: new Tree(store), facts: new FactSource(store), audit }
   const deployer = new Deployer({ ...parts, uploadBytesMax: 1_000_000_000 })
   const repository: HostedRepository = {
     ...{ type: 'hosted', name: 'r', versions, adminOnly: false },
@@ -68,7 +70,7 @@ export async function openRepository(
     passedMs += minutes * 60_000
   }
   const reader = new Reader(parts)
-  return { repository, ...parts, disk, reader, deployer, put, nameVersion, pass, close }
+  return { repository, ...parts, disk, events, reader, deployer, put, nameVersion, pass, close }
 }
 
 async function* once(body: string): AsyncGenerator<Uint8Array> {

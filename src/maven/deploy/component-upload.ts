@@ -26,17 +26,22 @@ export type ComponentParts = { readonly deployer: Deployer; readonly store: Arti
  */
 export class ComponentUpload {
   readonly #parts: ComponentParts
-  readonly #request: Pick<UploadRequest, 'repository' | 'publisher'>
+  readonly #request: Pick<UploadRequest, 'repository' | 'publisher' | 'from'>
   readonly #principal: Principal
   readonly #fields = new Map<string, string>()
   readonly #files = new Map<string, Content>()
   /** Not stored yet. */
   readonly #waiting = new Set<Content>()
 
-  constructor(parts: ComponentParts, repository: HostedRepository, principal: Principal) {
+  constructor(
+    parts: ComponentParts,
+    repository: HostedRepository,
+    principal: Principal,
+    from?: string,
+  ) {
     this.#parts = parts
     this.#principal = principal
-    this.#request = { repository, publisher: principal.name }
+    this.#request = { repository, publisher: principal.name, from }
   }
 
   /** Every field is applied or refused, never ignored. */

@@ -1,5 +1,6 @@
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import type { AuditRecorder } from '../../slice/index.ts'
 import type { FileKind } from '../model/coordinates.ts'
 import { checkFileName } from '../model/file-name.ts'
 import { isStoredAsNamed, type LayoutPath, parseLayout } from '../model/layout.ts'
@@ -17,6 +18,7 @@ export type DeployerParts = RemoverParts & {
   readonly remover: Remover
   /** The largest artifact accepted, in bytes. */
   readonly uploadBytesMax: number
+  readonly audit: AuditRecorder
 }
 
 export type UploadRequest = {
@@ -26,6 +28,8 @@ export type UploadRequest = {
   readonly sizeBytes: number | undefined
   /** The principal's name. */
   readonly publisher: string
+  /** The client's address. What a node stores for itself has none, and is not audited. */
+  readonly from?: string | undefined
   /** Classifier and extension, if the client names them besides the path. */
   readonly kind?: FileKind
   /** The SHA-256 that the client announces in the request head. */
@@ -89,7 +93,7 @@ export class Deployer {
    * literal SNAPSHOT name goes into the build with this version, unless that build has such a file.
    */
   async beginTaken(
-    request: Pick<UploadRequest, 'repository' | 'path' | 'publisher' | 'kind'>,
+    request: Pick<UploadRequest, 'repository' | 'path' | 'publisher' | 'from' | 'kind'>,
     content: Content,
   ): Promise<Result<(build?: string) => Promise<Result<Stored, Refusal>>, Refusal>> {
     const { sizeBytes, sums, source } = content

@@ -11,6 +11,7 @@ import { isImmutable } from '../model/media-type.ts'
 import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { nextSnapshotBuild, timestampedVersion } from '../model/snapshot.ts'
+import { artifactChange } from '../store/artifact-change.ts'
 import { bytesOf, checksumOf, type Source } from '../store/content.ts'
 import {
   bodyKey,
@@ -116,6 +117,7 @@ export class FileUpload implements Upload {
     const stored = await this.#store(content, build)
     const { store, remover } = this.#parts
     if (!this.#mayBeRecorded) await store.release(content)
+    if (stored.ok) this.#audit(stored.value, content)
     const { layout, repository } = this.#request
     const isBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
     if (stored.ok && isBuild) {
@@ -123,6 +125,19 @@ export class FileUpload implements Upload {
       await remover.prune(repository, home, { ...coordinates, baseVersion })
     }
     return stored
+  }
+
+  #audit({ outcome, path }: Stored, { sums, sizeBytes }: Content): void {
+    const { repository, publisher, from } = this.#request
+    if (outcome === 'unchanged' || from === undefined) return
+    const file = { repository: repository.name, path, sha256: sums.sha256, sizeBytes }
+    this.#parts.audit.enqueue({
+      by: publisher,
+      from,
+      action: 'deploy',
+      detail: outcome === 'replaced' ? 'replaces a file' : undefined,
+      ...artifactChange({ change: 'deployed', ...file }),
+    })
   }
 
   /** Writes the record under the condition that nothing it was decided on has changed, again until that holds. */

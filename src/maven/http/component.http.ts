@@ -70,7 +70,8 @@ export class ComponentHttp {
       return err(refusal('unavailable', `${FORMS_MAX} forms are under way already. Try again.`))
     }
     this.#forms += 1
-    const upload = new ComponentUpload(this.#parts, repository.value, principal)
+    const from = request.socket.remoteAddress ?? ''
+    const upload = new ComponentUpload(this.#parts, repository.value, principal, from)
     try {
       exchange.acceptBody()
       const body = new CheckedBody(bodyOf(request), sums.value)

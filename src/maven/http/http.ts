@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Digest } from '../../base/ids.ts'
-import type { Exchange } from '../../slice/index.ts'
+import type { AuditRecorder, Exchange } from '../../slice/index.ts'
 import {
   findBrowsable,
   findReadable,
@@ -23,6 +23,7 @@ import { hasPassed, seenVia, viaOf } from '../proxy/index.ts'
 import { isDirectory } from '../read/listing.ts'
 import type { FoundFile, Generated, Reader } from '../read/reader.ts'
 import type { HostedRepository, Repositories, Repository } from '../repositories/repository.ts'
+import { artifactChange } from '../store/artifact-change.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { bodyOf } from './body.http.ts'
@@ -38,6 +39,7 @@ export type MavenHttpParts = {
   readonly adoption: Adoption
   readonly store: ArtifactStore
   readonly tree: Tree
+  readonly audit: AuditRecorder
   /** Names this server to others; see `via.ts`. */
   readonly serverId: string
   /** Told of each stored file that a client gets. */
@@ -263,6 +265,7 @@ export class MavenHttp {
       repository,
       path,
       publisher: principal.name,
+      from: request.socket.remoteAddress ?? '',
       ...announced,
       ...(known && { sizeBytes: known.value.sizeBytes }),
     })
@@ -285,8 +288,12 @@ export class MavenHttp {
     const allowed = await checkDelete(this.#parts.store, principal, hosted.value, target.path)
     if (!allowed.ok) return allowed.error
     const precondition = preconditionOf(exchange.request.headers)
+    const from = exchange.request.socket.remoteAddress
     const removed = await this.#parts.deployer.remove(hosted.value, target.path, precondition)
     if (!removed.ok) return removed.error
+    const { name: repository } = hosted.value
+    const change = artifactChange({ change: 'deleted', repository, path: target.path })
+    await this.#parts.audit.record({ by: principal.name, from, action: 'delete', ...change })
     response.writeHead(204).end()
     return undefined
   }

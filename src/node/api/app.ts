@@ -13,7 +13,7 @@ import { unconvertedRoutes } from './unconverted.ts'
  * built when a request needs them, and again when the services have changed.
  */
 export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void> {
-  const audit: AuditLog = (entry) => parts.platform.history.note({ ...entry, timeMs: Date.now() })
+  const audit: AuditLog = (entry) => parts.auditor.record(entry)
   const routes: Route[] = [
     ...routeTable(parts),
     route(getOpenApi, () => ok(openApiDocument(serviceApi().endpoints, parts.version))),

@@ -1,5 +1,6 @@
 import type { DistributedMap } from '../../base/port.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import type { Auditor } from '../audit/auditor.ts'
 import type { BackupParts } from '../backup/cluster-access.ts'
 import type { AdminService } from './admin/admin-routes.ts'
 import type { RestartRequests } from './restart-requests.ts'
@@ -17,12 +18,14 @@ import { type NodeRouteParts, nodeRoutes } from './routes/node.ts'
 import { secretRoutes } from './routes/secrets.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { sliceMapRoutes } from './routes/slice-maps.ts'
+import { webhookRoutes } from './routes/webhooks.ts'
 import type { UnconvertedParts } from './unconverted.ts'
 
 export type ApiParts = NodeRouteParts &
   AccessRouteParts &
   BackupParts &
   UnconvertedParts & {
+    readonly auditor: Auditor
     readonly map: DistributedMap
     /** Whether a service runs inside the node. */
     readonly isInline: (service: string) => boolean
@@ -38,7 +41,8 @@ export function routeTable(parts: ApiParts): Route[] {
     ...nodeRoutes(parts),
     ...clusterRoutes(parts.members, parts.restarts),
     ...accessRoutes(parts),
-    ...auditRoutes(parts.platform),
+    ...auditRoutes(parts.auditor.log),
+    ...webhookRoutes(parts.auditor.webhooks),
     ...backupRoutes(parts),
     ...blueprintRoutes(parts.platform),
     ...logRoutes(parts.platform),

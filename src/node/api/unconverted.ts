@@ -1,7 +1,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
-import type { Exchange } from '../../slice/index.ts'
+import type { AuditRecorder, Exchange } from '../../slice/index.ts'
 import type { TokenStore } from '../access/token-store.ts'
 import type { Answered } from './api-refusal.ts'
 import { type SourceClient, serveArtifact } from './artifact-api.ts'
@@ -14,6 +14,7 @@ import { serveRoutes } from './route-api.ts'
 import { type SelfParts, serveSelf } from './self-api.ts'
 
 export type UnconvertedParts = SelfParts & {
+  readonly auditor: AuditRecorder
   readonly control: ControlStore
   readonly tokens: TokenStore
   readonly calls: PlatformCalls
@@ -30,7 +31,7 @@ export function unconvertedRoutes(
 ): (exchange: Exchange) => Answered {
   const audit = async ({ principal, request }: Exchange, action: string, subject: string) => {
     const author = { by: principal.name, from: request.socket.remoteAddress ?? '' }
-    await parts.platform.history.note({ ...author, action, subject, timeMs: Date.now() })
+    await parts.auditor.record({ ...author, action, subject })
   }
   const mirror = new MirrorApi(parts, audit)
   const repositories = new RepositoryApi(parts.repositories, audit)

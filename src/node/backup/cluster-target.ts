@@ -157,5 +157,5 @@ export class ClusterTarget implements RestoreTarget {
 function isWrittenByNodes({ space, partitionKey }: Entry): boolean {
   if (space === 'artifacts') return partitionKey.startsWith('infra/')
   if (space === LAST_USE_SPACE) return true
-  return space === 'platform' && partitionKey.startsWith('audit ')
+  return space === 'audit' || (space === 'platform' && partitionKey.startsWith('audit '))
 }

@@ -9,6 +9,7 @@ import {
   type Written,
 } from '../../blueprint/index.ts'
 import type { Report } from '../../cluster/index.ts'
+import type { AuditRecorder } from '../../slice/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { PlatformRefusal } from '../refusal.ts'
@@ -44,6 +45,7 @@ export type DeploymentsOptions = {
   readonly state: PlatformState
   readonly statusReports: StatusReports
   readonly history: PlatformHistory
+  readonly audit: AuditRecorder
   readonly services: Services
   readonly artifacts: Artifacts
   readonly newRequestId: () => RequestId
@@ -104,7 +106,7 @@ export class Deployments {
     const written = await this.#desired(deployment, text, author, percent)
     if (written.ok) {
       const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
-      await this.#note(action, written.value, author)
+      await this.#audit(action, written.value, author)
     }
     // What may have been written needs its jars. Where only the share of a canary changes, it has its own.
     const isKept = written.ok
@@ -194,7 +196,7 @@ export class Deployments {
     })
     if (!promoted.ok) return promoted
     const { desired } = promoted.value.after as BlueprintRecord
-    await this.#note('promote', desired, author)
+    await this.#audit('promote', desired, author)
     return ok(desired)
   }
 
@@ -249,7 +251,7 @@ export class Deployments {
     const again = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
     const written = await this.#desired(again, text, author)
     if (written.ok)
-      await this.#note('rollback', written.value, author, `to revision ${past.revision}`)
+      await this.#audit('rollback', written.value, author, `to revision ${past.revision}`)
     else if (written.error.kind !== 'outcome-unknown') await release()
     return written
   }
@@ -273,7 +275,7 @@ export class Deployments {
     })
     if (!written.ok) return written
     const { desired } = written.value.before as BlueprintRecord
-    await this.#note('delete', desired, author)
+    await this.#audit('delete', desired, author)
     // What overloads the nodes has to go even if they cannot tell all its versions.
     if (kept.ok) this.#later(this.#forget(kept.value))
     else report('warn', NOT_FORGOTTEN, { blueprint: name, reason: kept.error.reason })
@@ -298,7 +300,7 @@ export class Deployments {
     })
     if (!ended.ok) return ended
     const { desired } = ended.value.after as BlueprintRecord
-    await this.#note('rollback', desired, author, 'of the canary')
+    await this.#audit('rollback', desired, author, 'of the canary')
     return ok(desired)
   }
 
@@ -351,10 +353,16 @@ export class Deployments {
     }
   }
 
-  async #note(action: string, { name, slices }: Deployment, author: Author, detail?: string) {
+  async #audit(action: string, { name, slices }: Deployment, author: Author, detail?: string) {
     const what = detail ?? slices.map(({ artifact }) => artifact).join(', ')
-    const entry = { ...author, action, subject: `blueprint ${name}`, detail: what }
-    await this.#options.history.note({ ...entry, timeMs: Date.now() })
+    const { by, from } = author
+    await this.#options.audit.record({
+      by,
+      from,
+      action,
+      subject: `blueprint ${name}`,
+      detail: what,
+    })
   }
 }
 

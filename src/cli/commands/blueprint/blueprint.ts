@@ -28,13 +28,6 @@ export function definePlatform(program: Command, run: Run): void {
     )
   defineSecret(program, run)
   defineInfra(program, run)
-  program
-    .command('audit')
-    .description('show who has changed what, and from where')
-    .option('-n, --count <number>', 'number of entries', numberFlag(1, 1_000), 50)
-    .action(({ count }: { count: number }) =>
-      run(async (session) => (await import('../audit/audit.ts')).audit(count, session)),
-    )
 }
 
 function defineRun(program: Command, run: Run): void {

@@ -1,19 +1,18 @@
-import { listAudit } from '../../../api-types/audit.ts'
-import { err, ok } from '../../../base/result.ts'
-import type { Platform } from '../../../platform/platform.driver.ts'
-import { platformRefusal } from '../platform-refusal.ts'
+import { AUDIT_COUNT_MAX, listAudit } from '../../../api-types/audit.ts'
+import { err } from '../../../base/result.ts'
+import type { AuditLog } from '../../audit/audit-log.ts'
+import { unanswered } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 
-const ENTRIES_DEFAULT = 50
-const ENTRIES_MAX = 1_000
+const DEFAULT_COUNT = 50
 
-export function auditRoutes({ history }: Platform): Route[] {
+export function auditRoutes(log: AuditLog): Route[] {
   return [
     route(listAudit, async ({ query }) => {
-      const count = Math.max(1, Math.min(Number(query.count) || ENTRIES_DEFAULT, ENTRIES_MAX))
-      const entries = await history.audit(count, Date.now())
-      if (entries.ok) return ok({ entries: entries.value })
-      return err(platformRefusal({ kind: 'unavailable', detail: entries.error.reason }))
+      const wanted = Math.floor(Number(query.count)) || DEFAULT_COUNT
+      const count = Math.max(1, Math.min(wanted, AUDIT_COUNT_MAX))
+      const page = await log.query({ ...query, count }, Date.now())
+      return page.ok ? page : err(unanswered(page.error, 'aether cluster status'))
     }),
   ]
 }

@@ -1,0 +1,69 @@
+import * as z from 'zod/mini'
+import { endpoint, type Infer, Word } from './endpoint.ts'
+
+export const WebhookEvent = z.enum(['deploy', 'delete'])
+
+const Name = z.string().check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/))
+
+const Webhook = z.object({
+  name: Word,
+  /** Without the rest of the URL, which may be a secret. */
+  origin: z.string(),
+  events: z.array(WebhookEvent),
+  repository: z.optional(z.string()),
+  groupId: z.optional(z.string()),
+  createdMs: z.number(),
+})
+
+export const WebhookStatus = z.extend(Webhook, {
+  /** Messages that wait, counted up to 1,000. */
+  pending: z.int(),
+  lastAttempt: z.optional(z.object({ timeMs: z.number(), error: z.optional(z.string()) })),
+})
+export type WebhookStatus = Infer<typeof WebhookStatus>
+
+export const listWebhooks = endpoint({
+  method: 'GET',
+  path: '/webhooks',
+  summary: 'List the webhooks and the state of their deliveries',
+  right: 'administer',
+  response: z.object({ webhooks: z.array(WebhookStatus) }),
+})
+
+export const addWebhook = endpoint({
+  method: 'POST',
+  path: '/webhooks',
+  summary: 'Add a webhook; only this answer contains its signing secret',
+  right: 'administer',
+  audit: { action: 'add', subject: 'webhook {name}' },
+  body: z.strictObject({
+    name: Name,
+    url: z.url({ protocol: /^https?$/ }).check(z.maxLength(2_000)),
+    events: z.optional(z.array(WebhookEvent).check(z.minLength(1))),
+    repository: z.optional(z.string().check(z.regex(/^[\w.-]{1,100}$/))),
+    groupId: z.optional(z.string().check(z.regex(/^[\w-]+(\.[\w-]+)*$/), z.maxLength(500))),
+  }),
+  usage:
+    'A webhook has a name of lowercase letters, digits, - and _, and an http or https URL. ' +
+    'It may be limited to the events deploy or delete, a repository, and a groupId like com.acme.',
+  status: 201,
+  response: z.extend(Webhook, { secret: Word }),
+})
+
+export const removeWebhook = endpoint({
+  method: 'DELETE',
+  path: '/webhooks/{name}',
+  summary: 'Remove a webhook and the messages that wait for it',
+  right: 'administer',
+  audit: { action: 'remove', subject: 'webhook {name}' },
+  response: z.object({ name: z.string() }),
+})
+
+export const testWebhook = endpoint({
+  method: 'POST',
+  path: '/webhooks/{name}/test',
+  summary: 'Send a signed ping to a webhook',
+  right: 'administer',
+  audit: false,
+  response: z.object({ delivered: z.boolean(), error: z.optional(z.string()) }),
+})

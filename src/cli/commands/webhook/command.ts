@@ -1,0 +1,38 @@
+import { type Command, Option } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+import type { WebhookFlags } from './webhook.ts'
+
+/** Adds `aether webhook …`. `run` runs commands that ask a server. */
+export function defineWebhook(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  const webhook = program
+    .command('webhook')
+    .description('notify other systems of deploys and deletes; for administrators')
+  webhook
+    .command('add <name> <url>')
+    .description('add a webhook and print its signing secret, only now')
+    .addOption(new Option('--event <event>', 'only this event').choices(['deploy', 'delete']))
+    .option('--repository <name>', 'only this hosted repository')
+    .option('--group <groupId>', 'only this group and those below it')
+    .action((name: string, url: string, flags: WebhookFlags) =>
+      run(async (session) => (await load()).add(name, url, flags, session)),
+    )
+  webhook
+    .command('list')
+    .description('list the webhooks and the state of their deliveries')
+    .action(() => run(async (session) => (await load()).list(session)))
+  webhook
+    .command('test <name>')
+    .description('send a signed ping')
+    .action((name: string) => run(async (session) => (await load()).test(name, session)))
+  webhook
+    .command('remove <name>')
+    .description('remove a webhook and the messages that wait for it')
+    .action((name: string) => run(async (session) => (await load()).remove(name, session)))
+}
+
+function load(): Promise<typeof import('./webhook.ts')> {
+  return import('./webhook.ts')
+}

@@ -1,0 +1,70 @@
+import {
+  addWebhook,
+  listWebhooks,
+  removeWebhook,
+  testWebhook,
+  type WebhookStatus,
+} from '../../../api-types/webhooks.ts'
+import { SCAN_LIMIT_MAX } from '../../../base/port.ts'
+import { err, ok } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+
+export type WebhookFlags = {
+  readonly event?: 'deploy' | 'delete'
+  readonly repository?: string
+  readonly group?: string
+}
+
+/** `aether webhook add`: the secret alone goes to stdout, so that a script can take it. */
+export async function add(
+  name: string,
+  url: string,
+  { event, repository, group }: WebhookFlags,
+  { server, json, surroundings }: Session,
+): Outcome {
+  const body = { name, url, events: event && [event], repository, groupId: group }
+  const added = await callApi(server, addWebhook, { body })
+  if (!added.ok) return added
+  if (!json) surroundings.stderr.write(`The signing secret of ${name}, shown this once:\n`)
+  return ok({ data: added.value, text: added.value.secret })
+}
+
+export async function list({ server }: Session): Outcome {
+  const listed = await callApi(server, listWebhooks)
+  if (!listed.ok) return listed
+  const rows = listed.value.webhooks.map((webhook) => [
+    webhook.name,
+    webhook.origin,
+    webhook.events.join(', '),
+    [webhook.repository, webhook.groupId].filter(Boolean).join(' ') || 'all',
+    webhook.pending < SCAN_LIMIT_MAX ? String(webhook.pending) : `${webhook.pending}+`,
+    lastAttemptOf(webhook),
+  ])
+  const headings = ['name', 'receiver', 'events', 'artifacts', 'pending', 'last attempt (UTC)']
+  const none = 'There are no webhooks. Add one: aether webhook add <name> <url>'
+  return ok({ data: listed.value, text: rows.length === 0 ? none : plainTable(headings, rows) })
+}
+
+export async function test(name: string, { server }: Session): Outcome {
+  const tested = await callApi(server, testWebhook, { params: { name } })
+  if (!tested.ok) return tested
+  const { error } = tested.value
+  if (error === undefined) return ok({ data: tested.value, text: `${name} has accepted the ping.` })
+  const next = 'The receiver must be reachable from the nodes, and answer with a status of 2xx.'
+  return err(refused(`${name} has not accepted the ping: ${plain(error)}`, next))
+}
+
+export async function remove(name: string, { server }: Session): Outcome {
+  const removed = await callApi(server, removeWebhook, { params: { name } })
+  return removed.ok ? ok({ data: removed.value, text: `${name} is removed.` }) : removed
+}
+
+function lastAttemptOf({ lastAttempt }: WebhookStatus): string {
+  if (lastAttempt === undefined) return 'none'
+  const time = new Date(lastAttempt.timeMs).toISOString().slice(0, 19).replace('T', ' ')
+  return `${time} ${lastAttempt.error === undefined ? 'delivered' : `failed: ${lastAttempt.error}`}`
+}

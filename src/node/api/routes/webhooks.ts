@@ -1,0 +1,60 @@
+import {
+  addWebhook,
+  listWebhooks,
+  removeWebhook,
+  testWebhook,
+  WebhookEvent,
+} from '../../../api-types/webhooks.ts'
+import { err, ok } from '../../../base/result.ts'
+import type { Webhook } from '../../audit/webhook.ts'
+import { WEBHOOKS_MAX, type WebhookRefusal, type Webhooks } from '../../audit/webhooks.ts'
+import { type ApiRefusal, conflict, notFound, unanswered } from '../api-refusal.ts'
+import { type Route, route } from '../route.ts'
+
+export function webhookRoutes(webhooks: Webhooks): Route[] {
+  return [
+    route(listWebhooks, async () => {
+      const listed = await webhooks.list()
+      if (!listed.ok) return err(refusalOf(listed.error))
+      return ok({ webhooks: listed.value.map(withoutSecrets) })
+    }),
+
+    route(addWebhook, async ({ body }) => {
+      const added = await webhooks.add({ ...body, events: body.events ?? WebhookEvent.options })
+      if (!added.ok) return err(refusalOf(added.error))
+      return ok({ ...withoutSecrets(added.value), secret: added.value.secret })
+    }),
+
+    route(removeWebhook, async ({ params: { name } }) => {
+      const removed = await webhooks.remove(name)
+      return removed.ok ? ok({ name }) : err(refusalOf(removed.error))
+    }),
+
+    route(testWebhook, async ({ params: { name } }) => {
+      const error = await webhooks.ping(name)
+      if (!error.ok) return err(refusalOf(error.error))
+      return ok({ delivered: error.value === undefined, error: error.value })
+    }),
+  ]
+}
+
+function withoutSecrets<T extends Webhook>({ url, secret: _secret, ...rest }: T) {
+  return { ...rest, origin: new URL(url).origin }
+}
+
+function refusalOf(refusal: WebhookRefusal): ApiRefusal {
+  switch (refusal.kind) {
+    case 'exists': {
+      const next = `Choose another name, or remove it first: aether webhook remove ${refusal.name}`
+      return conflict(refusal.kind, `The webhook '${refusal.name}' exists already.`, next)
+    }
+    case 'too-many':
+      return conflict(refusal.kind, `A server has at most ${WEBHOOKS_MAX} webhooks.`, LIST)
+    case 'not-found':
+      return notFound(`There is no such webhook; there are ${refusal.names.join(', ') || 'none'}.`)
+    default:
+      return unanswered(refusal, LIST)
+  }
+}
+
+const LIST = 'See the webhooks: aether webhook list'

@@ -1,0 +1,99 @@
+import { randomBytes } from 'node:crypto'
+import type { RequestId } from '../../base/ids.ts'
+import type { ControlStore, DistributedMap } from '../../base/port.ts'
+import type { Cluster } from '../../cluster/cluster.driver.ts'
+import { isLeader } from '../../platform/index.ts'
+import type { AuditEvent, AuditRecorder, Log } from '../../slice/index.ts'
+import { entryOf } from './audit-entry.ts'
+import { AuditLog } from './audit-log.ts'
+import { BatchWriter } from './batch-writer.ts'
+import { Webhooks } from './webhooks.ts'
+
+export type AuditorOptions = {
+  readonly control: ControlStore
+  readonly map: DistributedMap
+  readonly newRequestId: () => RequestId
+  readonly isKnownByAll: (feature: 'audit') => boolean
+  /** Whether this node is the one that sends webhooks and deletes old entries. */
+  readonly isLeader: () => boolean
+  readonly log: Log
+}
+
+const SWEEP_INTERVAL_MS = 6 * 60 * 60_000
+
+const DROPPED = 'an event could not be stored for the audit log or a webhook'
+
+export function auditorOf(cluster: Cluster, newRequestId: () => RequestId, log: Log): Auditor {
+  return new Auditor({
+    control: cluster.control,
+    map: cluster.map,
+    newRequestId,
+    isKnownByAll: cluster.isKnownByAll,
+    isLeader: () => isLeader(cluster.members.status()),
+    log,
+  })
+}
+
+/** Takes a node's events to the audit log and the webhooks. */
+export class Auditor implements AuditRecorder {
+  readonly log: AuditLog
+  readonly webhooks: Webhooks
+  readonly #isLeader: () => boolean
+  readonly #writer: BatchWriter
+  readonly #processId = randomBytes(6).toString('hex')
+  readonly #closing = new AbortController()
+  #count = 0
+  #timer: NodeJS.Timeout | undefined
+  #sweep: Promise<void> | undefined
+
+  constructor(options: AuditorOptions) {
+    const { control, map, newRequestId, isKnownByAll, isLeader, log } = options
+    const writer = new BatchWriter({
+      newRequestId,
+      onDropped: ({ value }) => log.error({ event: value }, DROPPED),
+    })
+    this.#writer = writer
+    this.#isLeader = isLeader
+    this.log = new AuditLog({
+      map,
+      writer,
+      newRequestId,
+      isKnownByAll: () => isKnownByAll('audit'),
+    })
+    this.webhooks = new Webhooks({ control, map, writer, newRequestId, isLeader, log })
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => {
+      if (this.#isLeader()) this.#sweep = this.log.deleteExpired(Date.now(), this.#closing.signal)
+    }, SWEEP_INTERVAL_MS).unref()
+    void this.webhooks.follow()
+  }
+
+  record(event: AuditEvent): Promise<void> {
+    this.enqueue(event)
+    return this.#writer.flush()
+  }
+
+  enqueue(event: AuditEvent): void {
+    const entry = entryOf(event, Date.now())
+    this.#count += 1
+    this.log.append(entry, this.#idOf(COUNT_MAX - this.#count))
+    this.webhooks.publish(entry, this.#idOf(this.#count))
+  }
+
+  /** Call it when no request is under way, and while the map still takes writes. */
+  async close(): Promise<void> {
+    clearInterval(this.#timer)
+    this.#closing.abort()
+    await Promise.all([this.webhooks.close(), this.#sweep, this.#writer.close()])
+  }
+
+  /** Orders this node's events of one millisecond. */
+  #idOf(rank: number): string {
+    return `${this.#processId}/${rank.toString(36).padStart(COUNT_DIGITS, '0')}`
+  }
+}
+
+const COUNT_DIGITS = 8
+const COUNT_MAX = 36 ** COUNT_DIGITS - 1

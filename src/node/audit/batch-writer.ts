@@ -1,0 +1,108 @@
+import type { RequestId } from '../../base/ids.ts'
+import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
+
+/** An entry that is written once and never changed, so that a repeated write does no harm. */
+export type NewEntry = {
+  readonly space: MapSpace
+  readonly partitionKey: string
+  readonly sortKey: string
+  readonly value: object
+}
+
+export type BatchWriterOptions = {
+  readonly newRequestId: () => RequestId
+  /** Called for an entry that will not be stored. */
+  readonly onDropped: (entry: NewEntry) => void
+}
+
+/** A build's files share one write, and so one sync of the disk. */
+const BATCH_DELAY_MS = 200
+
+const RETRY_DELAY_MS = 1_000
+
+/** Some megabytes: the deploys of several minutes during which the map takes no write. */
+const PENDING_MAX = 20_000
+
+/** Writes entries to the map in batches, and retries until the map takes them. */
+export class BatchWriter {
+  readonly #options: BatchWriterOptions
+  #pending: NewEntry[] = []
+  #timer: NodeJS.Timeout | undefined
+  #running: Promise<void> = Promise.resolve()
+  #queued: Promise<void> | undefined
+  #isClosed = false
+
+  constructor(options: BatchWriterOptions) {
+    this.#options = options
+  }
+
+  add(entry: NewEntry): void {
+    if (this.#isClosed || this.#pending.length >= PENDING_MAX) {
+      this.#options.onDropped(entry)
+      return
+    }
+    this.#pending.push(entry)
+    this.#flushAfter(BATCH_DELAY_MS)
+  }
+
+  /** Resolves when all entries added so far are stored, or a write has failed. */
+  flush(): Promise<void> {
+    this.#queued ??= this.#running.then(() => {
+      this.#queued = undefined
+      return this.#writePending()
+    })
+    this.#running = this.#queued
+    return this.#queued
+  }
+
+  /** Makes a last attempt, and drops what is left. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    clearTimeout(this.#timer)
+    await this.flush()
+    for (const entry of this.#pending.splice(0)) this.#options.onDropped(entry)
+  }
+
+  #flushAfter(delayMs: number): void {
+    if (this.#isClosed) return
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined
+      void this.flush()
+    }, delayMs).unref()
+  }
+
+  async #writePending(): Promise<void> {
+    const groups = Map.groupBy(this.#pending.splice(0), (entry) => entry.partitionKey)
+    const left = await Promise.all([...groups.values()].map((group) => this.#writeGroup(group)))
+    this.#pending = [...left.flat(), ...this.#pending]
+    if (this.#pending.length > 0) this.#flushAfter(RETRY_DELAY_MS)
+  }
+
+  /** Writes the entries of one partition key in order; resolves with those that are left. */
+  async #writeGroup(entries: readonly NewEntry[]): Promise<readonly NewEntry[]> {
+    for (let start = 0; start < entries.length; start += OPERATIONS_MAX) {
+      const { space, partitionKey } = entries[start] as NewEntry
+      const operations = entries.slice(start, start + OPERATIONS_MAX).map(putOf)
+      const requestId = this.#options.newRequestId()
+      const written = await space.write(partitionKey, operations, { requestId })
+      if (!written.ok) return entries.slice(start)
+    }
+    return []
+  }
+}
+
+function putOf({ sortKey, value }: NewEntry): MapOperation {
+  return { kind: 'put', sortKey, value: encodeEntry(value) }
+}
+
+export function encodeEntry(value: object): Uint8Array {
+  return Buffer.from(JSON.stringify({ format: FORMAT, ...value }))
+}
+
+/** The value of an entry; undefined if a newer program has written it in another format. */
+export function decodeEntry<T>(bytes: Uint8Array): T | undefined {
+  const { format, ...value } = JSON.parse(Buffer.from(bytes).toString())
+  return format === FORMAT ? (value as T) : undefined
+}
+
+const FORMAT = 1

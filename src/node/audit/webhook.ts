@@ -1,0 +1,66 @@
+/** What a webhook is, which events it gets, and how they are signed (Standard Webhooks 1.0). */
+import { createHmac, randomBytes } from 'node:crypto'
+import type { ArtifactChange } from '../../slice/index.ts'
+import type { AuditEntry } from './audit-entry.ts'
+
+export type Webhook = {
+  readonly name: string
+  /** May contain a secret of the receiver: log only its origin. */
+  readonly url: string
+  /** `whsec_` and the key in base64. */
+  readonly secret: string
+  readonly events: readonly WebhookEvent[]
+  /** All if absent. */
+  readonly repository?: string | undefined
+  /** With all groups below it; all if absent. */
+  readonly groupId?: string | undefined
+  readonly createdMs: number
+}
+
+export type WebhookEvent = 'deploy' | 'delete'
+
+/** The body of a request, and the id that stays the same when it is repeated. */
+export type WebhookMessage = { readonly id: string; readonly body: string }
+
+const SECRET_PREFIX = 'whsec_'
+
+export function newSecret(): string {
+  return SECRET_PREFIX + randomBytes(32).toString('base64')
+}
+
+export function isSubscribed(webhook: Webhook, artifact: ArtifactChange): boolean {
+  if (!webhook.events.includes(artifact.change === 'deployed' ? 'deploy' : 'delete')) return false
+  if (webhook.repository !== undefined && webhook.repository !== artifact.repository) return false
+  if (webhook.groupId === undefined) return true
+  const group = `${webhook.groupId.replaceAll('.', '/')}/`
+  const path = `${artifact.path}/`
+  // Deleting a directory above the group deletes the group too.
+  return path.startsWith(group) || group.startsWith(path)
+}
+
+export function messageOf(entry: AuditEntry, artifact: ArtifactChange): WebhookMessage {
+  const { change, ...fields } = artifact
+  const data = { ...fields, by: entry.by, action: entry.action }
+  return newMessage(`artifact.${change}`, entry.timeMs, data)
+}
+
+export function newMessage(type: string, timeMs: number, data: object): WebhookMessage {
+  const body = JSON.stringify({ type, timestamp: new Date(timeMs).toISOString(), data })
+  return { id: `msg_${randomBytes(16).toString('hex')}`, body }
+}
+
+/** The time is that of the attempt: receivers refuse old signatures as replays. */
+export function signedHeaders(
+  { id, body }: WebhookMessage,
+  secret: string,
+  nowMs: number,
+): Record<string, string> {
+  const timestamp = String(Math.floor(nowMs / 1_000))
+  const key = Buffer.from(secret.slice(SECRET_PREFIX.length), 'base64')
+  const signature = createHmac('sha256', key).update(`${id}.${timestamp}.${body}`).digest('base64')
+  return {
+    'webhook-id': id,
+    'webhook-timestamp': timestamp,
+    'webhook-signature': `v1,${signature}`,
+  }
+}

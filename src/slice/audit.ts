@@ -1,0 +1,37 @@
+/** The audit log, as a service writes to it. Events about artifacts also trigger webhooks. */
+export type AuditRecorder = {
+  /** Resolves when the event is stored, or when that has failed once: then it is retried. */
+  record(event: AuditEvent): Promise<void>
+  /** For hot paths: stores the event with the next batch, within a fraction of a second. */
+  enqueue(event: AuditEvent): void
+}
+
+/** A change that has been made. It must not contain secrets. */
+export type AuditEvent = {
+  /** The name of the principal, or of the scheduled job, such as `clean-up`. */
+  readonly by: string
+  /** The client's address; absent for what the server does by itself. */
+  readonly from?: string | undefined
+  /** A verb, such as `deploy`, `apply` or `delete`. */
+  readonly action: string
+  /** The changed object, such as `blueprint shop` or `releases/com/acme/app/1.0`. */
+  readonly subject: string
+  readonly detail?: string | undefined
+  readonly artifact?: ArtifactChange | undefined
+}
+
+/** A file or directory that has appeared in a hosted repository, or has left it. */
+export type ArtifactChange = {
+  readonly change: 'deployed' | 'deleted'
+  readonly repository: string
+  readonly path: string
+  /** The coordinates, as far as they are known. */
+  readonly groupId?: string | undefined
+  readonly artifactId?: string | undefined
+  readonly version?: string | undefined
+  readonly classifier?: string | undefined
+  readonly extension?: string | undefined
+  /** Of a deployed file. */
+  readonly sha256?: string | undefined
+  readonly sizeBytes?: number | undefined
+}

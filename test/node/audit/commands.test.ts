@@ -1,0 +1,145 @@
+import { pino } from 'pino'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { readConfig } from '../../../src/node/config/config.ts'
+import { type AetherNode, openNode } from '../../../src/node/node.ts'
+import { aether } from '../../cli/fixture.ts'
+import { temporaryDirectory } from '../../fixture/server.ts'
+import { startReceiver } from './receiver.ts'
+
+const data = temporaryDirectory()
+let node: AetherNode
+let token: string | undefined
+
+async function open() {
+  const config = readConfig({ data, port: 0, host: '127.0.0.1' }, {})
+  node = await openNode({ config: config.value, logger: pino({ level: 'silent' }) })
+  const { freshToken } = await node.ready
+  token ??= freshToken
+}
+
+beforeAll(open)
+afterAll(() => node.close(true))
+
+const run = (...args) => aether(args, { env: { AETHER_SERVER: node.url, AETHER_TOKEN: token } })
+const json = async (...args) => JSON.parse((await run(...args, '--json')).stdout)
+const until = (check) => vi.waitFor(check, { timeout: 20_000, interval: 25 })
+
+async function send(method, path, body?) {
+  const headers = { Authorization: `Bearer ${token}` }
+  const response = await fetch(`${node.url}${path}`, { method, headers, body })
+  await response.arrayBuffer()
+  return response.status
+}
+
+const deploy = (group, version, body = version) =>
+  send('PUT', `/repository/releases/${group}/app/${version}/app-${version}.jar`, body)
+
+async function addWebhook(name, url, ...flags) {
+  onTestFinished(() => run('webhook', 'remove', name))
+  return (await run('webhook', 'add', name, url, ...flags)).stdout
+}
+
+test('deploys and deletes are in the audit log, checksums and repetitions are not', async () => {
+  expect(await deploy('org/logged', '1.0')).toBe(201)
+  await deploy('org/logged', '1.0')
+  await send('PUT', '/repository/releases/org/logged/app/2.0/app-2.0.jar.sha1', 'a'.repeat(40))
+  const form = new FormData()
+  const fields = {
+    groupId: 'org.logged',
+    artifactId: 'form',
+    version: '1',
+    'asset1.extension': 'zip',
+  }
+  for (const [name, value] of Object.entries(fields)) form.set(`maven2.${name}`, value)
+  form.set('maven2.asset1', new Blob(['zip']))
+  expect(await send('POST', '/service/rest/v1/components?repository=releases', form)).toBe(204)
+  expect(await send('DELETE', '/repository/releases/org/logged/')).toBe(204)
+
+  const { entries } = await json('audit', '--subject', 'ORG/logged')
+  expect(entries.map(({ by, from, action, subject }) => [by, from, action, subject])).toEqual([
+    ['admin', '127.0.0.1', 'delete', 'releases/org/logged'],
+    ['admin', '127.0.0.1', 'deploy', 'releases/org/logged/form/1/form-1.zip'],
+    ['admin', '127.0.0.1', 'deploy', 'releases/org/logged/app/1.0/app-1.0.jar'],
+  ])
+  const filtered = await run('audit', '--subject', 'org.logged:app:1.0', '--since', '1h')
+  expect(filtered.stdout.trim().split('\n').slice(1)).toEqual([
+    expect.stringMatching(/app-1.0.jar$/),
+  ])
+  expect((await run('audit', '--until', '2020-01-01')).stdout).toBe('Nothing matches.\n')
+  expect((await run('audit', '--by', 'nobody')).stdout).toBe('Nothing matches.\n')
+  expect(await run('audit', '--since', 'yesterday')).toMatchObject({ exitCode: 2 })
+})
+
+test('a webhook gets signed messages of the deploys and deletes of its group', async () => {
+  const receiver = await startReceiver()
+  const secret = await addWebhook('team', receiver.url, '--group', 'com.team')
+  expect(await run('webhook', 'test', 'team')).toMatchObject({ exitCode: 0 })
+  await deploy('com/teamwork', '1.0')
+  await deploy('com/team/shop', '1.0', 'test')
+  await send('DELETE', '/repository/releases/com/')
+  await until(() => expect(receiver.requests).toHaveLength(3))
+  expect(receiver.accepted(secret)).toMatchObject([
+    { type: 'ping' },
+    {
+      type: 'artifact.deployed',
+      data: {
+        repository: 'releases',
+        groupId: 'com.team.shop',
+        artifactId: 'app',
+        version: '1.0',
+        sha256: '9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08',
+        by: 'admin',
+      },
+    },
+    { type: 'artifact.deleted', data: { path: 'com' } },
+  ])
+  const shown = JSON.stringify([await json('webhook', 'list'), await json('audit')])
+  expect(shown).toContain('webhook team')
+  expect(shown).not.toMatch(/private|whsec_/)
+})
+
+test('messages wait for a receiver that fails, through a restart, and keep order and id', async () => {
+  let status = 503
+  const receiver = await startReceiver(() => status)
+  const secret = await addWebhook('slow', receiver.url)
+  for (const version of ['1', '2', '3']) await deploy('org/retried', version)
+  await until(async () => {
+    expect((await run('webhook', 'list')).stdout).toMatch(/slow .* 3 .*failed: it answers 503/)
+  })
+  expect(await run('webhook', 'test', 'slow')).toMatchObject({ exitCode: 1 })
+  await node.close(true)
+  status = 204
+  await open()
+  await until(() => expect(receiver.accepted(secret)).toHaveLength(3))
+  expect(receiver.accepted(secret).map((it) => it.data.version)).toEqual(['1', '2', '3'])
+  const first = receiver.requests.filter(({ body }) => body.includes('app-1.jar'))
+  expect(new Set(first.map(({ headers }) => headers['webhook-id'])).size).toBe(1)
+})
+
+test('a message that is refused for good does not hold up the next one', async () => {
+  const receiver = await startReceiver((body) => (body.includes('app-1.jar') ? 422 : 204))
+  await addWebhook('strict', receiver.url, '--event', 'deploy')
+  await deploy('org/refused', '1')
+  await send('DELETE', '/repository/releases/org/refused/')
+  await deploy('org/refused', '2')
+  await until(() => expect(receiver.requests.map(({ status }) => status)).toEqual([422, 204]))
+  expect(receiver.requests[1].body).toContain('app-2.jar')
+})
+
+test('builds go on while a receiver hangs', async () => {
+  const receiver = await startReceiver(() => undefined)
+  await addWebhook('hung', receiver.url)
+  await deploy('org/hung', '1')
+  await until(() => expect(receiver.requests).toHaveLength(1))
+  expect(await deploy('org/hung', '2')).toBe(201)
+  expect(await send('DELETE', '/repository/releases/org/hung/')).toBe(204)
+  expect(await json('webhook', 'list')).toMatchObject({ webhooks: [{ name: 'hung', pending: 3 }] })
+})
+
+test('wrong names and addresses are refused with what to do', async () => {
+  await addWebhook('taken', 'http://127.0.0.1:1/', '--repository', 'unused')
+  const stderrOf = async (...args) => (await run('webhook', ...args)).stderr
+  expect(await stderrOf('add', 'taken', 'http://127.0.0.1:1/')).toContain('webhook remove taken')
+  expect(await stderrOf('add', 'file', 'file:///tmp/x')).toContain('http or https URL')
+  expect(await stderrOf('remove', 'other')).toContain('there are taken')
+})
