@@ -23,16 +23,32 @@ const Member = z.object({
   behindSlots: z.optional(z.number()),
   replicas: z.number(),
   replicasBehind: z.number(),
+  heldBytes: z.optional(z.number()),
+  isDraining: z.optional(z.boolean()),
+  remaining: z.optional(z.array(z.string())),
+  isAbsent: z.optional(z.boolean()),
   vitals: z.optional(Vitals),
+})
+
+const Moves = z.object({
+  partitions: z.number(),
+  copying: z.number(),
+  bytesLeft: z.number(),
+  bytesPerSecond: z.number(),
+  secondsLeft: z.optional(z.number()),
+  nodes: z.array(z.object({ node: z.string(), incoming: z.number(), outgoing: z.number() })),
 })
 
 const Partitions = z.object({
   tableVersion: z.number(),
   total: z.number(),
+  replicas: z.optional(z.number()),
   underReplicated: z.number(),
   led: z.array(z.object({ node: z.string(), partitions: z.number() })),
   removed: z.optional(z.array(z.string())),
   lost: z.optional(z.number()),
+  moves: z.optional(Moves),
+  awaitsUpgrade: z.optional(z.boolean()),
 })
 
 /** The cluster as the answering node sees it; `cluster/membership/admin.ts` explains the fields. */
@@ -73,9 +89,40 @@ export const addMember = endpoint({
 export const removeMember = endpoint({
   method: 'DELETE',
   path: '/cluster/members/{id}',
-  summary: 'Remove a member for good',
+  summary: 'Remove a member for good, and rebuild its copies on the others',
   right: 'administer',
   audit: false,
+  query: z.object({ force: z.optional(z.stringbool()) }),
+  response: ClusterStatus,
+})
+
+export const drainMember = endpoint({
+  method: 'PUT',
+  path: '/cluster/members/{id}/drain',
+  summary: 'Move everything off a member, which then leaves the cluster',
+  right: 'administer',
+  audit: { action: 'drain', subject: 'node {id}' },
+  status: 202,
+  response: ClusterStatus,
+})
+
+export const cancelDrain = endpoint({
+  method: 'DELETE',
+  path: '/cluster/members/{id}/drain',
+  summary: 'Keep a member that is being drained',
+  right: 'administer',
+  audit: { action: 'cancel', subject: 'drain of node {id}' },
+  response: ClusterStatus,
+})
+
+export const setReplicas = endpoint({
+  method: 'PUT',
+  path: '/cluster/replicas',
+  summary: 'Set the number of copies of all data',
+  right: 'administer',
+  audit: { action: 'set', subject: 'replica count {count}' },
+  body: z.strictObject({ count: z.literal([3, 5]) }),
+  usage: 'The body names the number of copies: {"count":3} or {"count":5}.',
   response: ClusterStatus,
 })
 
@@ -99,7 +146,7 @@ export const restartMember = endpoint({
 export const acceptLoss = endpoint({
   method: 'PUT',
   path: '/cluster/accept-loss',
-  summary: 'Let the partitions that were lost in a recovery serve without their data',
+  summary: 'Let the partitions that are lost serve with what is left of their data',
   right: 'administer',
   audit: false,
   response: ClusterStatus,

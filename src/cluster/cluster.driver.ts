@@ -10,6 +10,7 @@ import { openStorage, type Storage } from '../storage/storage.disk.ts'
 import type { ConsensusMeter } from './control/consensus.driver.ts'
 import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
 import type { Feature } from './feature.ts'
+import { localDataOf } from './local-data.driver.ts'
 import { openReplicatedMap, type ReplicatedMap } from './map/map.driver.ts'
 import type { Founding } from './membership/consensus-directory.driver.ts'
 import type { ClusterAdmin, Report, TransportCallbacks } from './membership/index.ts'
@@ -60,6 +61,8 @@ export type Peering = {
   readonly peers: ReadonlyMap<NodeId, string>
   /** Where this node is: the replicas of a partition are put into different ones. Without it the node is a zone of its own. */
   readonly zone: string | undefined
+  /** How long a member may be down before its copies are rebuilt; 30 minutes if absent. */
+  readonly replaceAfterMs?: number | undefined
   readonly tls: TransportTls | undefined
 }
 
@@ -120,21 +123,9 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
 
 async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluster> {
   const { chunks } = storage
-  const { directory, peering, meter, report } = options
+  const { peering, report } = options
   const self = peering?.id ?? ALONE
-  const member = await ClusterMember.open({
-    disk: localDisk,
-    directory,
-    storage,
-    cluster: peering?.name ?? DEFAULT_NAME,
-    self,
-    founding: foundingOf(peering),
-    address: peering?.address ?? '',
-    zone: peering?.zone,
-    ...connectionsOf(peering),
-    meter,
-    report,
-  })
+  const member = await openMember(storage, self, options)
   try {
     const isAlone = peering === undefined
     const map = await openMap(member, storage, { self, isAlone }, report)
@@ -147,6 +138,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
       blobs.caughtUp()
       vitals.change({ hasAllChunks: false })
     }
+    member.roles.moves.start(localDataOf({ self, member, map, blobs, vitals }))
     return {
       map,
       blobs: blobs.store,
@@ -186,6 +178,28 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
   }
 }
 
+function openMember(
+  storage: Storage,
+  self: NodeId,
+  options: ClusterOptions,
+): Promise<ClusterMember> {
+  const { directory, peering, meter, report } = options
+  return ClusterMember.open({
+    disk: localDisk,
+    directory,
+    storage,
+    cluster: peering?.name ?? DEFAULT_NAME,
+    self,
+    founding: foundingOf(peering),
+    address: peering?.address ?? '',
+    zone: peering?.zone,
+    replaceAfterMs: peering?.replaceAfterMs,
+    ...connectionsOf(peering),
+    meter,
+    report,
+  })
+}
+
 /** The last published vitals, so that a part can be updated before all are measured again. */
 class LastVitals {
   readonly #member: ClusterMember
@@ -193,6 +207,10 @@ class LastVitals {
 
   constructor(member: ClusterMember) {
     this.#member = member
+  }
+
+  get last(): Vitals | undefined {
+    return this.#last
   }
 
   set(vitals: Vitals): void {

@@ -48,6 +48,8 @@ export const FEATURES = {
   'service-data': 5,
   /** Grants, trust rules, users, tokens with limits, and the last uses of tokens. */
   access: 5,
+  /** Learners and exclusions in the partition table (its format 2), and `MOVE_CHANNEL`. */
+  moves: 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -82,7 +82,7 @@ async function begin(storage: Storage, options: RecoveryOptions): Promise<boolea
     self,
     others: others.map(({ id, address }) => ({ id, address: peering.peers.get(id) ?? address })),
     partitions: PARTITION_COUNT,
-    lostPartitions: lostPartitions(table),
+    lostPartitions: lostPartitions(table, [self]),
     missingChunks: await countMissingChunks(storage),
   })
   if (isConfirmed) await beginRefounding({ ...home, address }, old, table)

@@ -20,6 +20,8 @@ export type ArenaOptions = {
   readonly withSmallDisk?: boolean
   /** As `ClusterOptions.host`. */
   readonly host?: string
+  /** As `ClusterOptions.replaceAfter`. */
+  readonly replaceAfter?: string
   /** As `ClusterOptions.launcher`. */
   readonly launcher?: (node: string) => string
 }
@@ -61,6 +63,7 @@ export class Arena {
       directory: own,
       host,
       route,
+      replaceAfter: options.replaceAfter,
       ...(launcher && { launcher }),
     })
     const last = cluster.node(founders.at(-1) ?? '')
@@ -129,6 +132,23 @@ export class Arena {
   async remove(id: string, through: string): Promise<void> {
     await this.#change('DELETE', `/${id}`, through)
     this.members = this.members.filter((member) => member !== id)
+  }
+
+  /** Drains a member, and waits until it has left the cluster and its process has ended. */
+  async drain(id: string, through: string): Promise<void> {
+    await this.#change('PUT', `/${id}/drain`, through)
+    this.members = this.members.filter((member) => member !== id)
+    await this.until(through, ({ members }) => members.every((it) => it.id !== id), MOVES_MS)
+    await this.node(id).ends()
+  }
+
+  /** Waits until nothing moves, and every member that is up holds its complete share. */
+  settle(through: string): Promise<ClusterStatus> {
+    const isSettled = ({ partitions, members }: ClusterStatus) =>
+      partitions?.underReplicated === 0 &&
+      partitions.moves === undefined &&
+      members.every(({ replicas, isAbsent }) => replicas > 0 || isAbsent)
+    return this.until(through, isSettled, MOVES_MS)
   }
 
   /** Resolves when all members run, see each other and have applied the same, with the slot. */
@@ -236,10 +256,20 @@ export class Arena {
 }
 
 /** Refusals that may be no more a moment later. */
-const PASSING = new Set(['unavailable', 'outcome-unknown', 'other-change', 'would-lose-quorum'])
+const PASSING = new Set([
+  'unavailable',
+  'outcome-unknown',
+  'other-change',
+  'would-lose-quorum',
+  'would-lose-data',
+  'older-members',
+])
 
 /** Far above what anything takes, so that a busy machine fails nothing. */
 const SETTLE_MS = 45_000
+
+/** The same for moving all partitions. */
+const MOVES_MS = 150_000
 
 /** The same for some thousand large writes beside whatever load there is. */
 const OUTDATE_MS = 150_000

@@ -151,12 +151,14 @@ class Act {
     await this.#hold()
     await this.#arena.remove(node.id, this.#other)
     await this.#arena.admit(node.id, this.#other)
+    await this.#arena.settle(this.#other)
   }
 
   async replaceDead(): Promise<void> {
     await this.#arena.node(this.#victim).kill()
     await this.#arena.remove(this.#victim, this.#other)
     await this.#join()
+    await this.#arena.settle(this.#other)
   }
 
   async addAndRemove(): Promise<void> {
@@ -164,6 +166,7 @@ class Act {
     const ended = this.#arena.node(this.#victim).ends()
     await this.#arena.remove(this.#victim, this.#other)
     await ended
+    await this.#arena.settle(this.#other)
   }
 
   async #join(): Promise<void> {

@@ -131,6 +131,7 @@ describe('three nodes', () => {
   })
 
   test('stop the one that is removed while it runs', async () => {
+    await until(async () => (await statusOf(cluster, 'n1')).partitions?.underReplicated === 0)
     const removed = await ask(cluster, 'n1', '/api/v1/cluster/members/n2', { method: 'DELETE' })
     expect(removed.status).toBe(200)
     expect(await cluster.node('n2').ends()).toEqual({ code: 1, signal: null })

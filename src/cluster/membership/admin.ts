@@ -1,6 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
+import type { ReplicationFactor } from '../partition/index.ts'
+import type { MoveStatus } from '../rebalance/index.ts'
 import type { Vitals } from '../wire/index.ts'
 import type { MemberState } from './detector.ts'
 
@@ -15,16 +17,27 @@ export interface ClusterAdmin {
    */
   add(id: NodeId): Promise<Result<ClusterStatus, AddRefusal>>
   /**
-   * Removes a member for good: its data directory becomes useless, and it can come back only as a new node. Ok when that is
-   * committed.
+   * Removes a member for good: its data directory becomes useless, and it can come back only as a
+   * new node. Its copies are rebuilt on the others. Refused if data would be lost, unless
+   * `isForced`. Ok when that is committed.
    */
-  remove(id: NodeId): Promise<Result<ClusterStatus, RemoveRefusal>>
-  /**
-   * Lets the partitions that a recovery has marked as lost serve again, with what the survivor has
-   * of them. Ok when that is committed, or when there are none.
-   */
-  acceptLoss(): Promise<Result<ClusterStatus, Unavailable>>
+  remove(id: NodeId, isForced?: boolean): Promise<Result<ClusterStatus, RemoveRefusal>>
+  readonly data: DataAdmin
 }
+
+/** Where the data is kept. A change resolves with undefined when it is committed; moves follow. */
+export interface DataAdmin {
+  /** The cluster moves everything off a draining member, and then removes it. */
+  setDraining(id: NodeId, isDraining: boolean): Promise<DrainRefusal | undefined>
+  /** A drained member is not removed while `check` names something that is still on it. */
+  holdDrain(check: DrainCheck): void
+  setReplicas(count: ReplicationFactor): Promise<MoveRefusal | undefined>
+  /** Lets lost partitions, if there are any, serve again with what the members have of them. */
+  acceptLoss(): Promise<Unavailable | undefined>
+}
+
+/** What is still on the node, in words, such as "2 instances of shop"; undefined for nothing. */
+export type DrainCheck = (node: NodeId) => string | undefined
 
 /** The cluster as one node sees it; members and waiting nodes ascend by their ids. */
 export type ClusterStatus = {
@@ -61,6 +74,14 @@ export type MemberStatus = {
    * newest table.
    */
   readonly replicasBehind: number
+  /** The bytes of the chunks that it holds; absent without a report. */
+  readonly heldBytes?: number
+  /** Present while it is being drained. */
+  readonly isDraining?: true
+  /** What its drain waits for besides partitions, in words; present while it is being drained. */
+  readonly remaining?: readonly string[]
+  /** Present when it has been down for longer than `replace_after`. */
+  readonly isAbsent?: true
   /** Its last report, perhaps old if the member is down; undefined without one. */
   readonly vitals: MemberVitals | undefined
 }
@@ -75,14 +96,20 @@ export type PartitionStatus = {
   /** Grows with every change of who holds or leads a partition. */
   readonly tableVersion: number
   readonly total: number
+  /** The replicas that each has as soon as there are enough members. */
+  readonly replicas: number
   /** Partitions with too few replicas, or with one that lacks writes or is on a member that is down. */
   readonly underReplicated: number
   /** Partitions per primary, ascending by node id. */
   readonly led: readonly { readonly node: NodeId; readonly partitions: number }[]
-  /** Removed members that still have replicas in the table, ascending: their places wait for a node of that name. */
+  /** Removed members whose replicas have not been rebuilt elsewhere yet, ascending. */
   readonly removed: readonly NodeId[]
-  /** Partitions that answer 503 since a recovery, until their loss is accepted; absent for none. */
+  /** Partitions that answer 503 until their loss is accepted; absent for none. */
   readonly lost?: number
+  /** Absent when nothing moves. */
+  readonly moves?: MoveStatus
+  /** Present while nothing can move, because a member runs an older release. */
+  readonly awaitsUpgrade?: true
 }
 
 /** A node that proved to know the secret and is not a member. */
@@ -99,7 +126,18 @@ export type RemoveRefusal =
   | { readonly kind: 'last-voter' }
   /** Without it the reachable voters, which are these, would be no quorum. */
   | { readonly kind: 'would-lose-quorum'; readonly reachable: readonly NodeId[] }
+  /** So many partitions would be left without a majority of good replicas. */
+  | { readonly kind: 'would-lose-data'; readonly partitions: number }
   | ChangeRefusal
+
+/** `older-members`: a member runs a release that cannot move partitions. */
+export type MoveRefusal = { readonly kind: 'older-members' } | Unavailable
+
+export type DrainRefusal =
+  | { readonly kind: 'not-a-member'; readonly members: readonly NodeId[] }
+  /** No other member could take its data. */
+  | { readonly kind: 'last-member' }
+  | MoveRefusal
 
 type ChangeRefusal =
   | Unavailable

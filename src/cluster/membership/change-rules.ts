@@ -10,7 +10,8 @@ import {
   VOTERS_MAX,
 } from '../control/index.ts'
 import { FIRST_LEVEL, LEVEL } from '../feature.ts'
-import { quorum } from '../rabia/index.ts'
+import { contains, type PartitionTable } from '../partition/index.ts'
+import { majority, quorum } from '../rabia/index.ts'
 import type { RemoveRefusal } from './admin.ts'
 import type { MemberHealth } from './detector.ts'
 import { type Observations, reachable, votersOf } from './view.ts'
@@ -71,6 +72,25 @@ export function removalRefusal(
   const live = reachable(remaining, observed)
   if (live.length >= quorum(remaining.length)) return undefined
   return { kind: 'would-lose-quorum', reachable: live }
+}
+
+/**
+ * How many partitions `id` would leave without a majority of replicas that are up and complete.
+ * They could neither serve nor be rebuilt.
+ */
+export function endangeredPartitions(
+  table: PartitionTable | undefined,
+  health: readonly MemberHealth[],
+  id: NodeId,
+): number {
+  const others = health.filter((member) => member.id !== id && member.state === 'up')
+  const endangered = table?.rows.filter(({ replicas }, partition) => {
+    const good = others.filter(
+      (other) => replicas.includes(other.id) && !contains(other.progress?.behind ?? '', partition),
+    )
+    return replicas.includes(id) && good.length < majority(replicas.length)
+  })
+  return endangered?.length ?? 0
 }
 
 /** The voters that this node lacks for a quorum; undefined when it has one. */

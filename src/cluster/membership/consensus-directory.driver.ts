@@ -179,11 +179,12 @@ async function settleIdentity(
   )
 }
 
-/** Whether another node ever had data. Its place in the table is kept when it is removed. */
+/** Whether another node ever had data: it is still in the table, or the epochs have moved on. */
 function hadOthers({ machine }: Consensus, self: NodeId): boolean {
   if (machine.state.get(RECOVERED_KEY) !== undefined) return true
   const table = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
-  return table.ok && table.value.rows.some(({ replicas }) => replicas.some((id) => id !== self))
+  if (!table.ok) return false
+  return table.value.rows.some(({ replicas, epoch }) => epoch > 1 || replicas.join() !== self)
 }
 
 async function makeDirectories(disk: Disk, data: string, consensus: string): Promise<void> {

@@ -25,6 +25,12 @@ export class Departure {
     this.#check()
   }
 
+  /** A member has said that this node was removed, so nobody needs its answers. */
+  confirm(): void {
+    this.#unaware = []
+    this.#timer ??= setTimeout(this.#options.leave, LINGER_MS)
+  }
+
   /** This node is a member after all, or stops for another reason. */
   cancel(): void {
     clearTimeout(this.#timer)
@@ -57,5 +63,8 @@ export type DepartureOptions = {
   leave(): void
 }
 
-/** Members that were killed may have forgotten the removal; within this time they learn it again. */
+/**
+ * Members that were killed may have forgotten the removal; within this time they learn it again.
+ * And a command that waits for the end of a drain sees it.
+ */
 const LINGER_MS = 3_000

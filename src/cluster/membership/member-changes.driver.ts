@@ -13,9 +13,17 @@ import type {
   ProposedCommand,
 } from '../control/index.ts'
 import { FEATURES, FIRST_LEVEL, LEVEL } from '../feature.ts'
+import { isDraining, type PartitionTable } from '../partition/index.ts'
 import type { Report } from '../report.ts'
 import type { AddRefusal, ClusterStatus, RemoveRefusal } from './admin.ts'
-import { commonLevel, missingQuorum, ownChange, promotion, removalRefusal } from './change-rules.ts'
+import {
+  commonLevel,
+  endangeredPartitions,
+  missingQuorum,
+  ownChange,
+  promotion,
+  removalRefusal,
+} from './change-rules.ts'
 import type { MemberHealth } from './detector.ts'
 import type { Gate } from './gate.driver.ts'
 import type { Observations } from './view.ts'
@@ -49,10 +57,12 @@ export class MemberChanges {
   }
 
   /** As `ClusterAdmin.remove`. */
-  async remove(id: NodeId): Promise<Result<ClusterStatus, RemoveRefusal>> {
+  async remove(id: NodeId, isForced: boolean): Promise<Result<ClusterStatus, RemoveRefusal>> {
     const { epoch } = this.#members
     const unwise = removalRefusal(this.#members, this.#options.observe(), id)
     if (unwise !== undefined) return err(unwise)
+    const partitions = endangeredPartitions(this.#options.table(), this.#options.health(), id)
+    if (partitions > 0 && !isForced) return err({ kind: 'would-lose-data', partitions })
     const refusal = await this.#change({ kind: 'remove', epoch, node: id })
     if (refusal === undefined) return ok(this.#options.status())
     return err(refusal.kind === 'refused' ? { kind: 'other-change' } : refusal)
@@ -78,12 +88,13 @@ export class MemberChanges {
       ownChange(own, { incarnation, address }) ??
       this.#announcement(own) ??
       this.#promotion() ??
+      this.#endOfDrain() ??
       this.#upgrade()
     if (change === undefined) return
     this.#isChanging = true
     void this.#change(change).then((refusal) => {
       this.#isChanging = false
-      if (change.kind === 'enable' && refusal === undefined) this.#tellLevel(change.upTo)
+      if (change.kind === 'enable' && refusal === undefined) this.#logLevel(change.upTo)
       // At once: a node that has just started is soon asked for what waits for the next change.
       if (refusal === undefined) this.#maintain()
       if (change.kind !== 'bind' || refusal?.kind !== 'refused') return
@@ -114,20 +125,33 @@ export class MemberChanges {
   }
 
   /** A single node waits for nobody. */
-  #tellLevel(level: number): void {
+  #logLevel(level: number): void {
     if (this.#members.members.length > 1)
       this.#options.report('info', ALL_UPGRADED, { format: level })
   }
 
   #promotion(): MembershipChange | undefined {
-    if (!this.#options.mayPromote()) return undefined
+    const table = this.#options.table()
+    // The first table gives the partitions to the voters of that moment, and a learner has no data.
+    if (table === undefined) return undefined
     const observed = this.#options.observe()
     const { machine } = this.#options.consensus
     const isFit = (id: NodeId) =>
-      machine.levelOf(id) >= machine.level && this.#options.isFitToVote(id)
+      machine.levelOf(id) >= machine.level &&
+      !isDraining(table, id) &&
+      this.#options.isFitToVote(id)
     const connected = new Set([...observed.connected].filter(isFit))
     const node = promotion(this.#members, { ...observed, connected })
     return node === undefined ? undefined : { kind: 'promote', epoch: this.#members.epoch, node }
+  }
+
+  /** Left a voter, a drained member would count against the quorum once it is switched off. */
+  #endOfDrain(): MembershipChange | undefined {
+    const { self, drained, observe } = this.#options
+    const node = drained()
+    if (node === undefined || node === self) return undefined
+    const isRefused = removalRefusal(this.#members, observe(), node) !== undefined
+    return isRefused ? undefined : { kind: 'remove', epoch: this.#members.epoch, node }
   }
 
   /** Has the log order the change, if there is a quorum; undefined when it took effect. */
@@ -154,8 +178,9 @@ export type MemberChangesOptions = {
   readonly consensus: Consensus
   /** As `Detector.isFitToVote`. */
   readonly isFitToVote: (learner: NodeId) => boolean
-  /** Whether learners may be made voters now. */
-  readonly mayPromote: () => boolean
+  readonly table: () => PartitionTable | undefined
+  /** A member whose drain is complete, if any. */
+  readonly drained: () => NodeId | undefined
   readonly observe: () => Observations
   readonly health: () => readonly MemberHealth[]
   readonly status: () => ClusterStatus

@@ -4,11 +4,10 @@
  */
 import { closeInOrder } from '../../base/closing.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { Unavailable } from '../../base/port.ts'
-import { err, ok, type Result } from '../../base/result.ts'
+import type { Result } from '../../base/result.ts'
 import { type Consensus, TICK_MS } from '../control/consensus.driver.ts'
 import { excluded, type ReplicatedControlStore, removed } from '../control/index.ts'
-import { ROLES_TICK_MS } from '../partition/directory.driver.ts'
+import { isDraining, ROLES_TICK_MS } from '../partition/index.ts'
 import type { Message } from '../rabia/index.ts'
 import type { Report } from '../report.ts'
 import {
@@ -22,6 +21,7 @@ import {
   frameCounts,
   HEARTBEAT_CHANNEL,
   type Hello,
+  MOVE_CHANNEL,
   type RefusalReason,
   type Transport,
 } from '../wire/index.ts'
@@ -38,6 +38,7 @@ import { Departure } from './departure.driver.ts'
 import { Gate } from './gate.driver.ts'
 import { MemberChanges } from './member-changes.driver.ts'
 import { explainObstacle } from './obstacle.ts'
+import { PartitionAdmin } from './partition-admin.ts'
 import { Reachability } from './reachability.ts'
 import { Roles } from './roles.driver.ts'
 import type { Roster } from './roster.ts'
@@ -51,6 +52,7 @@ export class ClusterMember implements ClusterAdmin {
   readonly dropped: FrameCounts = frameCounts()
   /** Which members are up, and which lead which partition. */
   readonly roles: Roles
+  readonly data: PartitionAdmin
   /** The channels to other members. */
   readonly network = new Channels(() => this.#transport)
   readonly #options: ClusterMemberOptions
@@ -105,13 +107,17 @@ export class ClusterMember implements ClusterAdmin {
       control: home.consensus.control,
       hasQuorum: () => missingQuorum(this.#members, this.#observe()) === undefined,
       send: (to, heartbeat) => this.#sendTo(to, HEARTBEAT_CHANNEL, heartbeat),
+      replaceAfterMs: options.replaceAfterMs,
+      canMove: () => this.control.isKnownByAll('moves'),
+      sendMoveReport: (to, payload) => this.#sendTo(to, MOVE_CHANNEL, payload),
     })
-    this.network.listen(CONSENSUS_CHANNEL, {
-      receive: (from, payload) => this.#receiveMessage(from, payload),
-      connected: (peer) => home.consensus.connected(peer),
-    })
-    this.network.listen(HEARTBEAT_CHANNEL, {
-      receive: (from, payload) => this.roles.liveness.receive(from, payload),
+    this.data = new PartitionAdmin({
+      self,
+      directory: this.roles.partitions,
+      members: () => this.#members.members.map(({ id }) => id),
+      canMove: () => this.roles.moves.isEnabled,
+      unavailableReason: () => this.obstacle(),
+      report,
     })
     this.#changes = new MemberChanges({
       self,
@@ -122,24 +128,14 @@ export class ClusterMember implements ClusterAdmin {
       observe: () => this.#observe(),
       health: () => this.roles.liveness.health(),
       isFitToVote: (learner) => this.roles.liveness.isFitToVote(learner),
-      // The first table assigns the partitions to the voters of that moment. No learner is promoted before, since it has no data.
-      mayPromote: () => this.roles.partitions.table !== undefined,
+      table: () => this.roles.partitions.table,
+      drained: () => this.data.drained(),
       status: () => this.status(),
       obstacle: () => this.obstacle(),
       excluded: (reason) => this.#fail(excluded(self, reason, undefined)),
     })
-    this.#transport = options.connect?.({
-      counts: this.dropped,
-      hello: () => this.#gate.hello(),
-      admit: (hello, sought) => this.#admit(hello, sought),
-      onMessage: (from, channel, payload) => this.#receive(from, channel, payload),
-      onConnected: (peer) => this.#connected(peer),
-      onDisconnected: (peer, reason) => this.#disconnected(peer, reason),
-      onDrain: (peer) => this.network.drained(peer),
-      onUnreachable: (peer, reason, isRefused) => this.#unreachable(peer, reason, isRefused),
-      onMistrusted: (host, reason) => this.#reachability.mistrusted(host, reason),
-      onRefused: (peer, reason, epoch) => this.#refused(peer, reason, epoch),
-    })
+    this.#listen()
+    this.#transport = options.connect?.(this.#transportCallbacks())
   }
 
   /** Whether the disk of this node was there when the cluster was formed. */
@@ -165,13 +161,18 @@ export class ClusterMember implements ClusterAdmin {
   }
 
   status(): ClusterStatus {
+    const { cluster, self } = this.#options
+    const { epoch, members } = this.#members
+    const hasLeft = this.#departure.unaware !== undefined
     return clusterStatus({
-      cluster: this.#options.cluster,
-      committed: this.#members,
+      cluster,
+      committed: { epoch, members: members.filter(({ id }) => !hasLeft || id !== self) },
       observed: this.#observe(),
       applicants: this.#gate.applicants(this.#tick),
       health: this.roles.liveness.health(),
       table: this.roles.partitions.table,
+      moves: this.roles.moves,
+      remainsOn: (id) => this.data.remainsOn(id),
     })
   }
 
@@ -192,15 +193,8 @@ export class ClusterMember implements ClusterAdmin {
     return this.#changes.add(id, this.#tick)
   }
 
-  remove(id: NodeId): Promise<Result<ClusterStatus, RemoveRefusal>> {
-    return this.#changes.remove(id)
-  }
-
-  async acceptLoss(): Promise<Result<ClusterStatus, Unavailable>> {
-    const members = this.#members.members.map(({ id }) => id)
-    if (await this.roles.partitions.acceptLoss(members)) return ok(this.status())
-    const reason = this.obstacle() ?? 'the partition table is being changed'
-    return err({ kind: 'unavailable', reason })
+  remove(id: NodeId, isForced = false): Promise<Result<ClusterStatus, RemoveRefusal>> {
+    return this.#changes.remove(id, isForced)
   }
 
   /** Ends the connections, answers waiting requests and closes the files. No call may follow. */
@@ -216,6 +210,32 @@ export class ClusterMember implements ClusterAdmin {
 
   get #members() {
     return this.#consensus.machine.membership
+  }
+
+  #listen(): void {
+    this.network.listen(MOVE_CHANNEL, this.roles.moves)
+    this.network.listen(CONSENSUS_CHANNEL, {
+      receive: (from, payload) => this.#receiveMessage(from, payload),
+      connected: (peer) => this.#consensus.connected(peer),
+    })
+    this.network.listen(HEARTBEAT_CHANNEL, {
+      receive: (from, payload) => this.roles.liveness.receive(from, payload),
+    })
+  }
+
+  #transportCallbacks(): TransportCallbacks {
+    return {
+      counts: this.dropped,
+      hello: () => this.#gate.hello(),
+      admit: (hello, sought) => this.#admit(hello, sought),
+      onMessage: (from, channel, payload) => this.#receive(from, channel, payload),
+      onConnected: (peer) => this.#connected(peer),
+      onDisconnected: (peer, reason) => this.#disconnected(peer, reason),
+      onDrain: (peer) => this.network.drained(peer),
+      onUnreachable: (peer, reason, isRefused) => this.#unreachable(peer, reason, isRefused),
+      onMistrusted: (host, reason) => this.#reachability.mistrusted(host, reason),
+      onRefused: (peer, reason, epoch) => this.#refused(peer, reason, epoch),
+    }
   }
 
   #find(id: NodeId) {
@@ -289,8 +309,12 @@ export class ClusterMember implements ClusterAdmin {
 
   #refused(peer: NodeId, reason: RefusalReason, epoch: number): void {
     this.#reachability.refused(peer, reason, epoch)
-    if (isFinal(reason, epoch, this.#gate.ownEpoch))
-      this.#fail(excluded(this.#options.self, reason, peer))
+    const { self } = this.#options
+    if (isFinal(reason, epoch, this.#gate.ownEpoch)) {
+      const isDrained = reason === 'removed' && isDraining(this.roles.partitions.table, self)
+      if (isDrained) this.#departure.confirm()
+      else this.#fail(excluded(self, reason, peer))
+    }
     this.#departure.refused(peer, epoch)
   }
 
@@ -309,7 +333,9 @@ export class ClusterMember implements ClusterAdmin {
     const contacts: Roster = this.#gate.ownEpoch > 0 ? new Map() : this.#contacts()
     this.#transport?.setPeers(peersOf(this.#members, configured, contacts))
     const voters = votersOf(this.#members)
-    this.roles.liveness.take({ kind: 'members', members: members.map(({ id }) => id), voters })
+    const ids = members.map(({ id }) => id)
+    this.roles.liveness.take({ kind: 'members', members: ids, voters })
+    this.roles.moves.setMembers(ids)
     const names = members.map(({ id, role }) => (role === 'voter' ? id : `${id} (${role})`))
     const isAlone = this.#transport === undefined || epoch === 0
     if (!isAlone) report('info', 'the members of the cluster', { epoch, members: names })
@@ -323,7 +349,8 @@ export class ClusterMember implements ClusterAdmin {
 
   #leave(): void {
     const { cluster, self } = this.#options
-    const isReplaced = this.#find(self) !== undefined
+    const incarnation = this.#find(self)?.incarnation
+    const isReplaced = incarnation !== undefined && incarnation !== this.#consensus.incarnation
     this.#fail(isReplaced ? excluded(self, 'other-incarnation') : removed(self, cluster))
   }
 
@@ -347,6 +374,8 @@ export type ClusterMemberOptions = ConsensusDirectoryOptions & {
   readonly address: string
   /** The zone of this node: nodes of one zone are likely to fail together. */
   readonly zone?: string | undefined
+  /** How long a member may be down before its copies are rebuilt; 30 minutes if absent. */
+  readonly replaceAfterMs?: number | undefined
   /** Makes the transport; absent for a single node. */
   readonly connect?: (callbacks: TransportCallbacks) => Transport
   readonly report: Report

@@ -3,6 +3,7 @@ import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type { ControlEntry, ControlStore } from '../../base/port.ts'
 import { PartitionDirectory, type Situation } from '../partition/directory.driver.ts'
 import { partitionSet } from '../partition/index.ts'
+import { Moves } from '../rebalance/index.ts'
 import type { Report } from '../report.ts'
 import type { Vitals } from '../wire/index.ts'
 import { Liveness } from './liveness.driver.ts'
@@ -10,6 +11,7 @@ import { Liveness } from './liveness.driver.ts'
 export class Roles {
   readonly liveness: Liveness
   readonly partitions: PartitionDirectory
+  readonly moves: Moves
   /** Called when all replicas of this node have caught up. */
   onCaughtUp: () => void = () => {}
   readonly #options: RolesOptions
@@ -25,9 +27,23 @@ export class Roles {
     this.#options = options
     this.liveness = new Liveness(options)
     const relieved = (member: NodeId) => this.liveness.take({ kind: 'relieved', member })
-    this.partitions = new PartitionDirectory({ ...options, relieved })
-    this.partitions.follow(() => {
+    const { self, replaceAfterMs, canMove, sendMoveReport, report } = options
+    const moves = new Moves({
+      self,
+      replaceAfterMs,
+      isEnabled: canMove,
+      send: sendMoveReport,
+      report,
+    })
+    this.moves = moves
+    this.partitions = new PartitionDirectory({
+      ...options,
+      relieved,
+      nextMove: (table, candidates, standings) => moves.next(table, candidates, standings),
+    })
+    this.partitions.follow((table) => {
       this.#hasNews = true
+      moves.follow(table)
     })
   }
 
@@ -70,11 +86,12 @@ export class Roles {
   /** `ROLES_TICK_MS` have passed; `voters` are of the cluster that this node's disk belongs to, ascending. */
   tick(voters: readonly NodeId[]): void {
     const { hasQuorum, isAlone } = this.#options
-    this.#sayProgress()
+    this.#publishProgress()
     if (isAlone) return
     this.#hasTicked = true
     this.liveness.tick()
     const situation = this.liveness.situation(voters)
+    this.moves.tick(situation.standings, hasQuorum())
     this.partitions.tick(situation, hasQuorum)
     if (this.partitions.led === 0 || !this.#canBeRelieved(situation)) this.#handedOver?.()
   }
@@ -101,7 +118,7 @@ export class Roles {
     return canLead && this.#options.hasQuorum()
   }
 
-  #sayProgress(): void {
+  #publishProgress(): void {
     if (!this.#hasNews) return
     this.#hasNews = false
     const tableVersion = this.partitions.table?.version ?? 0
@@ -121,6 +138,12 @@ export type RolesOptions = {
   readonly control: ControlStore
   /** Whether this node reaches enough voters to have a write ordered. */
   readonly hasQuorum: () => boolean
+  /** How long a member may be down before its copies are rebuilt; 30 minutes if undefined. */
+  readonly replaceAfterMs: number | undefined
+  /** Whether all members know moves. */
+  readonly canMove: () => boolean
+  /** Best effort. */
+  readonly sendMoveReport: (to: readonly NodeId[], report: Uint8Array) => void
   /** Best effort. */
   readonly send: (to: readonly NodeId[], heartbeat: Uint8Array) => void
   readonly report: Report

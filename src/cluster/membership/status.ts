@@ -2,6 +2,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
 import {
   behindIn,
+  isDraining,
   LOST,
   lostPartitions,
   type PartitionTable,
@@ -9,17 +10,18 @@ import {
   type Standing,
   underReplicated,
 } from '../partition/index.ts'
+import type { Moves } from '../rebalance/index.ts'
 import type { Vitals } from '../wire/index.ts'
 import type { ClusterStatus, MemberStatus, MemberVitals, PartitionStatus } from './admin.ts'
 import { missingQuorum } from './change-rules.ts'
 import type { MemberHealth } from './detector.ts'
 import { progressOf } from './standing.ts'
-import { type Observations, votersOf } from './view.ts'
+import type { Observations } from './view.ts'
 import type { Applicant } from './waiting-list.ts'
 
 /** The cluster's status as one node knows it. */
 export function clusterStatus(known: Known): ClusterStatus {
-  const { cluster, committed, observed, table, health } = known
+  const { cluster, committed, observed, table } = known
   return {
     cluster,
     self: observed.self,
@@ -28,7 +30,7 @@ export function clusterStatus(known: Known): ClusterStatus {
     hasQuorum: missingQuorum(committed, observed) === undefined,
     members: memberStatuses(known),
     waiting: known.applicants.map(({ id, address }) => ({ id, address })),
-    partitions: table && partitionStatus(table, committed, health),
+    partitions: table && partitionStatus(table, known),
   }
 }
 
@@ -39,9 +41,13 @@ export type Known = {
   readonly applicants: readonly Applicant[]
   readonly health: readonly MemberHealth[]
   readonly table: PartitionTable | undefined
+  readonly moves: Pick<Moves, 'isEnabled' | 'status' | 'heldBytes'>
+  /** What a draining member still has besides partitions. */
+  readonly remainsOn: (id: NodeId) => readonly string[]
 }
 
-function memberStatuses({ committed, observed, health, table }: Known): readonly MemberStatus[] {
+function memberStatuses(known: Known): readonly MemberStatus[] {
+  const { committed, observed, health, table, moves, remainsOn } = known
   const { self, connected, applied } = observed
   const latest = Math.max(0, ...applied.values())
   const isBehind = table === undefined ? () => false : behindIn(table, progressOf(health))
@@ -49,6 +55,7 @@ function memberStatuses({ committed, observed, health, table }: Known): readonly
     const slot = applied.get(id)
     const member = health.find((each) => each.id === id)
     const held = partitionsOf(id, table)
+    const heldBytes = moves.heldBytes(id)
     return {
       id,
       address,
@@ -62,6 +69,9 @@ function memberStatuses({ committed, observed, health, table }: Known): readonly
         held.filter((partition) => isBehind(partition, id)).length,
         lagging(id, health),
       ),
+      ...(heldBytes !== undefined && { heldBytes }),
+      ...(isDraining(table, id) && { isDraining: true as const, remaining: remainsOn(id) }),
+      ...(table?.excluded?.get(id) === 'absent' && { isAbsent: true as const }),
       vitals: member?.vitals === undefined ? undefined : shown(member.vitals),
     }
   })
@@ -92,28 +102,29 @@ function shown(vitals: Vitals): MemberVitals {
   return rest
 }
 
-function partitionStatus(
-  table: PartitionTable,
-  committed: MembershipSnapshot,
-  health: readonly MemberHealth[],
-): PartitionStatus {
+function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
+  const { committed, health } = known
   const standings = new Map(
     health.map(({ id, state }): [NodeId, Standing] => [id, state === 'down' ? 'down' : 'present']),
   )
   const isBehind = behindIn(table, progressOf(health))
-  const members = new Set(committed.members.map(({ id }) => id))
+  const members = committed.members.map(({ id }) => id)
   const holders = new Set(table.rows.flatMap(({ replicas }) => replicas))
-  const voters = votersOf(committed).length
-  const lost = lostPartitions(table)
+  const staying = members.filter((id) => !isDraining(table, id)).length
+  const lost = lostPartitions(table, members)
+  const moves = known.moves.status()
   const led = [...partitionsLed(table)]
     .filter(([node]) => node !== LOST)
     .map(([node, partitions]) => ({ node, partitions }))
   return {
     tableVersion: table.version,
     total: table.rows.length,
-    underReplicated: underReplicated(table, Math.min(table.factor, voters), standings, isBehind),
+    replicas: table.factor,
+    underReplicated: underReplicated(table, Math.min(table.factor, staying), standings, isBehind),
     led,
-    removed: [...holders].filter((id) => !members.has(id) && id !== LOST).sort(),
+    removed: [...holders].filter((id) => !members.includes(id) && id !== LOST).sort(),
     ...(lost > 0 && { lost }),
+    ...(moves !== undefined && { moves }),
+    ...(!known.moves.isEnabled && members.length > 1 && { awaitsUpgrade: true }),
   }
 }

@@ -1,18 +1,23 @@
 /**
- * The current partition tables, as this node has applied them. Forms the first table of a new cluster, and changes roles when
- * members go down, stop and return.
+ * The partition table, as this node has applied it, and the only writer of new ones. Forms the first
+ * table of a cluster, changes primaries when members go down, stop and return, and writes the steps
+ * of moves.
  *
- * Every voter would write the same table. By convention the lowest one that is not down does, and each further one after waiting
- * half a second longer. A write fails if the table has changed since it was decided. Changes that are not urgent happen once a
- * second at most.
+ * Every voter would write the same table. By convention the lowest one that is not down does, and
+ * each further one after waiting half a second longer. A write fails if the table has changed since
+ * it was decided. Primaries return once a second at most.
  */
 import { randomUUID } from 'node:crypto'
 import type { NodeId, PartitionId, RequestId } from '../../base/ids.ts'
 import type { ControlEntry, ControlStore, Revision } from '../../base/port.ts'
 import type { Report } from '../report.ts'
-import { growing, grown } from './growth.ts'
-import { type RoleChange, type Standings, type Transition, transition } from './leadership.ts'
-import { lostPartitions, withLossAccepted } from './loss.ts'
+import {
+  ROLES_TICK_MS,
+  type RoleChange,
+  type Standings,
+  type Transition,
+  transition,
+} from './leadership.ts'
 import { type Candidate, plan } from './placement.ts'
 import { behindIn, type Progress } from './progress.ts'
 import {
@@ -40,6 +45,8 @@ export class PartitionDirectory {
   /** The last situation in which there was nothing to do. */
   #settled = ''
   #dueTicks = 0
+  /** For how long the next step of a move has been waiting for a voter to write it. */
+  #moveDueTicks = 0
   /** Since the table was last seen to change. */
   #calmTicks = 0
   /** Members with full disks, and since when the set is the same. */
@@ -104,9 +111,10 @@ export class PartitionDirectory {
     this.#table = decoded?.ok ? decoded.value : undefined
     this.#fault = decoded?.ok === false ? decoded.error : undefined
     this.#calmTicks = 0
+    this.#moveDueTicks = 0
     if (this.fault !== undefined) this.#options.report('warn', this.fault, {})
     if (this.#table !== undefined) for (const listener of this.#listeners) listener(this.#table)
-    this.#tellLed()
+    this.#logLed()
     for (const id of relieved(before, this.#table)) this.#options.relieved(id)
   }
 
@@ -119,28 +127,34 @@ export class PartitionDirectory {
     this.#fullTicks = full === this.#full ? this.#fullTicks + 1 : 0
     this.#full = full
     const isIdle = this.#alone !== undefined || this.#isWriting || this.#pauseTicks > 0
-    if (isIdle || !voters.includes(this.#options.self) || !canWrite()) return
+    if (isIdle || !canWrite()) return
     const live = voters.filter((id) => standings.get(id) !== 'down')
     const rank = live.indexOf(this.#options.self)
-    if (this.#fault === undefined && rank >= 0) this.#review(situation, rank)
-    const isZoneSaid = this.#zoneOf(this.#options.self) === (this.#options.zone ?? '')
-    if (!isZoneSaid && !this.#isWriting && this.#pauseTicks === 0) void this.#writeZone()
+    if (this.#fault === undefined && rank >= 0) {
+      this.#review(situation, rank)
+      if (!this.#isWriting && this.#dueTicks === 0) this.#reviewMoves(standings, rank)
+    }
+    const isZonePublished = this.#zoneOf(this.#options.self) === (this.#options.zone ?? '')
+    if (!isZonePublished && !this.#isWriting && this.#pauseTicks === 0) void this.#writeZone()
   }
 
   /**
-   * Lets the partitions that a recovery has marked as lost serve again. False when the table has
-   * changed meanwhile or could not be written.
+   * Writes the table as `change` makes it from the current one, for an administrator; nothing if it
+   * returns undefined. False when that could not be done.
    */
-  async acceptLoss(members: readonly NodeId[]): Promise<boolean> {
-    const table = this.#table
-    if (table === undefined) return false
-    const partitions = lostPartitions(table)
-    if (partitions === 0) return true
-    const { self, report } = this.#options
-    const next = encodeTable(withLossAccepted(table, members, self))
-    const isDone = await this.#put(TABLE_KEY, next, this.#revision)
-    if (isDone) report('warn', 'the loss of partitions was accepted', { partitions })
-    return isDone
+  async change(change: (table: PartitionTable) => PartitionTable | undefined): Promise<boolean> {
+    for (let attempt = 0; attempt < CHANGE_ATTEMPTS_MAX; attempt++) {
+      const table = this.#table
+      if (table === undefined) return false
+      const revision = this.#revision
+      const next = change(table)
+      if (next === undefined) return true
+      const text = encodeTable({ ...next, version: table.version + 1 })
+      const isDone = await this.#put(TABLE_KEY, text, revision)
+      this.refresh()
+      if (isDone || this.#revision === revision) return isDone
+    }
+    return false
   }
 
   #review(situation: Situation, rank: number): void {
@@ -170,16 +184,20 @@ export class PartitionDirectory {
     }
     const isBehind = behindIn(table, progress)
     const next = transition(table, standings, isBehind, this.#mayRelieve)
-    const isCalm = this.#calmTicks >= CALM_TICKS
-    if (next !== undefined) {
-      const isUrgent = next.changes.some(({ kind }) => kind !== 'return')
-      return isUrgent || isCalm ? () => next : 'later'
-    }
-    const known = members.filter(({ id }) => this.#zoneOf(id) !== undefined)
-    const options = { table, members: known, standings, isBehind }
-    const partitions = growing(options)
-    if (partitions.length === 0) return undefined
-    return isCalm ? () => grown(options, partitions) : 'later'
+    if (next === undefined) return undefined
+    const isUrgent = next.changes.some(({ kind }) => kind !== 'return')
+    return isUrgent || this.#calmTicks >= CALM_TICKS ? () => next : 'later'
+  }
+
+  #reviewMoves(standings: Standings, rank: number): void {
+    const table = this.#table
+    if (table === undefined || this.#calmTicks % MOVE_TICKS !== 0) return
+    const known = [...standings.keys()].filter((id) => this.#zoneOf(id) !== undefined)
+    const candidates = known.map((id) => this.#candidate(id))
+    const next = this.#options.nextMove?.(table, candidates, standings)
+    if (next === undefined) this.#moveDueTicks = 0
+    else if (this.#moveDueTicks < rank * RANK_TICKS) this.#moveDueTicks += MOVE_TICKS
+    else void this.#write({ table: next, changes: [] })
   }
 
   get #mayRelieve(): boolean {
@@ -202,7 +220,7 @@ export class PartitionDirectory {
 
   async #write({ table, changes }: Transition): Promise<void> {
     const isDone = await this.#put(TABLE_KEY, encodeTable(table), this.#revision)
-    if (isDone) this.#tell(table, changes)
+    if (isDone) this.#log(table, changes)
   }
 
   /** False when the write failed or its outcome is unknown. */
@@ -226,7 +244,7 @@ export class PartitionDirectory {
     return outcome.ok
   }
 
-  #tell(table: PartitionTable, changes: readonly RoleChange[]): void {
+  #log(table: PartitionTable, changes: readonly RoleChange[]): void {
     const { report } = this.#options
     const { version: tableVersion } = table
     if (tableVersion === 1) {
@@ -245,7 +263,7 @@ export class PartitionDirectory {
     }
   }
 
-  #tellLed(): void {
+  #logLed(): void {
     const { self, report } = this.#options
     const before = this.#led
     this.#led = this.#table?.rows.filter(({ primary }) => primary === self).length ?? 0
@@ -264,7 +282,7 @@ export type Situation = {
   readonly standings: Standings
   /** The progress that each node has reported; absent without a report. */
   readonly progress: ReadonlyMap<NodeId, Progress>
-  /** Ascending; the nodes that hold partitions. */
+  /** Ascending. They write the tables, and get the partitions of a new cluster. */
   readonly voters: readonly NodeId[]
 }
 
@@ -282,14 +300,23 @@ export type DirectoryOptions = {
    * noticed.
    */
   readonly relieved: (member: NodeId) => void
+  /**
+   * The next table by which data moves, if any. `standings` has all members, and `candidates` those
+   * whose zone is known.
+   */
+  readonly nextMove?: (
+    table: PartitionTable,
+    candidates: readonly Candidate[],
+    standings: Standings,
+  ) => PartitionTable | undefined
   readonly report: Report
 }
 
-/** How often its owner calls `tick`. */
-export const ROLES_TICK_MS = 40
-
 /** Half a second: enough for the voter before to write. */
 const RANK_TICKS = Math.ceil(500 / ROLES_TICK_MS)
+
+/** Between the steps of moves: about the time that new epochs need to begin and be reported. */
+const MOVE_TICKS = Math.ceil(200 / ROLES_TICK_MS)
 
 /** For changes that can wait, since each new table interrupts partitions. */
 const CALM_TICKS = Math.ceil(1_000 / ROLES_TICK_MS)
@@ -300,6 +327,9 @@ const CALM_TICKS = Math.ceil(1_000 / ROLES_TICK_MS)
  */
 const FULL_TICKS = Math.ceil(5_000 / ROLES_TICK_MS)
 
+/** During moves the table changes several times a second, so a write may well come too late. */
+const CHANGE_ATTEMPTS_MAX = 10
+
 /** The time for the first members to report their zones. Later ones count as having none. */
 const FORMING_TICKS_MAX = Math.ceil(3_000 / ROLES_TICK_MS)
 
@@ -308,15 +338,14 @@ const SENTENCES: Readonly<Record<RoleChange['kind'], string>> = {
   'hand-over': 'hand-over: a member is about to stop, and others lead its partitions now',
   relief: 'relief: the disk of a member is full, and others lead its partitions now',
   return: 'return: a member is well again, and leads its partitions again',
-  growth: 'growth: members get replicas of partitions that have too few, and fetch the data',
 }
 
-/** Members that led partitions as their preferred primaries and no longer do. */
+/** Members that led partitions as their preferred primaries, still are that, and no longer lead. */
 function relieved(before?: PartitionTable, after?: PartitionTable): ReadonlySet<NodeId> {
   const rows = before?.rows ?? []
   const lost = rows.filter(({ replicas, primary }, partition) => {
-    const now = after?.rows[partition]?.primary
-    return primary === replicas[0] && now !== undefined && now !== primary
+    const now = after?.rows[partition]
+    return primary === replicas[0] && primary === now?.replicas[0] && primary !== now.primary
   })
   return new Set(lost.map(({ primary }) => primary))
 }

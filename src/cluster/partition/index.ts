@@ -1,4 +1,3 @@
-export * from './growth.ts'
 export * from './leadership.ts'
 export * from './loss.ts'
 export * from './placement.ts'

@@ -7,6 +7,9 @@ import { majority } from '../rabia/index.ts'
 import type { IsBehind } from './progress.ts'
 import { type PartitionRow, type PartitionTable, partitionsLed } from './table.ts'
 
+/** How often a node reviews the members and the table. */
+export const ROLES_TICK_MS = 40
+
 /**
  * How suitable a node is as a primary. Steady ones have been in contact for a while; others lead if there is no better, and those
  * with a full disk only if there is nobody else.
@@ -21,10 +24,9 @@ export type Standings = ReadonlyMap<NodeId, Standing>
  * - `hand-over`: `from` is about to stop.
  * - `relief`: the disk of `from` is full, and others can write without it.
  * - `return`: `to` is the preferred primary, steady and not behind.
- * - `growth`: `to` gets replicas of what `from` leads.
  */
 export type RoleChange = {
-  readonly kind: 'failover' | 'hand-over' | 'relief' | 'return' | 'growth'
+  readonly kind: 'failover' | 'hand-over' | 'relief' | 'return'
   readonly from: NodeId
   readonly to: NodeId
   readonly partitions: number

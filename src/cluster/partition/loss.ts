@@ -1,15 +1,14 @@
 /**
- * The table of a cluster that was recovered from one survivor. Pure.
+ * Lost partitions, which serve nothing until an administrator accepts the loss. Pure.
  *
- * A partition of which the survivor had no complete copy is *lost*: its row names `LOST` as its
- * only replica, so that nothing is served from it, and keeps the survivor as its origin.
+ * - A cluster was recovered from one survivor that had no complete copy. The row names `LOST` as
+ *   its only replica, and keeps the survivor as its origin.
+ * - Members were removed by force, and those that remain in the row are no majority.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { PartitionRow, PartitionTable } from './table.ts'
-
-/** No node can have this name, so none can take the place with an empty disk. */
-export const LOST = '(lost)' as NodeId
+import { majority } from '../rabia/index.ts'
+import { LOST, type PartitionRow, type PartitionTable } from './table.ts'
 
 /** Keeps new versions apart from those that the other nodes issued while the survivor was away. */
 const EPOCH_GAP = 1_000
@@ -38,13 +37,13 @@ export function recoveredTable(
   return { factor: table.factor, version: table.version + 1, rows }
 }
 
-export function lostPartitions({ rows }: PartitionTable): number {
-  return rows.filter(({ primary }) => primary === LOST).length
+export function lostPartitions({ rows }: PartitionTable, members: readonly NodeId[]): number {
+  return rows.filter((row) => isLost(row, members)).length
 }
 
 /**
- * The table in which the lost partitions go on with what the survivor has of them; empty on
- * `fallback` if the survivor is no longer among the `members`.
+ * The table in which the lost partitions go on with what the `members` have of them; empty on
+ * `fallback` if none has a copy.
  */
 export function withLossAccepted(
   table: PartitionTable,
@@ -52,11 +51,19 @@ export function withLossAccepted(
   fallback: NodeId,
 ): PartitionTable {
   const rows = table.rows.map((row) => {
-    if (row.primary !== LOST) return row
-    const holder = members.find((id) => id === row.origin) ?? fallback
+    if (!isLost(row, members)) return row
+    const isMember = (id: NodeId | undefined) => id !== undefined && members.includes(id)
+    const replicas = row.replicas.filter(isMember)
+    const [primary] = replicas
+    if (primary !== undefined) return { replicas, primary, epoch: row.epoch + 1 }
+    const holder = [row.origin, ...(row.former ?? [])].find(isMember) ?? fallback
     return rowOn(holder, row.epoch + 1, holder)
   })
   return { ...table, version: table.version + 1, rows }
+}
+
+function isLost({ replicas }: PartitionRow, members: readonly NodeId[]): boolean {
+  return replicas.filter((id) => members.includes(id)).length < majority(replicas.length)
 }
 
 function isComplete(copy: SurvivingCopy, row: PartitionRow, survivor: NodeId): boolean {

@@ -35,6 +35,16 @@ export function plan(options: PlanOptions): Placement {
   return draft.lead(options.current)
 }
 
+/** The sets with their first nodes changed, as seldom as possible, so that none leads too many. */
+export function withBalancedPrimaries(sets: Placement, ids: readonly NodeId[]): Placement {
+  const leaders = sets.map(([first]) => first as NodeId)
+  balance(leaders, sets, ids)
+  return sets.map((set, partition) => {
+    const first = leaders[partition] as NodeId
+    return [first, ...set.filter((id) => id !== first)]
+  })
+}
+
 /** How much more than the mean a node may have: half of the tenth that is promised, so that a few moves too few do no harm. */
 const SLACK = 1.05
 

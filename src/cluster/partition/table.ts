@@ -61,6 +61,12 @@ export const DEFAULT_FACTOR: ReplicationFactor = 3
 /** The control key of the table, whatever its factor. */
 export const TABLE_KEY = 'cluster/partitions/3'
 
+/**
+ * The only replica of a partition that a recovery has lost. No node can have this name, so none can
+ * take the place with an empty disk.
+ */
+export const LOST = '(lost)' as NodeId
+
 /** The first table of a cluster: each partition's preferred primary leads it in epoch 1. */
 export function formTable(factor: number, placement: Placement): PartitionTable {
   assert(placement.length === PARTITION_COUNT, 'a table without a row for each partition')
@@ -86,9 +92,9 @@ export function followsPartition(
   return replicas.includes(node) || learners?.includes(node) === true
 }
 
-/** Whether the node must not delete its copy of the partition. */
+/** Whether the node must not delete its copy. What is left of a lost partition is used later. */
 export function keepsPartition(row: PartitionRow, node: NodeId): boolean {
-  return followsPartition(row, node) || row.former?.includes(node) === true
+  return followsPartition(row, node) || row.former?.includes(node) === true || row.primary === LOST
 }
 
 export function isDraining(table: PartitionTable | undefined, node: NodeId): boolean {

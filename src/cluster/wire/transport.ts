@@ -138,6 +138,8 @@ export const RELAY_CHANNEL: Channel = 6
 export const INSTANCE_CHANNEL: Channel = 7
 /** Calls between instances on different nodes. */
 export const CALL_CHANNEL: Channel = 8
+/** The progress of partitions that move. */
+export const MOVE_CHANNEL: Channel = 9
 
 /** Shorter ones could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32

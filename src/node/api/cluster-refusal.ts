@@ -1,6 +1,11 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
-import type { AddRefusal, RemoveRefusal } from '../../cluster/membership/index.ts'
+import type {
+  AddRefusal,
+  DrainRefusal,
+  MoveRefusal,
+  RemoveRefusal,
+} from '../../cluster/membership/index.ts'
 import { type ApiRefusal, conflict, notFound, unanswered } from './api-refusal.ts'
 import type { OtherRestart } from './restart-requests.ts'
 
@@ -40,9 +45,36 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       const next = 'Start the voters that are down, or add a node, and try again.'
       return conflict(refusal.kind, detail, next)
     }
+    case 'would-lose-data': {
+      const detail = `Without ${id}, ${refusal.partitions} partitions would have too few good copies to serve or be rebuilt.`
+      const next = `Start the members that are down and let them catch up, or move the data first: aether cluster drain ${id}. If their disks are gone for good: aether cluster remove ${id} --force.`
+      return conflict(refusal.kind, detail, next)
+    }
     default:
       return changeRefusal(refusal)
   }
+}
+
+/** The answer to a drain of `id` that was refused. */
+export function drainRefusal(id: NodeId, refusal: DrainRefusal): ApiRefusal {
+  switch (refusal.kind) {
+    case 'not-a-member':
+      return notAMember(id, refusal.members)
+    case 'last-member': {
+      const next = 'Add another node first: aether cluster add <node>.'
+      return conflict(refusal.kind, `No other member could take the data of ${id}.`, next)
+    }
+    default:
+      return moveRefusal(refusal)
+  }
+}
+
+/** The answer to a change that would move partitions. */
+export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
+  if (refusal.kind !== 'older-members') return changeRefusal(refusal)
+  const detail = 'Partitions move only once all members have run this release together.'
+  const next = 'Start the members that are down, and upgrade all: aether cluster rolling-restart.'
+  return conflict(refusal.kind, detail, next)
 }
 
 /** The answer to a restart of `id` that was refused. */

@@ -3,6 +3,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import * as z from 'zod'
 import type { NodeId } from '../../base/ids.ts'
+import { parseDuration } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Peering } from '../../cluster/cluster.driver.ts'
 import { BOTH_PURPOSES, parseAddress, SECRET_BYTES_MIN } from '../../cluster/wire/index.ts'
@@ -32,6 +33,11 @@ export const ClusterSection = z.strictObject({
   join: z.boolean().default(false),
   listen: Address.optional(),
   zone: Name.optional(),
+  /** How long a member may be down before its copies are rebuilt on the others. */
+  replaceAfter: z
+    .string()
+    .refine((text) => parseDuration(text) !== undefined, 'must be a duration such as "30m"')
+    .optional(),
   tlsCertificate: z.string().min(1).optional(),
   tlsKey: z.string().min(1).optional(),
   tlsAuthority: z.string().min(1).optional(),
@@ -48,7 +54,7 @@ export function readClusterConfig(
   section: z.output<typeof ClusterSection>,
   file: string,
 ): Result<ClusterConfig, string> {
-  const { name, join, zone } = section
+  const { name, join, zone, replaceAfter } = section
   const id = section.id as NodeId
   const peers = new Map(
     Object.entries(section.peers).map(([peer, address]) => [peer as NodeId, address]),
@@ -75,6 +81,7 @@ export function readClusterConfig(
     address,
     peers,
     zone,
+    replaceAfterMs: replaceAfter === undefined ? undefined : parseDuration(replaceAfter),
     tls: tls.value,
   })
 }

@@ -7,13 +7,11 @@ import type { NodeId } from '../../../src/base/ids.ts'
 import type { ControlEntry, ControlStore } from '../../../src/base/port.ts'
 import { Detector, type DetectorInput } from '../../../src/cluster/membership/detector.ts'
 import { progressOf, standingsOf } from '../../../src/cluster/membership/standing.ts'
-import {
-  PartitionDirectory,
-  ROLES_TICK_MS,
-} from '../../../src/cluster/partition/directory.driver.ts'
+import { PartitionDirectory } from '../../../src/cluster/partition/directory.driver.ts'
 import {
   decodeTable,
   type PartitionTable,
+  ROLES_TICK_MS,
   TABLE_KEY,
 } from '../../../src/cluster/partition/index.ts'
 import { isFull } from '../../../src/storage/index.ts'

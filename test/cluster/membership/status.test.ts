@@ -3,6 +3,7 @@ import type { NodeId, PartitionId } from '../../../src/base/ids.ts'
 import type { MemberHealth } from '../../../src/cluster/membership/detector.ts'
 import { clusterStatus } from '../../../src/cluster/membership/status.ts'
 import { formTable, partitionSet, plan } from '../../../src/cluster/partition/index.ts'
+import { Moves } from '../../../src/cluster/rebalance/index.ts'
 
 const ids = ['n1', 'n2', 'n3', 'n4'] as NodeId[]
 const [n1, n2] = ids as [NodeId, NodeId]
@@ -10,6 +11,11 @@ const [n1, n2] = ids as [NodeId, NodeId]
 const members = ids.map((id) => ({ id, zone: undefined }))
 const table = { ...formTable(3, plan({ members, factor: 3 })), version: 7 }
 const held = table.rows.filter(({ replicas }) => replicas.includes(n2)).length
+
+const idle = {
+  moves: new Moves({ self: n1, isEnabled: () => true, send() {}, report() {} }),
+  remainsOn: () => [],
+}
 
 /** The status of a cluster in which all nodes are well, but for what the second one says of its replicas. */
 function statusWhen(progress: MemberHealth['progress']) {
@@ -27,7 +33,7 @@ function statusWhen(progress: MemberHealth['progress']) {
   }
   const observed = { self: n1, connected: new Set(ids), applied: new Map() }
   const known = { cluster: 'c', applicants: [], committed, observed, health, table }
-  const { members, partitions } = clusterStatus(known)
+  const { members, partitions } = clusterStatus({ ...known, ...idle })
   return {
     lacks: members.map(({ replicasBehind }) => replicasBehind),
     underReplicated: partitions?.underReplicated,
@@ -67,6 +73,7 @@ test('a node that finds only itself down answers that it is up, and names who wa
     observed: { self: n1, connected: new Set(), applied: new Map() },
     health: [n1, n2].map((id) => ({ id, ...down, vitals: undefined })),
     table,
+    ...idle,
   })
   expect(status.members.map(({ state }) => state)).toEqual(['up', 'down', 'up'])
   expect(status.partitions?.removed).toEqual(['n4'])

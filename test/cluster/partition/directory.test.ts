@@ -73,24 +73,6 @@ test('the first table waits three seconds for a member that does not come', asyn
   expect(directory.table?.rows[0]?.replicas.length).toBe(3)
 })
 
-test('a node of a lone voter grows in turns, each when the one before is complete', async () => {
-  const { directory, entries, tick } = directoryOf()
-  await tick(3, situation(0, 'steady'))
-  expect(directory.table?.rows.every(({ replicas }) => replicas.join() === n1)).toBe(true)
-  const grown = () => directory.table?.rows.filter(({ replicas }) => replicas.length === 3).length
-  await tick(30, steady(1))
-  expect(grown()).toBe(0)
-  for (const id of [n2, n3]) entries.set(zoneKey(id), { value: '', revision: -1 })
-  await tick(30, steady(1))
-  expect(grown()).toBe(64)
-  // Roles go to those that are complete, not more than once a second, and then the next turn begins.
-  await tick(30, steady(2))
-  expect(directory.led).toBeLessThan(1_024)
-  expect(grown()).toBe(64)
-  await tick(30, steady(3))
-  expect(grown()).toBe(128)
-})
-
 test('a write that fails is tried again half a second later, and told once', async () => {
   const { directory, refusal, said, tick, writes } = directoryOf()
   refusal.reason = 'the state is full'

@@ -3,7 +3,6 @@ import {
   decodeTable,
   encodeTable,
   formTable,
-  growing,
   LOST,
   lostPartitions,
   recoveredTable,
@@ -34,19 +33,25 @@ test('a recovered row is in a later epoch than any that the survivor has promise
   expect(recovered({ copy: { epoch: 5_000 } }).rows[0].epoch).toBeGreaterThan(5_000)
 })
 
-test('lost partitions survive the encoding, and hold up no growth of the others', () => {
+test('lost partitions survive the encoding', () => {
   const table = recovered(...Array(500).fill({ replicas: ['b', 'c', 'd'] }))
   expect(decodeTable(encodeTable(table))).toEqual({ ok: true, value: table })
-  const members = ['a', 'e'].map((id) => ({ id, zone: undefined }))
-  const standings = new Map(members.map(({ id }) => [id, 'steady']))
-  const partitions = growing({ table, members, standings, isBehind: (_, id) => id === LOST })
-  expect(partitions[0]).toBe(500)
 })
 
 test('accepted partitions go to the survivor, or to another member if it is gone', () => {
   const table = recovered({ copy: { isPartial: true } })
   const accepted = withLossAccepted(table, ['a', 'e'], 'e')
-  expect([lostPartitions(table), lostPartitions(accepted)]).toEqual([1, 0])
+  expect([lostPartitions(table, ['a']), lostPartitions(accepted, ['a'])]).toEqual([1, 0])
   expect(accepted.rows[0]).toMatchObject({ replicas: ['a'], epoch: table.rows[0].epoch + 1 })
   expect(withLossAccepted(table, ['e'], 'e').rows[0]).toMatchObject({ primary: 'e', origin: 'e' })
+})
+
+test('a partition is lost with a majority of its members, and goes on with those that remain', () => {
+  const placement = [['a', 'b', 'c'], ['b', 'c', 'd'], ...Array(1_022).fill(['a', 'b', 'e'])]
+  const table = formTable(3, placement)
+  expect(lostPartitions(table, ['a', 'e'])).toBe(2)
+  const { rows } = withLossAccepted(table, ['a', 'e'], 'e')
+  expect(rows[0]).toEqual({ replicas: ['a'], primary: 'a', epoch: 2 })
+  expect(rows[1]).toEqual({ replicas: ['e'], primary: 'e', epoch: 2, origin: 'e' })
+  expect(rows[2]).toBe(table.rows[2])
 })

@@ -56,6 +56,7 @@ test('nodes that are lost for good are replaced one by one', () =>
       node.launch()
       await arena.admit(substitute, through)
       await node.ready()
+      await arena.settle(through)
       await commits(20)
     }
     expect(arena.members).toEqual(['n4', 'n5', 'n6'])

@@ -36,9 +36,7 @@ test('a cluster grows from one to five under load and shrinks back to one', () =
       await commits(10)
     }
     for (const id of ['n1', 'n4', 'n2', 'n5']) {
-      const ended = arena.node(id).ends()
-      await arena.remove(id, 'n3')
-      await ended
+      await arena.drain(id, 'n3')
       await commits(10)
     }
     expect(arena.members).toEqual(['n3'])

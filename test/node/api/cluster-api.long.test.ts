@@ -171,6 +171,10 @@ test('nodes that wait are added and vote; a voter is removed only when enough ar
       .toMatchObject({ role: 'voter', isConnected: true })
   }
 
+  await expect
+    .poll(async () => (await status()).partitions?.underReplicated, { timeout: 120_000 })
+    .toBe(0)
+
   await nodes.get('n3')?.close()
   nodes.delete('n3')
   await expect

@@ -7,11 +7,8 @@ import type { ControlStore } from '../../../src/base/port.ts'
 import { ReplicatedControlStore } from '../../../src/cluster/control/replicated-store.ts'
 import { Detector, type DetectorInput } from '../../../src/cluster/membership/detector.ts'
 import { progressOf, standingsOf } from '../../../src/cluster/membership/standing.ts'
-import {
-  PartitionDirectory,
-  ROLES_TICK_MS,
-} from '../../../src/cluster/partition/directory.driver.ts'
-import { partitionSet } from '../../../src/cluster/partition/index.ts'
+import { PartitionDirectory } from '../../../src/cluster/partition/directory.driver.ts'
+import { partitionSet, ROLES_TICK_MS } from '../../../src/cluster/partition/index.ts'
 import { type Effect, quorum } from '../../../src/cluster/rabia/index.ts'
 import type { EngineTwin } from '../../cluster/map/replica-node.ts'
 import type { RabiaMachine } from '../cluster.ts'

@@ -4,12 +4,15 @@ import {
   type ClusterStatus,
   getCluster,
   removeMember,
+  setReplicas,
 } from '../../../api-types/cluster.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { formatStatus } from './status.ts'
+
+export type RemoveFlags = { readonly force?: boolean }
 
 /** `aether cluster status`: the members, as the asked node sees them. */
 export async function clusterStatus(session: Session): Outcome {
@@ -20,23 +23,39 @@ export async function clusterStatus(session: Session): Outcome {
 
 /** `aether cluster add n4`: adds a node that waits to join. */
 export async function clusterAdd(id: string, session: Session): Outcome {
-  if (!isNodeId(id)) return err(notAnId(id))
+  const invalid = checkNodeId(id)
+  if (invalid !== undefined) return err(invalid)
   const status = await callApi(session.server, addMember, { body: { id } })
   if (!status.ok) return status
-  const text = `${id} is a member. It fetches the state now and votes once it has caught up, if fewer than five do.`
+  const text = `${id} is a member. It takes its share of the data now, and votes if fewer than five do.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
 /** `aether cluster remove n4`: for good; the node may come back only with an empty data directory. */
-export async function clusterRemove(id: string, session: Session): Outcome {
-  if (!isNodeId(id)) return err(notAnId(id))
-  const status = await callApi(session.server, removeMember, { params: { id } })
+export async function clusterRemove(id: string, { force }: RemoveFlags, session: Session): Outcome {
+  const invalid = checkNodeId(id)
+  if (invalid !== undefined) return err(invalid)
+  const status = await callApi(session.server, removeMember, { params: { id }, query: { force } })
   if (!status.ok) return status
   const text = `${id} was removed and stops. It can join again with an empty data directory.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
-/** `aether cluster accept-loss`: after a recovery, lost partitions go on with what is left. */
+/** `aether cluster replicas 5`: sets the number of copies; the cluster makes or deletes them. */
+export async function clusterReplicas(given: string, session: Session): Outcome {
+  const count = Number(given)
+  if (count !== 3 && count !== 5) {
+    const next = 'Three copies survive the loss of one node, five that of two.'
+    return err(badUsage(`the replica count is 3 or 5, not "${given}"`, next))
+  }
+  const status = await callApi(session.server, setReplicas, { body: { count } })
+  if (!status.ok) return status
+  const when = status.value.members.length < count ? ` once there are ${count} members` : ''
+  const text = `All data gets ${count} copies${when}.`
+  return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
+}
+
+/** `aether cluster accept-loss`: lost partitions go on with what is left. */
 export async function clusterAcceptLoss(session: Session): Outcome {
   const status = await callApi(session.server, acceptLoss)
   if (!status.ok) return status
@@ -49,11 +68,9 @@ export function askStatus({ server }: Session): Promise<Result<ClusterStatus, Fa
   return callApi(server, getCluster)
 }
 
-function isNodeId(id: string): boolean {
-  return /^[a-z0-9][a-z0-9-]{0,62}$/.test(id)
-}
-
-function notAnId(id: string): Failure {
+/** Undefined when `id` can be the name of a node. */
+export function checkNodeId(id: string): Failure | undefined {
+  if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(id)) return undefined
   return badUsage(
     `"${id}" is not the name of a node`,
     'Names are in the first column of the status.',

@@ -1,6 +1,8 @@
 import type { Command } from 'commander'
 import type { Outcome, Session } from '../../client/session.ts'
 import { numberFlag } from '../../input/number-flag.ts'
+import type { RemoveFlags } from './admin.ts'
+import type { DrainFlags } from './drain.ts'
 import type { RecoverFlags } from './recover.ts'
 import type { RollingRestartFlags } from './restart.ts'
 import type { ClusterStartFlags } from './start.ts'
@@ -23,7 +25,7 @@ export function defineCluster(
     .action(startTrial)
   cluster
     .command('status')
-    .description('show the members and waiting nodes')
+    .description('show the members, waiting nodes and moves')
     .action(() => run(async (session) => (await admin()).clusterStatus(session)))
   cluster
     .command('rolling-restart')
@@ -37,12 +39,28 @@ export function defineCluster(
     )
   cluster
     .command('add <node>')
-    .description('add a node that waits to join')
+    .description('add a node that waits to join; it takes its share of the data')
     .action((id: string) => run(async (session) => (await admin()).clusterAdd(id, session)))
   cluster
+    .command('drain <node>')
+    .description('move data and instances off a member, until it can be switched off')
+    .option('--cancel', 'keep the member after all')
+    .action((id: string, flags: DrainFlags) =>
+      run(async (session) => (await import('./drain.ts')).clusterDrain(id, flags, session)),
+    )
+  cluster
     .command('remove <node>')
-    .description('remove a member for good')
-    .action((id: string) => run(async (session) => (await admin()).clusterRemove(id, session)))
+    .description('remove a member that is lost for good, and rebuild its copies on the others')
+    .option('--force', 'even if data is lost with it')
+    .action((id: string, flags: RemoveFlags) =>
+      run(async (session) => (await admin()).clusterRemove(id, flags, session)),
+    )
+  cluster
+    .command('replicas <count>')
+    .description('keep 3 or 5 copies of all data')
+    .action((count: string) =>
+      run(async (session) => (await admin()).clusterReplicas(count, session)),
+    )
   cluster
     .command('recover')
     .description('the majority is gone for good: make this stopped node the only member')
@@ -54,7 +72,7 @@ export function defineCluster(
     )
   cluster
     .command('accept-loss')
-    .description('after a recovery: let partitions without a copy go on without their data')
+    .description('let lost partitions go on with what is left of their data')
     .action(() => run(async (session) => (await admin()).clusterAcceptLoss(session)))
 }
 

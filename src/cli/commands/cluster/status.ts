@@ -1,5 +1,6 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { table } from '../../output/table.ts'
+import { describeMoves } from './moves.ts'
 import { weakness } from './strength.ts'
 
 /** The status for people: a summary, a table, and the next command. */
@@ -8,7 +9,7 @@ export function formatStatus(status: ClusterStatus): string {
   const lines = [`cluster ${cluster} as ${self} sees it: epoch ${epoch}, slot ${slot}`]
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status))
-  lines.push('')
+  lines.push(...describeMoves(status), '')
   const rows = members.map((member) => [
     member.id,
     member.role,
@@ -46,7 +47,8 @@ const HEADINGS = [
 
 type Member = ClusterStatus['members'][number]
 
-function stateOf({ state, vitals }: Member): string {
+function stateOf({ state, vitals, isDraining }: Member): string {
+  if (state === 'up' && isDraining) return 'draining'
   return state === 'up' && vitals?.isReady === false ? 'not ready' : state
 }
 
@@ -94,13 +96,15 @@ function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string
   if (!hasQuorum) return `partitions: ${total}, whose replicas are unknown now, ${version}`
   if (lost !== undefined) {
     const next = 'to go on without their data: aether cluster accept-loss'
-    return `partitions: ${lost} of ${total} LOST in a recovery, ${version}; ${next}`
+    return `partitions: ${lost} of ${total} LOST, ${version}; ${next}`
   }
   if (underReplicated === 0) return `partitions: ${total}, none under-replicated, ${version}`
   const many = `partitions: ${underReplicated} of ${total} UNDER-REPLICATED`
   if (removed.length > 0) {
-    const [first] = removed
-    return `${many} since ${removed.join(' and ')} was removed: add a node with the id ${first}, ${version}`
+    const canMove = partitions.replicas !== undefined && !partitions.awaitsUpgrade
+    const id = canMove ? '' : ` with the id ${removed[0]}`
+    const next = partitions.moves === undefined ? `add a node${id}` : 'they are being rebuilt'
+    return `${many} since ${removed.join(' and ')} was removed: ${next}, ${version}`
   }
   const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
   if (down.length > 0) return `${many} while ${down.join(' and ')} is down, ${version}`

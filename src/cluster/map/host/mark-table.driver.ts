@@ -28,14 +28,23 @@ export class MarkTable {
   /** Every write to the partition up to `version` is durable. */
   advance(partition: PartitionId, version: Version): void {
     this.#marks.set(partition, version)
-    this.#isSaved = false
-    this.#timer ??= setTimeout(() => this.#save(), SAVE_AFTER_MS).unref()
+    this.#saveSoon()
+  }
+
+  /** The partition is being deleted here. */
+  forget(partition: PartitionId): void {
+    if (this.#marks.delete(partition)) this.#saveSoon()
   }
 
   /** Saves changed marks. No call may follow. */
   close(): Promise<void> {
     this.#save()
     return this.#saving
+  }
+
+  #saveSoon(): void {
+    this.#isSaved = false
+    this.#timer ??= setTimeout(() => this.#save(), SAVE_AFTER_MS).unref()
   }
 
   #save(): void {

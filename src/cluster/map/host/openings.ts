@@ -22,6 +22,10 @@ export class Openings {
     return opening.replica
   }
 
+  has(partition: PartitionId): boolean {
+    return this.#opening.has(partition)
+  }
+
   /** Resolves when all openings have ended. */
   async settled(): Promise<void> {
     await Promise.allSettled([...this.#opening.values()].map(({ replica }) => replica))

@@ -1,10 +1,9 @@
 import { randomInt } from 'node:crypto'
-import { assert } from '../../../base/assert.ts'
 import { type AetherError, isDamage } from '../../../base/fault.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Unavailable } from '../../../base/port.ts'
 import { err } from '../../../base/result.ts'
-import { Semaphore } from '../../../base/semaphore.ts'
+import { followsPartition } from '../../partition/index.ts'
 import { REPLICA_CHANNEL } from '../../wire/index.ts'
 import type { ReplicaHostOptions } from '../host-options.ts'
 import { consistencyOf, PARTITIONS_MAX } from '../partitioning.ts'
@@ -22,12 +21,15 @@ import { Courier } from './courier.ts'
 import type { Hosted, Persisting } from './hosted.ts'
 import { MarkTable } from './mark-table.driver.ts'
 import { type Held, Openings } from './openings.ts'
+import { PartitionRemover } from './partition-remover.driver.ts'
 import { operationBytes, PersistQueue } from './persist-queue.ts'
-import { Placements } from './placements.ts'
+import { hasFollowers, Placements } from './placements.ts'
 import { PULLS_MAX, Pulls } from './pulls.ts'
 import { decodeParcel } from './replica-codec.ts'
 import { HealthCounts, type ReplicaHealth } from './replica-health.ts'
+import { Scans } from './scans.driver.ts'
 import { hasRecord, openHistory } from './stored-history.driver.ts'
+import { Ticker } from './ticker.driver.ts'
 
 /**
  * Runs the replicas of this node: takes an input, steps the replica, performs the effects. A replica is opened when it is used,
@@ -39,24 +41,23 @@ export class ReplicaHost {
   readonly #options: ReplicaHostOptions
   readonly #placements: Placements
   readonly #marks: MarkTable
+  readonly #remover: PartitionRemover
   readonly #fail: (fault: unknown) => void
   readonly #queue: PersistQueue<Persisting>
   readonly #hosted: (Hosted | undefined)[] = new Array(PARTITIONS_MAX)
-  /** Replicas that need ticks. */
-  readonly #busy = new Set<Hosted>()
+  readonly #ticker: Ticker
   readonly #openings = new Openings((partition, held) => this.#recover(partition, held))
   readonly #clients = new Clients()
   readonly #courier: Courier
   readonly #pulls = new Pulls<Hosted>(PULLS_MAX, ({ partition }, { to, pull }) =>
     this.#courier.send(to, partition, pull),
   )
-  readonly #scans = new Semaphore(SCANS_MAX, Number.POSITIVE_INFINITY)
+  readonly #scans: Scans
   readonly #applied: AppliedListener[] = []
   readonly #stored: AppliedListener[] = []
   readonly #counts = new HealthCounts()
   /** Questions are numbered from a random value, far from those before a restart. */
   readonly #turnFirst = randomInt(2 ** 47) * 8
-  #ticker: NodeJS.Timeout | undefined
   #refusal: Unavailable | undefined
 
   constructor(options: ReplicaHostOptions) {
@@ -72,6 +73,22 @@ export class ReplicaHost {
       turn: () => new Promise((done) => setImmediate(done)),
       committed: (item) => this.#committed(item),
       refused: (items) => this.#refuse(items),
+      failed: (fault) => this.#stop(fault),
+    })
+    this.#ticker = new Ticker((hosted) => this.#step(hosted, { kind: 'tick' }), options.tickMs)
+    this.#scans = new Scans(options, {
+      isStopped: () => this.#refusal !== undefined,
+      step: (hosted, input) => this.#step(hosted, input),
+      failed: (fault) => this.#stop(fault),
+    })
+    this.#remover = new PartitionRemover({
+      self: options.self,
+      engine,
+      rowOf: (partition) => this.#placements.of(partition),
+      detach: (partition) => this.#detach(partition),
+      deleted: (partition, operations) => {
+        for (const listener of this.#applied) listener(partition, appliedEntries(operations))
+      },
       failed: (fault) => this.#stop(fault),
     })
     cluster?.network.listen(REPLICA_CHANNEL, {
@@ -155,13 +172,19 @@ export class ReplicaHost {
     return this.#ask(partition, replica, (client) => ({ ...work, client }))
   }
 
+  /** Whether the engine may hold writes of the partition. */
+  isUsed(partition: PartitionId): boolean {
+    return this.#marks.get(partition) !== undefined
+  }
+
   health(): ReplicaHealth {
     return this.#counts.health(this.#hosted)
   }
 
   /** Waits for the commits under way. No call may follow. */
   async close(): Promise<void> {
-    clearInterval(this.#ticker)
+    this.#ticker.stop()
+    await this.#remover.close()
     await this.#openings.settled()
     await this.#queue.idle()
     await this.#marks.close()
@@ -170,6 +193,7 @@ export class ReplicaHost {
 
   async #recover(partition: PartitionId, held: readonly Held[]): Promise<Replica> {
     const { engine, self, cluster } = this.#options
+    await this.#remover.removal(partition)
     const history = await openHistory(this.#options, partition, this.#marks.get(partition))
     const view = (key: Uint8Array) => engine.get(key)
     const consistency = consistencyOf(partition)
@@ -190,7 +214,8 @@ export class ReplicaHost {
     for (let index = 0; index < PARTITIONS_MAX; index++) {
       const partition = index as PartitionId
       const hosted = this.#hosted[partition]
-      this.#tellBehind(partition)
+      this.#placements.reportProgress(partition, hosted?.isCurrent === true)
+      this.#remover.check(partition)
       if (hosted !== undefined) this.#configure(hosted)
       else if (this.#hasToLead(partition))
         this.#openings.open(partition).catch((fault) => this.#stop(fault))
@@ -201,52 +226,45 @@ export class ReplicaHost {
   #hasToLead(partition: PartitionId): boolean {
     if (!this.#placements.isLedForOthers(partition)) return false
     // Eventual partitions are many, and few are ever used.
-    return consistencyOf(partition) === 'strong' || this.#marks.get(partition) !== undefined
+    return consistencyOf(partition) === 'strong' || this.isUsed(partition)
   }
 
   #configure(hosted: Hosted): void {
     const placement = this.#placements.of(hosted.partition)
     if (placement === undefined || placement.epoch <= (hosted.placement?.epoch ?? 0)) return
-    if (!placement.replicas.includes(this.#options.self)) return
+    if (this.#placements.isElsewhere(hosted.partition)) hosted.isCurrent = false
     hosted.placement = placement
-    const { tickMs = TICK_MS } = this.#options
-    if (placement.replicas.length > 1)
-      this.#ticker ??= setInterval(() => this.#tick(), tickMs).unref()
+    if (hasFollowers(placement)) this.#ticker.start()
     this.#step(hosted, { kind: 'configure', placement })
   }
 
-  /** Rows of the table count for their strong partitions. */
-  #tellBehind(partition: PartitionId): void {
-    if (consistencyOf(partition) !== 'strong') return
-    // A single replica is never behind.
-    const isBehind = this.#placements.isShared(partition) && !this.#hosted[partition]?.isCurrent
-    this.#options.cluster?.setBehind(partition, isBehind)
+  #detach(partition: PartitionId): boolean {
+    const hosted = this.#hosted[partition]
+    if (this.#openings.has(partition) || hosted?.replica.isDurable === false) return false
+    if (hosted !== undefined) this.#ticker.delete(hosted)
+    this.#hosted[partition] = undefined
+    this.#marks.forget(partition)
+    return true
   }
 
   #setCurrent(hosted: Hosted, isCurrent: boolean): void {
     if (hosted.isCurrent === isCurrent) return
     hosted.isCurrent = isCurrent
-    this.#tellBehind(hosted.partition)
-  }
-
-  #tick(): void {
-    for (const hosted of this.#busy) {
-      if (hosted.replica.isBusy) this.#step(hosted, { kind: 'tick' })
-      else this.#busy.delete(hosted)
-    }
+    this.#placements.reportProgress(hosted.partition, isCurrent)
   }
 
   #reached(peer: NodeId): void {
     for (const hosted of this.#hosted) {
-      if (hosted?.placement?.replicas.includes(peer)) this.#step(hosted, { kind: 'reached', peer })
+      if (hosted?.placement === undefined || !followsPartition(hosted.placement, peer)) continue
+      this.#step(hosted, { kind: 'reached', peer })
     }
   }
 
   #receive(from: NodeId, payload: Uint8Array): boolean {
     const parcel = decodeParcel(payload)
     if (parcel === undefined) return false
-    if (this.#refusal !== undefined) return true
     const { partition, message } = parcel
+    if (this.#refusal !== undefined || this.#placements.isElsewhere(partition)) return true
     const hosted = this.#hosted[partition]
     if (hosted === undefined)
       this.#openings.hold(partition, { from, message }).catch((fault) => this.#stop(fault))
@@ -267,7 +285,8 @@ export class ReplicaHost {
     inputOf: (client: number) => ReplicaInput,
   ): ClientResult | Promise<ClientResult> {
     const hosted = this.#hosted[partition]
-    assert(hosted?.replica === replica, 'this replica is of another partition')
+    // The partition has moved away since the caller got the replica.
+    if (hosted?.replica !== replica) return err({ kind: 'not-primary' })
     return this.#clients.ask((client) => this.#step(hosted, inputOf(client)))
   }
 
@@ -294,7 +313,7 @@ export class ReplicaHost {
   }
 
   #perform(hosted: Hosted, effects: readonly ReplicaEffect[]): void {
-    this.#busy.add(hosted)
+    this.#ticker.add(hosted)
     for (const effect of effects) {
       switch (effect.kind) {
         case 'persist': {
@@ -312,7 +331,7 @@ export class ReplicaHost {
           this.#send(hosted, effect.to, effect.message)
           break
         case 'scan':
-          void this.#scan(hosted, effect)
+          void this.#scans.run(hosted, effect)
           break
         case 'role':
           this.#counts.changed(hosted.role, effect.role)
@@ -337,20 +356,6 @@ export class ReplicaHost {
     this.#courier.send(to, hosted.partition, message)
   }
 
-  async #scan(hosted: Hosted, { range, token }: Extract<ReplicaEffect, { kind: 'scan' }>) {
-    try {
-      await this.#scans.take(async () => {
-        if (this.#refusal !== undefined) return
-        const entries = await this.#options.engine.scan(range)
-        this.#step(hosted, { kind: 'scanned', token, entries })
-      })
-    } catch (fault) {
-      if (!isDamage(fault)) return this.#stop(fault)
-      this.#options.damaged?.(hosted.partition, fault.message)
-      this.#step(hosted, { kind: 'unreadable', token, fault })
-    }
-  }
-
   #committed({ hosted, operations, token, version, isOwn }: Persisting): void {
     const { partition } = hosted
     if (version !== undefined) this.#marks.advance(partition, version)
@@ -373,20 +378,11 @@ export class ReplicaHost {
   #stop(fault: unknown): void {
     this.#refusal ??= { kind: 'unavailable', reason: 'the storage of this node has failed' }
     this.#queue.clear()
-    clearInterval(this.#ticker)
+    this.#ticker.stop()
     this.#clients.answerAll(err({ kind: 'outcome-unknown', reason: this.#refusal.reason }))
     this.#fail(fault)
   }
 }
-
-/** `BOUNDS` counts in ticks of this length. */
-const TICK_MS = 100
-
-/**
- * Concurrent scans, of some 512 KiB each; a single one would leave the disk idle. Each partition has at most one waiting per
- * other replica.
- */
-const SCANS_MAX = 4
 
 /** Bounds the memory of waiting writes; far more than a disk writes while a client is willing to wait. */
 const WAITING_BYTES_MAX = 64 * 1_024 * 1_024

@@ -45,6 +45,7 @@ export {
 export { decodeRecord, findRecord } from './record.ts'
 export { upgradeRecords } from './record-upgrade.ts'
 export { dropHistory, readHistory } from './recovery.ts'
+export { beginRemoval, endRemoval, mayRemove } from './removal.ts'
 export type { RepairData, RepairRequest } from './repair.ts'
 export { Replica } from './replica.ts'
 export { inspectReplica, salvageOperations } from './salvage.ts'

@@ -168,9 +168,9 @@ export class Replica {
     return isComplete && !isFetching && log.durable.epoch === this.#epoch()
   }
 
-  /** The replicas and learners that have acknowledged no write of this primary's epoch. */
-  unacknowledged(): readonly NodeId[] {
-    return this.#primary?.unacknowledged() ?? []
+  /** The followers that have acknowledged no write of this epoch; undefined unless it leads. */
+  unacknowledged(): readonly NodeId[] | undefined {
+    return this.#primary?.unacknowledged()
   }
 
   /** Whether nothing that it has persisted waits for the disk. */

@@ -1,20 +1,33 @@
 import {
   acceptLoss,
   addMember,
+  cancelDrain,
+  drainMember,
   getCluster,
   removeMember,
   restartMember,
+  setReplicas,
 } from '../../../api-types/cluster.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { ClusterAdmin } from '../../../cluster/membership/index.ts'
 import { unanswered } from '../api-refusal.ts'
-import { addRefusal, removeRefusal, restartRefusal } from '../cluster-refusal.ts'
+import {
+  addRefusal,
+  drainRefusal,
+  moveRefusal,
+  removeRefusal,
+  restartRefusal,
+} from '../cluster-refusal.ts'
 import type { RestartRequests } from '../restart-requests.ts'
 import { type Route, route } from '../route.ts'
 
 /** A change is answered when it is committed. */
 export function clusterRoutes(admin: ClusterAdmin, restarts: RestartRequests): Route[] {
+  const setDraining = async (id: NodeId, isDraining: boolean) => {
+    const refusal = await admin.data.setDraining(id, isDraining)
+    return refusal ? err(drainRefusal(id, refusal)) : ok(admin.status())
+  }
   return [
     route(getCluster, () => ok(admin.status())),
 
@@ -24,10 +37,19 @@ export function clusterRoutes(admin: ClusterAdmin, restarts: RestartRequests): R
       return added.ok ? added : err(addRefusal(id, added.error))
     }),
 
-    route(removeMember, async ({ params }) => {
+    route(removeMember, async ({ params, query }) => {
       const id = params.id as NodeId
-      const removed = await admin.remove(id)
+      const removed = await admin.remove(id, query.force)
       return removed.ok ? removed : err(removeRefusal(id, removed.error))
+    }),
+
+    route(drainMember, ({ params }) => setDraining(params.id as NodeId, true)),
+
+    route(cancelDrain, ({ params }) => setDraining(params.id as NodeId, false)),
+
+    route(setReplicas, async ({ body }) => {
+      const refusal = await admin.data.setReplicas(body.count)
+      return refusal ? err(moveRefusal(refusal)) : ok(admin.status())
     }),
 
     route(restartMember, async ({ body }) => {
@@ -47,8 +69,8 @@ export function clusterRoutes(admin: ClusterAdmin, restarts: RestartRequests): R
     }),
 
     route(acceptLoss, async () => {
-      const accepted = await admin.acceptLoss()
-      return accepted.ok ? accepted : err(unanswered(accepted.error, 'Try again.'))
+      const refusal = await admin.data.acceptLoss()
+      return refusal ? err(unanswered(refusal, 'Try again.')) : ok(admin.status())
     }),
   ]
 }

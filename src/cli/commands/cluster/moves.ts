@@ -1,0 +1,49 @@
+/** Moves and drains in words. */
+import type { ClusterStatus } from '../../../api-types/cluster.ts'
+import { showBytes } from '../../../base/quantity.ts'
+
+type Member = ClusterStatus['members'][number]
+type Moves = NonNullable<NonNullable<ClusterStatus['partitions']>['moves']>
+
+/** The lines of the status about moves; none when nothing moves. */
+export function describeMoves(status: ClusterStatus): readonly string[] {
+  const { partitions, members } = status
+  if (partitions?.awaitsUpgrade) return ['moves: none until all members run the same new release']
+  const drains = members.filter(({ isDraining }) => isDraining)
+  const drainLines = drains.map((member) => describeRemains(member))
+  const moves = partitions?.moves
+  if (moves === undefined) return drainLines
+  const changes = moves.nodes.map(({ node, incoming, outgoing }) => {
+    const parts = [incoming > 0 && `gets ${incoming}`, outgoing > 0 && `gives up ${outgoing}`]
+    return `${node} ${parts.filter(Boolean).join(' and ')}`
+  })
+  const summary = `moves: ${moves.partitions} partitions, ${describePace(status, moves)}`
+  return [summary, ...(changes.length > 0 ? [`  ${changes.join(', ')}`] : []), ...drainLines]
+}
+
+/** One line about the drain of `member`. */
+export function describeDrain(status: ClusterStatus, member: Member): string {
+  const moves = status.partitions?.moves
+  const remains = describeRemains(member)
+  return moves === undefined ? remains : `${remains}; ${describePace(status, moves)}`
+}
+
+function describeRemains({ id, replicas, remaining = [] }: Member): string {
+  const things = [...(replicas > 0 ? [`${replicas} partitions`] : []), ...remaining]
+  const state = things.length > 0 ? `it still has ${things.join(', ')}` : 'it is about to leave'
+  return `draining ${id}: ${state}`
+}
+
+function describePace({ members }: ClusterStatus, moves: Moves): string {
+  const { bytesLeft, bytesPerSecond, secondsLeft } = moves
+  const bytes = `${showBytes(bytesLeft)} to copy at ${showBytes(bytesPerSecond)}/s`
+  if (secondsLeft !== undefined) return `${bytes}, about ${showDuration(secondsLeft)} left`
+  const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
+  if (down.length === 0) return `${bytes}, time left unknown`
+  return `${bytes}, waiting for ${down.join(' and ')} to be started or removed`
+}
+
+function showDuration(seconds: number): string {
+  if (seconds < 120) return `${seconds} s`
+  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`
+}

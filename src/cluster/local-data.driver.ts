@@ -1,0 +1,44 @@
+import type { NodeId, PartitionId } from '../base/ids.ts'
+import type { ReplicatedMap } from './map/map.driver.ts'
+import type { ClusterMember } from './membership/member.driver.ts'
+import type { NodeBlobs } from './node-blobs.driver.ts'
+import { PARTITION_COUNT } from './partition/index.ts'
+import type { LocalData } from './rebalance/index.ts'
+import type { Vitals } from './wire/index.ts'
+
+export type LocalDataParts = {
+  readonly self: NodeId
+  readonly member: ClusterMember
+  readonly map: ReplicatedMap
+  readonly blobs: NodeBlobs
+  readonly vitals: { readonly last: Vitals | undefined }
+}
+
+/** This node's records, chunks and disk, as moves need to know them. */
+export function localDataOf({ self, member, map, blobs, vitals }: LocalDataParts): LocalData {
+  const { replicas } = map
+  const { network, roles } = member
+  /** Opens the replica for the next time if it is not open. */
+  const opened = (partition: PartitionId) => {
+    const replica = replicas.replica(partition)
+    if (!(replica instanceof Promise)) return replica
+    // A replica that cannot be opened is never ready; those who need its data report why.
+    replica.catch(() => {})
+    return undefined
+  }
+  return {
+    chunks: () => ({ bytes: 0, missingBytes: 0, isComplete: blobs.health.missing === 0 }),
+    hasRecords: (partition) => opened(partition)?.hasReachedEpoch === true,
+    isEventualPending(partition) {
+      const row = roles.partitions.row(partition)
+      const eventual = (PARTITION_COUNT + partition) as PartitionId
+      if (row?.primary !== self || !replicas.isUsed(eventual)) return false
+      const waitsFor = (id: NodeId) => row.target?.includes(id) === true && network.isConnected(id)
+      return opened(eventual)?.unacknowledged()?.some(waitsFor) ?? true
+    },
+    disk() {
+      const { last } = vitals
+      return last && { freeBytes: last.diskFreeBytes, totalBytes: last.diskTotalBytes }
+    },
+  }
+}

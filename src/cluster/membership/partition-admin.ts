@@ -1,0 +1,103 @@
+/** An administrator's changes of the partition table, and the end of a drain. */
+import type { NodeId } from '../../base/ids.ts'
+import type { Unavailable } from '../../base/port.ts'
+import {
+  isDraining,
+  keepsPartition,
+  type PartitionTable,
+  type ReplicationFactor,
+  withLossAccepted,
+} from '../partition/index.ts'
+import type { Report } from '../report.ts'
+import type { DataAdmin, DrainCheck, DrainRefusal, MoveRefusal } from './admin.ts'
+
+export type PartitionAdminOptions = {
+  readonly self: NodeId
+  readonly directory: {
+    readonly table: PartitionTable | undefined
+    /** As `PartitionDirectory.change`. */
+    change(change: (table: PartitionTable) => PartitionTable | undefined): Promise<boolean>
+  }
+  readonly members: () => readonly NodeId[]
+  /** Whether all members know moves. */
+  readonly canMove: () => boolean
+  /** Why the control state cannot be written, if so. */
+  readonly unavailableReason: () => string | undefined
+  readonly report: Report
+}
+
+export class PartitionAdmin implements DataAdmin {
+  readonly #options: PartitionAdminOptions
+  readonly #drainChecks: DrainCheck[] = []
+
+  constructor(options: PartitionAdminOptions) {
+    this.#options = options
+  }
+
+  async setDraining(id: NodeId, isWanted: boolean): Promise<DrainRefusal | undefined> {
+    const members = this.#options.members()
+    if (!members.includes(id)) return { kind: 'not-a-member', members }
+    let isLast = false
+    const change = (table: PartitionTable) => {
+      isLast = isWanted && members.every((other) => other === id || table.excluded?.has(other))
+      if (isLast || isDraining(table, id) === isWanted) return undefined
+      const excluded = new Map(table.excluded)
+      if (isWanted) excluded.set(id, 'draining')
+      else excluded.delete(id)
+      return { ...table, excluded }
+    }
+    const refusal = await (members.length === 1 ? this.#change(change) : this.#move(change))
+    return isLast ? { kind: 'last-member' } : refusal
+  }
+
+  setReplicas(factor: ReplicationFactor): Promise<MoveRefusal | undefined> {
+    return this.#move((table) => (table.factor === factor ? undefined : { ...table, factor }))
+  }
+
+  async acceptLoss(): Promise<Unavailable | undefined> {
+    const { self, members, report } = this.#options
+    let partitions = 0
+    const refusal = await this.#change((table) => {
+      const next = withLossAccepted(table, members(), self)
+      partitions = next.rows.filter((row, partition) => row !== table.rows[partition]).length
+      return partitions > 0 ? next : undefined
+    })
+    if (refusal === undefined && partitions > 0) {
+      report('warn', 'the loss of partitions was accepted', { partitions })
+    }
+    return refusal
+  }
+
+  holdDrain(check: DrainCheck): void {
+    this.#drainChecks.push(check)
+  }
+
+  /** What a draining member still has besides partitions, in words. */
+  remainsOn(id: NodeId): readonly string[] {
+    return this.#drainChecks.flatMap((check) => check(id) ?? [])
+  }
+
+  /** A member whose drain is complete, so that it is to be removed. */
+  drained(): NodeId | undefined {
+    const { table } = this.#options.directory
+    if (table?.excluded === undefined) return undefined
+    const isEmpty = (id: NodeId) =>
+      !table.rows.some((row) => keepsPartition(row, id)) && this.remainsOn(id).length === 0
+    return this.#options.members().find((id) => isDraining(table, id) && isEmpty(id))
+  }
+
+  async #move(change: Change): Promise<MoveRefusal | undefined> {
+    const { canMove, unavailableReason } = this.#options
+    const isBlocked = unavailableReason() === undefined && !canMove()
+    return isBlocked ? { kind: 'older-members' } : this.#change(change)
+  }
+
+  async #change(change: Change): Promise<Unavailable | undefined> {
+    const { directory, unavailableReason } = this.#options
+    if (unavailableReason() === undefined && (await directory.change(change))) return undefined
+    const reason = unavailableReason() ?? 'the partition table is being changed'
+    return { kind: 'unavailable', reason }
+  }
+}
+
+type Change = (table: PartitionTable) => PartitionTable | undefined
