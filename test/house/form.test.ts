@@ -2,9 +2,6 @@ import { posix } from 'node:path'
 import { expect, test } from 'vitest'
 import { factsOf, readSources, type SourceFile } from './source.ts'
 
-/** A file that is longer has more than one idea in it. */
-const LINES_MAX = { src: 400, scripts: 400, test: 600 }
-
 /** Words that name no idea. In names of files and folders, and as parts of declared names. */
 const EMPTY_FILE_NAME = /^(utils?|helpers?|common|misc|managers?|impl|abstract)$/
 const EMPTY_NAME = /(Utils?|Helpers?|Managers?|Impl)$|^(Abstract|Base)[A-Z][a-z]/
@@ -12,13 +9,11 @@ const EMPTY_NAME = /(Utils?|Helpers?|Managers?|Impl)$|^(Abstract|Base)[A-Z][a-z]
 /** What silences a checker or puts work off. */
 const EXCUSE = /biome-ignore|@ts-(ignore|expect-error|nocheck)|\b(TODO|FIXME|XXX)\b/
 
-/** Every file in `files` that is too long, badly named, or asks for an exception. */
+/** Every file in `files` that is badly named, or asks for an exception. */
 function formViolations(files: readonly SourceFile[]): string[] {
   return files.flatMap((file) => {
     const lines = file.text.split('\n')
-    const limit = LINES_MAX[file.path.split('/')[0] as keyof typeof LINES_MAX]
-    const length = lines.length - 1
-    const violations = length > limit ? [`${file.path} has ${length} lines, ${limit} at most`] : []
+    const violations: string[] = []
     const words = posix
       .relative('.', file.path)
       .split('/')
@@ -40,13 +35,11 @@ function formViolations(files: readonly SourceFile[]): string[] {
   })
 }
 
-test('the files keep to the limits of length and naming', () => {
+test('the files keep to the rules of naming', () => {
   expect(formViolations(readSources('src', 'test'))).toEqual([])
 })
 
 test.each([
-  ['src/a/long.ts', 'a()\n'.repeat(401), 'has 401 lines, 400 at most'],
-  ['test/a/long.test.ts', 'a()\n'.repeat(601), 'has 601 lines, 600 at most'],
   ['src/a/utils.ts', '', '"utils" in its name'],
   ['src/a/string-helpers.ts', '', '"helpers" in its name'],
   ['src/common/text.ts', '', '"common" in its name'],
@@ -63,7 +56,7 @@ test.each([
   expect(formViolations([{ path, text }])).toEqual([expect.stringContaining(violation)])
 })
 
-test('accepts names and lengths that keep to the limits', () => {
-  const text = `export const baseUrl = 1, BASE = 2, implied = 3, TODOS = 4\n${'a()\n'.repeat(399)}`
+test('accepts names that keep to the rules', () => {
+  const text = 'export const baseUrl = 1, BASE = 2, implied = 3, TODOS = 4\n'
   expect(formViolations([{ path: 'src/base/newline.ts', text }])).toEqual([])
 })

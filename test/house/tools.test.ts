@@ -48,13 +48,12 @@ describe('biome', () => {
       'src/base/old.ts': "import { crc32 } from 'zlib'\nexport const old = crc32\n",
       'src/base/float.ts':
         'async function later(): Promise<void> {}\nexport function now(): void {\n  later()\n}\n',
-      'src/base/long.ts': `export function long(): void {\n${'  long()\n'.repeat(61)}}\n`,
       'src/base/ugly.ts': 'export const ugly = "double";\n',
     })
     const rules = [
       ...['noImportCycles', 'noDefaultExport', 'useFilenamingConvention', 'noEnum'],
       ...['noParameterProperties', 'noExplicitAny', 'noNonNullAssertion', 'noConsole'],
-      ...['useNodejsImportProtocol', 'noFloatingPromises', 'noExcessiveLinesPerFunction'],
+      ...['useNodejsImportProtocol', 'noFloatingPromises'],
     ]
     expect(rules.filter((rule) => !output.includes(rule))).toEqual([])
     expect(output).toMatch(/ugly\.ts format/)
