@@ -1,18 +1,26 @@
 /**
  * Bundles what is run, since a start has no time to look for hundreds of modules. `dist` gets the program with the packages
  * that it uses, but for those with native code. Each infrastructure service gets `lib/infra/<artifact>-<version>.jar`: a
- * manifest that makes it a slice, and one module without imports other than Node's own. Equal sources give equal bytes.
+ * manifest that makes it a slice, its descriptor, and one module without imports other than Node's own. Equal sources give equal bytes.
  *
  *     node scripts/build.ts [--quiet] [--release] [directory that gets dist and lib, instead of the checkout]
  */
+
 import { createHash } from 'node:crypto'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
-import { basename, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build } from 'esbuild'
+import { stringify } from 'smol-toml'
 import { packJar } from '../src/cli/commands/slice/jar.ts'
 import { UNBUNDLED } from '../src/cli/own-package.ts'
-import { formatManifest, MANIFEST_PATH, SERVICE_GROUP } from '../src/slice/index.ts'
+import {
+  type AdminMethod,
+  formatManifest,
+  MANIFEST_PATH,
+  SERVICE_GROUP,
+} from '../src/slice/index.ts'
+import { DESCRIPTOR_PATH, parseDescriptor } from '../src/slice/service/index.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const quiet = process.argv.includes('--quiet')
@@ -97,11 +105,23 @@ async function licencesOf(inputs: readonly string[]): Promise<File> {
   return { name: 'LICENSES', contents: Buffer.from((await Promise.all(texts)).join('\n\n')) }
 }
 
+/** The file `service.toml` beside the entry, with the admin methods that its process has. */
+async function descriptorOf(entry: string, isolation: Service['isolation']): Promise<Buffer> {
+  const text = await readFile(`${root}${dirname(entry)}/service.toml`, 'utf8')
+  const { slice } = isolation === 'inline' ? { slice: {} } : await import(`${root}${entry}`)
+  const admin = (slice.admin ?? []).map((method: AdminMethod) => method.describe())
+  const bytes = Buffer.from(admin.length === 0 ? text : `${text}\n${stringify({ admin })}\n`)
+  const read = parseDescriptor(bytes)
+  if (!read.ok) throw new Error(`${dirname(entry)}/${read.error.detail}`)
+  return bytes
+}
+
 async function jarOf({ name: artifactId, entry, isolation }: Service): Promise<File> {
   const [licences, module] = await bundle(entry)
   if (licences === undefined || module === undefined) throw new Error(`${entry} gave no output`)
   const main = `${artifactId}.mjs`
-  const digest = createHash('sha256').update(module.contents).digest('hex')
+  const descriptor = await descriptorOf(entry, isolation)
+  const digest = createHash('sha256').update(module.contents).update(descriptor).digest('hex')
   const manifest = formatManifest({
     groupId: SERVICE_GROUP,
     artifactId,
@@ -111,6 +131,7 @@ async function jarOf({ name: artifactId, entry, isolation }: Service): Promise<F
   })
   const contents = await packJar([
     { name: MANIFEST_PATH, contents: Buffer.from(manifest) },
+    { name: DESCRIPTOR_PATH, contents: descriptor },
     { name: main, contents: module.contents },
     { name: `META-INF/${licences.name}`, contents: licences.contents },
   ])

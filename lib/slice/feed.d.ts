@@ -175,4 +175,9 @@ export type Placement = {
 }
 
 /** Another `boot` is another process, without what the one before had in memory. */
-export type PlacedProcess = { readonly node: string; readonly boot: string }
+export type PlacedProcess = {
+  readonly node: string
+  readonly boot: string
+  /** Its node is being drained: it stays a member, and hands over its rows. */
+  readonly isDraining?: true | undefined
+}

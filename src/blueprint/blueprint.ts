@@ -17,6 +17,13 @@ export type Blueprint = {
   readonly minHealthyMs?: number | undefined
   /** What `[caches]` sets. */
   readonly caches?: CacheConfigs | undefined
+  /** What `[services.<name>]` sets, as written. The descriptor of the service says what it may. */
+  readonly services?: Readonly<Record<string, Readonly<Record<string, unknown>>>> | undefined
+}
+
+/** What a service gets from the sections that blueprints have for it by name: `[caches]`. */
+export function builtInSettingsFor({ caches }: Pick<Blueprint, 'caches'>, service: string): object {
+  return service === 'caching' ? { caches } : {}
 }
 
 /** The blueprint's `min_healthy_time`, or the default. */
@@ -82,6 +89,7 @@ const File = z.strictObject({
   slices: z.record(z.string(), SliceSettings),
   routing: z.record(z.string(), RouteSettings).default({}),
   caches: z.record(z.string(), z.unknown()).default({}),
+  services: z.record(z.string(), z.record(z.string(), z.unknown())).optional(),
 })
 
 export { File as BlueprintFile }
@@ -102,6 +110,7 @@ export function readBlueprint(file: z.output<typeof File>): {
   const { caches, faults: cacheFaults } = readCaches(file.caches, hasCaching)
   const faults = [
     ...cacheFaults,
+    ...unrequired(file.services, requirements),
     ...slices,
     ...sound.flatMap(contradictionsIn),
     ...routes,
@@ -116,8 +125,18 @@ export function readBlueprint(file: z.output<typeof File>): {
     routes: routes.filter(isSound),
     minHealthyMs: minHealthyTime,
     caches,
+    services: file.services,
   }
   return { blueprint, faults }
+}
+
+function unrequired(tables: object = {}, requires: readonly (Requirement | Fault)[]): Fault[] {
+  return Object.keys(tables)
+    .filter((name) => !requires.some((it) => isSound(it) && it.service === name))
+    .map((name) => ({
+      path: ['services', name],
+      detail: `[services.${name}] needs requires = ["${name}"] in [blueprint]`,
+    }))
 }
 
 /** A line of `[routing]`, which may name its slice by the artifactId as it is. */

@@ -53,6 +53,8 @@ export type Host = {
   readonly downMs: number
   /** It is about to stop or its disk is full: it keeps its instances and gets no new ones. */
   readonly isReserved: boolean
+  /** It is about to leave the cluster: it gets no new instances, and its own move elsewhere. */
+  readonly isDraining?: boolean
   /** The memory for all its instances together. */
   readonly memoryBytes: number
   /** The versions of Java that it has. */

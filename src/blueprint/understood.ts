@@ -5,7 +5,7 @@ import { routeText } from './route-pattern.ts'
 
 /** The tables of a file that means the same as the blueprint, with all defaults written out. */
 export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>> {
-  const { name, requires, slices, routes, caches } = blueprint
+  const { name, requires, slices, routes, caches, services } = blueprint
   return {
     blueprint: {
       name,
@@ -15,6 +15,7 @@ export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>>
     slices: Object.fromEntries(slices.map((slice) => [slice.artifact, settingsOf(slice)])),
     routing: Object.fromEntries(routes.map((route) => [routeText(route), targetOf(route)])),
     ...(caches && { caches: cacheTablesOf(caches) }),
+    ...(services && { services }),
   }
 }
 

@@ -1,4 +1,4 @@
-import type { CacheReport } from './administration.ts'
+import type { CacheReport } from './control/administration.ts'
 
 type Labels = { readonly cache: string }
 

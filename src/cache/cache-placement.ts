@@ -31,8 +31,6 @@ export type CachesReport = {
   readonly settled: number
   /** The nodes whose processes it reaches. */
   readonly reached: readonly string[]
-  /** It knows tables with `colocatesDatabases`. */
-  readonly canColocate?: true | undefined
 }
 
 /** More replicas than this protect from nothing that happens. */

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { utf8 } from '../base/bytes.ts'
+import type { CacheServiceConfig, KnownToken } from './control/service-config.ts'
 import type { User } from './redis/index.ts'
-import type { CacheServiceConfig, KnownToken } from './service-config.ts'
 
 /** Who may use which caches. */
 export class Users {
@@ -15,7 +15,7 @@ export class Users {
     this.#isOpen = isOpen
   }
 
-  use({ tokens }: CacheServiceConfig): void {
+  use({ tokens }: Pick<CacheServiceConfig, 'tokens'>): void {
     this.#tokens = new Map(tokens.map((token) => [token.digest, token]))
   }
 

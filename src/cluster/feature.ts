@@ -44,6 +44,8 @@ export const FEATURES = {
   'record-repair': 5,
   /** Blueprints with `[caches]`. The processes of the caches agree among themselves on the rest. */
   'cache-settings': 5,
+  /** Services with a descriptor, `[services]` in blueprints, `platform/{placement,cleanup}/`. */
+  'service-descriptors': 5,
   /** The data of services in their own processes: their spaces, and control keys below `service/`. */
   'service-data': 5,
   /** Grants, trust rules, users, tokens with limits, and the last uses of tokens. */

@@ -1,14 +1,9 @@
-import { createReadStream } from 'node:fs'
-import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
-import { coerce, compare, parse } from 'semver'
 import { err, ok, type Result } from '../base/result.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import type { Artifacts, Bundled, Opened } from '../platform/services/services.driver.ts'
+import type { Artifacts, Opened } from '../platform/services/catalog.driver.ts'
 import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import { isSameName } from '../slice/index.ts'
-import { readSliceJar } from '../slice/jar.disk.ts'
 import type { SourceClient } from './api/artifact-api.ts'
 import type { MirrorClient } from './api/mirror-api.ts'
 import type { KeySettings } from './api/mirror-keys.ts'
@@ -51,7 +46,7 @@ function mirrorOf(repository: HostedSlice, isKnownByAll: () => boolean): MirrorC
   }
 }
 
-/** The artifacts of this node's repository for the platform, by the methods that `artifact-repo` has for other slices. */
+/** The artifacts of this node's repository for the platform, by the methods that it has for other slices. */
 export function artifactsOf(repository: HostedSlice): Artifacts {
   const call = <T>(method: string, input: object) => callOf<T>(repository, method, input)
   return {
@@ -138,26 +133,4 @@ async function callOf<T>(
   } catch (cause) {
     return err({ kind: 'unavailable', detail: (cause as Error).message })
   }
-}
-
-/** The services whose jars lie in `directory`, by what their manifests say. */
-export async function bundledServices(directory: string): Promise<readonly Bundled[]> {
-  const files = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith('.jar'))
-  const found = files.sort().map(async (file): Promise<Bundled[]> => {
-    const path = join(directory, file)
-    const jar = await readSliceJar(path)
-    if (!jar.ok) return []
-    const { artifactId: name, version } = jar.value.manifest
-    return [{ name, version, isCore: CORE.has(name), read: () => createReadStream(path) }]
-  })
-  return (await Promise.all(found)).flat()
-}
-
-/** What a cluster can start with before anything was installed. */
-const CORE: ReadonlySet<string> = new Set(['artifact-repo', 'http-routing'])
-
-/** Two builds of one version are equal. Users may write `1.2`. */
-export function compareVersions(a: string, b: string): number {
-  const [first, second] = [a, b].map((text) => parse(text) ?? coerce(text) ?? '0.0.0')
-  return compare(first ?? '', second ?? '')
 }

@@ -91,7 +91,7 @@ export class BringUp {
     // Last, since the token is shown only once, and a node that fails to start could not show it.
     const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.access.tokens.claim())
     if (this.#isStopped) return new Promise(() => {})
-    this.#settled = this.#versions.settle(slices.named('artifact-repo'))
+    this.#settled = this.#versions.settle(loaded.repository)
     this.backups.start()
     return { freshToken }
   }

@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
-import { satisfies } from 'semver'
 import { closeInOrder } from '../base/closing.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import type { RequestId } from '../base/ids.ts'
@@ -10,7 +9,7 @@ import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
 import { type Cluster, openCluster } from '../cluster/cluster.driver.ts'
 import type { Report } from '../cluster/index.ts'
 import { VitalSigns } from '../cluster/vital-signs.driver.ts'
-import { Platform } from '../platform/platform.driver.ts'
+import type { Platform } from '../platform/platform.driver.ts'
 import type { Principal, Remotes } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { Authenticator } from './access/authenticator.ts'
@@ -21,18 +20,14 @@ import { type OperationParts, operationListener } from './api/operation.ts'
 import { pageHandler } from './api/page.ts'
 import { remotesIn } from './api/remote-summary.ts'
 import type { PublicAddress } from './api/shown-url.ts'
-import { artifactsOf, bundledServices, clientsOf, compareVersions, remotesOf } from './artifacts.ts'
+import { createApplications } from './applications.ts'
+import { clientsOf, remotesOf } from './artifacts.ts'
 import { type Auditor, auditorOf } from './audit/auditor.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
-import { cachingOf, cachingPort } from './caching.ts'
-import { callsOf } from './calls.ts'
-import { Certificates } from './certificates.ts'
 import type { Config } from './config/config.ts'
-import { edgeOf, routerPlaceOf } from './edge.ts'
 import { HttpServer } from './http/server.ts'
 import { TlsIdentity } from './http/tls.ts'
-import { localUrl } from './local-url.ts'
 import { consensusMeter, showCluster } from './metrics/cluster-metrics.ts'
 import { showInstances } from './metrics/instance-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
@@ -41,8 +36,9 @@ import { showReplication } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
 import { VERSION } from './program-version.ts'
-import { BUNDLED_SLICES, LoadedSlices } from './slices.ts'
-import { stopDelaySeconds } from './stop-delay.ts'
+import { NodeServices } from './services/node-services.ts'
+import { LoadedSlices } from './slices.ts'
+import { isForThisMachine, stopDelaySeconds } from './stop-delay.ts'
 
 export type NodeOptions = {
   readonly config: Config
@@ -98,7 +94,12 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const loaded = await LoadedSlices.load(config, logger, options.slices)
   const metrics = new NodeMetrics(VERSION)
   const report: Report = (level, message, detail) => logger[level](detail, message)
-  const certificates = await Certificates.open(config.routing.certificates, report)
+  const services = await NodeServices.open({
+    config,
+    isLocal: isForThisMachine(config),
+    bundled: loaded.bundled,
+    report,
+  })
   const { openSecretFile } = config.cluster ?? {}
   if (openSecretFile !== undefined) logger.warn({ file: openSecretFile }, OPEN_SECRET)
   const cluster = await openCluster({
@@ -115,12 +116,11 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
       partitions: cluster.partitions,
     })
     showReplication(metrics.registry, () => cluster.health())
-    const repository = loaded.slices.named('artifact-repo')
-    showRemotes(metrics.registry, async () => remotesIn(await remotesOf(repository)))
+    showRemotes(metrics.registry, async () => remotesIn(await remotesOf(loaded.repository)))
     const auditor = auditorOf(cluster, newRequestId, logger)
-    return await openOn({ cluster, metrics, loaded, certificates, auditor }, options)
+    return await openOn({ cluster, metrics, loaded, services, auditor }, options)
   } catch (cause) {
-    certificates.close()
+    await services.close()
     await cluster.close()
     throw cause
   }
@@ -130,7 +130,7 @@ type NodeParts = {
   readonly loaded: LoadedSlices
   readonly cluster: Cluster
   readonly metrics: NodeMetrics
-  readonly certificates: Certificates
+  readonly services: NodeServices
   readonly auditor: Auditor
 }
 
@@ -143,9 +143,9 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const notReady = (): string | undefined => reasonNotReady(http, parts)
   const isReady = () => notReady() === undefined
   const vitals = vitalSigns(cluster, config, isReady)
-  const platform = openPlatform(parts, options, () => url)
+  const node = { http, tokens: () => bringUp.access.tokens, url: () => url, newRequestId }
+  const { platform, calls, adminServices, disconnect } = createApplications(parts, options, node)
   authenticator.useInstances(platform)
-  const calls = callsOf(cluster, platform, slices.named('artifact-repo'))
   const bringUp = new BringUp({
     ...{ cluster, loaded, platform, http, newRequestId, boot: vitals.boot, log: logger },
     isAlone: config.cluster === undefined,
@@ -159,7 +159,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     isReady,
     ...cluster,
     restarts: bringUp.restarts,
-    adminServices: () => [...slices].map((it) => ({ name: it.name, methods: it.adminMethods })),
+    adminServices,
     requestStop: (by: string) => options.onStopRequest?.(by),
     access: bringUp.access,
     tokens: bringUp.access.tokens,
@@ -168,7 +168,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     platform,
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
-    ...clientsOf(slices.named('artifact-repo'), cluster.isKnownByAll, config.mirror),
+    ...clientsOf(loaded.repository, cluster.isKnownByAll, config.mirror),
     newRequestId,
   }
   http.mount(API_MOUNT, apiHandler(shown))
@@ -186,11 +186,11 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       closeInOrder([
         () => drain({ http, platform, vitals }, isReady() ? stopDelaySeconds(config) : 0, logger),
         () => cluster.handOver(),
-        () => calls.close(),
+        disconnect,
         () => http.close(),
         () => bringUp.stop(),
         () => platform.close(endsInstances),
-        async () => parts.certificates.close(),
+        () => parts.services.close(),
         () => slices.stop(),
         () => parts.auditor.close(),
         async () => vitals.stop(),
@@ -281,36 +281,6 @@ function vitalSigns(cluster: Cluster, { data }: Config, isReady: () => boolean):
     chunks: () => cluster.health().chunks,
     lagging: () => cluster.health().replicas.lagging,
     say: (vitals) => cluster.setVitals(vitals),
-  })
-}
-
-/** The applications of this node; does nothing until it is opened. */
-function openPlatform(
-  { cluster, loaded: { slices }, certificates, auditor }: NodeParts,
-  { config, logger, slices: bundled = BUNDLED_SLICES }: NodeOptions,
-  url: () => string,
-): Platform {
-  return new Platform({
-    ...cluster,
-    self: cluster.members.status().self,
-    directory: config.data,
-    zone: config.cluster?.zone,
-    isAlone: config.cluster === undefined,
-    audit: auditor,
-    artifacts: artifactsOf(slices.named('artifact-repo')),
-    remotes: () => remotesOf(slices.named('artifact-repo')),
-    bundled: () => bundledServices(bundled),
-    configurationOf: (service) => {
-      if (service === 'http-routing') return routerPlaceOf(config)
-      return service === 'caching' ? cachingOf(config, url()) : {}
-    },
-    cachingPort: () => cachingPort(config, url()),
-    edge: edgeOf(config, certificates),
-    satisfies: (version, range) => satisfies(version, range),
-    compare: compareVersions,
-    url: () => localUrl(config.host, url()),
-    newRequestId,
-    report: (level, message, detail) => logger[level](detail, message),
   })
 }
 

@@ -5,13 +5,16 @@ import type { Logger } from 'pino'
 import { AetherError } from '../base/fault.ts'
 import { HostedSlice, type SliceSources } from '../bootstrap/hosted-slice.driver.ts'
 import { HostedSlices } from '../bootstrap/hosted-slices.driver.ts'
+import { REPOSITORY_SERVICE } from '../bootstrap/index.ts'
+import type { Bundled } from '../platform/services/catalog.driver.ts'
 import { type Config, configureSlices } from './config/config.ts'
+import { bundledServices } from './services/bundled.ts'
 
 /** The jars that came with this distribution. */
 export const BUNDLED_SLICES = fileURLToPath(new URL('../../lib/infra', import.meta.url))
 
 /** The slices that run inside every node from its start. */
-const INLINE_SLICES = ['artifact-repo']
+const INLINE_SLICES = [REPOSITORY_SERVICE]
 
 /** What this node knows of the versions of a slice before it reaches the control state. */
 export type SliceMemory = {
@@ -28,22 +31,34 @@ export class LoadedSlices {
   readonly configurations = new Map<string, unknown>()
   /** The given jars run, whatever the cluster runs. */
   readonly isPinned: boolean
+  /** The services that came with this program, as they were at its start. */
+  readonly bundled: readonly Bundled[]
   readonly #config: Config
   readonly #sources: SliceSources
 
   /** Rejects with `settings-refused` when the settings are wrong. */
   static async load(config: Config, log: Logger, bundled = BUNDLED_SLICES): Promise<LoadedSlices> {
-    const loaded = new LoadedSlices(config, log, bundled)
+    const loaded = new LoadedSlices(config, log, bundled, await bundledServices(bundled))
     await loaded.slices.load((slice) => loaded.#loadLast(slice))
     await loaded.configure([...loaded.slices].filter(({ state }) => state === 'LOADED'))
     return loaded
   }
 
-  private constructor(config: Config, log: Logger, bundled: string) {
+  private constructor(config: Config, log: Logger, bundled: string, services: readonly Bundled[]) {
+    this.bundled = services
     this.#config = config
     this.#sources = { bundled, modules: join(config.data, 'slices'), log }
     this.isPinned = bundled !== BUNDLED_SLICES
     this.slices = new HostedSlices(this.#sources, INLINE_SLICES)
+  }
+
+  get repository(): HostedSlice {
+    return this.slices.named(REPOSITORY_SERVICE)
+  }
+
+  /** Where the bundled jars are. */
+  get directory(): string {
+    return this.#sources.bundled
   }
 
   /** Has loaded slices check their settings; rejects with `settings-refused`. */
@@ -57,7 +72,9 @@ export class LoadedSlices {
     })
     const areAllKnown = loaded.length === INLINE_SLICES.length
     const { given } = this.#config
-    const found = await configureSlices(given, await Promise.all(configurable), areAllKnown)
+    const sections = this.bundled.flatMap(({ descriptor }) => descriptor?.section ?? [])
+    const slices = await Promise.all(configurable)
+    const found = await configureSlices(given, slices, areAllKnown, sections)
     if (!found.ok) throw new AetherError('settings-refused', found.error.detail, '')
     for (const [name, configuration] of found.value) this.configurations.set(name, configuration)
   }

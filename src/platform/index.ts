@@ -1,13 +1,4 @@
-export {
-  addTraffic,
-  type Certificate,
-  DURATIONS_S,
-  type Edge,
-  nameOfTraffic,
-  type RouteTraffic,
-} from '../routing/index.ts'
 export { serviceOwner } from './agent/instance-token.ts'
-export { cacheServiceConfig, usesCaches } from './caching.ts'
 export type { SliceChange } from './deployments/changes.ts'
 export type { Author } from './deployments/checks.ts'
 export type { BlueprintStatus, Service } from './deployments/overview.ts'
@@ -21,5 +12,6 @@ export {
 } from './routes/route-list.ts'
 export { isLeader } from './scheduler/leader.ts'
 export { taken, takenBack } from './services/service-change.ts'
+export type { ServiceHost, ServiceSetup } from './services/service-host.ts'
 export { type ServiceRecord, sliceOf } from './state/records.ts'
 export type { InstanceReport } from './state/report.ts'

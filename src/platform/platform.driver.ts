@@ -1,30 +1,22 @@
-import { existsSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { NodeId, RequestId } from '../base/ids.ts'
-import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
-import type { Report } from '../cluster/index.ts'
-import type { ClusterAdmin } from '../cluster/membership/index.ts'
+import type { NodeId } from '../base/ids.ts'
+import type { DistributedMap } from '../base/port.ts'
 import type { PeerNetwork } from '../cluster/wire/index.ts'
+import { releasedHostFields } from '../compat/index.ts'
 import { findJavas } from '../launch/javas.process.ts'
-import type { Edge } from '../routing/index.ts'
-import { Runner } from '../runner/client.driver.ts'
-import type { InstanceSpec } from '../runner/index.ts'
-import { runnerDirectory } from '../runner/paths.disk.ts'
 import { Agent } from './agent/agent.driver.ts'
-import { AnsweredRequests } from './agent/answered-requests.ts'
 import { memoryForInstances, reasonForNoUsers } from './agent/host.process.ts'
-import { isInstanceToken, ownerOfToken } from './agent/instance-token.ts'
+import { isInstanceToken, makeInstanceToken, ownerOfToken } from './agent/instance-token.ts'
 import { JarFiles } from './agent/jars.disk.ts'
 import { InstanceLogs } from './agent/logs.driver.ts'
 import { NodeLease } from './agent/node-lease.driver.ts'
-import { deleteDataOf, Preparation, type PreparationOptions } from './agent/preparation.driver.ts'
+import { Preparation } from './agent/preparation.driver.ts'
+import { RunnerConnection } from './agent/runner-connection.driver.ts'
 import { ownerOfSocket } from './agent/socket-owner.disk.ts'
 import { StatusReports } from './agent/status-reports.driver.ts'
-import { digestsIn, LEASE_MS, leaseMsOf, mayOverlap } from './agent/tasks.ts'
+import { digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.ts'
 import { isSliceUser } from './agent/users.disk.ts'
-import { CachePlacementController } from './cache-placement-controller.driver.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
 import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
 import { PlatformHistory } from './deployments/history.driver.ts'
@@ -36,42 +28,32 @@ import {
   type View,
 } from './deployments/overview.ts'
 import { Secrets } from './deployments/secrets.driver.ts'
+import type { PlatformFeature } from './refusal.ts'
 import { type RemoteReports, remoteReports } from './remotes.driver.ts'
+import { AnsweredRequests } from './routes/answered-requests.ts'
 import { RouteRegistry } from './routes/route-registry.driver.ts'
 import { RouteTables } from './routes/route-tables.driver.ts'
 import { Reconciler } from './scheduler/reconciler.driver.ts'
-import { ServiceChanges } from './services/service-changes.driver.ts'
-import { type Artifacts, type Bundled, Services } from './services/services.driver.ts'
+import type { ServiceFeed } from './services/feed.driver.ts'
+import {
+  createServices,
+  type ServiceOptions,
+  type ServiceParts,
+} from './services/service-parts.driver.ts'
+import type { Services } from './services/services.driver.ts'
 import { PlatformPeers, type Question } from './state/peers.driver.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
 
-export type PlatformOptions = Pick<DeploymentsOptions, 'audit' | 'isKnownByAll'> & {
-  readonly self: NodeId
-  /** The data directory. */
-  readonly directory: string
+export type PlatformOptions = ServiceOptions & {
   readonly zone: string | undefined
-  /** No other node ever takes over what this one runs. */
-  readonly isAlone: boolean
-  readonly control: ControlStore
   readonly map: DistributedMap
-  readonly blobs: BlobStore
-  readonly members: Pick<ClusterAdmin, 'status'>
   readonly network: PeerNetwork
-  readonly artifacts: Artifacts
+  readonly isKnownByAll: (feature: PlatformFeature) => boolean
+  readonly audit: DeploymentsOptions['audit']
   readonly remotes: () => Promise<unknown>
-  readonly bundled: () => Promise<readonly Bundled[]>
-  readonly satisfies: (version: string, range: string) => boolean
-  readonly compare: (a: string, b: string) => number
-  readonly configurationOf: PreparationOptions['configurationOf']
   /** Where instances reach this node. */
   readonly url: () => string
-  /** Where they reach its caches. */
-  readonly cachingPort: () => number
-  /** What the router needs beside its routes. */
-  readonly edge: () => Edge
-  readonly newRequestId: () => RequestId
-  readonly report: Report
 }
 
 /**
@@ -86,7 +68,7 @@ export class Platform {
   readonly history: PlatformHistory
   readonly logs: InstanceLogs
   readonly statusReports: StatusReports
-  readonly caches: CachePlacementController
+  readonly feed: ServiceFeed
   readonly state: PlatformState
   readonly maps: SliceMaps
   readonly answered = new AnsweredRequests()
@@ -98,69 +80,98 @@ export class Platform {
   readonly #peers: PlatformPeers
   readonly #agent: Agent
   readonly #reconciler: Reconciler
-  readonly #serviceChanges: ServiceChanges
-  readonly #nodeLease: NodeLease
-  #runner: Runner | undefined
+  readonly #serviceParts: ServiceParts
+  readonly #connection: RunnerConnection
   #tidying: NodeJS.Timeout | undefined
   #javas: readonly number[] | undefined
-  #router: string | undefined
   readonly #stopping = new AbortController()
   /** As in `HostReport`; known before anything runs. */
   readonly #withoutUsers: string | undefined
-  #isBusy: (instance: string) => boolean = () => false
 
   constructor(options: PlatformOptions) {
-    const { control, members, blobs, directory, newRequestId, report } = options
+    const { self, directory, control, map, blobs, members, network } = options
+    const { isKnownByAll, newRequestId } = options
     this.#options = options
     this.#withoutUsers = reasonForNoUsers([process.execPath, import.meta.filename, directory])
-    this.jars = new JarFiles(blobs, join(directory, 'jars'))
-    this.state = new PlatformState(control)
-    this.#peers = new PlatformPeers(options.network, (from, question) =>
-      this.#answer(from, question),
-    )
-    this.statusReports = new StatusReports({
+    const state = new PlatformState(control)
+    const peers = new PlatformPeers(network, (from, question) => this.#answer(from, question))
+    const statusReports = new StatusReports({
       members,
-      peers: this.#peers,
-      isKnownByAll: options.isKnownByAll,
+      peers,
+      isKnownByAll,
       report: () => this.#report(),
       findJavas: () => this.#findJavas(),
       changed: () => this.#reconciler.reconcile(),
     })
-    this.caches = new CachePlacementController({
-      ...options,
-      state: this.state,
-      statusReports: this.statusReports,
-    })
-    const preparation = new Preparation({
-      ...options,
-      state: this.state,
+    this.state = state
+    this.#peers = peers
+    this.statusReports = statusReports
+    this.jars = new JarFiles(blobs, join(directory, 'jars'))
+    this.logs = new InstanceLogs({ directory, peers, others: () => this.#others() })
+    this.history = new PlatformHistory(map, newRequestId)
+    this.maps = new SliceMaps(map, newRequestId)
+    this.secrets = new Secrets({ control, state, newRequestId })
+    this.registered = new RouteRegistry({ control, state, newRequestId, isKnownByAll })
+    this.routes = new RouteTables({ self, state, statusReports })
+    this.#connection = this.#createRunnerConnection()
+    this.#agent = this.#createAgent(this.jars)
+    const services = createServices(options, {
+      state,
+      statusReports,
+      peers,
       jars: this.jars,
-      hasUsers: this.#withoutUsers === undefined,
+      maps: this.maps,
+      routes: this.routes,
+      isKnown: () => this.isKnown,
     })
-    this.#agent = new Agent({
-      self: options.self,
-      state: this.state,
-      prepare: (task) => preparation.prepare(task, this.#runner?.isOutdated ?? false),
-      run: (specs) => void this.#run(specs),
-      isBusy: (id) => this.#isBusy(id),
+    this.services = services.registry
+    this.feed = services.feed
+    this.#serviceParts = services
+    this.#reconciler = this.#createReconciler()
+    this.deployments = this.#createDeployments(this.jars, this.history, services)
+  }
+
+  #createRunnerConnection(): RunnerConnection {
+    const { directory, isAlone, members, report } = this.#options
+    const lease = new NodeLease({
+      isAlone,
+      members,
+      sendHeartbeat: async (id, isBack) => {
+        // A late answer still counts for what has the longer lease.
+        const timeoutMs = isBack ? undefined : LEASE_MS
+        return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
+      },
+      read: async () => (await this.state.read()).ok,
+      renewed: () => this.#connection.runner?.repeat(),
+    })
+    return new RunnerConnection({
+      directory,
+      lease,
+      onState: (statuses) => this.#agent.noteStatuses(statuses),
+      report,
+    })
+  }
+
+  #createAgent(jars: JarFiles): Agent {
+    const { self, directory, isAlone, host, url } = this.#options
+    const { state } = this
+    const hasUsers = this.#withoutUsers === undefined
+    const preparation = new Preparation({ self, directory, state, jars, hasUsers, host, url })
+    return new Agent({
+      self,
+      state,
+      prepare: (task) => preparation.prepare(task, this.#connection.runner?.isOutdated ?? false),
+      run: (specs) => void this.#connection.run(specs),
+      isBusy: (id) => this.routes.isBusy(id),
       // On a single node nobody takes over, so instances keep running until it is back.
-      outlivesNodeMs: (task) => (options.isAlone ? undefined : leaseMsOf(task)),
+      outlivesNodeMs: (task) => (isAlone ? undefined : leaseMsOf(task)),
       changed: () => this.statusReports.publish(),
     })
-    this.#nodeLease = this.#createNodeLease()
-    this.logs = new InstanceLogs({ directory, peers: this.#peers, others: () => this.#others() })
-    this.history = new PlatformHistory(options.map, newRequestId)
-    this.maps = new SliceMaps(options.map, newRequestId)
-    this.services = new Services({ ...options, ...this })
-    this.#serviceChanges = new ServiceChanges({ ...this, store: this.services.store, members })
-    this.secrets = new Secrets({ control, state: this.state, newRequestId })
-    this.registered = new RouteRegistry({ ...options, state: this.state })
-    this.routes = new RouteTables({
-      ...options,
-      state: this.state,
-      statusReports: this.statusReports,
-    })
-    this.#reconciler = new Reconciler({
+  }
+
+  #createReconciler(): Reconciler {
+    const { control, members, newRequestId, report } = this.#options
+    return new Reconciler({
       control,
       members,
       report,
@@ -171,24 +182,28 @@ export class Platform {
       tidy: () => this.registered.tidy(),
       lastLines: (id, reason) => this.logs.excerpt(id, LINES_OF_FAILURE, reason),
     })
-    this.deployments = new Deployments({
-      ...options,
-      ...this,
-      deleteData: (blueprint) => void this.#deleteData(blueprint),
-    })
   }
 
-  #createNodeLease(): NodeLease {
-    return new NodeLease({
-      isAlone: this.#options.isAlone,
-      members: this.#options.members,
-      sendHeartbeat: async (id, isBack) => {
-        // A late answer still counts for what has the longer lease.
-        const timeoutMs = isBack ? undefined : LEASE_MS
-        return (await this.#peers.ask(id, { kind: 'greeting', isBack }, timeoutMs)).ok
-      },
-      read: async () => (await this.state.read()).ok,
-      renewed: () => this.#runner?.repeat(),
+  #createDeployments(
+    jars: JarFiles,
+    history: PlatformHistory,
+    services: ServiceParts,
+  ): Deployments {
+    const { control, blobs, sources, audit, isKnownByAll, newRequestId, report } = this.#options
+    return new Deployments({
+      control,
+      blobs,
+      jars,
+      history,
+      audit,
+      state: this.state,
+      statusReports: this.statusReports,
+      services: services.registry,
+      artifacts: sources.artifacts,
+      deleteData: (blueprint) => services.dataDeletion.start(blueprint),
+      isKnownByAll,
+      newRequestId,
+      report,
     })
   }
 
@@ -196,7 +211,7 @@ export class Platform {
   async open(worthAsking: () => Promise<void>): Promise<void> {
     await this.state.open(worthAsking)
     // Instances from before a restart of this node keep running, and have to be known before anything is decided.
-    if (existsSync(runnerDirectory(this.#options.directory))) await this.#connect()
+    await this.#connection.resume()
     this.#agent.update()
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
     this.isKnown = true
@@ -215,7 +230,8 @@ export class Platform {
 
   /** What the nodes tell of the servers of other repositories. */
   remotes(): Promise<RemoteReports> {
-    return remoteReports({ ...this.#options, peers: this.#peers })
+    const { members, isKnownByAll, remotes } = this.#options
+    return remoteReports({ members, isKnownByAll, remotes, peers: this.#peers })
   }
 
   /** The instances that run on this node. */
@@ -229,6 +245,11 @@ export class Platform {
     return key === undefined ? undefined : ownerOfToken(Buffer.from(key, 'hex'), token)
   }
 
+  /** The token of the instances of a blueprint or service. */
+  tokenOf(owner: string): string {
+    return makeInstanceToken(Buffer.from(this.state.records.key ?? '', 'hex'), owner)
+  }
+
   /** Whether it may have an owner once this node knows its instances. */
   mayOwnLater(token: string): boolean {
     return !this.isKnown && isInstanceToken(token)
@@ -239,17 +260,9 @@ export class Platform {
    * no users of their own: then instances have the rights of every local program.
    */
   isInstance(socket: Socket): boolean {
-    if (this.#runner === undefined || this.#withoutUsers !== undefined) return false
+    if (this.#connection.runner === undefined || this.#withoutUsers !== undefined) return false
     const owner = ownerOfSocket(socket)
     return owner !== undefined && isSliceUser(owner)
-  }
-
-  /** The router has taken a table, is still busy with these instances, and is reached by other nodes under this address. */
-  routerTold(busy: ReadonlySet<string>, address: string): void {
-    this.#isBusy = (id) => busy.has(id)
-    if (address === this.#router) return
-    this.#router = address
-    this.statusReports.publish()
   }
 
   /** The node is about to stop: answers all waiting requests. */
@@ -266,61 +279,26 @@ export class Platform {
   async close(endsInstances: boolean): Promise<void> {
     clearInterval(this.#tidying)
     this.#reconciler.close()
-    this.caches.close()
-    this.#serviceChanges.close()
-    this.#nodeLease.close()
+    this.#serviceParts.close()
     this.#agent.close()
     this.state.close()
     this.#peers.close()
-    if (endsInstances) await this.#runner?.quit()
-    else this.#runner?.close()
+    await this.#connection.close(endsInstances)
   }
 
   #view(): View {
     const { blueprints, assignments, routes } = this.state.records
     const isActive = (name: string) => this.services.lifecycleOf(name) === 'ACTIVE'
     return {
-      ...{ blueprints, assignments, routes, isActive },
+      blueprints,
+      assignments,
+      routes,
+      isActive,
       hasFailed: (name) => this.services.lifecycleOf(name) === 'FAILED',
       isLost: (node) => !this.statusReports.isReached(node),
       reports: this.statusReports.instances(),
-      router: this.#router,
+      router: this.routes.url,
     }
-  }
-
-  async #run(specs: readonly InstanceSpec[]): Promise<void> {
-    const hasRunner = this.#connecting ?? existsSync(runnerDirectory(this.#options.directory))
-    if (!hasRunner && specs.length === 0) return
-    try {
-      const runner = await this.#connect()
-      runner.run(specs)
-    } catch (cause) {
-      this.#options.report('warn', RUNNER_FAILED, { reason: (cause as Error).message })
-    }
-  }
-
-  #connecting: Promise<Runner> | undefined
-
-  #connect(): Promise<Runner> {
-    if (this.#connecting === undefined) this.#nodeLease.open()
-    this.#connecting ??= Runner.connect({
-      directory: this.#options.directory,
-      onState: (statuses) => this.#agent.told(statuses),
-      isCurrent: () => this.#nodeLease.holds,
-      heardAgoMs: () => this.#nodeLease.heardAgoMs,
-      mayOverlap,
-      onFailure: (reason) => this.#options.report('warn', RUNNER_FAILED, { reason }),
-    }).then(
-      (runner) => {
-        this.#runner = runner
-        return runner
-      },
-      (cause) => {
-        this.#connecting = undefined
-        throw cause
-      },
-    )
-    return this.#connecting
   }
 
   #answer(from: NodeId, question: Question): Promise<unknown> | undefined {
@@ -336,7 +314,7 @@ export class Platform {
       case 'remotes':
         return this.#options.remotes()
       case 'delete-data':
-        return deleteDataOf(question.blueprint, this.#options.directory)
+        return this.#serviceParts.dataDeletion.deleteDirectories(question.blueprint)
       case 'log':
         return this.logs.here(question.owner, question.lines, question.afterMs)
       default:
@@ -361,25 +339,11 @@ export class Platform {
         memoryBytes: memoryForInstances(),
         javas: this.#javas ?? [],
         withoutUsers: this.#withoutUsers,
-        router: this.#router,
-        caches: this.caches.own,
+        router: this.routes.url,
+        services: this.feed.statuses,
+        ...releasedHostFields(this.feed.statuses),
       },
     }
-  }
-
-  /** Nodes that are down keep what they have of it. */
-  async #deleteData(blueprint: string): Promise<void> {
-    while (this.state.records.assignments.has(blueprint) && !this.stopping.aborted) {
-      await sleep(POLL_INTERVAL_MS)
-    }
-    // It may have been applied anew meanwhile.
-    if (this.stopping.aborted || this.state.records.blueprints.has(blueprint)) return
-    const { directory, report } = this.#options
-    const left = (reason: string) => report('warn', DATA_LEFT, { blueprint, reason })
-    await deleteDataOf(blueprint, directory).catch((cause: Error) => left(cause.message))
-    const cleared = await this.maps.clear(blueprint)
-    if (!cleared.ok) left(cleared.error.reason)
-    for (const id of this.#others()) void this.#peers.ask(id, { kind: 'delete-data', blueprint })
   }
 
   #others(): readonly NodeId[] {
@@ -392,8 +356,3 @@ const LINES_OF_FAILURE = 20
 
 /** Jars that nothing needs are removed so often. */
 const TIDY_MS = 5 * 60_000
-
-const POLL_INTERVAL_MS = 200
-
-const DATA_LEFT = 'the data of a deleted blueprint could not be removed'
-const RUNNER_FAILED = 'the process that runs instances has failed and is started again'

@@ -12,3 +12,29 @@ export type PlatformRefusal = {
   /** The command that helps. */
   readonly next?: string
 }
+
+export function unavailable(detail: string): PlatformRefusal {
+  return { kind: 'unavailable', detail }
+}
+
+/** What nodes of an older release lack. They would misread the records, and might be the leader. */
+const LACKS = {
+  instances: 'cannot run applications yet',
+  canaries: 'has no canaries yet',
+  'cache-settings': 'knows no [caches] yet',
+  routes: 'knows no hosts in routes yet',
+  'route-options': 'knows neither keep_prefix nor sticky yet',
+  'program-settings': 'knows neither files nor ports nor port = false yet',
+  'service-descriptors': 'knows no descriptors of services yet',
+}
+
+export type PlatformFeature = keyof typeof LACKS
+
+/** For what needs a feature that not all nodes have. */
+export function mixedCluster(feature: PlatformFeature): PlatformRefusal {
+  return {
+    kind: 'unavailable',
+    detail: `some nodes are down, or run a version of Aether that ${LACKS[feature]}`,
+    next: 'aether cluster status',
+  }
+}

@@ -9,13 +9,18 @@ import { err, ok, type Result } from '../base/result.ts'
 import type { Slice } from './definition.ts'
 import { MANIFEST_PATH, parseManifest, type SliceManifest } from './manifest.ts'
 import { DESCRIPTOR_PATH, parseDescriptor, type ServiceDescriptor } from './service/index.ts'
+import { openZip } from './zip.disk.ts'
 
 /** A slice jar: its manifest, the digest of the whole file, and the source of its module. */
 export type SliceJar = {
   readonly manifest: SliceManifest
   readonly digest: string
   readonly module: Uint8Array
-  /** Undefined when the jar has none. */
+}
+
+/** What the jar of a service says of itself. It may be a program in Java, which is no slice. */
+export type ServiceJar = {
+  readonly manifest: SliceManifest | undefined
   readonly descriptor: ServiceDescriptor | undefined
 }
 
@@ -44,13 +49,32 @@ export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRe
     if (module.length === 0) {
       return err({ kind: 'malformed', detail: `Slice-Main names ${main}, which the jar lacks` })
     }
+    const digest = createHash('sha256').update(bytes).digest('hex')
+    return ok({ manifest: manifest.value, digest, module })
+  } catch (cause) {
+    return err({ kind: 'malformed', detail: (cause as Error).message })
+  }
+}
+
+/** Reads the manifest and the descriptor of the jar at `path`, and nothing else of it. */
+export async function readServiceJar(path: string): Promise<Result<ServiceJar, JarRefusal>> {
+  let zip: ZipFile | undefined
+  try {
+    zip = await openZip(path)
+    const entries = new Map<string, Entry>()
+    for await (const entry of zip.eachEntry()) {
+      if (entry.fileName.startsWith('META-INF/')) entries.set(entry.fileName, entry)
+    }
+    const text = await readEntry(zip, entries.get(MANIFEST_PATH), MANIFEST_BYTES_MAX)
+    const manifest = parseManifest(text.toString('utf8'))
     const entry = entries.get(DESCRIPTOR_PATH)
     const descriptor = entry && parseDescriptor(await readEntry(zip, entry, DESCRIPTOR_BYTES_MAX))
     if (descriptor?.ok === false) return err({ kind: 'malformed', detail: descriptor.error.detail })
-    const digest = createHash('sha256').update(bytes).digest('hex')
-    return ok({ manifest: manifest.value, digest, module, descriptor: descriptor?.value })
+    return ok({ manifest: manifest.ok ? manifest.value : undefined, descriptor: descriptor?.value })
   } catch (cause) {
     return err({ kind: 'malformed', detail: (cause as Error).message })
+  } finally {
+    zip?.close()
   }
 }
 

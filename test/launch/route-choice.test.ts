@@ -2,7 +2,7 @@ import { type Route, route } from 'aether/slice'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { RouteRegistry } from '#route-registry'
-import { RouteFinder } from '../../src/routing/table/route-table.ts'
+import { RouteFinder } from '../../src/route-table/index.ts'
 
 const METHODS = ['get', 'head', 'post', 'all'] as const
 const part = fc.constantFrom('a', 'b', '{x}', 'ü')

@@ -1,6 +1,6 @@
-import { reportOf } from '../administration.ts'
 import type { CachePlacement } from '../cache-placement.ts'
 import type { Caches } from '../caches.ts'
+import { reportOf } from '../control/administration.ts'
 import { copyInto, copyItemInto, deleteFrom, deleteItemFrom, renameIn } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { type Client, type Command, type Commands, numberAt, OK, textIn } from '../redis/index.ts'

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type CachePlacement, type CachesReport, holdersOf, unitOf } from '../cache-placement.ts'
 import type { Caches } from '../caches.ts'
+import type { ClusterView } from '../control/service-config.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { type Argument, type Location, type Locations, ReplyError } from '../redis/index.ts'
-import type { ClusterView } from '../service-config.ts'
 import { DATABASES, isDatabase, spaceOf } from '../settings.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
@@ -142,7 +142,7 @@ export class Group implements Locations {
     const isSettled = areComplete && this.#awaited.size === 0
     const mayLead = this.#leadership.mayTakeOver(performance.now())
     const settled = isSettled && mayLead ? epoch : 0
-    return { address, boot: this.boot, settled, reached, canColocate: true }
+    return { address, boot: this.boot, settled, reached }
   }
 
   async askAll(...request: readonly string[]): Promise<readonly string[]> {

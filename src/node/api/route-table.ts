@@ -15,6 +15,7 @@ import { controlRoutes } from './routes/control.ts'
 import { logRoutes } from './routes/logs.ts'
 import { mapRoutes } from './routes/map.ts'
 import { type NodeRouteParts, nodeRoutes } from './routes/node.ts'
+import { routeRoutes } from './routes/routes.ts'
 import { secretRoutes } from './routes/secrets.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { sliceMapRoutes } from './routes/slice-maps.ts'
@@ -47,6 +48,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...blueprintRoutes(parts.platform),
     ...logRoutes(parts.platform),
     ...serviceRoutes(parts.platform),
+    ...routeRoutes(parts.platform),
     ...secretRoutes(parts.platform),
     ...callRoutes(parts.calls, parts.isInline),
     ...controlRoutes(parts.control, parts.newRequestId),

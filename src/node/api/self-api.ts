@@ -36,7 +36,8 @@ export async function serveSelf(
   if (request.method !== 'PUT') return methodNotAllowed('PUT')
   if (part === 'routes') return takeRoutes(exchange, instance, platform)
   const isTraffic = part === 'traffic'
-  if (isTraffic && principal.instanceOf !== ROUTER) return challengeOf(principal)
+  if (isTraffic && !isRouter(principal.instanceOf, instance, platform))
+    return challengeOf(principal)
   exchange.acceptBody()
   const body = await readBody(request, isTraffic ? TRAFFIC_BYTES_MAX : METRICS_BYTES_MAX)
   if (!body.ok) return body.error.kind === 'cut' ? undefined : badRequest(TOO_LARGE)
@@ -68,6 +69,12 @@ function readReport<T>(
   if (success) take(data)
   const [issue] = error?.issues ?? []
   return issue && badRequest(`${issue.path.join('.')}: ${issue.message}`)
+}
+
+/** Only a service that subscribes to the routes may report their traffic. */
+function isRouter(owner: string, { slice }: InstanceReport, { feed }: Platform): boolean {
+  const { subscribe } = feed.descriptorOf(slice) ?? {}
+  return owner === serviceOwner(slice) && subscribe?.includes('routes') === true
 }
 
 /** `owner` is the one of the token. */
@@ -112,9 +119,6 @@ const TOO_LARGE = `Metrics have at most ${METRICS_BYTES_MAX / 1_024} KiB.`
 
 /** Some thousand routes. */
 const TRAFFIC_BYTES_MAX = 4 * 1_024 ** 2
-
-/** The service that may tell of the traffic on routes. */
-const ROUTER = serviceOwner('http-routing')
 
 /** Twice of what is kept, since JSON may have spaces. */
 const ROUTES_BYTES_MAX = 128 * 1_024

@@ -5,12 +5,9 @@ import type { AuditRecorder, Exchange } from '../../slice/index.ts'
 import type { TokenStore } from '../access/token-store.ts'
 import type { Answered } from './api-refusal.ts'
 import { type SourceClient, serveArtifact } from './artifact-api.ts'
-import { serveCaches } from './cache-api.ts'
 import { MirrorApi, type MirrorClient } from './mirror-api.ts'
 import type { KeySettings } from './mirror-keys.ts'
 import { RepositoryApi, type RepositoryClient } from './repository-api.ts'
-import { queryOf } from './request.ts'
-import { serveRoutes } from './route-api.ts'
 import { type SelfParts, serveSelf } from './self-api.ts'
 
 export type UnconvertedParts = SelfParts & {
@@ -47,9 +44,6 @@ export function unconvertedRoutes(
       return serveSelf(exchange, path.slice(SELF.length), parts)
     }
     if (path.startsWith(MIRROR)) return mirror.serve(exchange, path.slice(MIRROR.length - 1))
-    if (CACHES.test(path)) return serveCaches(exchange, path.replace(CACHES, ''), parts)
-    const routes = ROUTES.exec(path)
-    if (routes) return serveRoutes(exchange, routes[1] ?? '', queryOf(exchange), parts.platform)
     return otherwise(exchange)
   }
 }
@@ -58,8 +52,6 @@ const REPOSITORIES = '/api/v1/repositories'
 const ARTIFACTS = '/api/v1/artifacts/'
 const SELF = '/api/v1/self'
 const MIRROR = '/api/v1/mirror/'
-const CACHES = /^\/api\/v1\/caches(?![\w-])/
-const ROUTES = /^\/api\/v1\/routes(?![\w-])(?:\/([^/?]*))?/
 
 /** A target in absolute form (RFC 9112 §3.2.2) has an authority in front, which the guard has checked. */
 function pathOf(target: string): string {

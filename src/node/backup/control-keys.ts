@@ -15,7 +15,7 @@ const SERVICES = 'platform/service/'
 const BLUEPRINTS = 'platform/blueprint/'
 
 /** Members and partitions, and what runs where. A cluster of another size derives them anew. */
-const BOUND_TO_NODES = /^(cluster\/|platform\/(assignment\/|route\/|routes$|caches$))/
+const BOUND_TO_NODES = /^(cluster\/|platform\/(assignment\/|placement\/|route\/|routes$|caches$))/
 
 /** A service keeps what names nodes, such as owners and leases, below its own `nodes/`. */
 const SERVICE_NODES = /^service\/[^/]+\/nodes\//

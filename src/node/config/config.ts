@@ -1,6 +1,5 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
-import { parseBytes } from '../../base/quantity.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { readPublicKey } from '../../bundle-format/index.ts'
 import { boolean, integer, readSettings, type SliceSettings } from '../../slice/index.ts'
@@ -9,7 +8,6 @@ import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
 import { PathPrefix } from './path-prefix.ts'
-import { RoutingSection } from './routing-section.ts'
 
 /**
  * Every setting of a node. Defaults, `aether.toml`, `AETHER_*` variables and flags set the same keys, each overriding the one
@@ -40,17 +38,6 @@ const PublicKey = z.string().transform((given, { issues }) => {
   const key = readPublicKey(given)
   if (key !== undefined) return key
   const message = 'a public key as "aether mirror key <file>" prints it'
-  issues.push({ code: 'custom', message, input: given })
-  return z.NEVER
-})
-
-/** What the places of an arena can name, and what leaves room for entries of a useful size. */
-const CACHE_BYTES = { min: 16 * MiB, max: 4_096 * MiB }
-
-const CacheMemory = z.union([z.string(), z.number()]).transform((given, { issues }) => {
-  const bytes = parseBytes(given)
-  if (bytes !== undefined && bytes >= CACHE_BYTES.min && bytes <= CACHE_BYTES.max) return bytes
-  const message = 'must be an amount of memory from "16MB" to "4GB"'
   issues.push({ code: 'custom', message, input: given })
   return z.NEVER
 })
@@ -87,7 +74,6 @@ const Settings = z.strictObject({
   /** TLS: a PEM certificate chain and its key. Maven and Gradle refuse plain HTTP off loopback. */
   tlsCertificate: z.string().optional(),
   tlsKey: z.string().optional(),
-  routing: RoutingSection.prefault({}),
   /** Who vouches for what is carried into closed networks. */
   mirror: z
     .strictObject({
@@ -97,15 +83,8 @@ const Settings = z.strictObject({
       trustedKeys: z.array(PublicKey).default([]),
     })
     .prefault({}),
-  /** Caches for Redis clients, while a blueprint requires `caching`. */
-  caching: z
-    .strictObject({
-      /** On `host`. Without it only applications on this machine reach them. */
-      port: z.optional(integer(1, 65_535)),
-      /** For everything that the caches of this node keep together. */
-      memory: CacheMemory.default(256 * MiB),
-    })
-    .prefault({}),
+  /** `[services.<name>]`: the descriptor of each service says what it takes. */
+  services: z.record(z.string(), z.record(z.string(), z.unknown())).default({}),
   /** The identity provider at which people sign in. */
   signIn: SignInSection.optional(),
   backup: BackupSection.optional(),
@@ -113,36 +92,30 @@ const Settings = z.strictObject({
 })
 
 /** The names as in the file. */
-const NAMES = Object.keys(Settings.shape).map((name) =>
+export const SETTING_NAMES = Object.keys(Settings.shape).map((name) =>
   name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
 )
-
-const CERTIFICATES_NEEDED =
-  'https_port needs certificates, such as certificates = "/etc/letsencrypt/live"'
 
 /** Reads all four sources. A refusal names the source, the key, the given value and what is expected. */
 export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigRefusal> {
   const sources = GivenSettings.read(flags, env)
   if (!sources.ok) return sources
   const given = sources.value
-  const read = readSettings(Settings, given.pick(NAMES))
+  const read = readSettings(Settings, given.pick(SETTING_NAMES))
   if (read.issues !== undefined) {
-    return refuse(...read.issues.map((issue) => given.explain(issue, 'aether', NAMES)))
+    return refuse(...read.issues.map((issue) => given.explain(issue, 'aether', SETTING_NAMES)))
   }
   const { cluster: section, ...settings } = read.value
   const { tlsCertificate, tlsKey } = settings
   if ((tlsCertificate === undefined) !== (tlsKey === undefined)) {
     const only = tlsKey === undefined ? 'tls_certificate' : 'tls_key'
-    return refuse(given.locate('tls_certificate and tls_key go together', [only], NAMES))
-  }
-  if (settings.routing.httpsPort !== undefined && settings.routing.certificates.length === 0) {
-    return refuse(given.locate(CERTIFICATES_NEEDED, ['routing', 'https_port'], NAMES))
+    return refuse(given.locate('tls_certificate and tls_key go together', [only], SETTING_NAMES))
   }
   if (section === undefined) return ok({ ...settings, given, cluster: undefined })
   const cluster = readClusterConfig(section, given.path)
   if (cluster.ok) return ok({ ...settings, given, cluster: cluster.value })
   const [, setting = ''] = /^cluster\.(\w+)/.exec(cluster.error) ?? []
-  return refuse(given.locate(cluster.error, ['cluster', setting], NAMES))
+  return refuse(given.locate(cluster.error, ['cluster', setting], SETTING_NAMES))
 }
 
 /** A slice, loaded or failed. */
@@ -150,14 +123,19 @@ type Configurable = { readonly name: string; readonly settings: SliceSettings | 
 
 /**
  * Has each slice check its settings, and returns the results by the names of the slices. Settings of no slice are refused, unless
- * some slices could not be loaded.
+ * some slices could not be loaded. `sections` are those of services, which are checked elsewhere.
  */
 export async function configureSlices(
   given: GivenSettings,
   slices: readonly Configurable[],
   areAllKnown = true,
+  sections: readonly string[] = [],
 ): Promise<Result<ReadonlyMap<string, unknown>, ConfigRefusal>> {
-  const names = [...NAMES, ...slices.flatMap(({ settings }) => settings?.names ?? [])]
+  const names = [
+    ...SETTING_NAMES,
+    ...sections,
+    ...slices.flatMap(({ settings }) => settings?.names ?? []),
+  ]
   const refusals = areAllKnown ? given.strangers(names) : []
   const configurations = new Map<string, unknown>()
   for (const { name, settings } of slices) {

@@ -76,7 +76,8 @@ export class GivenSettings {
     const given = this.#all.find(({ key }) => key === first)
     const last = `${String(path.at(-1))}`
     // In TOML a section header applies to everything after it, which surprises users who add a line at the end.
-    const isMisplaced = path.length > 1 && names.includes(last) && !NESTED.has(path.join('.'))
+    const isMisplaced =
+      path.length > 1 && names.includes(last) && sentence.startsWith('unknown key')
     const advice = isMisplaced ? `; the setting ${last} belongs above the first [section]` : ''
     return `${given === undefined ? '' : `${given.placeOf(path)}: `}${sentence}${advice}`
   }
@@ -89,14 +90,6 @@ export class GivenSettings {
     return this.locate(sentence, path, names)
   }
 }
-
-/** Settings in a section with the same name as one at the top level. */
-const NESTED = new Set([
-  'cluster.tls_certificate',
-  'cluster.tls_key',
-  'routing.port',
-  'caching.port',
-])
 
 export function refuse(...details: readonly string[]): Result<never, ConfigRefusal> {
   return err({ kind: 'bad-config', detail: details.join('\n') })

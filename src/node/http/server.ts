@@ -103,6 +103,10 @@ export class HttpServer {
     this.#server.on('drop', () => this.#server.closeIdleConnections())
   }
 
+  get tls(): TlsIdentity | undefined {
+    return this.#parts.tls
+  }
+
   /** Whether it is stopping or about to stop. */
   get isDraining(): boolean {
     return this.#draining

@@ -1,5 +1,10 @@
 import * as z from 'zod'
-import { addTraffic, DURATIONS_S, nameOfTraffic, type RouteTraffic } from '../../platform/index.ts'
+import {
+  addTraffic,
+  DURATIONS_S,
+  nameOfTraffic,
+  type RouteTraffic,
+} from '../../route-table/index.ts'
 
 const Counts = z.array(z.number())
 

@@ -56,7 +56,7 @@ export class Agent {
   }
 
   /** Takes a report of the runner. */
-  told(statuses: readonly InstanceStatus[]): void {
+  noteStatuses(statuses: readonly InstanceStatus[]): void {
     this.#statuses = statuses
     this.#options.changed()
   }
@@ -235,9 +235,11 @@ function reportOf(status: InstanceStatus, blueprint: string, slice: string): Ins
 
 /** The runner also replaces an instance when its user changes, and a service when its settings or its node's address change. */
 function revisionOf({ blueprint, slice }: Task, { user, env }: Launch): string {
-  const settings = [env['AETHER_SLICE'], env['AETHER_URL']].join()
+  const settings = ['AETHER_SLICE', 'AETHER_URL', 'AETHER_SERVICE'].flatMap((it) => env[it] ?? [])
   const isService = blueprint === SERVICE_OWNER
-  const variant = isService ? createHash('sha256').update(settings).digest('hex').slice(0, 8) : ''
+  const variant = isService
+    ? createHash('sha256').update(settings.join()).digest('hex').slice(0, 8)
+    : ''
   return [slice.build, user?.uid ?? '', variant].join('/').replace(/\/+$/, '')
 }
 

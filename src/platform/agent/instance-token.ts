@@ -3,7 +3,7 @@ import { utf8 } from '../../base/bytes.ts'
 
 /** The token with which an instance calls its node: `aether_run_<owner>_<mac>`. */
 export function makeInstanceToken(key: Uint8Array, owner: string): string {
-  return `${PREFIX}${owner}_${macOf(key, owner)}`
+  return `${PREFIX}${owner}_${deriveSecret(key, owner)}`
 }
 
 /** Whether it looks like one, of whatever cluster. */
@@ -14,7 +14,7 @@ export function isInstanceToken(token: string): boolean {
 /** The blueprint or service whose instance has `token`; undefined for other tokens. */
 export function ownerOfToken(key: Uint8Array, token: string): string | undefined {
   const [, owner = '', mac = ''] = /^aether_run_([a-z0-9.-]+)_([0-9a-f]{64})$/.exec(token) ?? []
-  const expected = utf8(macOf(key, owner))
+  const expected = utf8(deriveSecret(key, owner))
   const given = utf8(mac)
   return given.length === expected.length && timingSafeEqual(given, expected) ? owner : undefined
 }
@@ -26,6 +26,7 @@ export function serviceOwner(service: string): string {
 
 const PREFIX = 'aether_run_'
 
-function macOf(key: Uint8Array, owner: string): string {
-  return createHmac('sha256', key).update(owner).digest('hex')
+/** In hex. A label with a space in it is no owner, so its secret is part of no token. */
+export function deriveSecret(key: Uint8Array, label: string): string {
+  return createHmac('sha256', key).update(label).digest('hex')
 }

@@ -2,6 +2,7 @@ import type { MonotonicClock, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import { leaderAmong } from '../scheduler/leader.ts'
 
 export type NodeLeaseOptions = {
   /** No other node ever takes over what this one runs. */
@@ -25,7 +26,7 @@ export type NodeLeaseOptions = {
 export class NodeLease {
   readonly #options: NodeLeaseOptions
   readonly #clock: MonotonicClock
-  /** When the last greeting that the member has answered was sent. */
+  /** When the last heartbeat that the member has answered was sent. */
   readonly #heardMs = new Map<NodeId, number>()
   /** Whether the records were read since the last interruption. */
   #isKnown = false
@@ -85,9 +86,9 @@ export class NodeLease {
     if (this.#isRenewing || !this.#isHeard()) return
     this.#isRenewing = true
     const breaks = this.#breaks
-    // By convention the lowest voter that is up moves instances; without this node that is the lowest of the others.
-    const mover = this.#others().find(({ state }) => state !== 'down')
-    const isMet = mover === undefined || (await this.#options.sendHeartbeat(mover.id, true))
+    // While this node was away, the leader was one of the others.
+    const leader = leaderAmong(this.#others())
+    const isMet = leader === undefined || (await this.#options.sendHeartbeat(leader, true))
     const isRead = isMet && (await this.#options.read())
     this.#isRenewing = false
     if (!isRead || breaks !== this.#breaks || !this.#isHeard()) return
@@ -108,5 +109,5 @@ export class NodeLease {
 const HEARTBEAT_MS = 500
 const NEVER = Number.NEGATIVE_INFINITY
 
-/** A greeting may take half a second. What may exist only once depends on this: see `SINGLETON_LEASE_MS`. */
+/** A heartbeat may take half a second. What may exist only once depends on this: see `SINGLETON_LEASE_MS`. */
 const FRESH_MS = 1_000

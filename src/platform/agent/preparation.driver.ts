@@ -1,37 +1,44 @@
 import { chmodSync, chownSync, mkdirSync } from 'node:fs'
-import { readdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { folderOf } from '../../cache/index.ts'
+import { releasedConfiguration } from '../../compat/index.ts'
 import { prepareLaunch } from '../../launch/launch.driver.ts'
-import type { InstanceSpec } from '../../runner/index.ts'
-import { CACHING, redisVariables, usesCaches } from '../caching.ts'
 import { usesProgramSettings } from '../deployments/checks.ts'
 import { settingsOf } from '../deployments/instance-settings.ts'
+import { descriptorOf } from '../services/descriptors.ts'
+import type { ServiceHost } from '../services/service-host.ts'
+import { variablesFor } from '../services/service-view.ts'
+import { versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import type { Launch } from './agent.driver.ts'
 import { makeInstanceToken, serviceOwner } from './instance-token.ts'
 import type { JarFiles } from './jars.disk.ts'
-import { SERVICE_OWNER, type Task } from './tasks.ts'
+import type { Task } from './tasks.ts'
 import { SliceUsers, type User } from './users.disk.ts'
 
-/**
- * What a service finds as its configuration on this node; with `listen` it takes connections from outside, and with `memoryBytes` it may
- * use so much more than other services.
- */
-export type ServiceSettings = Readonly<Record<string, unknown>> &
-  Pick<InstanceSpec, 'listen'> & { readonly memoryBytes?: number }
-
 export type PreparationOptions = {
+  readonly self: NodeId
   /** The data directory. */
   readonly directory: string
   readonly state: PlatformState
   readonly jars: JarFiles
   /** Whether each slice runs as a user of its own. */
   readonly hasUsers: boolean
-  readonly configurationOf: (service: string) => ServiceSettings
+  readonly host: ServiceHost
+  /** Where instances reach this node. */
   readonly url: () => string
-  readonly cachingPort: () => number
+}
+
+type Refusal = { readonly detail: string }
+
+/** What differs between applications and services. */
+type Setup = {
+  readonly env: Readonly<Record<string, string>>
+  readonly config: Readonly<Record<string, unknown>>
+  readonly listen?: Launch['listen']
+  /** Memory outside the heap, beyond that of the slice. */
+  readonly extraBytes?: number
 }
 
 /** Prepares slices on this node: their jars, users, directories and environment. */
@@ -59,30 +66,23 @@ export class Preparation {
   }
 
   /** Resolves when the task can be started, or with the reason why not. */
-  async prepare(
-    task: Task,
-    isRunnerOutdated: boolean,
-  ): Promise<Result<Launch, { readonly detail: string }>> {
+  async prepare(task: Task, isRunnerOutdated: boolean): Promise<Result<Launch, Refusal>> {
     const { directory, url } = this.#options
-    const { slice, blueprint, id } = task
-    const { secrets, blueprints, key = '' } = this.#options.state.records
+    const { slice, blueprint, id, service } = task
+    const { secrets, key = '' } = this.#options.state.records
     if (usesProgramSettings(slice) && isRunnerOutdated) return err(OUTDATED_RUNNER)
     this.#openDirectories()
     const jar = await this.#options.jars.path(slice.jar.digest)
     if (!jar.ok) return jar
-    const isService = blueprint === SERVICE_OWNER
-    const owner = isService ? serviceOwner(slice.name) : blueprint
-    const token = makeInstanceToken(Buffer.from(key, 'hex'), owner)
-    const desired = blueprints.get(blueprint)?.record.desired
-    const redis = `redis://default:${token}@127.0.0.1:${this.#options.cachingPort()}`
     const given = settingsOf(slice, secrets)
     if (!given.ok) return given
-    const { files, verbatimEnv } = given.value
-    const caches = desired !== undefined && usesCaches(desired) ? redisVariables(redis) : {}
+    const setup = service ? await this.#setUpService(slice.name, service) : this.#setUp(task)
+    if (!setup.ok) return setup
+    const { env, config, listen, extraBytes = 0 } = setup.value
+    const owner = service ? serviceOwner(slice.name) : blueprint
     const user = this.#options.hasUsers ? this.#users.of(`${owner}.${slice.name}`) : undefined
     const data = slice.hasData ? join(directory, 'instances', id, 'data') : undefined
     if (data !== undefined) makeDataDirectory(data, user)
-    const settings = isService ? this.#options.configurationOf(slice.name) : undefined
     const launch = await prepareLaunch({
       jar: jar.value,
       digest: slice.jar.digest,
@@ -92,23 +92,55 @@ export class Preparation {
       memoryBytes: slice.memoryBytes,
       java: slice.java,
       args: slice.args,
-      env: { ...caches, ...given.value.env },
+      env: { ...env, ...given.value.env },
       files: slice.files,
-      instance: isService ? undefined : { id, isAssigned: (other) => this.#isAssigned(other) },
-      config: settings ?? slice.config,
-      platform: { url: url(), token },
+      instance: service ? undefined : { id, isAssigned: (other) => this.#isAssigned(other) },
+      config,
+      platform: { url: url(), token: makeInstanceToken(Buffer.from(key, 'hex'), owner) },
     })
     if (!launch.ok) return launch
-    const memoryBytes = slice.memoryBytes + (settings?.memoryBytes ?? 0)
     return ok({
       ...launch.value,
       user,
-      memoryBytes,
-      listen: settings?.listen,
-      files,
+      memoryBytes: slice.memoryBytes + extraBytes,
+      listen,
+      files: given.value.files,
       // A module's `config` has no placeholders.
-      verbatimEnv: [...verbatimEnv, 'AETHER_SLICE'],
+      verbatimEnv: [...given.value.verbatimEnv, 'AETHER_SLICE', 'AETHER_SERVICE'],
     })
+  }
+
+  /** An application gets the variables of the services that its blueprint requires. */
+  #setUp({ blueprint, slice }: Task): Result<Setup, Refusal> {
+    const { host, state } = this.#options
+    const { blueprints, services, key = '' } = state.records
+    const record = blueprints.get(blueprint)?.record
+    const versions = record === undefined ? [] : versionsIn(record)
+    const version = versions.find(({ slices }) => slices.some((it) => it.build === slice.build))
+    const env = {}
+    for (const { service } of version?.requires ?? []) {
+      const descriptor = descriptorOf(service, services.get(service)?.record.current ?? {})
+      const ports = host.portsOf(service, descriptor)
+      if (!ports.ok) return ports
+      Object.assign(env, variablesFor(blueprint, service, descriptor, { key, ports: ports.value }))
+    }
+    return ok({ env, config: slice.config })
+  }
+
+  async #setUpService(
+    name: string,
+    { descriptor, isDeclared }: NonNullable<Task['service']>,
+  ): Promise<Result<Setup, Refusal>> {
+    const { host, self } = this.#options
+    const setup = await host.setUp(name, descriptor)
+    if (!setup.ok) return setup
+    const { settings, environment, listen } = setup.value
+    const extraBytes = Number(settings[descriptor.memorySetting ?? ''] ?? 0)
+    if (!isDeclared) {
+      return ok({ env: {}, config: releasedConfiguration(name, setup.value), listen, extraBytes })
+    }
+    const env = { AETHER_SERVICE: JSON.stringify({ node: self, ...environment }) }
+    return ok({ env, config: settings, listen, extraBytes })
   }
 
   #isAssigned(id: string): boolean {
@@ -131,17 +163,4 @@ function makeDataDirectory(path: string, user: User | undefined): void {
   chownSync(path, user.uid, user.gid)
   // The way there is the node's, whose log of the instance lies beside it.
   chmodSync(dirname(path), 0o711)
-}
-
-/** Removes what the instances and the caches of a blueprint have kept on this node. */
-export async function deleteDataOf(blueprint: string, directory: string): Promise<void> {
-  const instances = join(directory, 'instances')
-  const ids = await readdir(instances).catch(() => [])
-  const paths = ids.flatMap((id) => {
-    const [owner, ...rest] = id.split('.')
-    // Those of services have only the node after their name.
-    if (rest.length > 1) return owner === blueprint ? join(instances, id, 'data') : []
-    return owner === CACHING ? join(instances, id, 'data', folderOf(blueprint)) : []
-  })
-  for (const path of paths) await rm(path, { recursive: true, force: true })
 }

@@ -3,6 +3,8 @@ import type { NodeId } from '../../base/ids.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Host } from '../../blueprint/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import { releasedStatusOf } from '../../compat/index.ts'
+import type { ServiceStatus } from '../../slice/service/index.ts'
 import type { NodeStatuses } from '../scheduler/scheduler.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import type { HostReport, InstanceReport, NodeReport } from '../state/report.ts'
@@ -98,6 +100,13 @@ export class StatusReports {
 
   hostReport(id: NodeId): HostReport | undefined {
     return this.#reports.get(id)?.host
+  }
+
+  /** What the process of a service on that node has reported last. */
+  serviceStatus(id: NodeId, service: string): ServiceStatus | undefined {
+    const host = this.hostReport(id)
+    if (host?.services === undefined) return host && releasedStatusOf(service, host)
+    return Object.hasOwn(host.services, service) ? host.services[service] : undefined
   }
 
   /**

@@ -2,14 +2,13 @@ import type { Digest, NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
 import type { Instance } from '../../blueprint/index.ts'
 import type { InstanceSpec } from '../../runner/index.ts'
-import { CACHING } from '../caching.ts'
-import type { Read } from '../scheduler/scheduler.ts'
+import type { ServiceDescriptor } from '../../slice/service/index.ts'
+import { descriptorOf } from '../services/descriptors.ts'
 import { jarsIn, versionsOn } from '../services/service-change.ts'
 import {
-  type Assignment,
-  type BlueprintRecord,
   type DeployedSlice,
-  type ServiceRecord,
+  type Records,
+  type ServiceVersion,
   sliceOf,
   versionsIn,
 } from '../state/records.ts'
@@ -20,6 +19,8 @@ export type Task = {
   readonly blueprint: string
   readonly slice: DeployedSlice
   readonly isLeaving: boolean
+  /** Of a service. `isDeclared`: the descriptor is the one in its jar. */
+  readonly service?: { readonly descriptor: ServiceDescriptor; readonly isDeclared: boolean }
 }
 
 export type Plan = {
@@ -30,12 +31,6 @@ export type Plan = {
    */
   readonly remnants: readonly Pick<Task, 'id' | 'isLeaving'>[]
   readonly seen: Readonly<Record<string, Revision>>
-}
-
-type Records = {
-  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
-  readonly assignments: ReadonlyMap<string, Read<Assignment>>
-  readonly services: ReadonlyMap<string, Read<ServiceRecord>>
 }
 
 /** The tasks of `node`: the instances that are assigned to it, and the services that every node runs. */
@@ -58,13 +53,13 @@ export function tasksOf(node: NodeId, records: Records): Plan {
   }
 }
 
-/** The services that the blueprints need. */
-export function requiredBy({ blueprints }: Pick<Records, 'blueprints'>): ReadonlySet<string> {
-  return new Set(
-    [...blueprints.values()].flatMap(({ record }) =>
-      versionsIn(record).flatMap(({ requires }) => requires.map(({ service }) => service)),
-    ),
-  )
+/** The services that blueprints need, or that have yet to delete the data of one. */
+export function requiredBy({ blueprints, cleanups }: Records): ReadonlySet<string> {
+  const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
+  return new Set([
+    ...versions.flatMap(({ requires }) => requires.map(({ service }) => service)),
+    ...[...cleanups.values()].flatMap(({ record }) => record.services),
+  ])
 }
 
 /** A service that nobody requires does not run. */
@@ -73,33 +68,38 @@ function serviceTasks(node: NodeId, records: Records): Task[] {
   return [...records.services]
     .filter(([name, { record }]) => required.has(name) && !record.isInside)
     .flatMap(([name, { record }]) => {
-      const isOverlapping = OVERLAPPING.has(name)
-      const versions = versionsOn(node, record).slice(isOverlapping ? 0 : -1)
-      return versions.map(({ jar }) => ({
-        // Each node has one of its own. Another version under the same id starts when the one before has ended.
-        id: [name, node, ...(isOverlapping ? [jar.digest.slice(0, 8)] : [])].join('.'),
-        blueprint: SERVICE_OWNER,
-        isLeaving: false,
-        slice: {
-          name,
-          artifact: jar.artifact,
-          jar,
-          build: jar.digest,
-          instances: 1,
-          memoryBytes: SERVICE_BYTES,
-          startTimeoutMs: SERVICE_START_MS,
-          env: {},
-          args: [],
-          config: {},
-          isSingleton: false,
-          hasData: name === CACHING,
-        },
-      }))
+      const tasks = versionsOn(node, record).map((version) => serviceTask(node, name, version))
+      const overlaps = tasks.every(({ service }) => service?.descriptor.upgrade === 'overlap')
+      return overlaps ? tasks : tasks.slice(-1)
     })
 }
 
-/** Services of which two versions can run at a time, since they take connections on one socket. */
-const OVERLAPPING: ReadonlySet<string> = new Set(['http-routing'])
+function serviceTask(node: NodeId, name: string, version: ServiceVersion): Task {
+  const { jar } = version
+  const descriptor = descriptorOf(name, version)
+  // Another version under the same id starts when the one before has ended.
+  const suffix = descriptor.upgrade === 'overlap' ? `.${jar.digest.slice(0, 8)}` : ''
+  return {
+    id: `${name}.${node}${suffix}`,
+    blueprint: SERVICE_OWNER,
+    isLeaving: false,
+    service: { descriptor, isDeclared: version.descriptor !== undefined },
+    slice: {
+      name,
+      artifact: jar.artifact,
+      jar,
+      build: jar.digest,
+      instances: 1,
+      memoryBytes: descriptor.memoryBytes,
+      startTimeoutMs: SERVICE_START_MS,
+      env: {},
+      args: [],
+      config: {},
+      isSingleton: false,
+      hasData: descriptor.dataDirectory,
+    },
+  }
+}
 
 /** The jars of all that runs or may run without being applied again. */
 export function digestsIn({ blueprints, services }: Records): ReadonlySet<Digest> {
@@ -115,16 +115,14 @@ export function digestsIn({ blueprints, services }: Records): ReadonlySet<Digest
 /** Where instances of services are listed; no blueprint can have this name. */
 export const SERVICE_OWNER = '(platform)'
 
-/** Thousands of connections with their buffers. */
-const SERVICE_BYTES = 512 * 1_024 * 1_024
 const SERVICE_START_MS = 30_000
 
 /**
  * How long an instance outlives its node, which falls silent when another one may take over.
- * Undefined for the caches: they stop answering by themselves, and may hold the last copy.
+ * Undefined for a service that has no lease.
  */
-export function leaseMsOf({ blueprint, slice }: Task): number | undefined {
-  if (blueprint === SERVICE_OWNER && slice.name === CACHING) return undefined
+export function leaseMsOf({ service, slice }: Task): number | undefined {
+  if (service?.descriptor.lease === false) return undefined
   return slice.isSingleton ? SINGLETON_LEASE_MS : LEASE_MS
 }
 

@@ -4,8 +4,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { CallFailure } from '../../calls/index.ts'
 import { SERVICE_OWNER } from '../agent/tasks.ts'
 import { canarySlices } from '../deployments/canary.ts'
-import type { Read } from '../scheduler/scheduler.ts'
-import type { Assignment, BlueprintRecord } from '../state/records.ts'
+import type { Assignment, BlueprintRecord, Read } from '../state/records.ts'
 import type { InstanceReport, NodeReport } from '../state/report.ts'
 
 /** A slice that can be called, with the healthy instances that take its calls. */
@@ -101,7 +100,7 @@ export class CallNames {
 
   #unknown(name: string): CallFailure {
     const known = [...this.#callees.values()].map(({ slice }) => slice)
-    const names = [...new Set(['artifact-repo', ...known])].sort()
+    const names = [...new Set(known)].sort()
     const meant = nearest(name, names)
     const hint = meant === undefined ? `there are ${names.join(', ')}` : `did you mean '${meant}'?`
     return { kind: 'unknown', detail: `there is no slice or service '${name}'; ${hint}` }

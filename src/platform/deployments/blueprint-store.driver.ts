@@ -2,11 +2,13 @@ import { randomBytes } from 'node:crypto'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { PlatformRefusal } from '../refusal.ts'
+import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   BLUEPRINTS,
   type BlueprintRecord,
+  CLEANUPS,
+  type CleanupRecord,
   encodeBlueprintRecord,
   encodeRecord,
   INSTANCE_KEY,
@@ -30,13 +32,14 @@ export class BlueprintStore {
 
   /**
    * Writes what `change` makes of the record as it is, or deletes it where that is nothing. Asked again when the record has changed
-   * meanwhile. Refused when others have one of its routes.
+   * meanwhile. Refused when others have one of its routes. `cleanup` is written with a deletion.
    */
   async change(
     name: string,
     change: (
       found: BlueprintRecord | undefined,
     ) => Result<BlueprintRecord | undefined, PlatformRefusal>,
+    cleanup?: CleanupRecord,
   ): Promise<Result<Changed, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
     const key = BLUEPRINTS + name
@@ -44,6 +47,8 @@ export class BlueprintStore {
       const read = await state.read()
       if (!read.ok) return err(unavailable(read.error.reason))
       const found = read.value.blueprints.get(name)
+      const cleaning = read.value.cleanups.get(name)?.record
+      if (cleaning !== undefined) return err(stillCleaning(name, cleaning))
       const changed = change(found?.record)
       if (!changed.ok) return changed
       const after = changed.value
@@ -53,6 +58,9 @@ export class BlueprintStore {
           : { kind: 'put', key, value: encodeBlueprintRecord(after) },
       ]
       const preconditions: ControlPrecondition[] = [{ key, revision: found?.revision ?? 'absent' }]
+      if (cleanup !== undefined) {
+        operations.push({ kind: 'put', key: CLEANUPS + name, value: encodeRecord(cleanup) })
+      }
       if (read.value.key === undefined) {
         operations.push({ kind: 'put', key: INSTANCE_KEY, value: randomBytes(32).toString('hex') })
         preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })
@@ -77,16 +85,18 @@ export type Changed = {
   readonly after: BlueprintRecord | undefined
 }
 
+/** New instances would write data that is then deleted. */
+function stillCleaning(name: string, { services }: CleanupRecord): PlatformRefusal {
+  const detail = `${name} was deleted, and ${services.join(', ')} has yet to delete its data`
+  return { kind: 'conflict', detail, next: 'Try again in a moment. If it lasts: aether infra list' }
+}
+
 function routesIn(record: BlueprintRecord | undefined): string {
   return JSON.stringify(record?.desired.routes ?? [])
 }
 
 /** The coordinator changes a record a few times in the course of a change, and slices that start register routes. */
 const ATTEMPTS_MAX = 10
-
-export function unavailable(reason: string): PlatformRefusal {
-  return { kind: 'unavailable', detail: reason }
-}
 
 function refusalOf(
   error:

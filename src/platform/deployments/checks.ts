@@ -8,20 +8,10 @@ import {
   routeText,
   type SliceSpec,
 } from '../../blueprint/index.ts'
-import { type Read, wantedOf } from '../scheduler/scheduler.ts'
-import type {
-  Assignment,
-  BlueprintRecord,
-  DeployedSlice,
-  Deployment,
-  SecretRecord,
-} from '../state/records.ts'
-
-type Records = {
-  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
-  readonly assignments: ReadonlyMap<string, Read<Assignment>>
-  readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
-}
+import { readSettings } from '../../slice/index.ts'
+import { type ServiceDescriptor, schemaOfSettings } from '../../slice/service/index.ts'
+import { wantedOf } from '../scheduler/scheduler.ts'
+import type { DeployedSlice, Deployment, Records } from '../state/records.ts'
 
 /** The author of a change. */
 export type Author = {
@@ -51,7 +41,7 @@ export function secretsIn({ artifact, env, files = {} }: SliceSpec) {
 /** Secrets that do not exist, or cannot be used as the blueprint says. */
 export function unknownSecrets(
   { slices }: Pick<Blueprint, 'slices'>,
-  { secrets }: Records,
+  { secrets }: Pick<Records, 'secrets'>,
 ): Fault[] {
   return slices.flatMap(secretsIn).flatMap(({ secret, setting, path }) => {
     const found = secrets.get(secret)
@@ -61,6 +51,21 @@ export function unknownSecrets(
     }
     const isBinary = found.record.base64 !== undefined
     return isBinary && setting === 'env' ? [{ path, detail: notText(secret) }] : []
+  })
+}
+
+/** What the descriptors of services do not allow in the blueprint's `[services.<name>]`. */
+export function invalidServiceSettings(
+  { services = {} }: Pick<Blueprint, 'services'>,
+  descriptors: ReadonlyMap<string, ServiceDescriptor>,
+): Fault[] {
+  return Object.entries(services).flatMap(([service, table]) => {
+    const declared = descriptors.get(service)?.blueprintSettings
+    const issues = declared && readSettings(schemaOfSettings(declared), table).issues
+    return (issues ?? []).map(({ path = [], message }) => ({
+      path: ['services', service, ...path.map(String)],
+      detail: `[services.${service}] ${message}`,
+    }))
   })
 }
 
@@ -76,7 +81,7 @@ export function usesProgramSettings({ files, ports, isWorker }: SliceSpec): bool
 
 /** Why a `release` token may not make this change; undefined when it may. */
 export function overreachOf(
-  { name, slices, requires, routes, caches }: Blueprint,
+  { name, slices, requires, routes, caches, services }: Blueprint,
   { by, releases }: Author,
   current: Deployment | undefined,
 ): string | undefined {
@@ -99,6 +104,9 @@ export function overreachOf(
   }
   if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
     return `[caches] of ${name} differs: an administrator has to apply that`
+  }
+  if (JSON.stringify(services) !== JSON.stringify(current.services)) {
+    return `[services] of ${name} differs: an administrator has to apply that`
   }
   const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
   const changed = slices.find((slice) => {

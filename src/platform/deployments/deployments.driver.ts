@@ -12,21 +12,29 @@ import type { Report } from '../../cluster/index.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
-import type { PlatformRefusal } from '../refusal.ts'
+import {
+  mixedCluster,
+  type PlatformFeature,
+  type PlatformRefusal,
+  unavailable,
+} from '../refusal.ts'
 import { routeFeaturesOf, takenRoutes } from '../routes/owned-routes.ts'
-import type { Artifacts, Services } from '../services/services.driver.ts'
+import type { Artifacts } from '../services/catalog.driver.ts'
+import type { Services } from '../services/services.driver.ts'
+import type { Records } from '../state/records.ts'
 import {
   type BlueprintRecord,
   type DeployedSlice,
   type Deployment,
   versionsIn,
 } from '../state/records.ts'
-import type { PlatformState, Records } from '../state/state.driver.ts'
+import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
-import { BlueprintStore, unavailable } from './blueprint-store.driver.ts'
+import { BlueprintStore } from './blueprint-store.driver.ts'
 import { canarySlices, isSame, withoutCanary, withVersion } from './canary.ts'
 import {
   type Author,
+  invalidServiceSettings,
   misfits,
   overreachOf,
   oversizeOf,
@@ -49,7 +57,7 @@ export type DeploymentsOptions = {
   readonly services: Services
   readonly artifacts: Artifacts
   readonly newRequestId: () => RequestId
-  readonly isKnownByAll: (feature: keyof typeof MIXED_CLUSTER) => boolean
+  readonly isKnownByAll: (feature: PlatformFeature) => boolean
   /** Deletes the data directories of a blueprint's instances on all nodes, once these have ended. */
   readonly deleteData: (blueprint: string) => void
   readonly report: Report
@@ -67,9 +75,10 @@ export class Deployments {
   readonly #store: BlueprintStore
 
   constructor(options: DeploymentsOptions) {
+    const { control, state, newRequestId } = options
     this.#options = options
     this.#kept = new KeptJars(options.blobs, options.artifacts)
-    this.#store = new BlueprintStore(options)
+    this.#store = new BlueprintStore({ control, state, newRequestId })
   }
 
   /**
@@ -86,7 +95,7 @@ export class Deployments {
   ): Promise<Result<Applied, PlatformRefusal>> {
     const { isKnownByAll } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
-    if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(MIXED_CLUSTER[feature])
+    if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(mixedCluster(feature))
     const { written: parsed, faults } = examineBlueprint(file)
     const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: NOT_UNDERSTOOD, faults })
     if (parsed === undefined) return invalid
@@ -103,7 +112,7 @@ export class Deployments {
       await release()
       return ok({ ...deployment, ...told })
     }
-    const written = await this.#desired(deployment, text, author, percent)
+    const written = await this.#commit(deployment, text, author, percent)
     if (written.ok) {
       const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
       await this.#audit(action, written.value, author)
@@ -122,11 +131,12 @@ export class Deployments {
     author: Author,
   ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
     const { state, isKnownByAll } = this.#options
-    const features: (keyof typeof MIXED_CLUSTER)[] = [...routeFeaturesOf(blueprint)]
+    const features: PlatformFeature[] = [...routeFeaturesOf(blueprint)]
     if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
     if (blueprint.caches !== undefined) features.push('cache-settings')
+    if (blueprint.services !== undefined) features.push('service-descriptors')
     const lacking = features.find((needed) => !isKnownByAll(needed))
-    if (lacking !== undefined) return err(MIXED_CLUSTER[lacking])
+    if (lacking !== undefined) return err(mixedCluster(lacking))
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const current = read.value.blueprints.get(blueprint.name)?.record.desired
@@ -149,27 +159,31 @@ export class Deployments {
     if (!read.ok) return err(unavailable(read.error.reason))
     const records = read.value
     const { secrets } = records
+    const descriptors = required.ok ? required.value : new Map()
+    const running = statusReports.instances()
     const resolution = {
       blueprint,
       kept: this.#kept,
       jars,
       secrets,
-      running: statusReports.instances(),
+      running,
+      services: descriptors,
     }
     const resolved = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
     const slices = resolved.flatMap((slice) => (slice.ok ? slice.value : []))
     const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
     const planned = withVersion(records.blueprints.get(blueprint.name)?.record, deployment, percent)
-    const running = planned.ok
+    const wanted = planned.ok
       ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
       : []
-    const tooLarge = oversizeOf(deployment, running)
+    const tooLarge = oversizeOf(deployment, wanted)
     const found = [
       ...resolved.flatMap((slice) => (slice.ok ? [] : slice.error)),
       ...unknownSecrets(blueprint, records),
+      ...invalidServiceSettings(blueprint, descriptors),
       ...takenRoutes(deployment, records),
       ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
-      ...misfits(blueprint.name, running, records, statusReports.hosts()),
+      ...misfits(blueprint.name, wanted, records, statusReports.hosts()),
     ]
     const located = found.map(({ path, detail }) => ({ line: lineOf(path), detail }))
     const faults = inOrder([...fileFaults, ...located])
@@ -249,7 +263,7 @@ export class Deployments {
       slices.push({ ...slice, jar: jar.value })
     }
     const again = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
-    const written = await this.#desired(again, text, author)
+    const written = await this.#commit(again, text, author)
     if (written.ok)
       await this.#audit('rollback', written.value, author, `to revision ${past.revision}`)
     else if (written.error.kind !== 'outcome-unknown') await release()
@@ -262,17 +276,19 @@ export class Deployments {
     author: Author,
     withData: boolean,
   ): Promise<Result<Deployment, PlatformRefusal>> {
-    const { history, deleteData, report } = this.#options
+    const { history, services, deleteData, report } = this.#options
     // Read before the deletion: a blueprint that is applied again right after it has versions of its own.
     const kept = await history.versions(name)
-    const written = await this.#store.change(name, (found) => {
+    const cleanup = withData ? services.cleanupFor(name, kept.ok ? kept.value : []) : undefined
+    const remove = (found: BlueprintRecord | undefined): Result<undefined, PlatformRefusal> => {
       if (found === undefined) return err(this.unknown(name))
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
       const detail = `${stateful.name} has data, which would be deleted with ${name}`
       const next = `aether blueprint delete ${name} --data, or apply it with fewer slices`
       return err({ kind: 'conflict', detail, next })
-    })
+    }
+    const written = await this.#store.change(name, remove, cleanup)
     if (!written.ok) return written
     const { desired } = written.value.before as BlueprintRecord
     await this.#audit('delete', desired, author)
@@ -305,7 +321,7 @@ export class Deployments {
   }
 
   /** Writes the wish or the canary as the next revision, with its text into the history. */
-  async #desired(
+  async #commit(
     deployment: Omit<Deployment, 'revision'>,
     text: string,
     author: Author,
@@ -363,24 +379,6 @@ export class Deployments {
       subject: `blueprint ${name}`,
       detail: what,
     })
-  }
-}
-
-/** Nodes of an older release would misread the records, and might become the coordinator. */
-const MIXED_CLUSTER = {
-  instances: mixedCluster('cannot run applications yet'),
-  canaries: mixedCluster('has no canaries yet'),
-  'cache-settings': mixedCluster('knows no [caches] yet'),
-  routes: mixedCluster('knows no hosts in routes yet'),
-  'route-options': mixedCluster('knows neither keep_prefix nor sticky yet'),
-  'program-settings': mixedCluster('knows neither files nor ports nor port = false yet'),
-}
-
-function mixedCluster(lack: string): PlatformRefusal {
-  return {
-    kind: 'unavailable',
-    detail: `some nodes are down, or run a version of Aether that ${lack}`,
-    next: 'aether cluster status',
   }
 }
 

@@ -1,8 +1,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { SliceSpec } from '../../blueprint/index.ts'
 import type { InstanceSpec } from '../../runner/index.ts'
-import type { Read } from '../scheduler/scheduler.ts'
-import type { SecretRecord } from '../state/records.ts'
+import type { Read, SecretRecord } from '../state/records.ts'
 import { notText, secretOf, secretsIn } from './checks.ts'
 
 export type InstanceSettings = {

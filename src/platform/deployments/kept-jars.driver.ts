@@ -1,7 +1,7 @@
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { parseSliceArtifact } from '../../blueprint/index.ts'
-import type { Artifacts } from '../services/services.driver.ts'
+import type { Artifacts } from '../services/catalog.driver.ts'
 import type { Jar } from '../state/records.ts'
 
 /**

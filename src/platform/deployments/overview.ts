@@ -7,7 +7,7 @@ import {
   superfluousRoutes,
   urlsOf,
 } from '../routes/owned-routes.ts'
-import type { Read } from '../scheduler/scheduler.ts'
+import type { Read } from '../state/records.ts'
 import {
   type Assignment,
   type BlueprintRecord,

@@ -3,11 +3,10 @@ import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Blueprint, Fault, SliceSpec } from '../../blueprint/index.ts'
 import { inspectJar } from '../../launch/jar.disk.ts'
+import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
-import { CACHING, usesCaches } from '../caching.ts'
-import type { DeployedSlice } from '../state/records.ts'
+import type { DeployedSlice, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
-import type { Records } from '../state/state.driver.ts'
 import { secretOf } from './checks.ts'
 import type { KeptJars } from './kept-jars.driver.ts'
 
@@ -18,12 +17,14 @@ export type Resolution = {
   readonly jars: JarFiles
   readonly secrets: Records['secrets']
   readonly running: readonly InstanceReport[]
+  /** The descriptors of the services that the blueprint requires, by name. */
+  readonly services: ReadonlyMap<string, ServiceDescriptor>
 }
 
 /** Resolves the slice's jar and keeps it from now on, or returns why it cannot run. */
 export async function resolveSlice(
   slice: SliceSpec,
-  { blueprint, kept, jars, secrets, running }: Resolution,
+  { blueprint, kept, jars, secrets, running, services }: Resolution,
 ): Promise<Result<DeployedSlice, Fault>> {
   const path = ['slices', slice.artifact]
   const jar = await kept.keep(slice.artifact)
@@ -37,7 +38,10 @@ export async function resolveSlice(
   }
   const javaLeast = program.value.kind === 'java' ? program.value.javaLeast : undefined
   const mayBeWorker = javaLeast !== undefined && !needsPort(slice, blueprint, running)
-  const build = buildOf(slice, digest, secrets, usesCaches(blueprint))
+  const providers = [...services].flatMap(([name, { variables }]) =>
+    Object.keys(variables).length > 0 ? name : [],
+  )
+  const build = buildOf(slice, digest, secrets, providers)
   return ok({ ...slice, jar: jar.value, javaLeast, build, mayBeWorker: mayBeWorker || undefined })
 }
 
@@ -57,15 +61,18 @@ function needsPort(
   )
 }
 
-/** A digest of everything that an instance can notice, including changed secrets. */
+/**
+ * A digest of everything that an instance can notice, including changed secrets.
+ * `providers` are the services that give it variables.
+ */
 export function buildOf(
   { instances, isSingleton, isSticky, ...slice }: SliceSpec,
   digest: Digest,
   secrets: Records['secrets'],
-  hasCaches: boolean,
+  providers: readonly string[],
 ): string {
   const values = [...Object.values(slice.env), ...Object.values(slice.files ?? {})]
   const changes = values.map((value) => secrets.get(secretOf(value) ?? '')?.revision)
-  const text = JSON.stringify([digest, slice, changes, ...(hasCaches ? [CACHING] : [])])
+  const text = JSON.stringify([digest, slice, changes, ...providers.toSorted()])
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }

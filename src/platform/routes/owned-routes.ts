@@ -7,7 +7,7 @@ import {
   routeKey,
   routeText,
 } from '../../blueprint/index.ts'
-import type { Read } from '../scheduler/scheduler.ts'
+import type { Read } from '../state/records.ts'
 import {
   type Assignment,
   type BlueprintRecord,

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeId } from '../../base/ids.ts'
-import type { Edge, RouteTable } from '../../routing/index.ts'
+import type { RouteTable } from '../../route-table/index.ts'
+import type { RoutingStatus } from '../../slice/service/index.ts'
 import { makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { PlatformState } from '../state/state.driver.ts'
@@ -11,71 +12,72 @@ export type RouteTablesOptions = {
   readonly self: NodeId
   readonly state: PlatformState
   readonly statusReports: StatusReports
-  /** What the router needs beside its routes: the same object until it changes. */
-  readonly edge: () => Edge
 }
 
-/** The routes as this node tells them to its router. */
+const ALL_SKILLS: RouterSkills = { calls: true, hosts: true, prefixes: true }
+
+/** The routes for this node's router: whichever service subscribes to them and reports on them. */
 export class RouteTables {
+  /** Where the router is reached; undefined until one has reported. */
+  url: string | undefined
   readonly #options: RouteTablesOptions
-  /** What the router has. */
-  #taken: { readonly version: string; readonly skills: RouterSkills } | undefined
-  #latest: { readonly causes: readonly unknown[]; readonly table: RouteTable } | undefined
+  #busy: ReadonlySet<string> = new Set()
+  /** The table that the router has. */
+  #inUse: { readonly version: string; readonly skills: RouterSkills } | undefined
+  #cached: { readonly inputs: readonly unknown[]; readonly table: RouteTable } | undefined
 
   constructor(options: RouteTablesOptions) {
     this.#options = options
   }
 
-  /** The same table until something changes: a router that waits for that is answered within milliseconds, so this is called often. */
-  for(skills: RouterSkills): RouteTable {
-    const { state, statusReports, edge } = this.#options
+  /** The same object until its inputs change, since this is polled. */
+  table(skills = ALL_SKILLS): RouteTable {
+    const { state, statusReports } = this.#options
     const up = statusReports.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
-    const { calls, hosts, prefixes } = skills
-    const causes = [state.records, statusReports.reports, edge(), up.join(), calls, hosts, prefixes]
-    const latest = this.#latest
-    if (latest?.causes.every((cause, at) => cause === causes[at])) return latest.table
-    const table = this.#make(skills)
-    this.#latest = { causes, table }
-    return table
+    const inputs = [state.records, statusReports.reports, up.join(), JSON.stringify(skills)]
+    const cached = this.#cached
+    if (cached?.inputs.every((input, at) => input === inputs[at])) return cached.table
+    const routes = routesOf(this.#view(skills))
+    const hop = makeInstanceToken(Buffer.from(state.records.key ?? '', 'hex'), serviceOwner('hop'))
+    const version = createHash('sha256').update(JSON.stringify(routes)).digest('hex').slice(0, 16)
+    this.#cached = { inputs, table: { version, routes, hop } }
+    return this.#cached.table
   }
 
-  /** The router asks for what is newer than the table of this version. */
-  isAskedAfter(version: string, skills: RouterSkills): void {
-    this.#taken = { version, skills }
+  /** Takes a report of the router. */
+  report({ url, version, busy }: RoutingStatus, skills = ALL_SKILLS): void {
+    this.#busy = new Set(busy)
+    this.#inUse = { version, skills }
+    if (url === this.url) return
+    this.url = url
+    this.#options.statusReports.publish()
+  }
+
+  /** Whether the router has requests under way to the instance. */
+  isBusy(instance: string): boolean {
+    return this.#busy.has(instance)
   }
 
   /** Resolves when the router, if there is one, knows what runs now. */
   async untilTaken(): Promise<void> {
     const deadline = performance.now() + TAKEN_MS
-    while (
-      this.#taken !== undefined &&
-      this.for(this.#taken.skills).version !== this.#taken.version
-    ) {
-      // It has ended, and asks when it is back.
-      if (performance.now() > deadline) this.#taken = undefined
+    while (this.#inUse && this.table(this.#inUse.skills).version !== this.#inUse.version) {
+      // The router has ended, and reports again when it is back.
+      if (performance.now() > deadline) this.#inUse = undefined
       await sleep(POLL_INTERVAL_MS)
     }
   }
 
   /** All routes of all blueprints. */
   all(): readonly PlacedRoute[] {
-    return placedRoutes(this.#view({ calls: true, hosts: true, prefixes: true }))
-  }
-
-  #make(skills: RouterSkills): RouteTable {
-    const routes = routesOf(this.#view(skills))
-    const { key = '' } = this.#options.state.records
-    const hop = makeInstanceToken(Buffer.from(key, 'hex'), serviceOwner('hop'))
-    const edge = this.#options.edge()
-    const content = JSON.stringify([routes, edge.version])
-    const version = createHash('sha256').update(content).digest('hex').slice(0, 16)
-    return { version, routes, hop, edge }
+    return placedRoutes(this.#view(ALL_SKILLS))
   }
 
   #view(skills: RouterSkills) {
     const { self, state, statusReports } = this.#options
     return {
-      ...{ self, skills },
+      self,
+      skills,
       records: state.records,
       instances: statusReports.instances(),
       routerOf: (node: NodeId) => statusReports.hostReport(node)?.router,
@@ -83,6 +85,6 @@ export class RouteTables {
   }
 }
 
-/** A router that is there takes news within milliseconds. */
+/** A router that runs takes a new table within milliseconds. */
 const TAKEN_MS = 1_000
 const POLL_INTERVAL_MS = 10

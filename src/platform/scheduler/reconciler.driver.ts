@@ -7,6 +7,7 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { ASSIGNMENTS, BLUEPRINTS, encodeBlueprintRecord, encodeRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { isLeader } from './leader.ts'
 import { type Decision, decide, nextRecord, type World } from './scheduler.ts'
 
 export type ReconcilerOptions = {
@@ -70,7 +71,7 @@ export class Reconciler {
     this.#isWorking = true
     while (this.#isDue && !this.#isClosed) {
       this.#isDue = false
-      if (!this.#isMine()) continue
+      if (!this.#mayDecide()) continue
       this.#stepped = this.#step()
       await this.#stepped
     }
@@ -97,19 +98,18 @@ export class Reconciler {
   }
 
   /** After a full restart it takes a while until all nodes have reported their instances; until then nothing is moved. */
-  #isMine(): boolean {
+  #mayDecide(): boolean {
     const { blueprints, assignments } = this.#options.state.records
     if (blueprints.size === 0 && assignments.size === 0) return false
-    const { self, members, hasQuorum } = this.#options.members.status()
-    const voters = members.filter(({ role, state }) => role === 'voter' && state !== 'down')
-    if (!hasQuorum || voters[0]?.id !== self) {
+    const status = this.#options.members.status()
+    if (!isLeader(status)) {
       this.#firstLookMs = undefined
       return false
     }
     this.#firstLookMs ??= this.#clock.nowMs()
     if (this.#clock.nowMs() - this.#firstLookMs >= SETTLE_MS) return true
     const known = this.#options.statusReports.nodes()
-    if (members.every(({ id }) => known.has(id))) return true
+    if (status.members.every(({ id }) => known.has(id))) return true
     this.#ask()
     return false
   }

@@ -14,6 +14,7 @@ import {
   type Wanted,
 } from '../../blueprint/index.ts'
 import { canarySlices, FAILED_MAX, withoutCanary } from '../deployments/canary.ts'
+import type { Read } from '../state/records.ts'
 import {
   type Assignment,
   type BlueprintRecord,
@@ -24,9 +25,6 @@ import {
   sliceOf,
   versionsIn,
 } from '../state/records.ts'
-
-/** A record of the control state as it was read. */
-export type Read<T> = { readonly record: T; readonly revision: Revision }
 
 /** The instances of one node, and the assignments that it knows. */
 export type NodeStatuses = {

@@ -81,9 +81,9 @@ export function advanced(
 
 function completed(record: ServiceRecord): ServiceRecord {
   const { isInside, current, next = current } = record
-  const { version, jar } = next
+  const { version, jar, descriptor } = next
   const left = leftWith(record, current.version).filter((it) => it !== version)
-  return { isInside, current: { version, jar }, left }
+  return { isInside, current: { version, jar, descriptor }, left }
 }
 
 function leftWith({ left = [] }: ServiceRecord, version: string): readonly string[] {

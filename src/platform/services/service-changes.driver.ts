@@ -2,6 +2,7 @@ import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { requiredBy } from '../agent/tasks.ts'
+import { isLeader } from '../scheduler/leader.ts'
 import type { ServiceRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { advanced, jarsIn } from './service-change.ts'
@@ -16,8 +17,8 @@ export type ServiceChangesOptions = {
 }
 
 /**
- * Carries the changes of services on, step by step. Every voter would take the same steps; by convention the lowest one that is up does.
- * Each node fetches the jars that it runs inside, so that it can start without the others.
+ * On the leader, advances the upgrades of services step by step. Each node fetches the jars that
+ * it runs inside, so that it can start without the others.
  */
 export class ServiceChanges {
   readonly #options: ServiceChangesOptions
@@ -46,7 +47,7 @@ export class ServiceChanges {
     if (this.#isWorking || this.#isClosed || open.length === 0) return
     this.#isWorking = true
     clearTimeout(this.#timer)
-    for (const [name] of this.#isMine() ? open : []) {
+    for (const [name] of isLeader(this.#options.members.status()) ? open : []) {
       await store.change(name, (record) => record && this.#advance(name, record))
     }
     await state.read()
@@ -54,12 +55,6 @@ export class ServiceChanges {
     if (this.#isClosed) return
     // Processes become healthy, and nodes come back, without a change of the records.
     this.#timer = setTimeout(() => void this.#work(), POLL_INTERVAL_MS).unref()
-  }
-
-  #isMine(): boolean {
-    const { self, members, hasQuorum } = this.#options.members.status()
-    const leader = members.find(({ role, state }) => role === 'voter' && state !== 'down')
-    return hasQuorum && leader?.id === self
   }
 
   #advance(name: string, record: ServiceRecord): ServiceRecord | undefined {

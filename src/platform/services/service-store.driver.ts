@@ -25,6 +25,12 @@ export class ServiceStore {
     return ok(found.value && decodeRecord<ServiceRecord>(found.value.value))
   }
 
+  /** Whether a record names a version with a build digest, such as `0.3.0+1a2b3c4d`. */
+  async hasUnreleasedBuilds(): Promise<boolean> {
+    const records = await this.#options.control.list(SERVICES)
+    return records.ok && records.value.some(({ value }) => value.includes('+'))
+  }
+
   /**
    * Writes what `change` makes of the record, and resolves with it; nothing where that is undefined or the same object. Asked again when
    * the record has changed meanwhile. Jars that are in no record any more are released.

@@ -6,12 +6,17 @@
  *     platform/assignment/<name>    its instances and their nodes
  *     platform/service/<name>       an infrastructure service: which version runs, and which is to run
  *     platform/secret/<name>        a value for the variables or files of instances
- *     platform/caches               which processes hold which caches
+ *     platform/placement/<name>     which processes of a service hold which of its rows
+ *     platform/cleanup/<name>       the services that have yet to delete a deleted blueprint's data
  *     platform/route/<blueprint>/<slice>/<build>   the routes that its instances have registered
  *     platform/routes               written with every change of who has which route, so that two at a time are noticed
  */
+
 import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'
+import type { Revision } from '../../base/port.ts'
 import type { Blueprint, Instance, RegisteredRoute, SliceSpec } from '../../blueprint/index.ts'
+import { placementKeyOf } from '../../compat/index.ts'
+import type { Placement, ServiceDescriptor } from '../../slice/service/index.ts'
 
 /** A jar that is kept for as long as it may run, with its own reference, even if the artifact is deleted. */
 export type Jar = {
@@ -97,7 +102,12 @@ export type Assignment = {
 }
 
 /** One version of an infrastructure service. */
-export type ServiceVersion = { readonly version: string; readonly jar: Jar }
+export type ServiceVersion = {
+  readonly version: string
+  readonly jar: Jar
+  /** From the jar, if that has one. */
+  readonly descriptor?: ServiceDescriptor | undefined
+}
 
 /** An infrastructure service: the version that runs, and the one that is to run. */
 export type ServiceRecord = {
@@ -136,16 +146,42 @@ export type SecretRecord = {
   readonly changedMs: number
 }
 
+/** Written together with the deletion of its blueprint. */
+export type CleanupRecord = { readonly services: readonly string[] }
+
+/** A record of the control state as it was read. */
+export type Read<T> = { readonly record: T; readonly revision: Revision }
+
+/** All records of the platform at one moment, each kind by its names. */
+export type Records = {
+  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
+  readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  readonly services: ReadonlyMap<string, Read<ServiceRecord>>
+  readonly placements: ReadonlyMap<string, Read<Placement>>
+  readonly cleanups: ReadonlyMap<string, Read<CleanupRecord>>
+  readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
+  /** By `<blueprint>/<slice>/<build>`. */
+  readonly routes: ReadonlyMap<string, Read<RoutesRecord>>
+  /** When somebody last got or gave up a route; undefined until then. */
+  readonly routeOwners: Revision | undefined
+  /** From which the tokens of instances are made, in hex. The first blueprint brings it. */
+  readonly key: string | undefined
+}
+
 /** What all keys of the platform begin with. */
 export const PLATFORM = 'platform/'
 export const BLUEPRINTS = `${PLATFORM}blueprint/`
 export const ASSIGNMENTS = `${PLATFORM}assignment/`
 export const SERVICES = `${PLATFORM}service/`
 export const SECRETS = `${PLATFORM}secret/`
-export const CACHES = `${PLATFORM}caches`
+export const CLEANUPS = `${PLATFORM}cleanup/`
 export const ROUTES = `${PLATFORM}route/`
 export const ROUTE_OWNERS = `${PLATFORM}routes`
 export const INSTANCE_KEY = `${PLATFORM}key`
+
+export function placementKey(service: string): string {
+  return placementKeyOf(service, `${PLATFORM}placement/${service}`)
+}
 
 /** Raised when a newer Aether writes something that this one would misread; then this one leaves it alone. */
 const FORMAT = 1

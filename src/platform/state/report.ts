@@ -1,7 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
-import type { CachesReport } from '../../cache/index.ts'
+import type { ReleasedHostFields } from '../../compat/index.ts'
 import type { InstanceStatus } from '../../runner/index.ts'
+import type { ServiceStatus } from '../../slice/service/index.ts'
 
 /** A node's report about its instances, sent directly to the others, best effort, and never stored. */
 export type NodeReport = {
@@ -23,7 +24,7 @@ export type InstanceReport = Omit<InstanceStatus, 'revision'> & {
 }
 
 /** The resources of a node. */
-export type HostReport = {
+export type HostReport = ReleasedHostFields & {
   readonly zone?: string | undefined
   /** What all instances may take together. */
   readonly memoryBytes: number
@@ -32,6 +33,6 @@ export type HostReport = {
   readonly withoutUsers?: string | undefined
   /** Where other nodes reach its HTTP router, when it runs one. */
   readonly router?: string | undefined
-  /** How the process of its caches fares, when it runs one. */
-  readonly caches?: CachesReport | undefined
+  /** What the processes of services there have reported, by service. */
+  readonly services?: Readonly<Record<string, ServiceStatus>> | undefined
 }

@@ -1,43 +1,26 @@
 import type { MonotonicClock } from '../../base/clock.ts'
-import type { ControlStore, Revision, Unavailable } from '../../base/port.ts'
+import type { ControlStore, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
-import type { CachePlacement } from '../../cache/index.ts'
 import { ControlFollower } from '../../cluster/control/follower.driver.ts'
-import type { Read } from '../scheduler/scheduler.ts'
+import { fromReleasedPlacement } from '../../compat/index.ts'
+import type { Placement } from '../../slice/service/index.ts'
+import type { Read } from './records.ts'
 import {
   ASSIGNMENTS,
-  type Assignment,
   BLUEPRINTS,
-  type BlueprintRecord,
-  CACHES,
+  CLEANUPS,
   decodeBlueprintRecord,
   decodeRecord,
   INSTANCE_KEY,
   PLATFORM,
+  placementKey,
+  type Records,
   ROUTE_OWNERS,
   ROUTES,
-  type RoutesRecord,
   SECRETS,
   SERVICES,
-  type SecretRecord,
   type ServiceRecord,
 } from './records.ts'
-
-/** All records of the platform at one moment, each kind by its names. */
-export type Records = {
-  readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
-  readonly assignments: ReadonlyMap<string, Read<Assignment>>
-  readonly services: ReadonlyMap<string, Read<ServiceRecord>>
-  readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
-  /** By `<blueprint>/<slice>/<build>`. */
-  readonly routes: ReadonlyMap<string, Read<RoutesRecord>>
-  /** When somebody last got or gave up a route; undefined until then. */
-  readonly routeOwners: Revision | undefined
-  /** Undefined until caches were used. */
-  readonly caches: Read<CachePlacement> | undefined
-  /** From which the tokens of instances are made, in hex. There is one as soon as a blueprint was applied. */
-  readonly key: string | undefined
-}
 
 const NONE: Records = {
   blueprints: new Map(),
@@ -46,7 +29,8 @@ const NONE: Records = {
   secrets: new Map(),
   routes: new Map(),
   routeOwners: undefined,
-  caches: undefined,
+  placements: new Map(),
+  cleanups: new Map(),
   key: undefined,
 }
 
@@ -107,14 +91,22 @@ export class PlatformState {
           return record === undefined ? [] : [[key.slice(prefix.length), { record, revision }]]
         }),
       )
+    const services = pick<ServiceRecord>(SERVICES)
+    const placements = [...services.keys()].flatMap((service) => {
+      const found = pick<Placement>(placementKey(service)).get('')
+      return found
+        ? [[service, { ...found, record: fromReleasedPlacement(found.record) }] as const]
+        : []
+    })
     this.#records = {
       blueprints: pick(BLUEPRINTS, decodeBlueprintRecord),
       assignments: pick(ASSIGNMENTS),
-      services: pick(SERVICES),
+      services,
+      placements: new Map(placements),
+      cleanups: pick(CLEANUPS),
       secrets: pick(SECRETS),
       routes: pick(ROUTES),
       routeOwners: listed.value.find(({ key }) => key === ROUTE_OWNERS)?.revision,
-      caches: pick<CachePlacement>(CACHES).get(''),
       key: listed.value.find(({ key }) => key === INSTANCE_KEY)?.value,
     }
     for (const listener of this.#listeners) listener()

@@ -1,11 +1,10 @@
 import { CALL_BYTES_MAX } from '../../calls/index.ts'
-import type { Answered } from '../stats/traffic.ts'
-import { type Match, type Route, RouteFinder, type RouteTable } from '../table/route-table.ts'
+import type { Answered, RequestTarget } from '../../route-table/index.ts'
+import { type Match, type Route, RouteFinder, type RouteTable } from '../../route-table/index.ts'
 import { Balancer, type Log, type Program, type Way } from '../upstream/balancer.tcp.ts'
 import type { Upstream } from '../upstream/upstream.tcp.ts'
 import { rewriteHeaders } from './public-urls.ts'
 import { refuse, refuseFor, refuseUnserved } from './refusal.http.ts'
-import type { RequestTarget } from './request-target.ts'
 import type { UpstreamRequest } from './response.http.ts'
 import { stickyCookie, stickyInstanceOf } from './sticky-cookie.ts'
 import {

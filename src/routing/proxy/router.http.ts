@@ -2,11 +2,17 @@ import { createServer, type IncomingMessage, type Server, ServerResponse } from 
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https'
 import type { AddressInfo, ListenOptions, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
+import type { TrafficReport } from '../../route-table/index.ts'
+import {
+  type Match,
+  parseTarget,
+  type RequestTarget,
+  RouteFinder,
+  type RouteTable,
+} from '../../route-table/index.ts'
+import { type Edge, PLAIN } from '../control/edge.ts'
 import { AccessLog } from '../stats/access-log.driver.ts'
 import { RequestStats } from '../stats/request-stats.http.ts'
-import type { TrafficReport } from '../stats/traffic.ts'
-import { type Edge, PLAIN } from '../table/edge.ts'
-import { type Match, RouteFinder, type RouteTable } from '../table/route-table.ts'
 import { CHALLENGES, challengeMatch } from '../tls/acme-challenges.ts'
 import { HostCertificates } from '../tls/host-certificates.tcp.ts'
 import type { Log } from '../upstream/balancer.tcp.ts'
@@ -17,7 +23,6 @@ import { Forwarder } from './forwarder.http.ts'
 import { lacksSlash, nameOf, redirectOf } from './redirect.ts'
 import { refuse } from './refusal.http.ts'
 import { faultOf, HEAD_BYTES_MAX } from './request-fault.ts'
-import { parseTarget, type RequestTarget } from './request-target.ts'
 import type { Expectation } from './response.http.ts'
 
 /** A client that has not sent its head by then is slow on purpose. */
@@ -67,6 +72,10 @@ export class HttpRouter {
     return this.#table.version
   }
 
+  get edgeVersion(): string {
+    return this.#edge.version
+  }
+
   /** Instances with requests under way. */
   get busy(): readonly string[] {
     return this.#forwarder.busy
@@ -111,7 +120,7 @@ export class HttpRouter {
   }
 
   /** Replaces the routes; requests under way are not affected. */
-  use(table: RouteTable): void {
+  use(table: RouteTable & { readonly edge?: Edge }): void {
     this.#table = table
     this.#finder = new RouteFinder(table.routes)
     this.#useEdge(table.edge ?? PLAIN)

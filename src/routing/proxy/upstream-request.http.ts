@@ -1,9 +1,9 @@
 import type { Result } from '../../base/result.ts'
-import type { Route, RoutedCall } from '../table/route-table.ts'
+import type { Route, RoutedCall } from '../../route-table/index.ts'
+import { pathAfter, type RequestTarget, withMergedSlashes } from '../../route-table/index.ts'
 import { requestHead, withoutBody } from '../upstream/request-head.ts'
 import { type CallRefusal, type CallRequest, callRequest } from './call-request.ts'
 import { JsonInput } from './json-input.ts'
-import { pathAfter, type RequestTarget, withMergedSlashes } from './request-target.ts'
 import type { Expectation, UpstreamRequest } from './response.http.ts'
 
 /** A request as it has come. */

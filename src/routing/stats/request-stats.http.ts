@@ -1,11 +1,16 @@
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import type { Route } from '../../route-table/index.ts'
+import {
+  DURATIONS_S,
+  nameOfTraffic,
+  newTraffic,
+  type RouteTraffic,
+} from '../../route-table/index.ts'
 import type { UnreadableRequest } from '../proxy/client-error.http.ts'
 import { addressOf } from '../proxy/proxy-headers.ts'
 import type { Expectation } from '../proxy/response.http.ts'
 import type { Incoming } from '../proxy/upstream-request.http.ts'
-import type { Route } from '../table/route-table.ts'
-import { DURATIONS_S, nameOfTraffic, newTraffic, type RouteTraffic } from './traffic.ts'
 
 /** Takes lines, which it may leave out. */
 type Log = { write(make: () => string): void }

@@ -1,4 +1,4 @@
-import type { Match } from '../table/route-table.ts'
+import type { Match } from '../../route-table/index.ts'
 
 /** Authorities of certificates ask here, without TLS, to see whose host it is. */
 export const CHALLENGES = '/.well-known/acme-challenge/'

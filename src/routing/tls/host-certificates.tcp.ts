@@ -1,5 +1,5 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
-import type { Certificate } from '../table/edge.ts'
+import type { Certificate } from '../../slice/service/index.ts'
 
 /** Those for a host: Node shows a client only one, so it has to be chosen. */
 type Choice = { readonly ecdsa: SecureContext | undefined; readonly other: SecureContext }

@@ -1,5 +1,4 @@
-import type { Answered } from '../stats/traffic.ts'
-import type { Route, Target } from '../table/route-table.ts'
+import type { Answered, Route, Target } from '../../route-table/index.ts'
 import { type Candidate, choose } from './choice.ts'
 import { mayEject } from './ejection.ts'
 import { RetryBudget } from './retry-budget.ts'

@@ -1,7 +1,7 @@
 import { type Line, TRUNK_PROTOCOL, type Trunk } from '../../calls/trunk.tcp.ts'
 import { connectTrunk } from '../../calls/trunk-connect.http.ts'
+import type { Answered } from '../../route-table/index.ts'
 import type { UpstreamRequest } from '../proxy/response.http.ts'
-import type { Answered } from '../stats/traffic.ts'
 import { type Address, Connection, type Outcome } from './connection.tcp.ts'
 import { Ejection } from './ejection.ts'
 

@@ -1,9 +1,11 @@
 /** `service.toml`: all that the platform knows of a service. See docs/service-descriptor.md. */
+
 import * as z from 'zod/mini'
 import { utf8 } from '../../base/bytes.ts'
 import { parseBytes, parseDuration, showBytes } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { TomlFile } from '../../base/toml.ts'
+import { AdminMethodInfo } from '../admin-method.ts'
 import type { SchemaIssue } from '../definition.ts'
 import { integer } from '../setting-types.ts'
 import { camelCase, readSettings, snakeCase } from '../settings.ts'
@@ -59,7 +61,7 @@ const File = z.strictObject({
   blueprintSettings: z.prefault(Settings, {}),
   listeners: z._default(z.record(Name, Listener), {}),
   variables: z._default(z.record(VariableName, z.string()), {}),
-  admin: z._default(z.array(z.looseObject({ name: z.string() })), []),
+  admin: z._default(z.array(AdminMethodInfo), []),
   onDelete: z.prefault(
     z.strictObject({
       directory: z.optional(

@@ -1,6 +1,7 @@
 export type {
   BoundListener,
   Certificate,
+  NodeTls,
   RoutingStatus,
   ServiceEnvironment,
   ServiceReport,
@@ -8,6 +9,7 @@ export type {
   ServiceToken,
   ServiceView,
 } from 'aether/slice'
+export { snakeCase } from '../settings.ts'
 export {
   DESCRIPTOR_PATH,
   fillTemplate,
@@ -16,10 +18,12 @@ export {
   type ServiceDescriptor,
 } from './descriptor.ts'
 export { HOLDERS_MAX, type PlacedProcess, type Placement } from './placement.ts'
+export { readServiceReport } from './report.ts'
 export {
   isGiven,
   isReloaded,
   PORT_MAX,
   type SettingValues,
   schemaOfSettings,
+  validSettings,
 } from './settings.ts'

@@ -3,6 +3,7 @@ import type { SettingValues } from 'aether/slice'
 import * as z from 'zod/mini'
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
 import { boolean, integer } from '../setting-types.ts'
+import { isSameName } from '../settings.ts'
 
 const Amount = z.union([z.number(), z.string()], { error: 'must be a number or an amount' })
 
@@ -42,6 +43,17 @@ export function schemaOfSettings(declared: DeclaredSettings) {
     return [name, fallback === undefined ? z.optional(schema) : z.prefault(schema, fallback)]
   })
   return z.strictObject(Object.fromEntries(shape)) as z.ZodMiniType<SettingValues>
+}
+
+/** The values in `table` that fit the declared settings; the others get their defaults. */
+export function validSettings(declared: DeclaredSettings, table: object): SettingValues {
+  const values = Object.entries(declared).map(([name, setting]) => {
+    const schema = schemaOfSettings({ [name]: setting })
+    const given = Object.entries(table).find(([key]) => isSameName(key, name))?.[1]
+    const read = z.safeParse(schema, { [name]: given }).data ?? z.safeParse(schema, {}).data
+    return [name, read?.[name]]
+  })
+  return Object.fromEntries(values)
 }
 
 /** Whether the process gets the setting through the feed instead of at its start. */

@@ -7,13 +7,14 @@ import { pipeline } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type CachePlacement, holdersOf } from '../../../src/cache/cache-placement.ts'
 import { Caches } from '../../../src/cache/caches.ts'
+import { COLOCATION, cachePlacementOf } from '../../../src/cache/control/service-config.ts'
 import { CacheFiles } from '../../../src/cache/persistent/cache-files.disk.ts'
 import { Service } from '../../../src/cache/redis/index.ts'
 import { RedisServer } from '../../../src/cache/redis/server/server.tcp.ts'
 import { Group } from '../../../src/cache/replication/group.driver.ts'
 import { copyCommands } from '../../../src/cache/replication/index.ts'
 import { scriptGuards } from '../../../src/cache/script-guard.driver.ts'
-import { isReturning, nextCachePlacement } from '../../../src/platform/cache-placement.ts'
+import { isReturning, nextPlacement } from '../../../src/platform/services/placement.ts'
 import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 import { QUICK_LIMITS, RawClient } from '../redis/place.ts'
@@ -138,10 +139,10 @@ export class Circle {
       node,
       boot: group.boot,
       zone: undefined,
-      canColocate: this.colocates || undefined,
+      features: this.colocates ? [COLOCATION] : [],
     }))
     if (isReturning(this.table, live)) return
-    this.table = nextCachePlacement(this.table, live, this.#isSettled()) ?? this.table
+    this.table = cachePlacementOf(nextPlacement(this.table, live, this.#isSettled())) ?? this.table
     for (const [name, { group }] of this.members) group.use(this.#view(name))
   }
 

@@ -146,17 +146,6 @@ test.each([
   expect(lines.join('\n').replaceAll(/^\S+test\.toml:/gm, '')).toContain(detail)
 })
 
-test('the memory of the caches is an amount that they can use', () => {
-  const memoryIn = (toml: string) => readConfig({ config: fileWith(toml) }, {})
-  expect(memoryIn('')).toMatchObject({ value: { caching: { memory: 256 * 1_024 ** 2 } } })
-  expect(memoryIn('[caching]\nmemory = "1GB"')).toMatchObject({
-    value: { caching: { memory: 1_024 ** 3 } },
-  })
-  expect(memoryIn('[caching]\nmemory = "8GB"')).toMatchObject({
-    error: { detail: expect.stringMatching(/test.toml:2: .*"16MB" to "4GB"/) },
-  })
-})
-
 test('what is only spelt another way is read', async () => {
   const toml = `Port = "8081"\nhosts = "a.example"\nlogLevel = "WARN"\nrequest-log = "False"
 [repositories.x]\nType = "Hosted"\nVersions = "Any"\nadminOnly = true`

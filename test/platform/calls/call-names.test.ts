@@ -13,7 +13,10 @@ function namesOf(blueprints: Readonly<Record<string, readonly string[]>>): CallN
       }),
     ),
     assignments: new Map(),
-    services: new Map([['caching', {}]]),
+    services: new Map([
+      ['artifact-repo', {}],
+      ['caching', {}],
+    ]),
   } as unknown as CallView['records']
   const instances = entries.flatMap(([blueprint, slices]) =>
     slices.map((slice) => ({ id: `${blueprint}.${slice}.1`, blueprint, slice, state: 'healthy' })),

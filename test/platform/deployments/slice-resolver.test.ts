@@ -5,7 +5,7 @@ import { buildOf } from '../../../src/platform/deployments/slice-resolver.driver
 function buildWith(settings, secretRevision = 7) {
   const text = `[blueprint]\nname = "shop"\n[slices."g:web:1"]\n${settings}`
   const [slice] = parseBlueprint(Buffer.from(text)).value.blueprint.slices
-  return buildOf(slice, 'digest', new Map([['db', { revision: secretRevision }]]), false)
+  return buildOf(slice, 'digest', new Map([['db', { revision: secretRevision }]]), [])
 }
 
 test('a blueprint of an earlier release keeps its build, so that nothing restarts', () => {

@@ -85,9 +85,9 @@ export class VirtualPlatform {
     const { clock } = this.#member
     await this.state.open(async () => {})
     this.#nodeLease.open()
-    runner.onState = (statuses) => clock.after(0, () => this.#agent.told(statuses))
+    runner.onState = (statuses) => clock.after(0, () => this.#agent.noteStatuses(statuses))
     runner.step({ kind: 'connected', hasNode: true })
-    this.#agent.told(runner.statuses)
+    this.#agent.noteStatuses(runner.statuses)
     this.#renewal.connected((message) => runner.step(message))
     this.#agent.update()
     await this.#statusReports.ask()

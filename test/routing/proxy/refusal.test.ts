@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { Worker } from 'node:worker_threads'
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { PLAIN } from '../../../src/routing/table/edge.ts'
+import { PLAIN } from '../../../src/routing/control/edge.ts'
 import { ask, Client, Place } from '../place.ts'
 
 const place = new Place()

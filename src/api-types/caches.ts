@@ -1,0 +1,51 @@
+import * as z from 'zod/mini'
+import { adminSpec } from '../slice/index.ts'
+
+/** A cache as `aether cache` shows it. */
+export const CacheSummary = z.object({
+  name: z.string(),
+  entries: z.int(),
+  sizeBytes: z.int(),
+  hits: z.int(),
+  misses: z.int(),
+  evictions: z.int(),
+  expirations: z.int(),
+  /** As slices write them. */
+  settings: z.record(z.string(), z.unknown()),
+})
+
+/** `shop/prices`, or `prices` if only one blueprint has such a cache. */
+const Named = z.strictObject({ name: z.string() })
+
+export const listCaches = adminSpec({
+  name: 'list',
+  description: 'List all caches, and the memory that they take on this node',
+  right: 'administer',
+  readOnly: true,
+  input: z.object({}),
+  output: z.object({
+    caches: z.array(CacheSummary),
+    memory: z.object({ usedBytes: z.int(), bytesMax: z.int() }),
+  }),
+  aliases: [{ method: 'GET', path: '/caches' }],
+})
+
+export const getCache = adminSpec({
+  name: 'stats',
+  description: 'Show how a cache is used',
+  right: 'administer',
+  readOnly: true,
+  input: Named,
+  output: CacheSummary,
+  aliases: [{ method: 'GET', path: '/caches/{name}' }],
+})
+
+export const clearCache = adminSpec({
+  name: 'clear',
+  description: 'Remove all entries of a cache',
+  right: 'administer',
+  audit: { action: 'clear', subject: 'cache {name}' },
+  input: Named,
+  output: z.object({ name: z.string(), cleared: z.int() }),
+  aliases: [{ method: 'DELETE', path: '/caches/{name}' }],
+})

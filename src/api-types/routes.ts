@@ -1,0 +1,56 @@
+import * as z from 'zod/mini'
+import { endpoint } from './endpoint.ts'
+
+const Instances = z.array(z.string())
+
+const ListedRoute = z.object({
+  method: z.optional(z.string()),
+  host: z.optional(z.string()),
+  path: z.string(),
+  blueprint: z.string(),
+  slice: z.string(),
+  call: z.optional(z.object({ method: z.string(), parameters: z.array(z.string()) })),
+  source: z.optional(z.enum(['blueprint', 'registered'])),
+  keepsPrefix: z.optional(z.literal(true)),
+  skipsRewrite: z.optional(z.literal(true)),
+  isSticky: z.optional(z.literal(true)),
+  timeoutMs: z.optional(z.number()),
+  bodyBytesMax: z.optional(z.number()),
+  /** The healthy instances that get its requests. */
+  instances: Instances,
+  canary: z.optional(z.object({ percent: z.number(), instances: Instances })),
+  /** Another route for the same requests is in its place. */
+  isSuperseded: z.boolean(),
+})
+
+export const listRoutes = endpoint({
+  method: 'GET',
+  path: '/routes',
+  summary: 'List the routes of all blueprints',
+  right: 'administer',
+  response: z.object({ routes: z.array(ListedRoute) }),
+})
+
+export const testRoute = endpoint({
+  method: 'GET',
+  path: '/routes/test',
+  summary: 'Show who would answer a request',
+  right: 'administer',
+  query: z.object({
+    method: z.optional(z.string()),
+    /** A path or a URL. */
+    path: z.optional(z.string()),
+    host: z.optional(z.string()),
+  }),
+  response: z.object({
+    method: z.string(),
+    path: z.string(),
+    host: z.optional(z.string()),
+    route: z.optional(ListedRoute),
+    /** What the router answers itself. */
+    refusal: z.optional(z.literal([404, 405, 503])),
+    others: z.array(
+      z.extend(ListedRoute, { why: z.enum(['less-specific', 'other-method', 'superseded']) }),
+    ),
+  }),
+})

@@ -1,0 +1,75 @@
+/** What the feed of the node means for the caches. */
+import type { ServiceStatus, ServiceView } from 'aether/slice'
+import type { CachePlacement, CachesReport } from '../cache-placement.ts'
+import type { DeclaredCaches } from '../settings-registry.ts'
+
+export type CacheServiceConfig = {
+  readonly tokens: readonly KnownToken[]
+  /** By the blueprints that require caching. */
+  readonly declared: Readonly<Record<string, DeclaredCaches>>
+  /** Undefined on a single node. */
+  readonly cluster?: ClusterView | undefined
+}
+
+/** The other processes that keep caches, as the node knows them. */
+export type ClusterView = {
+  /** The name of this node. */
+  readonly self: string
+  /** Known to these processes alone. */
+  readonly secret: string
+  readonly table: CachePlacement | undefined
+  /** `host:port` of each by its node. */
+  readonly addresses: Readonly<Record<string, string>>
+}
+
+/** A token of the platform that opens caches. */
+export type KnownToken = {
+  /** SHA-256 in hex; the token itself is stored nowhere. */
+  readonly digest: string
+  readonly name: string
+  /** The blueprint whose caches it opens; undefined: those of any, and its user name says which. */
+  readonly blueprint?: string | undefined
+  /** The platform has made it for the instances of that blueprint. */
+  readonly isOfInstances?: boolean
+}
+
+/** The feature of processes that keep all databases of a blueprint in one row. */
+export const COLOCATION = 'colocated-databases'
+
+export function configOf(view: ServiceView): CacheServiceConfig {
+  const blueprints = Object.entries(view.blueprints)
+  const ofPeople = (view.tokens ?? []).map(({ sha256, name, blueprint }) => {
+    return { digest: sha256, name, blueprint }
+  })
+  const ofInstances = blueprints.map(([blueprint, { tokenSha256 }]) => {
+    return { digest: tokenSha256, name: `instance of ${blueprint}`, blueprint, isOfInstances: true }
+  })
+  const declared = blueprints.map(([name, { settings }]) => [name, settings['caches'] ?? {}])
+  return {
+    tokens: [...ofPeople, ...ofInstances],
+    declared: Object.fromEntries(declared),
+    cluster: view.isAlone ? undefined : clusterOf(view),
+  }
+}
+
+/** The platform's placement, as the processes of the caches pass it to each other. */
+export function cachePlacementOf(placement: ServiceView['placement']): CachePlacement | undefined {
+  const colocatesDatabases = placement?.features?.includes(COLOCATION) || undefined
+  return placement && { ...placement, colocatesDatabases }
+}
+
+export function statusOf(report: CachesReport): ServiceStatus {
+  return { ...report, features: [COLOCATION] }
+}
+
+function clusterOf({ self, peerSecret, placement, members }: ServiceView): ClusterView {
+  const addresses = members.flatMap(({ node, status }) => {
+    return status?.address === undefined ? [] : [[node, status.address] as const]
+  })
+  return {
+    self,
+    secret: peerSecret,
+    table: cachePlacementOf(placement),
+    addresses: Object.fromEntries(addresses),
+  }
+}

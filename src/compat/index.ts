@@ -1,0 +1,9 @@
+export {
+  fromReleasedPlacement,
+  placementKeyOf,
+  type ReleasedHostFields,
+  releasedHostFields,
+  releasedStatusOf,
+  toReleasedPlacement,
+} from './released-formats.ts'
+export { releasedConfiguration, releasedDescriptor } from './released-services.ts'

@@ -1,0 +1,179 @@
+/** The requests by which processes without a feed follow the cluster, and the calls to them. */
+import type { ServerResponse } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Endpoint } from '../api-types/endpoint.ts'
+import { sha256Hex } from '../base/hash.ts'
+import { err, ok, type Result } from '../base/result.ts'
+import type { RouteTable } from '../route-table/index.ts'
+import type { AdminRefusal, Exchange } from '../slice/index.ts'
+import type { RoutingStatus, ServiceView } from '../slice/service/index.ts'
+import { releasedStatusOf, toReleasedPlacement } from './released-formats.ts'
+import { CACHING, ROUTING } from './released-services.ts'
+
+type Skills = Readonly<Record<'calls' | 'hosts' | 'prefixes', boolean>>
+
+/** What these requests need of the platform. */
+export type ReleasedPlatform = {
+  readonly feed: {
+    view(service: string): ServiceView | undefined
+    report(service: string, report: unknown): unknown
+  }
+  readonly routes: {
+    table(skills: Skills): RouteTable
+    report(status: RoutingStatus, skills: Skills): void
+  }
+  readonly stopping: AbortSignal
+  tokenOf(owner: string): string
+}
+
+export type LongPoll = {
+  readonly endpoint: Endpoint
+  readonly serve: (exchange: Exchange) => Promise<undefined>
+}
+
+export function longPolls(platform: ReleasedPlatform): readonly LongPoll[] {
+  const poll = (service: string, path: string, serve: typeof serveRoutes): LongPoll => ({
+    endpoint: { method: 'GET', path, summary: '', right: `service:${service}`, isInternal: true },
+    serve: (exchange) => {
+      const query = new URLSearchParams(exchange.request.url?.split('?')[1])
+      return serve(exchange, query, platform)
+    },
+  })
+  return [poll(ROUTING, '/routes', serveRoutes), poll(CACHING, '/caches', serveCaches)]
+}
+
+/** Makes an ordinary call, `<service>/<method>`, and resolves with the JSON of its result. */
+type Call = (
+  name: string,
+  body: string,
+) => Promise<Result<unknown, { readonly kind: string; readonly detail: string }>>
+
+/** The caches without a descriptor have their admin methods as ordinary ones, behind a key. */
+export async function callReleasedAdmin(
+  platform: ReleasedPlatform,
+  call: Call,
+  { service, method, input }: { service: string; method: string; input: unknown },
+): Promise<Result<unknown, AdminRefusal>> {
+  const body = JSON.stringify({ ...Object(input), key: adminKeyOf(platform) })
+  const outcome = await call(`${service}/${method}`, body)
+  if (outcome.ok) return ok(JSON.parse(`${outcome.value}`))
+  const { kind, detail } = outcome.error
+  return err({ kind: kind === 'refused-input' ? 'not-found' : 'unavailable', detail })
+}
+
+function adminKeyOf(platform: ReleasedPlatform): string {
+  return platform.tokenOf(`service.${CACHING}.administration`)
+}
+
+/** Answers when the routes differ from `after`, or when the router may be idle by now. */
+async function serveRoutes(
+  { request, response }: Exchange,
+  query: URLSearchParams,
+  platform: ReleasedPlatform,
+): Promise<undefined> {
+  const busy = (query.get('busy') ?? '').split(',').filter(Boolean)
+  const after = query.get('after') ?? ''
+  const skills = {
+    calls: query.has('calls'),
+    hosts: query.has('hosts'),
+    prefixes: query.has('prefixes'),
+  }
+  const [version = ''] = after.split('.')
+  platform.routes.report({ url: query.get('router') ?? '', version, busy }, skills)
+  const current = () => {
+    const { settings } = platform.feed.view(ROUTING) ?? {}
+    if (settings === undefined) return undefined
+    const { certificates, acmePort, httpsRedirect, trustedProxies, accessLog } = settings
+    const edge = versioned({
+      certificates,
+      acmePort,
+      redirects: httpsRedirect,
+      trustedProxies,
+      logsRequests: accessLog,
+    })
+    const table = platform.routes.table(skills)
+    return { ...table, edge, version: `${table.version}.${edge.version}` }
+  }
+  const isLeaving = (target: object) => 'isLeaving' in target && target.isLeaving === true
+  const table = await poll(response, platform, current, (found, waits) => {
+    if (found.version !== after) return true
+    return waits > 0 && (busy.length > 0 || found.routes.some((it) => it.targets.some(isLeaving)))
+  })
+  if (table !== undefined && request.headers['if-none-match'] === `"${table.version}"`) {
+    response.writeHead(304).end()
+  } else send(response, table)
+  return undefined
+}
+
+async function serveCaches(
+  { response }: Exchange,
+  query: URLSearchParams,
+  platform: ReleasedPlatform,
+): Promise<undefined> {
+  const report = query.get('report')
+  if (report !== null) {
+    const status = releasedStatusOf(CACHING, { caches: JSON.parse(report) })
+    platform.feed.report(CACHING, { status })
+  }
+  const current = () => {
+    const view = platform.feed.view(CACHING)
+    return view && versioned({ ...cacheConfigOf(view), key: adminKeyOf(platform) })
+  }
+  send(response, await poll(response, platform, current, (it) => it.version !== query.get('after')))
+  return undefined
+}
+
+function cacheConfigOf(view: ServiceView) {
+  const { self, isAlone, members, peerSecret, placement, tokens = [] } = view
+  const blueprints = Object.entries(view.blueprints)
+  const addresses = members.flatMap(({ node, status }) => (status ? [[node, status.address]] : []))
+  const cluster = {
+    self,
+    secret: peerSecret,
+    table: placement && toReleasedPlacement(placement),
+    addresses: Object.fromEntries(addresses),
+  }
+  return {
+    tokens: [
+      ...tokens.map(({ sha256, name, blueprint }) => ({ digest: sha256, name, blueprint })),
+      ...blueprints.map(([blueprint, { tokenSha256 }]) => {
+        const name = `instance of ${blueprint}`
+        return { digest: tokenSha256, name, blueprint, isOfInstances: true }
+      }),
+    ],
+    declared: Object.fromEntries(
+      blueprints.map(([name, { settings }]) => [name, settings['caches'] ?? {}]),
+    ),
+    cluster: isAlone ? undefined : cluster,
+  }
+}
+
+/** Resolves with the current value when it is due, or after a while; undefined if there is none. */
+async function poll<T>(
+  response: ServerResponse,
+  { stopping }: ReleasedPlatform,
+  current: () => T | undefined,
+  isDue: (value: T, waits: number) => boolean,
+): Promise<T | undefined> {
+  const deadline = performance.now() + WAIT_MS
+  for (let waits = 0; ; waits++) {
+    const value = current()
+    const isOver = response.destroyed || stopping.aborted || performance.now() > deadline
+    if (isOver || (value !== undefined && isDue(value, waits))) return value
+    await sleep(POLL_INTERVAL_MS)
+  }
+}
+
+function versioned<T extends object>(value: T): T & { readonly version: string } {
+  return { ...value, version: sha256Hex(JSON.stringify(value)).slice(0, 16) }
+}
+
+/** After 503 a process goes on with what it has, and asks again. */
+function send(response: ServerResponse, value: object | undefined): void {
+  response.writeHead(value === undefined ? 503 : 200, { 'Content-Type': 'application/json' })
+  response.end(JSON.stringify(value ?? {}))
+}
+
+/** The processes wait for 35 s. */
+const WAIT_MS = 25_000
+const POLL_INTERVAL_MS = 50

@@ -1,0 +1,22 @@
+import * as api from '../../../api-types/routes.ts'
+import { err, ok } from '../../../base/result.ts'
+import { longPolls } from '../../../compat/long-polls.http.ts'
+import { listedRoutes, requestOf, testRoute } from '../../../platform/index.ts'
+import type { Platform } from '../../../platform/platform.driver.ts'
+import { badRequest } from '../api-refusal.ts'
+import { type Route, rawRoute, route } from '../route.ts'
+
+/** About the routes of blueprints. */
+export function routeRoutes(platform: Platform): Route[] {
+  return [
+    ...longPolls(platform).map((it) => rawRoute(it.endpoint, ({ exchange }) => it.serve(exchange))),
+
+    route(api.listRoutes, () => ok({ routes: listedRoutes(platform.routes.all()) })),
+
+    route(api.testRoute, ({ query: { method = 'GET', path = '', host = null } }) => {
+      const request = requestOf(method, path, host)
+      if (request !== undefined) return ok(testRoute(platform.routes.all(), request))
+      return err(badRequest('path has to be a path such as /api/orders/7, or a URL.'))
+    }),
+  ]
+}

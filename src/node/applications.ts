@@ -1,0 +1,100 @@
+import type { Logger } from 'pino'
+import type { Registry } from 'prom-client'
+import { satisfies } from 'semver'
+import type { RequestId } from '../base/ids.ts'
+import type { Cluster } from '../cluster/cluster.driver.ts'
+import type { PlatformCalls } from '../platform/calls/calls.driver.ts'
+import { Platform } from '../platform/platform.driver.ts'
+import type { TokenStore } from './access/token-store.ts'
+import type { AdminService } from './api/admin/admin-routes.ts'
+import { artifactsOf, remotesOf } from './artifacts.ts'
+import type { Auditor } from './audit/auditor.ts'
+import { callsOf } from './calls.ts'
+import type { Config } from './config/config.ts'
+import type { HttpServer } from './http/server.ts'
+import { localUrl } from './local-url.ts'
+import { serveContexts } from './service-contexts.ts'
+import { bundledServices, compareVersions } from './services/bundled.ts'
+import type { NodeServices } from './services/node-services.ts'
+import { platformCall, ServiceAdmin } from './services/service-admin.ts'
+import { serviceTokens } from './services/service-tokens.ts'
+import type { LoadedSlices } from './slices.ts'
+
+/** What the node has opened before. */
+type Opened = {
+  readonly cluster: Cluster
+  readonly loaded: LoadedSlices
+  readonly services: NodeServices
+  readonly metrics: { readonly registry: Registry }
+  readonly auditor: Auditor
+}
+
+type RunningNode = {
+  readonly http: HttpServer
+  readonly tokens: () => TokenStore
+  /** Of the node, once it listens. */
+  readonly url: () => string
+  readonly newRequestId: () => RequestId
+}
+
+/** What a node runs besides its own code. */
+export type Applications = {
+  readonly platform: Platform
+  readonly calls: PlatformCalls
+  /** All services with their admin methods, those inside the node first. */
+  adminServices(): readonly AdminService[]
+  /** Ends the connections of instances and services. They reconnect to the next process. */
+  disconnect(): Promise<void>
+}
+
+/** Connects the platform to the node. It does nothing until it is opened. */
+export function createApplications(
+  { cluster, loaded, services, metrics: { registry }, auditor }: Opened,
+  { config, logger }: { readonly config: Config; readonly logger: Logger },
+  { http, tokens, url, newRequestId }: RunningNode,
+): Applications {
+  const { repository, bundled } = loaded
+  services.useHttp({ port: () => Number(new URL(url()).port), tls: http.tls })
+  const platform: Platform = new Platform({
+    self: cluster.members.status().self,
+    directory: config.data,
+    zone: config.cluster?.zone,
+    isAlone: config.cluster === undefined,
+    control: cluster.control,
+    map: cluster.map,
+    blobs: cluster.blobs,
+    members: cluster.members,
+    network: cluster.network,
+    isKnownByAll: cluster.isKnownByAll,
+    audit: auditor,
+    inside: repository.name,
+    sources: {
+      artifacts: artifactsOf(repository),
+      bundled: () => bundledServices(loaded.directory),
+      satisfies: (version, range) => satisfies(version, range),
+      compare: compareVersions,
+    },
+    host: services,
+    tokens: () => serviceTokens(tokens()),
+    callService: (name, method, input) =>
+      connections.callAdmin(name, method, input, platformCall()),
+    remotes: () => remotesOf(repository),
+    url: () => localUrl(config.host, url()),
+    newRequestId,
+    report: (level, message, detail) => logger[level](detail, message),
+  })
+  const calls = callsOf(cluster, platform, repository)
+  const connections = serveContexts({ cluster, feed: platform.feed, http, registry, log: logger })
+  const admin = new ServiceAdmin({ platform, calls, connections, bundled })
+  return {
+    platform,
+    calls,
+    adminServices: () => [
+      ...[...loaded.slices].map(({ name, adminMethods }) => ({ name, methods: adminMethods })),
+      ...admin.services(),
+    ],
+    async disconnect() {
+      await Promise.all([calls.close(), connections.close()])
+    },
+  }
+}

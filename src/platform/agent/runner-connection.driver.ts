@@ -1,0 +1,83 @@
+import { existsSync } from 'node:fs'
+import type { Report } from '../../cluster/index.ts'
+import { Runner } from '../../runner/client.driver.ts'
+import type { InstanceSpec, InstanceStatus } from '../../runner/index.ts'
+import { runnerDirectory } from '../../runner/paths.disk.ts'
+import type { NodeLease } from './node-lease.driver.ts'
+import { mayOverlap } from './tasks.ts'
+
+export type RunnerConnectionOptions = {
+  /** The data directory. */
+  readonly directory: string
+  readonly lease: NodeLease
+  readonly onState: (statuses: readonly InstanceStatus[]) => void
+  readonly report: Report
+}
+
+/** The runner of this node, which is started with the first instance. */
+export class RunnerConnection {
+  /** Undefined until it is connected. */
+  runner: Runner | undefined
+  readonly #options: RunnerConnectionOptions
+  #connecting: Promise<Runner> | undefined
+
+  constructor(options: RunnerConnectionOptions) {
+    this.#options = options
+  }
+
+  /** Connects to the runner that an earlier process of this node has left, if there is one. */
+  async resume(): Promise<void> {
+    if (this.#hasRunner()) await this.#connect()
+  }
+
+  /** Sends the complete list of what has to run. */
+  async run(specs: readonly InstanceSpec[]): Promise<void> {
+    if (specs.length === 0 && !this.#hasRunner()) return
+    try {
+      const runner = await this.#connect()
+      runner.run(specs)
+    } catch (cause) {
+      this.#warn((cause as Error).message)
+    }
+  }
+
+  /** Leaves the instances to the runner, or stops them. */
+  async close(endsInstances: boolean): Promise<void> {
+    this.#options.lease.close()
+    if (endsInstances) await this.runner?.quit()
+    else this.runner?.close()
+  }
+
+  #hasRunner(): boolean {
+    return this.#connecting !== undefined || existsSync(runnerDirectory(this.#options.directory))
+  }
+
+  #connect(): Promise<Runner> {
+    const { directory, lease, onState } = this.#options
+    if (this.#connecting === undefined) lease.open()
+    this.#connecting ??= Runner.connect({
+      directory,
+      onState,
+      isCurrent: () => lease.holds,
+      heardAgoMs: () => lease.heardAgoMs,
+      mayOverlap,
+      onFailure: (reason) => this.#warn(reason),
+    }).then(
+      (runner) => {
+        this.runner = runner
+        return runner
+      },
+      (cause) => {
+        this.#connecting = undefined
+        throw cause
+      },
+    )
+    return this.#connecting
+  }
+
+  #warn(reason: string): void {
+    this.#options.report('warn', RUNNER_FAILED, { reason })
+  }
+}
+
+const RUNNER_FAILED = 'the process that runs instances has failed and is started again'

@@ -1,0 +1,160 @@
+import { utf8 } from '../../base/bytes.ts'
+import type { Digest } from '../../base/ids.ts'
+import type { BlobStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { SERVICE_GROUP } from '../../slice/index.ts'
+import { readServiceJar } from '../../slice/jar.disk.ts'
+import type { ServiceDescriptor } from '../../slice/service/index.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
+import { type PlatformRefusal, unavailable } from '../refusal.ts'
+import type { Jar, ServiceVersion } from '../state/records.ts'
+
+type Refusal = { readonly detail: string }
+
+/** The artifacts of the repository, as the platform reads and writes them. */
+export type Artifacts = {
+  /** An artifact's main jar, from any hosted repository or from the one that is named. */
+  open(artifact: string, repository?: string): Promise<Result<Opened, Refusal>>
+  /** Stores a jar, as an administrator would. */
+  store(
+    repository: string,
+    artifact: string,
+    bytes: AsyncIterable<Uint8Array>,
+  ): Promise<Result<void, Refusal>>
+  /** The versions of each artifact of a group in the repository, ascending. */
+  list(
+    repository: string,
+    groupId: string,
+  ): Promise<Result<ReadonlyMap<string, readonly string[]>, Refusal>>
+}
+
+export type Opened = {
+  readonly bytes: AsyncIterable<Uint8Array>
+  readonly sha256: Digest
+}
+
+/** A jar that came with this distribution. */
+export type Bundled = {
+  readonly name: string
+  readonly version: string
+  readonly descriptor: ServiceDescriptor | undefined
+  read(): AsyncIterable<Uint8Array>
+}
+
+/** Where the jars of services come from, and how their versions are ordered. */
+export type ServiceSources = {
+  readonly artifacts: Artifacts
+  /** Those beside this program, read when they are needed. */
+  readonly bundled: () => Promise<readonly Bundled[]>
+  readonly satisfies: (version: string, range: string) => boolean
+  /** Below 0 when `a` is older than `b`; two builds of one version are equal. */
+  readonly compare: (a: string, b: string) => number
+}
+
+/** Where infrastructure services are kept, as any artifacts. */
+const REPOSITORY = 'infra'
+
+/** The jars of services: those in the repository `infra`, and those that came with this node. */
+export class ServiceCatalog {
+  readonly bundled: ServiceSources['bundled']
+  readonly satisfies: ServiceSources['satisfies']
+  readonly compare: ServiceSources['compare']
+  readonly #artifacts: Artifacts
+  readonly #blobs: BlobStore
+  readonly #jars: JarFiles
+
+  constructor(sources: ServiceSources, blobs: BlobStore, jars: JarFiles) {
+    this.bundled = sources.bundled
+    this.satisfies = sources.satisfies
+    this.compare = sources.compare
+    this.#artifacts = sources.artifacts
+    this.#blobs = blobs
+    this.#jars = jars
+  }
+
+  /** The versions in the repository by service, ascending. */
+  storedVersions(): ReturnType<Artifacts['list']> {
+    return this.#artifacts.list(REPOSITORY, SERVICE_GROUP)
+  }
+
+  /** With a POM, without which the repository does not list the version. */
+  async store({ name, version, read }: Bundled): Promise<Result<void, PlatformRefusal>> {
+    const jar = await this.#artifacts.store(REPOSITORY, artifactOf(name, version), read())
+    if (!jar.ok) return err(unavailable(jar.error.detail))
+    const artifact = artifactOf(name, `pom:${version}`)
+    const pom = await this.#artifacts.store(REPOSITORY, artifact, pomOf(name, version))
+    return pom.ok ? pom : err(unavailable(pom.error.detail))
+  }
+
+  /** Keeps the jar of this version, and reads its descriptor. A bundled one is stored first. */
+  async load(
+    name: string,
+    version: string,
+    isDryRun = false,
+  ): Promise<Result<ServiceVersion, PlatformRefusal>> {
+    const bytes = await this.#open(name, version, isDryRun)
+    const jar = bytes.ok ? await this.keep(name, version, bytes.value) : bytes
+    if (!jar.ok) return jar
+    const path = await this.#jars.path(jar.value.digest)
+    const read = path.ok ? await readServiceJar(path.value) : path
+    if (read.ok) return ok({ version, jar: jar.value, descriptor: read.value.descriptor })
+    await this.release(jar.value)
+    const detail = `${name} ${version} cannot run: ${read.error.detail}`
+    return err({ kind: path.ok ? 'invalid' : 'unavailable', detail })
+  }
+
+  /** As `load`, but leaves nothing behind. */
+  async inspect(name: string, version: string): Promise<Result<ServiceVersion, PlatformRefusal>> {
+    const loaded = await this.load(name, version, true)
+    if (loaded.ok) await this.release(loaded.value.jar)
+    return loaded
+  }
+
+  /** Stores the bytes under a blob reference of their own, until `release`. */
+  async keep(
+    name: string,
+    version: string,
+    bytes: AsyncIterable<Uint8Array>,
+  ): Promise<Result<Jar, PlatformRefusal>> {
+    const artifact = artifactOf(name, version)
+    const kept = await this.#blobs.put(bytes)
+    if (!kept.ok) return err(unavailable(`${artifact}: ${kept.error.kind}`))
+    const { digest, reference, sizeBytes } = kept.value
+    return ok({ artifact, digest, reference, sizeBytes })
+  }
+
+  async release({ digest, reference }: Jar): Promise<void> {
+    await this.#blobs.release(digest, reference)
+  }
+
+  async #open(
+    name: string,
+    version: string,
+    isDryRun: boolean,
+  ): Promise<Result<AsyncIterable<Uint8Array>, PlatformRefusal>> {
+    const stored = await this.#artifacts.open(artifactOf(name, version), REPOSITORY)
+    if (stored.ok) return ok(stored.value.bytes)
+    const bundled = (await this.bundled()).filter((it) => it.name === name)
+    const found = bundled.find((it) => it.version === version)
+    if (found !== undefined) {
+      // Without the repository it is stored when that is back.
+      if (!isDryRun) await this.store(found)
+      return ok(found.read())
+    }
+    const listed = await this.storedVersions()
+    const inRepository = listed.ok ? (listed.value.get(name) ?? []) : []
+    const versions = new Set([...inRepository, ...bundled.map((it) => it.version)])
+    const known = `there is no ${name} ${version}; there are ${[...versions].join(', ')}`
+    return err({ kind: 'not-found', detail: versions.size > 0 ? known : stored.error.detail })
+  }
+}
+
+function artifactOf(name: string, version: string): string {
+  return `${SERVICE_GROUP}:${name}:${version}`
+}
+
+async function* pomOf(name: string, version: string): AsyncIterable<Uint8Array> {
+  const elements = { modelVersion: '4.0.0', groupId: SERVICE_GROUP, artifactId: name, version }
+  const inner = Object.entries(elements).map(([tag, text]) => `<${tag}>${text}</${tag}>`)
+  yield utf8(`<project xmlns="http://maven.apache.org/POM/4.0.0">${inner.join('')}</project>\n`)
+}

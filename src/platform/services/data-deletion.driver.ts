@@ -1,0 +1,147 @@
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { sha256Hex } from '../../base/hash.ts'
+import type { RequestId } from '../../base/ids.ts'
+import type { ControlStore } from '../../base/port.ts'
+import type { Result } from '../../base/result.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
+import type { Report } from '../../cluster/index.ts'
+import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import { fillTemplate } from '../../slice/service/index.ts'
+import type { SliceMaps } from '../calls/slice-maps.driver.ts'
+import { isLeader } from '../scheduler/leader.ts'
+import type { PlatformPeers } from '../state/peers.driver.ts'
+import { CLEANUPS, type CleanupRecord, type Read } from '../state/records.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import { descriptorOf } from './descriptors.ts'
+
+export type DataDeletionOptions = {
+  /** The data directory. */
+  readonly directory: string
+  readonly control: ControlStore
+  readonly members: Pick<ClusterAdmin, 'status'>
+  readonly state: PlatformState
+  readonly maps: SliceMaps
+  readonly peers: PlatformPeers
+  /** Calls an admin method of the service's process on this node, as the platform. */
+  readonly callService: (
+    service: string,
+    method: string,
+    input: object,
+  ) => Promise<Result<unknown, { readonly detail: string }>>
+  readonly newRequestId: () => RequestId
+  readonly report: Report
+}
+
+/** Deletes the data of a blueprint that was deleted with `--data`, once its instances have ended. */
+export class DataDeletion {
+  readonly #options: DataDeletionOptions
+  /** Those that this node has deleted, and whose instances may still run. */
+  readonly #waiting = new Set<string>()
+  /** By blueprint, the failure of a service that was logged last. */
+  readonly #failures = new Map<string, string>()
+  #isCleaning = false
+  #isClosed = false
+
+  constructor(options: DataDeletionOptions) {
+    this.#options = options
+    options.state.onChange(() => this.#check())
+  }
+
+  /** Deletes its maps, and its directories on all nodes that are up. */
+  start(blueprint: string): void {
+    this.#waiting.add(blueprint)
+    this.#check()
+  }
+
+  /** Removes what its instances and the services have kept for it on this node. */
+  async deleteDirectories(blueprint: string): Promise<void> {
+    const instances = join(this.#options.directory, 'instances')
+    for (const id of await readdir(instances).catch(() => [])) {
+      const path = this.#directoryOf(blueprint, id)
+      if (path !== undefined) await rm(join(instances, id, 'data', path), RECURSIVELY)
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /** The blueprint's part of the data directory of an instance, if it has one. */
+  #directoryOf(blueprint: string, instance: string): string | undefined {
+    const [owner = '', ...rest] = instance.split('.')
+    // The id of a service with data has only the node after its name.
+    if (rest.length > 1) return owner === blueprint ? '' : undefined
+    const record = this.#options.state.records.services.get(owner)?.record
+    const template = record && descriptorOf(owner, record.current).onDelete.directory
+    return template && fillTemplate(template, { blueprint, blueprint_sha256: sha256Hex(blueprint) })
+  }
+
+  #check(): void {
+    const { blueprints, assignments, cleanups } = this.#options.state.records
+    if (this.#isClosed) return
+    for (const blueprint of this.#waiting) {
+      // It has been applied anew.
+      if (blueprints.has(blueprint)) this.#waiting.delete(blueprint)
+      else if (!assignments.has(blueprint)) void this.#deleteEverywhere(blueprint)
+    }
+    if (cleanups.size > 0 && !this.#isCleaning) void this.#cleanUp()
+  }
+
+  async #deleteEverywhere(blueprint: string): Promise<void> {
+    const { maps, peers, report } = this.#options
+    this.#waiting.delete(blueprint)
+    const warn = (reason: string) => report('warn', DATA_LEFT, { blueprint, reason })
+    await this.deleteDirectories(blueprint).catch((cause: Error) => warn(cause.message))
+    const cleared = await maps.clear(blueprint)
+    if (!cleared.ok) warn(cleared.error.reason)
+    const { self, members } = this.#options.members.status()
+    for (const { id, state } of members) {
+      if (id !== self && state === 'up') void peers.ask(id, { kind: 'delete-data', blueprint })
+    }
+  }
+
+  /** The leader calls the services until all have succeeded. Any node may become the leader. */
+  async #cleanUp(): Promise<void> {
+    const { state, members } = this.#options
+    this.#isCleaning = true
+    for (const [blueprint, cleanup] of isLeader(members.status()) ? state.records.cleanups : []) {
+      if (!state.records.assignments.has(blueprint)) await this.#callServices(blueprint, cleanup)
+    }
+    systemClock.after(RETRY_MS, () => {
+      this.#isCleaning = false
+      this.#check()
+    })
+  }
+
+  async #callServices(blueprint: string, cleanup: Read<CleanupRecord>): Promise<void> {
+    const { control, state, callService, newRequestId, report } = this.#options
+    // A node that was cut off must not delete the data of a blueprint that is back by now.
+    const read = await state.read()
+    if (!read.ok || read.value.cleanups.get(blueprint)?.revision !== cleanup.revision) return
+    for (const service of cleanup.record.services) {
+      const record = read.value.services.get(service)?.record
+      const method = record && descriptorOf(service, record.current).onDelete.method
+      const called = method ? await callService(service, method, { blueprint }) : undefined
+      if (called === undefined || called.ok) continue
+      const reason = `${service}: ${called.error.detail}`
+      if (this.#failures.get(blueprint) !== reason) report('warn', RETRIED, { blueprint, reason })
+      this.#failures.set(blueprint, reason)
+      return
+    }
+    this.#failures.delete(blueprint)
+    const key = CLEANUPS + blueprint
+    await control.write([{ kind: 'delete', key }], {
+      preconditions: [{ key, revision: cleanup.revision }],
+      requestId: newRequestId(),
+    })
+  }
+}
+
+const RECURSIVELY = { recursive: true, force: true }
+
+/** A service that nothing else requires takes about as long to start. */
+const RETRY_MS = 1_000
+
+const DATA_LEFT = 'the data of a deleted blueprint could not be removed'
+const RETRIED = 'a service has yet to delete the data of a deleted blueprint, and is asked again'

@@ -1,0 +1,22 @@
+import type { NodeId } from '../../base/ids.ts'
+import { releasedDescriptor } from '../../compat/index.ts'
+import type { ServiceDescriptor } from '../../slice/service/index.ts'
+import type { ServiceRecord, ServiceVersion } from '../state/records.ts'
+import { versionsOn } from './service-change.ts'
+
+/** The descriptor in the jar of this version, or the one for jars that have none. */
+export function descriptorOf(
+  service: string,
+  { descriptor }: Pick<ServiceVersion, 'descriptor'>,
+): ServiceDescriptor {
+  return descriptor ?? releasedDescriptor(service)
+}
+
+/** The descriptor of the newest version that `node` runs. */
+export function descriptorOn(
+  node: NodeId,
+  service: string,
+  record: ServiceRecord,
+): ServiceDescriptor {
+  return descriptorOf(service, versionsOn(node, record).at(-1) ?? record.current)
+}

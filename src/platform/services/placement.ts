@@ -1,0 +1,97 @@
+/** Which processes of a service hold which rows. Pure. */
+import type { NodeId } from '../../base/ids.ts'
+import { plan } from '../../cluster/partition/index.ts'
+import { HOLDERS_MAX, type PlacedProcess, type Placement } from '../../slice/service/index.ts'
+
+export type LiveProcess = PlacedProcess & {
+  readonly zone: string | undefined
+  readonly features?: readonly string[] | undefined
+}
+
+/**
+ * The next placement for the processes that live now; undefined while the current one is right.
+ * Holders keep their rows at first, since newcomers have nothing yet. When all have settled, the
+ * rows go to where the planner wants them.
+ */
+export function nextPlacement(
+  current: Placement | undefined,
+  live: readonly LiveProcess[],
+  isSettled: boolean,
+): Placement | undefined {
+  if (live.length === 0) return undefined
+  const features = (live[0]?.features ?? [])
+    .filter((feature) => live.every((it) => it.features?.includes(feature)))
+    .sort()
+  const next = nextRows(current, live, isSettled)
+  if (next !== undefined) return { ...next, features }
+  if (current === undefined || (current.features ?? []).join() === features.join()) return undefined
+  return { ...current, epoch: current.epoch + 1, features }
+}
+
+function nextRows(
+  current: Placement | undefined,
+  live: readonly LiveProcess[],
+  isSettled: boolean,
+): Placement | undefined {
+  const members = live.map(({ node, boot, isDraining }) => ({ node, boot, isDraining }))
+  const isSame = current !== undefined && summaryOf(current.members) === summaryOf(members)
+  const epoch = (current?.epoch ?? 0) + 1
+  if (isSame) {
+    const { target } = current
+    return target !== undefined && isSettled ? { epoch, members, rows: target } : undefined
+  }
+  const planned = plannedRows(live)
+  if (current === undefined) return { epoch, members, rows: planned }
+  const indexes = new Map(keysOf(members).map((key, at) => [key, at.toString(36)]))
+  const letters = keysOf(current.members).map((key) => indexes.get(key) ?? '')
+  const length = Math.min(live.length, HOLDERS_MAX)
+  const rows = planned.map((row, at) => {
+    const kept = [...(current.rows[at] ?? '')].map((letter) => letters[Number.parseInt(letter, 36)])
+    return [...new Set([...kept, ...row])].join('').slice(0, length)
+  })
+  const target = rows.join() === planned.join() ? undefined : planned
+  return { epoch, members, rows, target }
+}
+
+/**
+ * Whether all processes are new, and some nodes have none yet. The first to come may lack what
+ * the others have in their files, and would begin without it.
+ */
+export function isReturning(current: Placement | undefined, live: readonly LiveProcess[]): boolean {
+  const isThere = new Set(live.map(({ node }) => node))
+  const members = current?.members ?? []
+  const goesOn = keysOf(members).some((key) => keysOf(live).includes(key))
+  return live.length > 0 && !goesOn && members.some(({ node }) => !isThere.has(node))
+}
+
+/** Whether the process on `node` is in any row. */
+export function holdsRows({ members, rows }: Placement, node: string): boolean {
+  const at = members.findIndex((it) => it.node === node)
+  return at >= 0 && rows.some((row) => row.includes(at.toString(36)))
+}
+
+/** As the planner of the replicated map has them, with the second holder in another zone. */
+function plannedRows(live: readonly LiveProcess[]): readonly string[] {
+  const zones = new Map(live.map(({ node, zone }) => [node, zone ?? `/${node}`]))
+  const letters = new Map(live.map(({ node }, at) => [node, at.toString(36)]))
+  const staying = live.filter(({ isDraining }) => !isDraining)
+  const holders = staying.length > 0 ? staying : live
+  const members = holders.map(({ node, zone }) => ({ id: node as NodeId, zone }))
+  const factor = Math.min(members.length, HOLDERS_MAX)
+  return plan({ members, factor }).map((row) => {
+    const [first, ...others] = row
+    const zone = zones.get(first ?? '')
+    const elsewhere = others.filter((node) => zones.get(node) !== zone)
+    return [...new Set([first, ...elsewhere, ...others])]
+      .map((node) => letters.get(node ?? ''))
+      .join('')
+  })
+}
+
+function keysOf(members: readonly PlacedProcess[]): readonly string[] {
+  return members.map(({ node, boot }) => `${node} ${boot}`)
+}
+
+function summaryOf(members: readonly PlacedProcess[]): string {
+  return members.map(({ node, boot, isDraining = false }) => `${node} ${boot} ${isDraining}`).join()
+}

@@ -1,0 +1,106 @@
+import type { NodeId, RequestId } from '../../base/ids.ts'
+import type { BlobStore, ControlStore } from '../../base/port.ts'
+import type { Report } from '../../cluster/index.ts'
+import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
+import type { SliceMaps } from '../calls/slice-maps.driver.ts'
+import type { RouteTables } from '../routes/route-tables.driver.ts'
+import type { PlatformPeers } from '../state/peers.driver.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import { ServiceCatalog, type ServiceSources } from './catalog.driver.ts'
+import { DataDeletion, type DataDeletionOptions } from './data-deletion.driver.ts'
+import { ServiceFeed, type ServiceFeedOptions } from './feed.driver.ts'
+import { PlacementController } from './placement-controller.driver.ts'
+import { ServiceChanges } from './service-changes.driver.ts'
+import type { ServiceHost } from './service-host.ts'
+import { ServiceStore } from './service-store.driver.ts'
+import { Services } from './services.driver.ts'
+
+/** What services need of the node. */
+export type ServiceOptions = {
+  readonly self: NodeId
+  /** The data directory. */
+  readonly directory: string
+  /** No other node ever takes over what this one runs. */
+  readonly isAlone: boolean
+  readonly control: ControlStore
+  readonly blobs: BlobStore
+  readonly members: Pick<ClusterAdmin, 'status'>
+  readonly isKnownByAll: (feature: 'service-descriptors') => boolean
+  /** The name of the service that runs inside the node. */
+  readonly inside: string
+  readonly sources: ServiceSources
+  readonly host: ServiceHost
+  readonly tokens: ServiceFeedOptions['tokens']
+  readonly callService: DataDeletionOptions['callService']
+  readonly newRequestId: () => RequestId
+  readonly report: Report
+}
+
+/** What services share with applications. */
+type Shared = {
+  readonly state: PlatformState
+  readonly statusReports: StatusReports
+  readonly peers: PlatformPeers
+  readonly jars: JarFiles
+  readonly maps: SliceMaps
+  readonly routes: RouteTables
+  readonly isKnown: () => boolean
+}
+
+export type ServiceParts = {
+  readonly registry: Services
+  readonly feed: ServiceFeed
+  readonly dataDeletion: DataDeletion
+  close(): void
+}
+
+/** Connects the parts of the platform that act on the descriptors of services. */
+export function createServices(options: ServiceOptions, shared: Shared): ServiceParts {
+  const { self, directory, isAlone, control, blobs, members, isKnownByAll } = options
+  const { inside, sources, host, tokens, callService, newRequestId, report } = options
+  const { state, statusReports, peers, jars, maps, routes, isKnown } = shared
+  const store = new ServiceStore({ control, blobs, newRequestId })
+  const catalog = new ServiceCatalog(sources, blobs, jars)
+  const upgrades = new ServiceChanges({ store, state, statusReports, jars, members })
+  const placements = new PlacementController({
+    control,
+    members,
+    state,
+    statusReports,
+    newRequestId,
+    isAlone,
+  })
+  const dataDeletion = new DataDeletion({
+    directory,
+    control,
+    members,
+    state,
+    maps,
+    peers,
+    callService,
+    newRequestId,
+    report,
+  })
+  return {
+    registry: new Services({ self, inside, store, catalog, state, statusReports, isKnownByAll }),
+    feed: new ServiceFeed({
+      self,
+      isAlone,
+      members,
+      state,
+      statusReports,
+      routes,
+      host,
+      tokens,
+      isKnown,
+    }),
+    dataDeletion,
+    close() {
+      upgrades.close()
+      placements.close()
+      dataDeletion.close()
+    },
+  }
+}

@@ -1,0 +1,60 @@
+/** The parts of a service's feed that follow from the records. */
+import { bytesOfHex } from '../../base/bytes.ts'
+import { sha256Hex } from '../../base/hash.ts'
+import { builtInSettingsFor } from '../../blueprint/index.ts'
+import {
+  fillTemplate,
+  type ServiceDescriptor,
+  type ServiceView,
+  validSettings,
+} from '../../slice/service/index.ts'
+import { deriveSecret, makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
+import type { Records } from '../state/records.ts'
+
+/** The blueprints that require the service, with their credentials and settings. */
+export function clientsOf(
+  service: string,
+  { blueprintSettings }: ServiceDescriptor,
+  { blueprints, key = '' }: Pick<Records, 'blueprints' | 'key'>,
+): ServiceView['blueprints'] {
+  const clients = [...blueprints].flatMap(([name, { record }]) => {
+    const { desired } = record
+    if (desired.requires.every((it) => it.service !== service)) return []
+    const { token, secret } = credentialsOf(key, service, name)
+    const settings = {
+      ...validSettings(blueprintSettings, desired.services?.[service] ?? {}),
+      ...builtInSettingsFor(desired, service),
+    }
+    return [[name, { tokenSha256: sha256Hex(token), secret, settings }] as const]
+  })
+  return Object.fromEntries(clients)
+}
+
+/** The variables that a service gives to the instances of a blueprint on this node. */
+export function variablesFor(
+  blueprint: string,
+  service: string,
+  { variables }: ServiceDescriptor,
+  { key, ports }: { readonly key: string; readonly ports: Readonly<Record<string, number>> },
+): Readonly<Record<string, string>> {
+  const values = {
+    blueprint,
+    ...credentialsOf(key, service, blueprint),
+    ...Object.fromEntries(Object.entries(ports).map(([name, port]) => [`port:${name}`, `${port}`])),
+  }
+  const filled = Object.entries(variables).map(([name, it]) => [name, fillTemplate(it, values)])
+  return Object.fromEntries(filled)
+}
+
+/** By which the processes of a service recognise each other. */
+export function peerSecretOf(service: string, key = ''): string {
+  return makeInstanceToken(bytesOfHex(key), serviceOwner(`${service}.peers`))
+}
+
+function credentialsOf(key: string, service: string, blueprint: string) {
+  const bytes = bytesOfHex(key)
+  return {
+    token: makeInstanceToken(bytes, blueprint),
+    secret: deriveSecret(bytes, `${service} for ${blueprint}`),
+  }
+}

@@ -1,0 +1,3 @@
+export * from './request-target.ts'
+export * from './route-table.ts'
+export * from './traffic.ts'

@@ -1,0 +1,78 @@
+import { randomUUID } from 'node:crypto'
+import type { Feed, ServiceView } from 'aether/slice'
+import type { RouteTable } from '../../route-table/index.ts'
+import { askNode } from '../../slice/ask-node.http.ts'
+import type { HttpRouter } from '../proxy/router.http.ts'
+import { edgeOf } from './edge.ts'
+
+export type NodeLinkOptions = {
+  readonly router: HttpRouter
+  readonly feed: Feed
+  /** Where clients and the routers of other nodes reach this one. */
+  readonly url: string
+}
+
+/** Gives the router the routes of the feed, and reports to the node what the router does. */
+export class NodeLink {
+  readonly #options: NodeLinkOptions
+  /** Tells the counts of this process from those of the one before. */
+  readonly #run = randomUUID()
+  readonly #timers: NodeJS.Timeout[] = []
+  #reportedBusy = ''
+  #isClosed = false
+
+  constructor(options: NodeLinkOptions) {
+    this.#options = options
+  }
+
+  /** Resolves when the router has routes. While the node is away, the last ones stay in use. */
+  async open(): Promise<void> {
+    await this.#options.feed.watch((view) => this.#use(view))
+    this.#timers.push(
+      setInterval(() => this.#reportIfChanged(), BUSY_INTERVAL_MS),
+      setInterval(() => void this.#reportTraffic(), TRAFFIC_INTERVAL_MS),
+    )
+  }
+
+  /** A router that stops leaves the reports to the one that replaces it. */
+  close(): void {
+    this.#isClosed = true
+    for (const timer of this.#timers) clearInterval(timer)
+  }
+
+  #use({ routes, settings }: ServiceView): void {
+    const { router } = this.#options
+    const table = routes as RouteTable
+    const edge = edgeOf(settings)
+    if (table.version !== router.version || edge.version !== router.edgeVersion) {
+      router.use({ ...table, edge })
+    }
+    if (!this.#isClosed) this.#report()
+  }
+
+  #reportIfChanged(): void {
+    if (this.#options.router.busy.join() !== this.#reportedBusy) this.#report()
+  }
+
+  #report(): void {
+    const { router, feed, url } = this.#options
+    const { version, busy } = router
+    this.#reportedBusy = busy.join()
+    feed.report({ routing: { url, version, busy: busy.map((it) => it.replace(/:\d+$/, '')) } })
+  }
+
+  /** The counts are totals, so a report that fails is made up for by the next one. */
+  async #reportTraffic(): Promise<void> {
+    const { AETHER_URL: url = '', AETHER_TOKEN: token = '', PORT: port } = process.env
+    const body = JSON.stringify({ run: this.#run, ...this.#options.router.traffic })
+    const request = { method: 'PUT', path: `/api/v1/self/${port}/traffic`, body }
+    const signal = AbortSignal.timeout(TRAFFIC_INTERVAL_MS)
+    await askNode({ url, token }, request, signal).catch(() => undefined)
+  }
+}
+
+/** An instance that leaves is stopped this much later than its last answer. */
+const BUSY_INTERVAL_MS = 100
+
+/** For the node's `/metrics`, which Prometheus usually reads every 15 s. */
+const TRAFFIC_INTERVAL_MS = 5_000

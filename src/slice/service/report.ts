@@ -1,0 +1,32 @@
+import type { ServiceReport } from 'aether/slice'
+import * as z from 'zod/mini'
+
+/** A status is part of every report that its node sends to the others, so it stays small. */
+const TEXT_MAX = 300
+const NAMES_MAX = 100
+
+/** More instances than a node can run. */
+const INSTANCES_MAX = 10_000
+
+const Text = z.string().check(z.maxLength(TEXT_MAX))
+const Names = z.optional(z.array(Text).check(z.maxLength(NAMES_MAX)))
+
+const Report = z.object({
+  status: z.optional(
+    z.object({
+      address: z.optional(Text),
+      boot: z.optional(Text),
+      settled: z.optional(z.int()),
+      reached: Names,
+      features: Names,
+    }),
+  ),
+  routing: z.optional(
+    z.object({ url: Text, version: Text, busy: z.array(Text).check(z.maxLength(INSTANCES_MAX)) }),
+  ),
+})
+
+/** What a process has sent; undefined when it is no report. */
+export function readServiceReport(given: unknown): ServiceReport | undefined {
+  return z.safeParse(Report, given).data
+}

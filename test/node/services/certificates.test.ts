@@ -1,0 +1,99 @@
+import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, expect, test } from 'vitest'
+import { Certificates } from '../../../src/node/services/certificates.ts'
+import { temporaryDirectory } from '../../fixture/server.ts'
+
+const FIXTURES = join(import.meta.dirname, '../../fixture/tls')
+const POLL_INTERVAL_MS = 20
+
+const open: Certificates[] = []
+afterEach(() => {
+  for (const each of open.splice(0)) each.close()
+})
+
+function text(file: string): string {
+  return readFileSync(join(FIXTURES, file), 'utf8')
+}
+
+async function follow(...places: string[]) {
+  const log: string[] = []
+  const report = (level: string, _: string, detail: object) =>
+    log.push(`${level} ${JSON.stringify(detail)}`)
+  const certificates = await Certificates.open(places, report, POLL_INTERVAL_MS)
+  open.push(certificates)
+  return { certificates, log }
+}
+
+/** As certbot has them: links to numbered files. */
+function issue(directory: string, name: string, number: number, from: string): void {
+  const [live, archive] = ['live', 'archive'].map((kind) => join(directory, kind, name))
+  if (live === undefined || archive === undefined) return
+  for (const folder of [live, archive]) mkdirSync(folder, { recursive: true })
+  const files = { cert: text(`${from}.pem`), chain: text('authority.pem') }
+  const contents = {
+    ...files,
+    fullchain: files.cert + files.chain,
+    privkey: text(`${from}.key`),
+  }
+  for (const [kind, content] of Object.entries(contents)) {
+    writeFileSync(join(archive, `${kind}${number}.pem`), content)
+    rmSync(join(live, `${kind}.pem`), { force: true })
+    symlinkSync(join(archive, `${kind}${number}.pem`), join(live, `${kind}.pem`))
+  }
+}
+
+test('finds the certificates of certbot, HAProxy and those with a key beside them', async () => {
+  const directory = temporaryDirectory()
+  issue(directory, 'shop.test', 1, 'shop-ec')
+  writeFileSync(join(directory, 'live', 'README'), 'This directory contains your keys.')
+  const combined = join(directory, 'wildcard.pem')
+  writeFileSync(combined, text('wildcard.key') + text('wildcard.pem'))
+  for (const end of ['pem', 'key']) {
+    const name = `shop.${end.replace('pem', 'crt')}`
+    copyFileSync(join(FIXTURES, `shop-rsa.${end}`), join(directory, name))
+  }
+  const { certificates, log } = await follow(
+    join(directory, 'live'),
+    combined,
+    join(directory, 'shop.crt'),
+  )
+  const found = certificates.current.map(({ names, kind, chain }) => {
+    return [names.join(), kind, chain.match(/BEGIN/g)?.length]
+  })
+  expect(found).toEqual([
+    // cert.pem and fullchain.pem
+    ['shop.test,www.shop.test', 'ec', 1],
+    ['shop.test,www.shop.test', 'ec', 2],
+    ['*.shop.test', 'ec', 1],
+    ['shop.test,www.shop.test', 'rsa', 1],
+  ])
+  expect(log).toEqual([])
+})
+
+test('a renewed certificate is in use once it fits its key; an expired one never replaces it', async () => {
+  const directory = temporaryDirectory()
+  issue(directory, 'shop.test', 1, 'shop-ec')
+  const { certificates, log } = await follow(join(directory, 'live'))
+  const before = certificates.current
+  const said = (part: string) => expect.poll(() => log.join('\n')).toContain(part)
+  const live = join(directory, 'live/shop.test')
+  writeFileSync(join(live, 'privkey.pem'), text('shop-rsa.key'))
+  await said(`${live}/fullchain.pem`)
+  expect(log.join()).toContain('its private key is neither in it nor beside it')
+  expect(certificates.current).toEqual(before)
+  issue(directory, 'shop.test', 2, 'expired')
+  await said('it has expired')
+  expect(certificates.current).toEqual(before)
+  issue(directory, 'shop.test', 3, 'shop-rsa')
+  await expect.poll(() => certificates.current[0]?.kind).toBe('rsa')
+  expect(certificates.current).toHaveLength(2)
+})
+
+test('says at the start what is wrong with a place', async () => {
+  const directory = temporaryDirectory()
+  await expect(follow(join(directory, 'none'))).rejects.toThrow('no such file')
+  await expect(follow(directory)).rejects.toThrow('there is no certificate with its key')
+  copyFileSync(join(FIXTURES, 'shop-ec.pem'), join(directory, 'shop.pem'))
+  await expect(follow(directory)).rejects.toThrow('its private key is neither in it nor beside it')
+})

@@ -1,0 +1,92 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { releasedConfiguration, releasedDescriptor } from '../../../src/compat/index.ts'
+import { readConfig } from '../../../src/node/config/config.ts'
+import { NodeServices } from '../../../src/node/services/node-services.ts'
+import { bundledDescriptor, descriptor } from '../../fixture/descriptor.ts'
+import { temporaryDirectory } from '../../fixture/server.ts'
+
+const ROUTING = bundledDescriptor('routing')
+const CACHING = bundledDescriptor('cache')
+const FLAGS = descriptor(`settings.max_flags = { type = "integer", default = 10 }
+  settings.port.type = "port"
+  listeners.api = { port_setting = "port", port_offset = 11000 }`)
+
+async function open(...lines: string[]) {
+  const file = join(temporaryDirectory(), 'aether.toml')
+  writeFileSync(file, lines.join('\n'))
+  const warnings = []
+  const services = await NodeServices.open({
+    config: readConfig({ config: file }, {}).value,
+    isLocal: true,
+    bundled: [
+      { name: 'http-routing', descriptor: ROUTING },
+      { name: 'caching', descriptor: CACHING },
+    ],
+    report: (_level, _message, detail) => warnings.push(detail),
+  })
+  onTestFinished(() => services.close())
+  services.useHttp({ port: () => 8080, tls: undefined })
+  return { services, warnings }
+}
+
+test('settings with reload reach a service through its feed, the others at its start', async () => {
+  const { services } = await open('[routing]', 'port = 80', 'trusted_proxies = "10.0.0.0/8"')
+  expect(services.reloadedSettings('http-routing')).toBeUndefined()
+  expect((await services.setUp('http-routing', ROUTING)).value.settings).toEqual({ port: 80 })
+  expect(services.reloadedSettings('http-routing')).toEqual({
+    certificates: [],
+    trustedProxies: ['10.0.0.0/8'],
+    httpsRedirect: true,
+    accessLog: true,
+  })
+})
+
+test.each([
+  ['routing', 'https_port = 443', 'https_port needs certificates'],
+  ['routing', 'trusted_proxies = "10.0.0.0/33"', 'must be an address or a network such as'],
+  ['routing', 'trusted_proxies = "proxy.example"', 'must be an address or a network such as'],
+  ['routing', 'certificates = 5', 'must be text in quotes, or a list like ["a", "b"]'],
+  ['routing', 'certificate = "a"', 'did you mean certificates'],
+  ['routing', 'host = "a"', 'the setting host belongs above the first [section]'],
+  ['caching', 'memory = "8GB"', 'caching.memory: must be an amount of memory from "16MB" to "4GB"'],
+  ['services.caching', 'port = 0', 'services.caching.port: must be a whole number from 1'],
+])('a node does not start with [%s] %s', async (section, line, reason) => {
+  const refusal = await open(`[${section}]`, line).catch((cause) => cause.message)
+  expect(refusal).toContain('aether.toml:2: ')
+  expect(refusal).toContain(reason)
+})
+
+test('a service has one table', async () => {
+  await expect(open('[caching]', '[services.caching]')).rejects.toThrow('keep one of them')
+})
+
+test('a service that is not bundled finds its settings in [services.<name>]', async () => {
+  const { services, warnings } = await open('[services.my-flags]', 'max_flags = 3', 'colour = 1')
+  const { settings, environment } = (await services.setUp('my-flags', FLAGS)).value
+  expect(settings).toEqual({ maxFlags: 3 })
+  expect(environment.listeners.api.port).toBe(19_080)
+  expect(warnings).toEqual([{ service: 'my-flags', settings: ['colour'] }])
+})
+
+test('a wrong setting fails its service, but not the applications that need its port', async () => {
+  const { services } = await open('[services.flags]', 'port = 7000', 'max_flags = "many"')
+  expect((await services.setUp('flags', FLAGS)).error.detail).toMatch(/aether.toml:3: .*"many"/)
+  expect(services.portsOf('flags', FLAGS).value).toEqual({ api: 7000 })
+})
+
+test('the services of 0.2.0 get the very configuration that they run with', async () => {
+  const { services } = await open('[routing]', 'port = 80', '[caching]', 'memory = "1GB"')
+  const configurationOf = async (name: string) => {
+    const setup = await services.setUp(name, releasedDescriptor(name))
+    return JSON.stringify(releasedConfiguration(name, setup.value))
+  }
+  expect(await configurationOf('http-routing')).toBe(
+    '{"listen":{"host":"127.0.0.1","ports":[80]},"address":"127.0.0.1"}',
+  )
+  expect(await configurationOf('caching')).toBe(
+    '{"port":18080,"memoryBytes":1073741824,"hosts":["127.0.0.1"],"isOpen":true}',
+  )
+  expect(await configurationOf('their-own')).toBe('{}')
+})
