@@ -151,10 +151,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
       dropped: member.dropped,
       failed: Promise.race([storage.failed, map.failed, member.failed]),
       health: () => ({ replicas: map.replicas.health(), chunks: blobs.health }),
-      setVitals: (current) => {
-        vitals.set(current)
-        blobs.look()
-      },
+      setVitals: (current) => vitals.set(current),
       obstacle: () => member.obstacle(),
       shortfall: () => member.roles.obstacle(),
       start: async () => {
@@ -169,7 +166,6 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
           () => member.close(),
           () => map.close(),
           () => storage.close(),
-          () => blobs.swept(),
         ]),
     }
   } catch (cause) {

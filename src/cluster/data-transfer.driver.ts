@@ -1,7 +1,14 @@
 import type { BlobReference, Digest } from '../base/ids.ts'
 import type { BlobTransfer } from './blob/blob-store.driver.ts'
 import { type DeletionPause, PAUSE_SPACE } from './blob/deletion-pause.driver.ts'
-import { decodeReferences, MANIFEST_SPACE, piecesOf, REFERENCES_KEY } from './blob/index.ts'
+import {
+  decodeReferences,
+  isGenerationKey,
+  MANIFEST_SPACE,
+  piecesOf,
+  REFERENCE_SPACE,
+  REFERENCES_KEY,
+} from './blob/index.ts'
 import type { MapEntry } from './map/index.ts'
 import { PARTITIONS_MAX } from './map/index.ts'
 import type { MapTransfer } from './map/map-transfer.driver.ts'
@@ -18,8 +25,8 @@ export type DataTransfer = {
   readonly manifestSpace: string
   /** The spaces in which the cluster keeps its own state. They are never copied as entries. */
   readonly internalSpaces: readonly string[]
-  /** What an entry of `manifestSpace` says about the blob that its partition key names. */
-  describeBlob(entry: MapEntry): BlobDescription
+  /** What an entry of `manifestSpace` says about the blob of its partition key, if anything. */
+  describeBlob(entry: MapEntry): BlobDescription | undefined
 }
 
 /** `chunks` are SHA-256 and size; those of several entries follow in the order of the sort keys. */
@@ -34,10 +41,13 @@ export function dataTransferOf(map: MapTransfer, { store, pause }: NodeBlobs): D
     blobs: store,
     pause,
     manifestSpace: MANIFEST_SPACE,
-    internalSpaces: [MANIFEST_SPACE, PAUSE_SPACE],
-    describeBlob: ({ partitionKey, sortKey, value }) =>
-      sortKey === REFERENCES_KEY
-        ? { references: decodeReferences(value) }
-        : { chunks: piecesOf(partitionKey as Digest, value) },
+    internalSpaces: [MANIFEST_SPACE, PAUSE_SPACE, REFERENCE_SPACE],
+    describeBlob,
   }
+}
+
+function describeBlob({ partitionKey, sortKey, value }: MapEntry): BlobDescription | undefined {
+  if (isGenerationKey(sortKey)) return undefined
+  if (sortKey === REFERENCES_KEY) return { references: decodeReferences(value) }
+  return { chunks: piecesOf(partitionKey as Digest, value) }
 }

@@ -52,6 +52,8 @@ export const FEATURES = {
   access: 5,
   /** Learners and exclusions in the partition table (its format 2), and `MOVE_CHANNEL`. */
   moves: 5,
+  /** The references of chunks, generations of manifests, and all calls about them. */
+  'chunk-references': 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

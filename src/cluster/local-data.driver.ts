@@ -27,7 +27,7 @@ export function localDataOf({ self, member, map, blobs, vitals }: LocalDataParts
     return undefined
   }
   return {
-    chunks: () => ({ bytes: 0, missingBytes: 0, isComplete: blobs.health.missing === 0 }),
+    chunks: (partition) => blobs.partitionChunks(partition),
     hasRecords: (partition) => opened(partition)?.hasReachedEpoch === true,
     isEventualPending(partition) {
       const row = roles.partitions.row(partition)

@@ -1,106 +1,16 @@
-import type { NodeId } from '../base/ids.ts'
+import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { BlobStore } from '../base/port.ts'
 import type { BlobCache, ChunkStore } from '../storage/index.ts'
-import { BlobReplication } from './blob/blob-replication.driver.ts'
 import { type BlobTransfer, createBlobStore } from './blob/blob-store.driver.ts'
-import { ChunkSweeper } from './blob/chunk-sweeper.driver.ts'
+import { ChunkUpkeep } from './blob/chunk-upkeep.driver.ts'
 import { DeletionPause, PAUSE_SPACE } from './blob/deletion-pause.driver.ts'
-import { MANIFEST_SPACE } from './blob/index.ts'
-import { quietPeriod } from './blob/quiet-period.driver.ts'
+import { ChunkPlacement, MANIFEST_SPACE } from './blob/index.ts'
+import type { PartitionChunks } from './blob/repair/chunk-repair.driver.ts'
+import { BlobReplication } from './blob/replication/blob-replication.driver.ts'
 import type { ReplicatedMap } from './map/map.driver.ts'
 import type { Report } from './membership/index.ts'
 import type { ClusterMember } from './membership/member.driver.ts'
 import type { ReplicationHealth } from './replication-health.ts'
-
-/** The blob store of this node, with the copies on other nodes and the sweeps of unused chunks. */
-export class NodeBlobs {
-  readonly store: BlobStore & BlobTransfer
-  readonly pause: DeletionPause
-  readonly #options: NodeBlobsOptions
-  readonly #replication: BlobReplication | undefined
-  readonly #sweeper: ChunkSweeper
-  #removed = 0
-  #removedElsewhere = 0
-
-  constructor(options: NodeBlobsOptions) {
-    const { map, chunks, cache, report, isAlone } = options
-    this.#options = options
-    const replication = isAlone ? undefined : replicationOf(options)
-    this.#replication = replication
-    this.#sweeper = new ChunkSweeper({
-      chunks,
-      manifests: () => map.valuesHere(MANIFEST_SPACE),
-      quiet: replication && ((signal) => this.#quiet(replication, signal)),
-      swept: () => replication?.swept(),
-      report,
-    })
-    const removed = () => {
-      this.#removed++
-      this.#sweeper.later()
-    }
-    this.pause = new DeletionPause({
-      space: map.space(PAUSE_SPACE),
-      release: (digest, reference) => this.store.releaseNow(digest, [reference]),
-    })
-    this.store = createBlobStore({
-      manifests: map.space(MANIFEST_SPACE),
-      chunks,
-      cache,
-      replication,
-      removed,
-      pause: this.pause,
-    })
-  }
-
-  get health(): ReplicationHealth['chunks'] {
-    return { ...(this.#replication?.health ?? ALL_CHUNKS), removed: this.#removed }
-  }
-
-  start(): void {
-    this.#replication?.start()
-    this.pause.checkLater()
-  }
-
-  /** The replicas have caught up. They may have got manifests whose chunks this node lacks. */
-  caughtUp(): void {
-    this.#replication?.caughtUp()
-  }
-
-  /** Checks whether other nodes have removed blobs. Call it regularly. */
-  look(): void {
-    const { member, self } = this.#options
-    const removed = member.roles.liveness
-      .health()
-      .reduce((sum, { id, vitals }) => sum + ((id !== self && vitals?.removedBlobs) || 0), 0)
-    if (removed !== this.#removedElsewhere) this.#sweeper.later()
-    this.#removedElsewhere = removed
-  }
-
-  /** Uploads and reads have ended. A sweep goes on until the chunk store is closed; see `swept`. */
-  async close(): Promise<void> {
-    this.#sweeper.stop()
-    this.pause.close()
-    await this.#replication?.close()
-  }
-
-  swept(): Promise<void> {
-    return this.#sweeper.ended()
-  }
-
-  #quiet(replication: BlobReplication, signal: AbortSignal): Promise<() => boolean> {
-    const { roles } = this.#options.member
-    const signs = () => ({
-      isComplete: roles.isComplete && replication.holdsAll,
-      lapses: roles.lapses,
-      members: roles.liveness.health().map(({ isSteady, vitals }) => {
-        if (vitals === undefined) return { isSteady, uploads: undefined }
-        const { boot, uploadsBegun: begun, oldestUpload: oldest } = vitals
-        return { isSteady, uploads: { boot, begun, oldest } }
-      }),
-    })
-    return quietPeriod(signs, signal)
-  }
-}
 
 export type NodeBlobsOptions = {
   readonly self: NodeId
@@ -112,21 +22,89 @@ export type NodeBlobsOptions = {
   readonly report: Report
 }
 
-/** The report of a single node, which cannot get chunks from anywhere. */
-const ALL_CHUNKS = { missing: 0, repaired: 0, isSettled: true, uploads: { begun: 0, oldest: 1 } }
+/** The blob store of this node, with its copies on other nodes and its background work. */
+export class NodeBlobs {
+  readonly store: BlobStore & BlobTransfer
+  readonly pause: DeletionPause
+  readonly #chunks: ChunkStore
+  readonly #replication: BlobReplication | undefined
+  readonly #upkeep: ChunkUpkeep
 
-function replicationOf({ member, map, chunks, self, report }: NodeBlobsOptions): BlobReplication {
-  const { network, roles } = member
-  const replication = new BlobReplication({
-    ...{ network, chunks, self, report },
-    replicasOf: (partition) => roles.partitions.row(partition)?.replicas,
-    manifests: () => map.valuesHere(MANIFEST_SPACE),
-  })
-  map.replicas.onApplied((_, entries) => {
-    for (const { space, value } of entries) {
-      if (space === MANIFEST_SPACE && value !== undefined) replication.notice(value)
+  constructor(options: NodeBlobsOptions) {
+    const { self, member, map, chunks, cache, report, isAlone } = options
+    const { control, network, roles } = member
+    const placement = placementOf(options)
+    const replication = isAlone ? undefined : new BlobReplication({ network, chunks, placement })
+    const firstUp = () => roles.liveness.health().find(({ state }) => state === 'up')?.id
+    const upkeep = new ChunkUpkeep({
+      chunks,
+      map,
+      control,
+      placement,
+      replication,
+      isEnabled: () => control.isKnownByAll('chunk-references'),
+      isCoordinator: () => isAlone || firstUp() === self,
+      report,
+    })
+    map.replicas.onStored((partition, entries) => upkeep.stored(partition, entries))
+    roles.partitions.follow(() => upkeep.tableChanged())
+    this.#chunks = chunks
+    this.#replication = replication
+    this.#upkeep = upkeep
+    this.pause = new DeletionPause({
+      space: map.space(PAUSE_SPACE),
+      release: (digest, reference) => this.store.releaseNow(digest, [reference]),
+    })
+    this.store = createBlobStore({
+      manifests: map.space(MANIFEST_SPACE),
+      chunks,
+      cache,
+      replication,
+      index: upkeep.index,
+      suspect: (entry) => upkeep.repair.suspect(entry),
+      pause: this.pause,
+    })
+  }
+
+  get health(): ReplicationHealth['chunks'] {
+    const { missing, isCatchingUp } = this.#upkeep.repair.totals
+    return {
+      missing,
+      damaged: this.#chunks.damagedCount,
+      repaired: this.#upkeep.fetcher.fetched,
+      isSettled: missing === 0 && !isCatchingUp,
     }
+  }
+
+  /** Cheap. Never complete before the blobs of earlier releases have their chunk references. */
+  partitionChunks(partition: PartitionId): PartitionChunks {
+    return this.#upkeep.repair.partitionChunks(partition)
+  }
+
+  start(): void {
+    this.#upkeep.start()
+    this.pause.checkLater()
+  }
+
+  /** The replicas have caught up. They may have got references whose chunks this node lacks. */
+  caughtUp(): void {
+    this.#upkeep.caughtUp()
+  }
+
+  /** Uploads and reads have ended. */
+  async close(): Promise<void> {
+    this.pause.close()
+    // Together, since closing the replication ends the calls that fetches wait for.
+    await Promise.all([this.#upkeep.close(), this.#replication?.close()])
+  }
+}
+
+/** A single node has no table, and holds everything. */
+function placementOf({ self, isAlone, member: { roles } }: NodeBlobsOptions): ChunkPlacement {
+  const own = { replicas: [self], primary: self, epoch: 0 }
+  return new ChunkPlacement({
+    self,
+    row: (partition) => (isAlone ? own : roles.partitions.row(partition)),
+    members: () => (isAlone ? [self] : roles.liveness.health().map(({ id }) => id)),
   })
-  roles.partitions.follow(() => replication.tableChanged())
-  return replication
 }

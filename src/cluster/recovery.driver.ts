@@ -5,6 +5,7 @@ import { localDisk } from '../storage/disk.ts'
 import { openLevelStore } from '../storage/level.disk.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
 import { MANIFEST_SPACE, referencedChunks } from './blob/index.ts'
+import { INDEXED_KEY } from './blob/references/index-backfill.driver.ts'
 import { foundingOf, type Peering } from './cluster.driver.ts'
 import { entriesIn, inspectReplica, PARTITIONS_MAX, salvageOperations } from './map/index.ts'
 import { isRefounding, openConsensusDirectory } from './membership/consensus-directory.driver.ts'
@@ -85,7 +86,8 @@ async function begin(storage: Storage, options: RecoveryOptions): Promise<boolea
     lostPartitions: lostPartitions(table, [self]),
     missingChunks: await countMissingChunks(storage),
   })
-  if (isConfirmed) await beginRefounding({ ...home, address }, old, table)
+  // The survivor may lack the references of chunks that it has: record them again before a sweep.
+  if (isConfirmed) await beginRefounding({ ...home, address }, old, table, [INDEXED_KEY])
   return isConfirmed
 }
 

@@ -18,13 +18,11 @@ export type ReplicationHealth = {
   readonly chunks: {
     /** Chunks that this node should have and lacks, as far as it knows. */
     readonly missing: number
+    /** Chunks on its disk that it has found damaged, and not repaired. */
+    readonly damaged: number
     /** Chunks that were missing or damaged here and were fetched from another node. */
     readonly repaired: number
     /** It has checked all chunks that it should have, and lacks none. */
     readonly isSettled: boolean
-    /** As in `MemberUploads`. */
-    readonly uploads: { readonly begun: number; readonly oldest: number }
-    /** Blobs that this node has removed. */
-    readonly removed: number
   }
 }

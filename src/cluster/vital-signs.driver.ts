@@ -33,7 +33,7 @@ export class VitalSigns {
   /** Publishes a change immediately. */
   say(): void {
     const { isReady, chunks, lagging, say } = this.#options
-    const { missing, isSettled, uploads, removed } = chunks()
+    const { missing, isSettled } = chunks()
     say({
       boot: this.boot,
       startedMs: this.#startedMs,
@@ -44,9 +44,9 @@ export class VitalSigns {
       hasAllChunks: isSettled,
       lagging: [...lagging()].map(([node, partitions]) => ({ node, partitions })),
       isFull: this.#isFull,
-      uploadsBegun: uploads.begun,
-      oldestUpload: uploads.oldest,
-      removedBlobs: removed,
+      uploadsBegun: 0,
+      oldestUpload: 0,
+      removedBlobs: 0,
       level: LEVEL,
     })
   }

@@ -1,23 +1,31 @@
 /**
- * Chunks as files: `<directory>/<first 2 hex digits>/<digest>`, staged in `<directory>/tmp`. A file's bytes are durable before it
- * is renamed, and its name before `publish` resolves.
+ * Chunks as files: `<directory>/<first 2 hex digits>/<digest>`, staged in `<directory>/tmp`. A
+ * file's bytes are durable before it is renamed, and its name before `publish` resolves.
  *
- * Orphans are published chunks that nothing refers to: their blob was deleted, or the node died in between. The file `unclean`
- * tells the next start that there may be some. A sweep never removes a chunk that an upload needs, because:
- * 1. Chunks that are referred to at the beginning are in `referenced`, so in the filter.
- * 2. A later reference comes from an upload that publishes the chunk now, and `adopt` adds it to the filter before renaming its
- *    file; or from one that had published it already. Such a chunk is pinned, and pinned chunks are in the filter from the
- *    beginning, unless the caller waits until those uploads have ended.
- * 3. The sweep checks the filter in the same step in which it starts to unlink, and `adopt` waits for an unlink of the same
- *    digest before it renames. So only files from before both are removed.
+ * Orphans are published chunks that nothing refers to: their blob was deleted, or the node died in
+ * between. The file `unclean` tells the next start that there may be some. A sweep never removes a
+ * chunk that an upload needs, because:
+ * 1. Chunks that are referred to at the beginning are in `referenced`, or `mayRemove` keeps them.
+ * 2. A later reference comes from an upload that has the chunk pinned at the beginning, or that
+ *    publishes it or looks it up later. Each of these puts it among the chunks in use.
+ * 3. The sweep checks those in the same step in which it starts to unlink, and `adopt` and `has`
+ *    wait for an unlink of the same digest. So only files from before both are removed.
  */
 import { assert } from '../base/assert.ts'
+import { concurrently } from '../base/concurrently.ts'
 import { AetherError } from '../base/fault.ts'
 import { type Digest, isDigest } from '../base/ids.ts'
 import type { Corrupt, Missing } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { ChunkDamage } from './chunk-damage.disk.ts'
 import { type ChunkHome, FileStage } from './chunk-stage.disk.ts'
-import type { ChunkStage, ChunkStore, StageOutcome, SweepOptions } from './chunk-store.ts'
+import type {
+  ChunkCondition,
+  ChunkStage,
+  ChunkStore,
+  MayRemove,
+  StageOutcome,
+} from './chunk-store.ts'
 import { DigestFilter } from './digest-filter.ts'
 import { DirectorySync } from './directory-sync.ts'
 import type { FailStop } from './fail-stop.ts'
@@ -27,6 +35,9 @@ import type { SpaceGuard } from './free-space.ts'
 
 /** Open files kept for reading; with sockets and LevelDB's tables this stays far below the usual limit of 1,024. */
 const HANDLES_MAX = 256
+
+/** Directories swept at a time: `mayRemove` may wait for other nodes. */
+const SHARDS_AT_ONCE = 8
 
 /** The parts shared with the engine, and a directory that is never removed. The engine's lock guards it. */
 export type ChunkFilesOptions = {
@@ -47,7 +58,7 @@ export async function openChunkFiles(options: ChunkFilesOptions): Promise<ChunkS
   for (const name of await disk.list(`${directory}/tmp`)) {
     await disk.unlink(`${directory}/tmp/${name}`)
   }
-  return new ChunkFiles(options, isUnclean)
+  return new ChunkFiles(options, await ChunkDamage.open(disk, `${directory}/damaged`), isUnclean)
 }
 
 /** Unfinished uploads that have published a chunk. While one of them may succeed, the end of another does not remove the file. */
@@ -63,15 +74,19 @@ class ChunkFiles implements ChunkStore, ChunkHome {
   readonly #pins = new Map<Digest, Pin>()
   readonly #unlinking = new Map<Digest, Promise<void>>()
   readonly #holds = new Set<() => Iterable<Digest>>()
-  /** During a sweep: the chunks that it leaves alone. */
-  #spared: DigestFilter | undefined
+  readonly #damage: ChunkDamage
+  readonly #listeners: ((digest: Digest) => void)[] = []
+  /** During a sweep: the chunks that were in use since it began. */
+  #inUse: DigestFilter | undefined
   #sweeping: Promise<number> | undefined
   #mayHaveOrphans: boolean
   readonly #stages = new Set<FileStage>()
   #temporaryCount = 0
   #isClosed = false
 
-  constructor({ disk, directory, space, failStop }: ChunkFilesOptions, isUnclean: boolean) {
+  constructor(options: ChunkFilesOptions, damage: ChunkDamage, isUnclean: boolean) {
+    const { disk, directory, space, failStop } = options
+    this.#damage = damage
     this.disk = disk
     this.space = space
     this.failStop = failStop
@@ -94,7 +109,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     position: number,
   ): Promise<Result<void, Missing | Corrupt>> {
     assert(!this.#isClosed, 'the chunk store is closed')
-    this.#tell(digest)
+    this.#markUsed(digest)
     try {
       // Otherwise it would be found, and gone a moment later.
       const unlinking = this.#unlinking.get(digest)
@@ -107,17 +122,34 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     }
   }
 
-  has(digest: Digest): Promise<boolean> {
+  async has(digest: Digest): Promise<boolean> {
     assert(!this.#isClosed, 'the chunk store is closed')
-    this.#tell(digest)
-    return this.#isPresent(digest)
+    this.#markUsed(digest)
+    return (await this.#isPresent(digest)) && !this.#damage.has(digest)
   }
 
-  /** A caller that is told of a chunk may rely on it, so it stays even if the upload that brought it is dropped. */
-  #tell(digest: Digest): void {
+  verify(digest: Digest): Promise<ChunkCondition> {
+    assert(!this.#isClosed, 'the chunk store is closed')
+    return this.#damage.check(digest, this.#path(digest))
+  }
+
+  isDamaged(digest: Digest): boolean {
+    return this.#damage.has(digest)
+  }
+
+  get damagedCount(): number {
+    return this.#damage.count
+  }
+
+  onPublished(listener: (digest: Digest) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /** A caller that has seen a chunk may rely on it: it stays even if its upload is dropped. */
+  #markUsed(digest: Digest): void {
     const pin = this.#pins.get(digest)
     if (pin !== undefined) pin.isKept = true
-    this.#spared?.add(digest)
+    this.#inUse?.add(digest)
   }
 
   hold(digests: () => Iterable<Digest>): () => void {
@@ -135,18 +167,15 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     this.#mayHaveOrphans = true
   }
 
-  sweep(
-    referenced: AsyncIterable<Digest>,
-    { sparesOpen, heldBack = () => {} }: SweepOptions,
-  ): Promise<number> {
+  sweep(referenced: AsyncIterable<Digest>, mayRemove: MayRemove = always): Promise<number> {
     assert(!this.#isClosed && this.#sweeping === undefined, 'one sweep, while the store is open')
-    this.#spared = new DigestFilter()
-    if (sparesOpen) for (const digest of this.#pins.keys()) this.#spared.add(digest)
+    this.#inUse = new DigestFilter()
+    for (const digest of this.#pins.keys()) this.#inUse.add(digest)
     // Orphans from now on are left to the next sweep.
     this.#mayHaveOrphans = false
-    this.#sweeping = this.#sweep(referenced, this.#spared, heldBack).finally(() => {
+    this.#sweeping = this.#sweep(referenced, this.#inUse, mayRemove).finally(() => {
       this.#sweeping = undefined
-      this.#spared = undefined
+      this.#inUse = undefined
     })
     return this.#sweeping
   }
@@ -168,7 +197,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
 
   async adopt(temporaryPath: string, digest: Digest): Promise<void> {
     const path = this.#path(digest)
-    this.#spared?.add(digest)
+    this.#inUse?.add(digest)
     const pin = this.#pins.get(digest) ?? {
       holders: 0,
       isKept: false,
@@ -183,6 +212,8 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     await this.disk.rename(temporaryPath, path)
     this.#handles.drop(path)
     this.#handles.drop(temporaryPath)
+    await this.#damage.forget(digest)
+    for (const listener of this.#listeners) listener(digest)
   }
 
   async readStaged(
@@ -238,18 +269,23 @@ class ChunkFiles implements ChunkStore, ChunkHome {
 
   async #sweep(
     referenced: AsyncIterable<Digest>,
-    spared: DigestFilter,
-    heldBack: () => void,
+    inUse: DigestFilter,
+    mayRemove: MayRemove,
   ): Promise<number> {
     let isDone = false
     try {
+      const needed = new DigestFilter()
       for await (const digest of referenced) {
         if (this.#isClosed) return 0
-        spared.add(digest)
+        needed.add(digest)
       }
-      if (this.#spareHeld(spared)) heldBack()
+      // Later holds belong to blobs that still exist.
+      for (const digests of this.#holds) for (const digest of digests()) inUse.add(digest)
       let count = 0
-      for (const shard of shardNames()) count += await this.#sweepShard(shard, spared)
+      await concurrently(shardNames(), SHARDS_AT_ONCE, async (shard) => {
+        const removed = await this.#sweepShard(shard, { needed, inUse, mayRemove })
+        count += removed
+      })
       isDone = !this.#isClosed
       return count
     } finally {
@@ -257,26 +293,16 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     }
   }
 
-  /** Spares held chunks, and returns whether there are any. Later holds belong to blobs that still exist. */
-  #spareHeld(spared: DigestFilter): boolean {
-    let isHeld = false
-    for (const digests of this.#holds) {
-      for (const digest of digests()) {
-        if (spared.mayHave(digest)) continue
-        spared.add(digest)
-        isHeld = true
-      }
-    }
-    this.#mayHaveOrphans ||= isHeld
-    return isHeld
-  }
-
-  async #sweepShard(shard: string, spared: DigestFilter): Promise<number> {
+  async #sweepShard(shard: string, { needed, inUse, mayRemove }: Sweep): Promise<number> {
     const directory = `${this.#directory}/${shard}`
     let count = 0
     for (const name of await this.disk.list(directory)) {
       if (this.#isClosed) return count
-      if (!isDigest(name) || spared.mayHave(name)) continue
+      if (!isDigest(name) || needed.mayHave(name)) continue
+      if (!(await mayRemove(name)) || inUse.mayHave(name)) {
+        this.#mayHaveOrphans = true
+        continue
+      }
       await this.#unlink(name)
       count++
     }
@@ -297,12 +323,21 @@ class ChunkFiles implements ChunkStore, ChunkHome {
       this.#unlinking.delete(digest)
       this.#handles.drop(path)
     }
+    await this.#damage.forget(digest)
   }
 
   #path(digest: Digest): string {
     return `${this.#directory}/${digest.slice(0, 2)}/${digest}`
   }
 }
+
+type Sweep = {
+  readonly needed: DigestFilter
+  readonly inUse: DigestFilter
+  readonly mayRemove: MayRemove
+}
+
+const always: MayRemove = async () => true
 
 function shardNames(): string[] {
   return Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(2, '0'))

@@ -17,8 +17,16 @@ export interface ChunkStore {
    * buffer belongs to the store until it resolves.
    */
   read(digest: Digest, into: Uint8Array, position: number): Promise<Result<void, Missing | Corrupt>>
-  /** Whether the chunk exists; its bytes are not checked. */
+  /** Whether the chunk exists and is not known to be damaged; its bytes are not read. */
   has(digest: Digest): Promise<boolean>
+  /** Reads and hashes the whole chunk. Damage is remembered until it is replaced or removed. */
+  verify(digest: Digest): Promise<ChunkCondition>
+  /** Whether `verify` has found the chunk damaged. */
+  isDamaged(digest: Digest): boolean
+  /** How many chunks `verify` has found damaged. */
+  readonly damagedCount: number
+  /** `listener` is called whenever a chunk becomes readable under its digest. */
+  onPublished(listener: (digest: Digest) => void): void
   /**
    * Keeps these chunks from sweeps until the returned function is called, once. For readers of a blob that may be deleted
    * meanwhile; call it while the blob exists. `digests` is called only when a sweep needs it.
@@ -29,21 +37,21 @@ export interface ChunkStore {
   /** A blob was deleted, and its chunks may be unused. */
   expectOrphans(): void
   /**
-   * Removes every chunk that is neither held, nor in `referenced`, nor published since the call, and returns their number. Runs
-   * beside uploads and reads, one sweep at a time. `referenced` must yield every digest that any blob refers to when it is first
-   * read. If uploads that were under way at the call may not have ended by then, set `sparesOpen`, which also spares what they
-   * had published.
+   * Removes the chunks that are not in `referenced`, and returns their number. Spares those that
+   * are held, published by an unfinished upload, or published, read or looked up since the call;
+   * `needsSweep` is then true again. Runs beside uploads and reads, one sweep at a time.
+   *
+   * `mayRemove` has the last word on each chunk. Without it, `referenced` must yield every digest
+   * that any blob refers to when it is first read.
    */
-  sweep(referenced: AsyncIterable<Digest>, options: SweepOptions): Promise<number>
+  sweep(referenced: AsyncIterable<Digest>, mayRemove?: MayRemove): Promise<number>
   /** Stops a sweep. All uploads have ended and no call may follow. */
   close(): Promise<void>
 }
 
-export type SweepOptions = {
-  readonly sparesOpen: boolean
-  /** Called when chunks stay only because they are held: another sweep has to remove them. */
-  readonly heldBack?: () => void
-}
+export type ChunkCondition = 'intact' | 'damaged' | 'missing'
+
+export type MayRemove = (digest: Digest) => Promise<boolean>
 
 /** The chunks of one upload, invisible until `publish`. One call at a time; after a refusal only `end` may follow. */
 export interface ChunkStage {

@@ -3,7 +3,13 @@
  * files, which only other files with I/O import, by their names.
  */
 export { BlobCache } from './blob-cache.ts'
-export { CHUNK_BYTES, type ChunkStage, type ChunkStore, type StageOutcome } from './chunk-store.ts'
+export {
+  CHUNK_BYTES,
+  type ChunkCondition,
+  type ChunkStage,
+  type ChunkStore,
+  type StageOutcome,
+} from './chunk-store.ts'
 export { takeGroup } from './commit-queue.ts'
 export {
   type Engine,

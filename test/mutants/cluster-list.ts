@@ -2,14 +2,16 @@ import { type Mutant, mutant } from './mutant.ts'
 
 const ROUTER = 'src/cluster/map/map-router.driver.ts'
 const LOCAL = 'src/cluster/map/local-map.driver.ts'
-const STORE = 'src/cluster/blob/blob-store.driver.ts'
+const COMMIT = 'src/cluster/blob/blob-commit.driver.ts'
 const READER = 'src/cluster/blob/blob-reader.driver.ts'
-const REPLICATION = 'src/cluster/blob/blob-replication.driver.ts'
-const COPIES = 'src/cluster/blob/chunk-copies.driver.ts'
-const INTAKE = 'src/cluster/blob/chunk-intake.driver.ts'
+const REPLICATION = 'src/cluster/blob/replication/blob-replication.driver.ts'
+const COPIES = 'src/cluster/blob/replication/chunk-copies.driver.ts'
+const INTAKE = 'src/cluster/blob/replication/chunk-intake.driver.ts'
 const MANIFESTS = 'src/cluster/blob/manifests.driver.ts'
-const SWEEPER = 'src/cluster/blob/chunk-sweeper.driver.ts'
-const QUIET = 'src/cluster/blob/quiet-period.driver.ts'
+const SWEEPER = 'src/cluster/blob/references/chunk-sweeper.driver.ts'
+const INDEX = 'src/cluster/blob/references/chunk-index.driver.ts'
+const UPKEEP = 'src/cluster/blob/chunk-upkeep.driver.ts'
+const REPAIR = 'src/cluster/blob/repair/chunk-repair.driver.ts'
 const FILES = 'src/storage/chunk-files.disk.ts'
 
 /** Bugs on the way to the primary of a partition. */
@@ -56,9 +58,9 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
 export const BLOB_MUTANTS: readonly Mutant[] = [
   mutant(
     'write the manifest before the chunks are durable',
-    STORE,
-    '      const published = await upload.publish()\n',
-    "      const early = await this.#manifests.add(received.value.blob, received.value.pages, 'aa'.repeat(16) as BlobReference)\n      if (!early.ok) return early\n      const published = await upload.publish()\n",
+    COMMIT,
+    '[upload.publish(), index.add(set)]',
+    '[manifests.create(digest, { pages, generation }, reference).then(() => upload.publish()), index.add(set)]',
   ),
   mutant(
     'answer when fewer than a majority has a chunk',
@@ -84,7 +86,31 @@ export const BLOB_MUTANTS: readonly Mutant[] = [
     "if (arrival.hash.digest('hex') !== arrival.digest) return 'unexpected'",
     "if (arrival.hash.digest('hex') === '') return 'unexpected'",
   ),
-  mutant('leave what was found damaged', REPLICATION, '        this.#keeper.mend(entry)\n', ''),
+  mutant('leave what was found damaged', READER, '    suspect?.(entry)\n', ''),
+  mutant(
+    'confirm chunks on the replicas of an outdated row',
+    COPIES,
+    'row !== undefined && row.epoch >= epoch',
+    'row !== undefined && row.epoch >= 0 * epoch',
+  ),
+  mutant(
+    'overlook a reference that comes without its chunk',
+    REPAIR,
+    'if (!isHere) stock.invalidate()',
+    '',
+  ),
+  mutant(
+    'overlook the chunks of a partition that the node has got',
+    UPKEEP,
+    'for (const partition of gained) this.repair.stockOf(partition).invalidate()',
+    '',
+  ),
+  mutant(
+    'move a partition before all chunks have their references',
+    REPAIR,
+    'this.#options.catalog.isIndexed && !isUnchecked',
+    '!isUnchecked',
+  ),
 ]
 
 /** Bugs in what removes blobs and their chunks. */
@@ -102,27 +128,57 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
     'const isLast = left.length >= 0',
   ),
   mutant(
-    'sweep while others upload',
-    SWEEPER,
-    'await quiet?.(this.#stopping.signal)',
-    'await Promise.resolve<undefined | (() => boolean)>(undefined)',
+    'sweep before all chunks have their references',
+    UPKEEP,
+    'if (this.isIndexed) await this.sweeper',
+    'await this.sweeper',
   ),
   mutant(
-    'sweep before the uploads of others have ended',
-    QUIET,
-    'oldest > (before.get(boot) ?? 0)',
-    'oldest > (before.get(boot) ?? 0) - 1_000_000',
+    'sweep without asking the primary',
+    SWEEPER,
+    '!isReferenced.value || this.#hasMoved(digest)',
+    'true',
+  ),
+  mutant(
+    'remove a moved chunk that its replicas lack',
+    SWEEPER,
+    'answers.every((held) => held?.[0] === true)',
+    'answers.some((held) => held?.[0] === true)',
+  ),
+  mutant(
+    'answer an upload without confirming its chunks',
+    COMMIT,
+    'await upload.confirm(added.value)',
+    'ok(undefined)',
+  ),
+  mutant(
+    'use one generation for all uploads of a blob',
+    INDEX,
+    "randomBytes(16).toString('hex')",
+    "randomBytes(16).fill(1).toString('hex')",
+  ),
+  mutant(
+    'write a manifest whose references were collected',
+    MANIFESTS,
+    "    { kind: 'check', sortKey: fenceKey(generation), condition: 'absent' },\n",
+    '',
+  ),
+  mutant(
+    'leave a manifest without references behind the backfill',
+    COMMIT,
+    'if (isEnabled === false) return stored',
+    'if (isEnabled !== undefined) return stored',
   ),
   mutant(
     'sweep what has come since the sweep began',
     FILES,
-    'const path = this.#path(digest)\n    this.#spared?.add(digest)\n',
+    'const path = this.#path(digest)\n    this.#inUse?.add(digest)\n',
     'const path = this.#path(digest)\n',
   ),
   mutant(
     'sweep what an upload has published',
     FILES,
-    'if (sparesOpen) for (const digest of this.#pins.keys())',
-    'if (!sparesOpen) for (const digest of this.#pins.keys())',
+    '    for (const digest of this.#pins.keys()) this.#inUse.add(digest)\n',
+    '',
   ),
 ]

@@ -66,13 +66,18 @@ const OTHERS = [
   {
     mutants: BLOB_MUTANTS,
     program: undefined,
-    tests: ['blob/blob-replication.long', 'blob/chunk-intake', 'blob/blob-reader'],
+    tests: [
+      'blob/chunk-upkeep',
+      'blob/blob-replication.long',
+      'blob/chunk-intake',
+      'blob/blob-reader',
+    ],
   },
   {
     mutants: REMOVAL_MUTANTS,
     program: undefined,
     tests: [
-      'blob/quiet-period',
+      'blob/chunk-upkeep',
       'blob/blob-store',
       'storage/chunk-files',
       'blob/blob-removal.long',

@@ -134,7 +134,7 @@ describe('chunk files on the disk twin', () => {
       if ((await files(after)).length === 0) continue
       returned++
       expect(next.needsSweep, `seed ${seed}`).toBe(true)
-      expect(await next.sweep(digests([]), { sparesOpen: true })).toBe(1)
+      expect(await next.sweep(digests([]))).toBe(1)
     }
     expect(returned).toBeGreaterThan(0)
   })
@@ -177,10 +177,7 @@ describe('chunk files on the disk twin', () => {
     }
   })
 
-  test.each([
-    ['an orphan', false],
-    ['what another upload has published', true],
-  ])('an upload waits for the sweep to remove %s of the same name', async (_, isPinned) => {
+  test('an upload waits for the sweep to remove an orphan of the same name', async () => {
     const before = new DiskTwin()
     await upload(await openTwin(before), [a], 'kept')
     const gate = Promise.withResolvers<void>()
@@ -194,20 +191,13 @@ describe('chunk files on the disk twin', () => {
         },
       }),
     )
-    const other = store.stage()
-    if (isPinned) {
-      await other.append(a.bytes)
-      await other.seal(a.digest)
-      await other.publish()
-    }
-    const sweep = store.sweep(digests([]), { sparesOpen: false })
+    const sweep = store.sweep(digests([]))
     await reached.promise
     const uploaded = upload(store, [a], 'kept')
     await upload(store, [b], 'kept')
     gate.resolve()
     await uploaded
     await sweep
-    await other.end('unknown')
     expect(await store.read(a.digest, new Uint8Array(10), 0)).toEqual({ ok: true })
   })
 

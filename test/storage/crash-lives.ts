@@ -2,7 +2,7 @@
 import { compareBytes, utf8 } from '../../src/base/bytes.ts'
 import type { PartitionId } from '../../src/base/ids.ts'
 import type { BlobStore } from '../../src/base/port.ts'
-import { chunksOf, createBlobStore } from '../../src/cluster/blob/blob-store.driver.ts'
+import { createBlobStore } from '../../src/cluster/blob/blob-store.driver.ts'
 import { BlobCache } from '../../src/storage/blob-cache.ts'
 import { openStorage, type Storage } from '../../src/storage/storage.disk.ts'
 import { blobOf, inPieces, readAll, type TestBlob } from '../conformance/blob-store.ts'
@@ -137,10 +137,10 @@ async function check(node: Node, disk: DiskTwin, ledger: Ledger): Promise<void> 
   const mark = node.storage.highWater.marks.get(7 as PartitionId)?.seq ?? 0
   if (mark < ledger.marksAcknowledged) throw new Error(`mark ${mark} is older than acknowledged`)
   if (node.storage.chunks.needsSweep) {
-    await node.storage.chunks.sweep(chunksOf(node.manifests.values()), { sparesOpen: true })
+    await node.storage.chunks.sweep(node.manifests.chunks())
   }
   const referenced = new Set<string>()
-  for await (const digest of chunksOf(node.manifests.values())) referenced.add(digest)
+  for await (const digest of node.manifests.chunks()) referenced.add(digest)
   for (const file of await chunkFiles(disk)) {
     if (!referenced.has(file)) throw new Error(`${file} is left over`)
   }

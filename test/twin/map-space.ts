@@ -14,6 +14,7 @@ import type {
 } from '../../src/base/port.ts'
 import { err, ok, type Result } from '../../src/base/result.ts'
 import { isSameVersion } from '../../src/base/write-version.ts'
+import { referencedChunks } from '../../src/cluster/blob/manifest.ts'
 import type { Engine, EngineOperation } from '../../src/storage/engine.ts'
 
 type WriteRefusal = Conflict | Unavailable | OutcomeUnknown | NoSpace
@@ -61,6 +62,11 @@ export class EngineMapSpace implements MapSpace {
     const write = this.#lastWrite.then(() => this.#write(partitionKey, operations))
     this.#lastWrite = write.catch(() => {})
     return write
+  }
+
+  /** The chunks that the values name, which are those of manifests. */
+  async *chunks() {
+    for await (const page of this.values()) yield* referencedChunks(page)
   }
 
   /** All values of the space. */

@@ -3,9 +3,9 @@ import type { Blob, BlobReader, ByteRange, Corrupt, Missing, Unavailable } from 
 import { err, ok, type Result } from '../../base/result.ts'
 import { giveBack } from '../../base/transient.ts'
 import { CHUNK_BYTES, type ChunkStore, SEGMENT_BYTES } from '../../storage/index.ts'
-import type { BlobReplication } from './blob-replication.driver.ts'
 import { COPY_BYTES, type DownloadMemory } from './download-memory.ts'
 import { CHUNKS_PER_PAGE, type ChunkEntry, decodeEntry, isIntact } from './manifest.ts'
+import type { BlobReplication } from './replication/blob-replication.driver.ts'
 
 type Piece = Result<Uint8Array | undefined, Missing | Corrupt | Unavailable>
 
@@ -41,6 +41,8 @@ export type ChunkReaderOptions = {
   readonly memory: DownloadMemory
   /** The other replicas of the chunks; absent on a single node. */
   readonly replication?: BlobReplication | undefined
+  /** Called with a chunk that is damaged or missing on this node. */
+  readonly suspect?: ((entry: ChunkEntry) => void) | undefined
   /** Called when the reader is closed. */
   readonly closed?: () => void
 }
@@ -140,7 +142,8 @@ export class ChunkReader implements BlobReader {
     segmentIndex: number,
     damage: Corrupt,
   ): Promise<Result<void, Corrupt | Unavailable>> {
-    const { replication } = this.#options
+    const { replication, suspect } = this.#options
+    suspect?.(entry)
     if (replication === undefined) return err(damage)
     return replication.read(entry, segment, segmentIndex, damage.reason)
   }

@@ -19,15 +19,23 @@ import type {
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type BlobCache, type ChunkStore, SegmentPool } from '../../storage/index.ts'
+import { commitBlob } from './blob-commit.driver.ts'
 import { ChunkReader, memoryReader } from './blob-reader.driver.ts'
-import type { BlobReplication } from './blob-replication.driver.ts'
 import { BlobUpload } from './blob-upload.driver.ts'
 import type { DeletionPause } from './deletion-pause.driver.ts'
 import { DownloadMemory } from './download-memory.ts'
-import { BLOB_BYTES_MAX, decodeFirstPage, referencedChunks } from './manifest.ts'
+import {
+  BLOB_BYTES_MAX,
+  type ChunkEntry,
+  decodeFirstPage,
+  distinctEntries,
+  referencedChunks,
+} from './manifest.ts'
 import { type ManifestRefusal, Manifests } from './manifests.driver.ts'
-import { OutgoingMemory } from './outgoing-memory.ts'
+import type { ChunkIndex } from './references/chunk-index.driver.ts'
 import { Releases } from './releases.driver.ts'
+import type { BlobReplication } from './replication/blob-replication.driver.ts'
+import { OutgoingMemory } from './replication/index.ts'
 import { receive } from './upload-source.driver.ts'
 
 /** Segments per write, since each write is a hop to another thread and to the disk. */
@@ -43,8 +51,10 @@ export type BlobStoreParts = {
   readonly cache: BlobCache
   /** Copies chunks to and from other nodes; absent on a single node. Its owner closes it. */
   readonly replication?: BlobReplication | undefined
-  /** Called when a blob is gone and its chunks may be unused: see `ChunkSweeper`. */
-  readonly removed?: () => void
+  /** Records the references of chunks. Without it chunks are never repaired or swept. */
+  readonly index?: ChunkIndex
+  /** Called when a read finds a chunk damaged or missing on this node. */
+  readonly suspect?: (entry: ChunkEntry) => void
   /** Defers releases while a backup runs. Its owner closes it. */
   readonly pause?: DeletionPause
 }
@@ -92,11 +102,6 @@ export function createBlobStore(parts: BlobStoreParts): BlobStore & BlobTransfer
   return new ChunkedBlobStore(parts)
 }
 
-/** The chunks that manifests refer to; `pages` are all values of their space. For `ChunkStore.sweep`. */
-export async function* chunksOf(pages: AsyncIterable<Uint8Array>): AsyncGenerator<Digest> {
-  for await (const page of pages) yield* referencedChunks(page)
-}
-
 class ChunkedBlobStore implements BlobStore, BlobTransfer {
   readonly #manifests: Manifests
   readonly #chunks: ChunkStore
@@ -105,14 +110,16 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   readonly #readMemory = new DownloadMemory()
   readonly #uploadMemory = new SegmentPool(UPLOAD_SEGMENTS)
   readonly #outgoing = new OutgoingMemory(this.#uploadMemory)
-  readonly #removed: () => void
+  readonly #index: ChunkIndex | undefined
+  readonly #suspect: BlobStoreParts['suspect']
   readonly #pause: DeletionPause | undefined
   readonly #releases = new Releases((digest, references) => this.#release(digest, references))
   #openUploads = 0
 
-  constructor({ manifests, chunks, cache, replication, removed, pause }: BlobStoreParts) {
+  constructor({ manifests, chunks, cache, replication, index, suspect, pause }: BlobStoreParts) {
     this.#manifests = new Manifests(manifests)
-    this.#removed = removed ?? (() => {})
+    this.#index = index
+    this.#suspect = suspect
     this.#pause = pause
     this.#chunks = chunks
     this.#cache = cache
@@ -234,10 +241,12 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     references: readonly BlobReference[],
   ): Promise<Result<void, ManifestRefusal>> {
     const released = await this.#manifests.release(digest, references)
-    // If the outcome is unknown, the blob may be gone, and no later attempt can tell.
-    const mayHaveGone = released.ok ? released.value : released.error.kind === 'outcome-unknown'
-    if (mayHaveGone) this.#removed()
-    return released.ok ? ok(undefined) : released
+    if (!released.ok) return released
+    const { pages = [], generation } = released.value ?? {}
+    if (generation !== undefined) {
+      await this.#index?.remove({ blob: digest, generation, chunks: distinctEntries(pages) })
+    }
+    return ok(undefined)
   }
 
   async #release(
@@ -264,13 +273,11 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     try {
       const received = await receive(upload, bytes, expected)
       if (!received.ok) return received
-      // Also when the blob exists already: its old chunks may be lost or damaged, the new ones are not.
-      const published = await upload.publish()
-      if (!published.ok) return published
       // From here on the manifest may become durable, even if this call fails.
       outcome = 'unknown'
       const { blob, pages } = received.value
-      const added = await this.#manifests.add(blob, pages, reference)
+      const parts = { manifests: this.#manifests, index: this.#index }
+      const added = await commitBlob({ ...parts, upload, blob, pages, reference })
       if (added.ok) outcome = 'kept'
       else if (added.error.kind !== 'outcome-unknown') outcome = 'dropped'
       return added.ok ? ok({ ...blob, reference }) : added
@@ -287,6 +294,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
       chunks: this.#chunks,
       memory: this.#readMemory,
       replication: this.#replication,
+      suspect: this.#suspect,
       loadPage: async (index) =>
         index === 0 ? ok(firstPage) : this.#manifests.page(blob.digest, index),
       closed: this.#chunks.hold(() => referencedChunks(firstPage)),

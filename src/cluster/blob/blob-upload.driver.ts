@@ -11,7 +11,6 @@ import {
   type SegmentPool,
   type StageOutcome,
 } from '../../storage/index.ts'
-import type { ChunkCopies } from './chunk-copies.driver.ts'
 import {
   ChunkList,
   encodeInline,
@@ -19,7 +18,8 @@ import {
   INLINE_BLOB_BYTES_MAX,
   segmentChecksum,
 } from './manifest.ts'
-import type { KeptChunk, OutgoingMemory } from './outgoing-memory.ts'
+import type { ChunkCopies } from './replication/chunk-copies.driver.ts'
+import type { KeptChunk, OutgoingMemory } from './replication/index.ts'
 import { SealedChunks } from './sealed-chunks.ts'
 
 export type UploadParts = {
@@ -51,6 +51,7 @@ export class BlobUpload {
   readonly stored = new SealedChunks()
   /** The current chunk, as far as it is written. */
   #kept: KeptChunk | undefined
+  #published: Promise<Result<void, NoSpace | Unavailable>> | undefined
   #memory: Uint8Array
   #filled = 0
   #sizeBytes = 0
@@ -101,11 +102,15 @@ export class BlobUpload {
     return ok({ blob, pages: this.#list.encode(blob) })
   }
 
-  /** Makes the chunks durable under their digests, on a majority of their replicas. */
-  async publish(): Promise<Result<void, NoSpace | Unavailable>> {
-    const { replicas } = this.#parts
-    if (replicas !== undefined) return replicas.copies.durable()
-    return this.#stage === undefined ? ok(undefined) : this.#stage.publish()
+  /** Makes the chunks durable under their digests, on a majority of their replicas. Idempotent. */
+  publish(): Promise<Result<void, NoSpace | Unavailable>> {
+    this.#published ??= this.#parts.replicas?.copies.durable() ?? this.#stage?.publish()
+    return this.#published ?? Promise.resolve(ok(undefined))
+  }
+
+  /** As `ChunkCopies.confirm`. This node's own chunks are pinned until the upload ends. */
+  async confirm(epochs: ReadonlyMap<Digest, number>): Promise<Result<void, NoSpace | Unavailable>> {
+    return (await this.#parts.replicas?.copies.confirm(epochs)) ?? ok(undefined)
   }
 
   /** Ends the upload. Call it exactly once, in every case, when no other call is under way. */

@@ -1,5 +1,8 @@
+export { ChunkPlacement } from './chunk-placement.ts'
+export { REFERENCE_SPACE } from './chunk-reference.ts'
 export {
   decodeReferences,
+  isGenerationKey,
   MANIFEST_SPACE,
   piecesOf,
   REFERENCES_KEY,

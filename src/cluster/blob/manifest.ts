@@ -1,12 +1,15 @@
 /**
- * The manifest of a blob: one value, or several pages under consecutive sort keys, in the partition key of its digest.
+ * The manifest of a blob: one value, or several pages under consecutive sort keys, in the partition
+ * key of its digest.
  *
- *     first page   format (1)  kind (1)  size (8)  SHA-1 (20)  then the bytes (inline) or chunk entries
+ *     first page   format (1)  kind (1)  size (8)  SHA-1 (20)  the bytes (inline) or chunk entries
  *     later page   format (1)  kind (1)  chunk entries
  *     chunk entry  SHA-256 (32)  size (4)  checksum of each segment (4 each)
  *     references   format (1)  kind (1)  reference (16 each)
+ *     generation   format (1)  kind (1)  generation (16): see chunk-reference.ts
  *
- * The last is under a key of its own, and comes and goes with the first page. Integers are big-endian. The checksums are CRC-32 in format 1 and `fastChecksum` in format 2; an inline page has none, and
+ * The last two have keys of their own, and go with the first page. Integers are big-endian. The
+ * checksums are CRC-32 in format 1 and `fastChecksum` in format 2; an inline page has none, and
  * format 1. All chunks but the last have `CHUNK_BYTES`, so an entry is found by its index.
  */
 import { assert } from '../../base/assert.ts'
@@ -52,6 +55,7 @@ const KIND_INLINE = 0
 const KIND_FIRST = 1
 const KIND_LATER = 2
 const KIND_REFERENCES = 3
+const KIND_GENERATION = 4
 
 /** A chunk as its manifest describes it, with a checksum for each of its segments. */
 export type ChunkEntry = {
@@ -103,6 +107,31 @@ export function decodeReferences(bytes: Uint8Array): readonly BlobReference[] {
     references.push(hex(bytes.subarray(at, at + REFERENCE_BYTES)) as BlobReference)
   }
   return references
+}
+
+/** Random, 32 hex digits. Names the one set of chunk references that holds for a manifest. */
+export type Generation = string
+
+/** The sort key of the generation. A manifest without one has no chunk references yet. */
+export const GENERATION_KEY = 'generation'
+
+/** The sort key of an entry that keeps a generation from ever becoming the manifest's. */
+export function fenceKey(generation: Generation): string {
+  return `${GENERATION_KEY}/fenced/${generation}`
+}
+
+/** Whether the entry only concerns chunk references, which a restore records anew. */
+export function isGenerationKey(sortKey: string): boolean {
+  return sortKey.startsWith(GENERATION_KEY)
+}
+
+export function encodeGeneration(generation: Generation): Uint8Array {
+  return concat([Uint8Array.of(REFERENCES_FORMAT, KIND_GENERATION), bytesOfHex(generation)])
+}
+
+export function decodeGeneration(bytes: Uint8Array): Generation {
+  assert(kindOf(bytes) === KIND_GENERATION, 'the generation of a blob is under its key')
+  return hex(bytes.subarray(2))
 }
 
 /** The only page of a blob that is inside it. */
@@ -184,10 +213,16 @@ export function isReadable(page: Uint8Array): boolean {
 /** The chunks that a page refers to, as it describes them. */
 export function* entriesOf(page: Uint8Array): Generator<ChunkEntry> {
   const kind = kindOf(page)
-  if (kind === KIND_INLINE || kind === KIND_REFERENCES) return
+  if (kind !== KIND_FIRST && kind !== KIND_LATER) return
   const header = kind === KIND_FIRST ? FIRST_HEADER_BYTES : LATER_HEADER_BYTES
   const count = Math.ceil((page.length - header) / ENTRY_BYTES)
   for (let index = 0; index < count; index++) yield decodeEntry(page, index)
+}
+
+/** The chunks of these pages, each once. */
+export function distinctEntries(pages: readonly Uint8Array[]): readonly ChunkEntry[] {
+  const entries = pages.flatMap((page) => [...entriesOf(page)])
+  return [...new Map(entries.map((entry) => [entry.digest, entry])).values()]
 }
 
 /** The chunks that a page refers to. */

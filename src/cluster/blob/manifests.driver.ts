@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { BlobReference, Digest, RequestId } from '../../base/ids.ts'
 import type {
-  Blob,
+  Condition,
   MapOperation,
   MapSpace,
   Missing,
@@ -13,14 +13,25 @@ import type {
 import { err, ok, type Result } from '../../base/result.ts'
 import {
   decodeFirstPage,
+  decodeGeneration,
   decodeReferences,
+  encodeGeneration,
   encodeReferences,
+  fenceKey,
+  GENERATION_KEY,
+  type Generation,
   pageKey,
   pageKeys,
   REFERENCES_KEY,
 } from './manifest.ts'
 
 export type ManifestRefusal = Unavailable | OutcomeUnknown | NoSpace
+
+/** A manifest as it is stored. */
+export type StoredManifest = {
+  readonly pages: readonly Uint8Array[]
+  readonly generation: Generation | undefined
+}
 
 /**
  * The manifests of blobs in the map, with their references. Pages and references change in one write.
@@ -51,23 +62,77 @@ export class Manifests {
     return found.ok ? ok(found.value && decodeReferences(found.value.value)) : found
   }
 
-  /** Adds a reference to the blob with these manifest pages, whether or not it exists already. */
-  async add(
-    { digest }: Blob,
-    pages: readonly Uint8Array[],
+  /** All pages, from the primary; undefined if there is no such blob. */
+  async read(digest: Digest): Promise<Result<ReadManifest | undefined, Unavailable>> {
+    const [first, stamp] = await Promise.all([
+      this.#space.get(digest, pageKey(0)),
+      this.#space.get(digest, GENERATION_KEY),
+    ])
+    if (!first.ok) return first
+    if (!stamp.ok) return stamp
+    if (first.value === undefined) return ok(undefined)
+    const pages = [first.value.value]
+    const { sizeBytes } = decodeFirstPage(digest, first.value.value).blob
+    for (const sortKey of pageKeys(sizeBytes).slice(1)) {
+      const page = await this.#space.get(digest, sortKey)
+      if (!page.ok) return page
+      if (page.value === undefined) return ok(undefined)
+      pages.push(page.value.value)
+    }
+    const generation = stamp.value && decodeGeneration(stamp.value.value)
+    return ok({ pages, generation, generationCondition: stamp.value?.version ?? 'absent' })
+  }
+
+  /** Whether the blob has a generation, or had one lately. Asks no other node. */
+  seemsIndexed(digest: Digest): boolean {
+    return this.#space.peek(digest, GENERATION_KEY) !== undefined
+  }
+
+  /** Undefined if there is no such blob, or it has none. */
+  async generationOf(digest: Digest): Promise<Result<Generation | undefined, Unavailable>> {
+    const found = await this.#space.get(digest, GENERATION_KEY)
+    return found.ok ? ok(found.value && decodeGeneration(found.value.value)) : found
+  }
+
+  /** Writes a manifest. False if there is one already, or if the generation was fenced. */
+  async create(
+    digest: Digest,
+    { pages, generation }: StoredManifest,
     reference: BlobReference,
-  ): Promise<Result<void, ManifestRefusal>> {
+  ): Promise<Result<boolean, ManifestRefusal>> {
     const manifest = pages.map((value, index): MapOperation => {
       const put = { kind: 'put', sortKey: pageKey(index), value } as const
       return index === 0 ? { ...put, condition: 'absent' } : put
     })
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const made = await this.#write(digest, [...manifest, putReferences([reference])])
-      if (made !== 'changed') return made
-      const joined = await this.#join(digest, [reference])
-      if (joined !== 'changed') return joined
-    }
-    return err(CONTENDED)
+    const stamp = generation === undefined ? [] : putGeneration(generation)
+    return wasWritten(
+      await this.#write(digest, [...manifest, putReferences([reference]), ...stamp]),
+    )
+  }
+
+  /** Gives a manifest its generation. False if it is gone or has one, or if this one was fenced. */
+  async stamp(digest: Digest, generation: Generation): Promise<Result<boolean, ManifestRefusal>> {
+    const first = await this.#space.get(digest, pageKey(0))
+    if (!first.ok) return first
+    if (first.value === undefined) return ok(false)
+    const written = await this.#write(digest, [
+      { kind: 'check', sortKey: pageKey(0), condition: first.value.version },
+      { kind: 'check', sortKey: GENERATION_KEY, condition: 'absent' },
+      ...putGeneration(generation),
+    ])
+    return wasWritten(written)
+  }
+
+  /** True means that the generation is not the manifest's, and can never become it. */
+  async fence(digest: Digest, generation: Generation): Promise<Result<boolean, ManifestRefusal>> {
+    const found = await this.#space.get(digest, GENERATION_KEY)
+    if (!found.ok) return found
+    if (found.value && decodeGeneration(found.value.value) === generation) return ok(false)
+    const written = await this.#write(digest, [
+      { kind: 'check', sortKey: GENERATION_KEY, condition: found.value?.version ?? 'absent' },
+      { kind: 'put', sortKey: fenceKey(generation), value: encodeGeneration(generation) },
+    ])
+    return wasWritten(written)
   }
 
   /** Adds these references if the blob exists, and resolves with whether it does. Idempotent. */
@@ -85,38 +150,41 @@ export class Manifests {
     return err(CONTENDED)
   }
 
-  /** Resolves with whether the blob is gone with these references. */
+  /** Resolves with the manifest if the blob is gone with these references. */
   async release(
     digest: Digest,
     released: readonly BlobReference[],
-  ): Promise<Result<boolean, ManifestRefusal>> {
+  ): Promise<Result<StoredManifest | undefined, ManifestRefusal>> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const found = await this.#space.get(digest, REFERENCES_KEY)
       if (!found.ok) return found
-      if (found.value === undefined) return ok(false)
+      if (found.value === undefined) return ok(undefined)
       const { value, version: condition } = found.value
       const references = decodeReferences(value)
       const left = references.filter((each) => !released.includes(each))
-      if (left.length === references.length) return ok(false)
+      if (left.length === references.length) return ok(undefined)
       const isLast = left.length === 0
       const written = isLast
         ? await this.#remove(digest, condition)
         : await this.#write(digest, [{ ...putReferences(left), condition }])
-      if (written !== 'changed') return written.ok ? ok(isLast) : written
+      if (written !== 'changed') return written
     }
     return err(CONTENDED)
   }
 
   /** On the condition that its references have this version. */
-  async #remove(digest: Digest, condition: Version): Promise<Outcome> {
-    const first = await this.#space.get(digest, pageKey(0))
-    if (!first.ok) return first
-    if (first.value === undefined) return 'changed'
-    const { sizeBytes } = decodeFirstPage(digest, first.value.value).blob
-    return this.#write(digest, [
+  async #remove(digest: Digest, condition: Version): Promise<Outcome<StoredManifest>> {
+    const found = await this.read(digest)
+    if (!found.ok) return found
+    if (found.value === undefined) return 'changed'
+    const { pages, generation, generationCondition } = found.value
+    const kind = generation === undefined ? 'check' : 'delete'
+    const written = await this.#write(digest, [
       { kind: 'delete', sortKey: REFERENCES_KEY, condition },
-      ...pageKeys(sizeBytes).map((sortKey) => ({ kind: 'delete', sortKey }) as const),
+      ...pages.map((_, index) => ({ kind: 'delete', sortKey: pageKey(index) }) as const),
+      { kind, sortKey: GENERATION_KEY, condition: generationCondition },
     ])
+    return written !== 'changed' && written.ok ? ok({ pages, generation }) : written
   }
 
   /** Adds references to an existing manifest. */
@@ -154,19 +222,33 @@ export class Manifests {
 }
 
 /** `changed`: a condition did not hold, and nothing was written. */
-type Outcome = Result<void, ManifestRefusal> | 'changed'
+type Outcome<T = undefined> = Result<T, ManifestRefusal> | 'changed'
+
+type ReadManifest = StoredManifest & { readonly generationCondition: Condition }
+
+function wasWritten(outcome: Outcome): Result<boolean, ManifestRefusal> {
+  if (outcome === 'changed') return ok(false)
+  return outcome.ok ? ok(true) : outcome
+}
 
 /** Each round means that another upload or release of the same bytes was first. There are fewer uploads on three nodes. */
-const ATTEMPTS_MAX = 1_024
+export const ATTEMPTS_MAX = 1_024
 
 /** 16 KiB of them. Blobs that this many artifacts share stay for good. */
 const REFERENCES_MAX = 1_024
 
-const CONTENDED: Unavailable = {
+export const CONTENDED: Unavailable = {
   kind: 'unavailable',
   reason: 'too many requests store or delete the same bytes at the same time',
 }
 
 function putReferences(references: readonly BlobReference[]) {
   return { kind: 'put', sortKey: REFERENCES_KEY, value: encodeReferences(references) } as const
+}
+
+function putGeneration(generation: Generation): readonly MapOperation[] {
+  return [
+    { kind: 'check', sortKey: fenceKey(generation), condition: 'absent' },
+    { kind: 'put', sortKey: GENERATION_KEY, value: encodeGeneration(generation) },
+  ]
 }

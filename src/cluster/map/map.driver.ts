@@ -2,7 +2,6 @@ import { assert } from '../../base/assert.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import type { DistributedMap, MapSpace, SpaceOptions } from '../../base/port.ts'
 import type { Engine } from '../../storage/index.ts'
-import { PARTITION_COUNT } from '../partition/index.ts'
 import { EntryCache } from './entry-cache.ts'
 import { ReplicaHost } from './host/replica-host.driver.ts'
 import type { ReplicaHostOptions } from './host-options.ts'
@@ -93,21 +92,12 @@ export class ReplicatedMap implements DistributedMap {
   }
 
   /**
-   * Every value of a strong space that this node holds, in no particular order. Not one state: values written meanwhile may or may
-   * not be among them. Rejects with `data-damaged` when the engine has lost some of them.
+   * This node's entries of a space in one partition. Not one state under writes. Rejects with
+   * `data-damaged` when the engine has lost some of them.
    */
-  async *valuesHere(space: string): AsyncGenerator<Uint8Array> {
-    assert(this.#spaces.get(space)?.consistency !== 'eventual', `the space ${space} is not strong`)
-    for (let index = 0; index < PARTITION_COUNT; index++) {
-      const partition = index as PartitionId
-      await this.#parts.host.replica(partition)
-      for await (const { value } of this.entriesHere(space, partition)) yield value
-    }
-  }
-
-  /** This node's entries of a space in one partition. Rejects with `data-damaged`. */
-  entriesHere(space: string, partition: PartitionId): AsyncIterable<StoredEntry> {
-    return entriesIn(this.#parts.engine, partition, space)
+  async *entriesHere(space: string, partition: PartitionId): AsyncGenerator<StoredEntry> {
+    await this.#parts.host.replica(partition)
+    yield* entriesIn(this.#parts.engine, partition, space)
   }
 
   /** The partitions in which this node may have entries of the space. */

@@ -40,6 +40,7 @@ export async function beginRefounding(
   options: ConsensusDirectoryOptions & { readonly address: string },
   old: ConsensusDirectory,
   table: PartitionTable,
+  removedKeys: readonly string[],
 ): Promise<void> {
   const { disk, directory: data, storage, cluster, self, address } = options
   const directory = `${data}/consensus.new`
@@ -56,6 +57,7 @@ export async function beginRefounding(
   const operations: ControlOperation[] = [
     { kind: 'put', key: TABLE_KEY, value: encodeTable(table) },
     { kind: 'put', key: RECOVERED_KEY, value: new Date().toISOString() },
+    ...removedKeys.map((key) => ({ kind: 'delete', key }) as const),
   ]
   const requestId = `recover ${randomUUID()}` as RequestId
   const written = machine.state.execute({ operations, preconditions: [], requestId })

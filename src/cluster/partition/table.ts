@@ -93,7 +93,10 @@ export function followsPartition(
 }
 
 /** Whether the node must not delete its copy. What is left of a lost partition is used later. */
-export function keepsPartition(row: PartitionRow, node: NodeId): boolean {
+export function keepsPartition(
+  row: Pick<PartitionRow, 'replicas' | 'primary' | 'learners' | 'former'>,
+  node: NodeId,
+): boolean {
   return followsPartition(row, node) || row.former?.includes(node) === true || row.primary === LOST
 }
 

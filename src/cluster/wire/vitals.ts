@@ -24,10 +24,12 @@ export type Vitals = {
   readonly lagging: readonly Lagging[]
   /** Its disk is full: others should lead, if they can write. */
   readonly isFull: boolean
-  /** The numbers of the last upload that has begun there and of the first unfinished one: see `MemberUploads`. */
+  /**
+   * Read only by nodes up to 0.2.0, whose sweeps wait until `oldestUpload` has passed
+   * `uploadsBegun`. Later nodes send 0 for all three, so nothing is swept during an upgrade.
+   */
   readonly uploadsBegun: number
   readonly oldestUpload: number
-  /** How many blobs it has removed. When that changes, all nodes may have unused chunks. */
   readonly removedBlobs: number
   /** The level of its program: see `FEATURES`. */
   readonly level: number

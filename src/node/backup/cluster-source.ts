@@ -83,8 +83,9 @@ export class ClusterSource implements BackupSource {
     const { entries, ...head } = page
     if (group !== 'blobs') return { ...head, bytes: encodePage(entries) }
     // A manifest's own form belongs to the data directory, and may change.
-    const described = entries.map((entry) => {
-      return { ...entry, value: utf8(JSON.stringify(transfer.describeBlob(entry))) }
+    const described = entries.flatMap((entry) => {
+      const description = transfer.describeBlob(entry)
+      return description ? [{ ...entry, value: utf8(JSON.stringify(description)) }] : []
     })
     return { ...head, bytes: encodePage(described) }
   }

@@ -1,6 +1,5 @@
 import { afterEach, expect, test } from 'vitest'
 import type { BlobReference, Digest } from '../../../src/base/ids.ts'
-import { pageKey, referencedChunks } from '../../../src/cluster/blob/manifest.ts'
 import { blobOf, inPieces } from '../../conformance/blob-store.ts'
 import { seededRandom } from '../../twin/random.ts'
 import { BlobWorld, chunkFiles } from './blob-world.ts'
@@ -22,7 +21,7 @@ test.each([1, 2, 3])(
   async (seed) => {
     const random = seededRandom(seed)
     const anyOf = <T>(values: readonly T[]) => values[Math.floor(random() * values.length)] as T
-    world = await BlobWorld.open({ seed, sweeps: true })
+    world = await BlobWorld.open({ seed, upkeep: true })
     const nodes = [...world.nodes.values()]
     const held: { digest: Digest; reference: BlobReference }[] = []
     const put = async () => {
@@ -36,18 +35,12 @@ test.each([1, 2, 3])(
     for (let round = 0; round < 30; round++) {
       await Promise.all(Array.from({ length: 5 }, () => (random() < 0.45 ? put() : release())))
     }
-    const used = new Set(held.map(({ digest }) => digest))
-    const expected = new Set<string>()
-    for (const digest of used)
-      for (const chunk of await chunksOf(world, digest)) expected.add(chunk)
-    for (const { id, disk } of nodes) {
+    const expected = new Set((await world.chunks()).map(({ digest }) => digest))
+    for (const { id, disk, store } of nodes) {
       const found = async () => (await chunkFiles(disk)).map((path) => path.split('/').at(-1))
       await expect.poll(found, { message: id }).toEqual([...expected].sort())
+      for (const { digest } of held) expect(await store.stat(digest)).toMatchObject({ ok: true })
     }
+    expect(await world.references()).toEqual((await world.chunks()).map((it) => it.digest).sort())
   },
 )
-
-async function chunksOf({ manifests }: BlobWorld, digest: Digest): Promise<readonly string[]> {
-  const page = manifests.peek(digest, pageKey(0))
-  return page === undefined ? [] : [...referencedChunks(page.value)]
-}

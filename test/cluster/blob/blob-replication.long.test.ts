@@ -1,8 +1,6 @@
 /** @module-tag ci */
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import type { Digest, NodeId } from '../../../src/base/ids.ts'
-import type { BlobReplication } from '../../../src/cluster/blob/blob-replication.driver.ts'
-import { entriesOf } from '../../../src/cluster/blob/manifest.ts'
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import type { NodeId } from '../../../src/base/ids.ts'
 import { blobOf, blobStoreConformance, inPieces, readAll } from '../../conformance/blob-store.ts'
 import { rounds } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
@@ -33,15 +31,6 @@ const readFrom = (world: BlobWorld, name: string) => readAll(world.node(name).st
 
 async function expectWhole(world: BlobWorld, name: string): Promise<void> {
   expect((await readFrom(world, name)).equals(blob.bytes)).toBe(true)
-}
-
-/** Digest and size of each. */
-async function chunksOfBlob(world: BlobWorld): Promise<[Digest, number][]> {
-  const chunks: [Digest, number][] = []
-  for await (const page of world.manifests.values()) {
-    for (const { digest, sizeBytes } of entriesOf(page)) chunks.push([digest, sizeBytes])
-  }
-  return chunks
 }
 
 async function publishedAt(world: BlobWorld, name: string): Promise<string[]> {
@@ -85,7 +74,7 @@ describe('uploads', () => {
       const other = away === 'n2' ? 'n3' : 'n2'
       for (const name of ['n1', other]) {
         const storage = await openOn(world.crash(name))
-        for (const [digest, sizeBytes] of await chunksOfBlob(world)) {
+        for (const { digest, sizeBytes } of await world.chunks()) {
           const bytes = new Uint8Array(sizeBytes)
           expect(await storage.chunks.read(digest, bytes, 0)).toEqual({ ok: true })
         }
@@ -101,7 +90,7 @@ describe('uploads', () => {
     expect(await publishedAt(world, 'n3')).toEqual([])
     world.network.resume(n3)
     await eventually(async () => expect((await publishedAt(world, 'n3')).length).toBe(2))
-    expect(world.node('n3').replication.health.repaired).toBe(0)
+    expect(world.node('n3').upkeep.fetcher.fetched).toBe(0)
   })
 
   test('send their first chunks while the last ones arrive, and wait for slow nodes', async () => {
@@ -267,20 +256,20 @@ describe('reads', () => {
 
   test('go on at another node where bytes are damaged, and mend them', async () => {
     const world = await worldWithBlob()
-    const { disk, replication } = world.node('n1')
+    const { disk, upkeep } = world.node('n1')
     for (const path of await publishedAt(world, 'n1')) await rot(disk, path, 600_000)
     await expectWhole(world, 'n1')
-    await eventually(() => expect(replication.health.repaired).toBe(2))
+    await eventually(() => expect(upkeep.fetcher.fetched).toBe(2))
     for (const id of [n2, n3]) world.network.cut(n1, id)
     await expectWhole(world, 'n1')
   })
 
   test('go on at another node where a chunk is missing, and bring it back', async () => {
     const world = await worldWithBlob()
-    const { disk, replication } = world.node('n3')
+    const { disk, upkeep } = world.node('n3')
     for (const path of await publishedAt(world, 'n3')) await disk.unlink(path)
     await expectWhole(world, 'n3')
-    await eventually(() => expect(replication.health.repaired).toBe(2))
+    await eventually(() => expect(upkeep.fetcher.fetched).toBe(2))
     expect((await publishedAt(world, 'n3')).length).toBe(2)
   })
 
@@ -293,7 +282,7 @@ describe('reads', () => {
       }
       if (isGone) world.network.cut(n1, n2)
       await expectWhole(world, 'n1')
-      await eventually(() => expect(world.node('n1').replication.health.repaired).toBe(2))
+      await eventually(() => expect(world.node('n1').upkeep.fetcher.fetched).toBe(2))
       for (const id of [n2, n3]) world.network.cut(n1, id)
       await expectWhole(world, 'n1')
     }
@@ -311,163 +300,7 @@ describe('reads', () => {
   })
 })
 
-/** Passes held time too. A busy machine may take far longer than the second that is Vitest's own patience. */
+/** A busy machine may take far longer than the second that is Vitest's own patience. */
 function eventually(check: () => unknown): Promise<unknown> {
   return vi.waitFor(check, { timeout: 20_000 })
 }
-
-/** Timers that the keeper looks around by stand still, but for what a test lets pass. */
-function holdTimers(): void {
-  beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'performance'] }))
-  afterEach(() => void vi.useRealTimers())
-}
-
-const letItLook = () => vi.advanceTimersByTimeAsync(6_000)
-
-async function settled(replication: BlobReplication): Promise<void> {
-  await letItLook()
-  await eventually(() => expect(replication.health.isSettled).toBe(true))
-}
-
-/** `n3`, whose replication it is, has been told of a blob that only the others have. */
-async function worldWithMissedChunks() {
-  const world = await openWorld()
-  const { replication } = world.node('n3')
-  replication.start()
-  await settled(replication)
-  world.network.cut(n1, n3)
-  await put(world, 'n1')
-  for await (const page of world.manifests.values()) replication.notice(page)
-  return { world, replication }
-}
-
-describe('the keeper', () => {
-  holdTimers()
-
-  test('completes a new node, and says when it has', async () => {
-    const world = await openWorld({ nodes: ['n1', 'n2'] })
-    const blobs = [blob, ...Array.from({ length: 10 }, (_, i) => blobOf(20 + i, 200_000))]
-    for (const { bytes } of blobs) await world.node('n1').store.put(inPieces(bytes, 90_000))
-    const { replication } = await world.start('n3')
-    replication.start()
-    expect(replication.health.isSettled).toBe(false)
-    await settled(replication)
-    const { missing, repaired } = replication.health
-    expect(missing).toBe(0)
-    // Uploads try again to bring a copy, so that some may have come by themselves.
-    expect(repaired).toBeGreaterThan(0)
-    for (const id of [n1, n2]) world.network.cut(n3, id)
-    await expectWhole(world, 'n3')
-  })
-
-  test('tries again what nobody could give', async () => {
-    const world = await openWorld({ nodes: ['n1', 'n2'] })
-    await put(world, 'n1')
-    const { replication } = await world.start('n3')
-    for (const id of [n1, n2]) world.network.cut(n3, id)
-    replication.start()
-    await letItLook()
-    await eventually(() => expect(replication.health.missing).toBe(2))
-    expect(replication.health.isSettled).toBe(false)
-    for (const id of [n1, n2]) world.network.heal(n3, id)
-    await settled(replication)
-    expect(replication.health.repaired).toBe(2)
-  })
-
-  test('fetches the chunks of a manifest that comes without them', async () => {
-    const { world, replication } = await worldWithMissedChunks()
-    await letItLook()
-    await eventually(() => expect(replication.health.repaired).toBe(2))
-    world.network.cut(n2, n3)
-    await expectWhole(world, 'n3')
-  })
-
-  test('fetches chunks that were arriving when it looked, and have not come', async () => {
-    const { world, replication } = await worldWithMissedChunks()
-    // Or its upload, which tries on for a while, would bring them when the link is back.
-    await world.start('n1', world.crash('n1'))
-    world.network.pause(n2)
-    void put(world, 'n2')
-    const { disk } = world.node('n3')
-    await eventually(async () => expect((await chunkFiles(disk)).length).toBe(2))
-    await letItLook()
-    world.crash('n2')
-    world.network.heal(n1, n3)
-    await letItLook()
-    await eventually(() => expect(replication.health.repaired).toBe(2))
-  })
-
-  test('is not settled before it has looked at what it had missed, without a walk', async () => {
-    const { world, replication } = await worldWithMissedChunks()
-    expect(replication.health.isSettled).toBe(true)
-    replication.caughtUp()
-    expect(replication.health.isSettled).toBe(false)
-    await settled(replication)
-    expect(replication.health.repaired).toBe(2)
-    expect(world.walks).toBe(1)
-  })
-
-  test('looks again for chunks whose partition it holds since after it looked at their manifest', async () => {
-    const world = await openWorld()
-    world.replicas = [n1, n2]
-    const { replication } = world.node('n3')
-    replication.tableChanged()
-    replication.start()
-    await put(world, 'n1')
-    for await (const page of world.manifests.values()) replication.notice(page)
-    await settled(replication)
-    expect(replication.health.repaired).toBe(0)
-    world.replicas = [n1, n2, n3]
-    replication.tableChanged()
-    expect(replication.health.isSettled).toBe(false)
-    await settled(replication)
-    expect(replication.health.repaired).toBe(2)
-    replication.tableChanged()
-    expect(replication.health.isSettled).toBe(true)
-  })
-})
-
-describe('copies that an upload has given up', () => {
-  holdTimers()
-
-  test.each([
-    ['a replica', 'n1'],
-    ['a node that is none', 'n4'],
-  ])('are made later by %s, which is not settled before', async (_, name) => {
-    const world = await openWorld({ nodes: ['n1', 'n2', 'n3', 'n4'] })
-    const { replication } = world.node(name)
-    replication.start()
-    await settled(replication)
-    const { disk } = world.node('n3')
-    disk.capacityBytes = 100_000
-    expect(await put(world, name)).toMatchObject({ ok: true })
-    await eventually(() => expect(replication.health.isSettled).toBe(false))
-    await vi.advanceTimersByTimeAsync(3_000)
-    expect(replication.health.isSettled).toBe(false)
-    disk.capacityBytes = Number.POSITIVE_INFINITY
-    await eventually(async () => {
-      await vi.advanceTimersByTimeAsync(1_000)
-      expect(replication.health.isSettled).toBe(true)
-    })
-    expect((await publishedAt(world, 'n3')).length).toBe(2)
-  })
-
-  test('are not sent to a replica that has got them by itself', async () => {
-    const world = await openWorld()
-    const [first, third] = [world.node('n1').replication, world.node('n3').replication]
-    first.start()
-    await letItLook()
-    world.network.cut(n1, n3)
-    await put(world, 'n1')
-    await eventually(() => expect(first.health.isSettled).toBe(false))
-    third.start()
-    await letItLook()
-    await eventually(() => expect(third.health.repaired).toBe(2))
-    expect(first.health.isSettled).toBe(false)
-    world.network.heal(n1, n3)
-    await eventually(async () => {
-      await vi.advanceTimersByTimeAsync(10_000)
-      expect(first.health.isSettled).toBe(true)
-    })
-  })
-})

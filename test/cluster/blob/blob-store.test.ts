@@ -5,11 +5,7 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
 import type { Digest } from '../../../src/base/ids.ts'
 import type { BlobStore } from '../../../src/base/port.ts'
-import {
-  chunksOf,
-  createBlobStore,
-  UPLOADS_OPEN_MAX,
-} from '../../../src/cluster/blob/blob-store.driver.ts'
+import { createBlobStore, UPLOADS_OPEN_MAX } from '../../../src/cluster/blob/blob-store.driver.ts'
 import { REFERENCES_KEY } from '../../../src/cluster/blob/manifest.ts'
 import { BlobCache } from '../../../src/storage/blob-cache.ts'
 import { localDisk } from '../../../src/storage/disk.ts'
@@ -188,9 +184,7 @@ describe('the blob store on the disk twin', () => {
     await storage.close()
     const next = await openTwin(disk.kill())
     expect(next.storage.chunks.needsSweep).toBe(true)
-    expect(
-      await next.storage.chunks.sweep(chunksOf(next.manifests.values()), { sparesOpen: true }),
-    ).toBe(0)
+    expect(await next.storage.chunks.sweep(next.manifests.chunks())).toBe(0)
     expect((await readAll(next.store, blob.digest)).equals(blob.bytes)).toBe(true)
   })
 
@@ -261,7 +255,7 @@ describe('the blob store on the disk twin', () => {
 
   test('gives back the space of a blob that has gone, and only that', async () => {
     const { store, storage, disk, manifests } = await openTwin()
-    const sweep = () => storage.chunks.sweep(chunksOf(manifests.values()), { sparesOpen: true })
+    const sweep = () => storage.chunks.sweep(manifests.chunks())
     // They begin with the same chunk.
     const longer = Buffer.concat([blob.bytes, Buffer.from('more')])
     const [stored] = [
@@ -287,7 +281,7 @@ describe('the blob store on the disk twin', () => {
     }
     let reference = await put()
     for (let round = 0; round < 100; round++) {
-      const sweep = storage.chunks.sweep(chunksOf(manifests.values()), { sparesOpen: true })
+      const sweep = storage.chunks.sweep(manifests.chunks())
       const putting = put()
       for (let turn = 0; turn < round; turn++) await Promise.resolve()
       await store.release(small.digest, reference)
@@ -333,9 +327,7 @@ describe('the blob store on the disk twin', () => {
     await stage.seal('ab'.repeat(32) as Digest)
     await stage.publish()
     const next = await openTwin(first.disk.kill())
-    expect(
-      await next.storage.chunks.sweep(chunksOf(next.manifests.values()), { sparesOpen: true }),
-    ).toBe(1)
+    expect(await next.storage.chunks.sweep(next.manifests.chunks())).toBe(1)
     expect((await readAll(next.store, blob.digest)).equals(blob.bytes)).toBe(true)
   })
 })

@@ -1,74 +1,116 @@
-import type { NodeId } from '../../../src/base/ids.ts'
-import { BlobReplication } from '../../../src/cluster/blob/blob-replication.driver.ts'
+import { ok } from '../../../src/base/result.ts'
 import { createBlobStore } from '../../../src/cluster/blob/blob-store.driver.ts'
-import { ChunkSweeper } from '../../../src/cluster/blob/chunk-sweeper.driver.ts'
-import { quietPeriod } from '../../../src/cluster/blob/quiet-period.driver.ts'
+import { ChunkPlacement, PARTITIONS } from '../../../src/cluster/blob/chunk-placement.ts'
+import { ChunkUpkeep } from '../../../src/cluster/blob/chunk-upkeep.driver.ts'
+import { MANIFEST_SPACE, REFERENCE_SPACE } from '../../../src/cluster/blob/index.ts'
+import { entriesOf } from '../../../src/cluster/blob/manifest.ts'
+import { BlobReplication } from '../../../src/cluster/blob/replication/blob-replication.driver.ts'
+import { openReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
 import { BlobCache } from '../../../src/storage/blob-cache.ts'
-import type { ChunkStore } from '../../../src/storage/index.ts'
 import { openStorage, type Storage } from '../../../src/storage/storage.disk.ts'
 import { DiskTwin } from '../../twin/disk.ts'
 import { openLevelTwin } from '../../twin/level.ts'
-import { EngineMapSpace } from '../../twin/map-space.ts'
 import { NetworkTwin, type NetworkTwinOptions } from '../../twin/network.ts'
 
-/** Nodes with a disk each whose manifests are in one map that never fails. */
+export type BlobWorldOptions = NetworkTwinOptions & {
+  readonly nodes?: readonly string[]
+  /** Of every chunk, or by partition; `n1` to `n3` if absent. */
+  readonly replicas?: readonly string[] | ((partition: number) => readonly string[])
+  /** How long an upload tries; once if absent. */
+  readonly waitMs?: number
+  /** Nodes repair and sweep, at once. Otherwise only reads repair. */
+  readonly upkeep?: boolean
+  /** False: some member is of a release without chunk references. */
+  readonly isUpgraded?: boolean
+  /** How old a reference without a manifest is when it is collected. */
+  readonly graceMs?: number
+}
+
+/** Nodes with a disk each, which share one map and one control state that never fail. */
 export class BlobWorld {
   readonly network: NetworkTwin
-  readonly manifests: EngineMapSpace
-  readonly nodes = new Map<string, BlobNode>()
-  /** How often a node has looked through all manifests. */
-  walks = 0
-  /** Of every chunk. */
-  replicas: readonly NodeId[]
-  readonly #waitMs: number
-  readonly #sweeps: boolean
+  readonly nodes = new Map()
+  readonly members = new Set<string>()
+  readonly control = new Map()
+  /** `<node> <level> <message>` */
+  readonly logged: string[] = []
+  isUpgraded: boolean
+  /** Awaited before each write to the map; a result takes the place of the write. */
+  beforeWrite = (_space: string, _operations): unknown => undefined
+  map
+  #row
+  readonly #options: BlobWorldOptions
 
-  private constructor(map: Storage, options: BlobWorldOptions) {
+  private constructor(map, options: BlobWorldOptions) {
     this.network = new NetworkTwin(options)
-    this.manifests = new EngineMapSpace(map.engine)
-    this.replicas = (options.replicas ?? ['n1', 'n2', 'n3']) as readonly string[] as NodeId[]
-    this.#waitMs = options.waitMs ?? 0
-    this.#sweeps = options.sweeps ?? false
+    this.map = map
+    this.#options = options
+    this.isUpgraded = options.isUpgraded ?? true
+    this.place(options.replicas ?? ['n1', 'n2', 'n3'])
+    map.replicas.onStored((partition, entries) => {
+      for (const { upkeep } of this.nodes.values()) upkeep.stored(partition, entries)
+    })
   }
 
   static async open(options: BlobWorldOptions = {}): Promise<BlobWorld> {
-    const world = new BlobWorld(await openOn(new DiskTwin()), options)
+    const { engine, highWater } = await openOn(new DiskTwin())
+    const world = new BlobWorld(
+      await openReplicatedMap({ engine, highWater, self: 'map' }),
+      options,
+    )
     for (const id of options.nodes ?? ['n1', 'n2', 'n3']) await world.start(id)
     return world
   }
 
+  /** Changes all rows. The map writes in epoch 1, so a row of epoch 0 is outdated. */
+  place(replicas: BlobWorldOptions['replicas'], rest = {}): void {
+    this.#row = (partition) => {
+      const ids = typeof replicas === 'function' ? replicas(partition) : replicas
+      return { replicas: ids, primary: ids.find((id) => this.nodes.has(id)), epoch: 1, ...rest }
+    }
+    for (const { upkeep } of this.nodes.values()) upkeep.tableChanged()
+  }
+
   /** Starts a node, on what its disk holds if it had one. */
-  async start(name: string, disk = new DiskTwin()): Promise<BlobNode> {
-    const id = name as NodeId
+  async start(id: string, disk = new DiskTwin()) {
+    const { waitMs = 0, graceMs } = this.#options
     const storage = await openOn(disk)
     const { chunks } = storage
-    const cache = new BlobCache()
-    const replication = new BlobReplication({
+    this.members.add(id)
+    const placement = new ChunkPlacement({
       self: id,
-      network: this.network.join(id),
+      row: (partition) => this.#row(partition),
+      members: () => [...this.members],
+    })
+    const network = this.network.join(id)
+    const replication = new BlobReplication({ network, chunks, placement, waitMs })
+    const map = this.#mapView()
+    const upkeep = new ChunkUpkeep({
       chunks,
-      replicasOf: () => this.replicas,
-      manifests: () => {
-        this.walks++
-        return this.manifests.values()
-      },
-      report: () => {},
-      waitMs: this.#waitMs,
+      map,
+      control: this.#controlView(),
+      placement,
+      replication,
+      isEnabled: () => this.isUpgraded,
+      isCoordinator: () => [...this.nodes.keys()][0] === id,
+      report: (level, message) => this.logged.push(`${id} ${level} ${message}`),
+      timing: { tickMs: 10, pauseMs: 1, arrivalMs: 100, graceMs },
     })
-    const removed = () => {
-      for (const { sweeper } of this.nodes.values()) sweeper?.later()
-    }
     const store = createBlobStore({
-      manifests: this.manifests,
-      ...{ chunks, cache, replication, removed },
+      manifests: map.space(MANIFEST_SPACE),
+      chunks,
+      cache: new BlobCache(0),
+      replication,
+      index: upkeep.index,
+      suspect: (entry) => upkeep.repair.suspect(entry),
     })
-    const sweeper = this.#sweeps ? this.#sweeperOf(chunks) : undefined
-    const node = { id, disk, storage, replication, store, sweeper }
-    this.nodes.set(name, node)
+    const node = { id, disk, storage, replication, upkeep, store }
+    this.nodes.set(id, node)
+    if (this.#options.upkeep) upkeep.start()
     return node
   }
 
-  node(name: string): BlobNode {
+  node(name: string) {
     const node = this.nodes.get(name)
     if (node === undefined) throw new Error(`no node ${name}`)
     return node
@@ -76,55 +118,78 @@ export class BlobWorld {
 
   /** Power loss; gives the disk as it is found then. */
   crash(name: string): DiskTwin {
-    const { id, disk } = this.node(name)
+    const { id, disk, upkeep } = this.node(name)
     this.network.kill(id)
     this.nodes.delete(name)
+    void upkeep.close()
     return disk.crash()
   }
 
+  /** The chunks that manifests name. */
+  async chunks() {
+    return (await this.#entries(MANIFEST_SPACE)).flatMap(({ value }) => [...entriesOf(value)])
+  }
+
+  /** The chunk of each reference. */
+  async references(): Promise<string[]> {
+    return (await this.#entries(REFERENCE_SPACE)).map(({ partitionKey }) => partitionKey).sort()
+  }
+
+  /** The digests of the published chunks on a node's disk. */
+  async heldBy(name: string): Promise<string[]> {
+    const paths = await chunkFiles(this.node(name).disk)
+    return paths.filter((path) => !path.includes('/tmp/')).map((path) => path.slice(-64))
+  }
+
   async close(): Promise<void> {
-    for (const { replication, storage, sweeper } of this.nodes.values()) {
-      sweeper?.stop()
-      await replication.close()
-      await storage.close()
-      await sweeper?.ended()
+    const nodes = [...this.nodes.values()]
+    await Promise.all(nodes.flatMap((node) => [node.upkeep.close(), node.replication.close()]))
+    for (const { storage } of nodes) await storage.close()
+    await this.map.close()
+  }
+
+  async #entries(space: string) {
+    const entries = []
+    for (const partition of await this.map.partitionsWith(space)) {
+      entries.push(...(await Array.fromAsync(this.map.entriesHere(space, partition))))
+    }
+    return entries
+  }
+
+  #mapView() {
+    const { map } = this
+    const spaceView = (name: string) => {
+      const space = map.space(name)
+      return {
+        get: (...call) => space.get(...call),
+        peek: (...call) => space.peek(...call),
+        scan: (...call) => space.scan(...call),
+        write: async (key, operations, options) =>
+          (await this.beforeWrite(name, operations)) ?? space.write(key, operations, options),
+      }
+    }
+    const empty = ok({ entries: [], next: undefined })
+    let used = Promise.resolve(PARTITIONS)
+    return {
+      space: spaceView,
+      entriesHere: (space, partition) => map.entriesHere(space, partition),
+      partitionsWith: (space) => map.partitionsWith(space),
+      transfer: {
+        // Opening a thousand empty partitions would be most of a test's time.
+        page: async (partition, query) => {
+          if (partition === 0) used = map.partitionsWith(MANIFEST_SPACE)
+          return (await used).includes(partition) ? map.transfer.page(partition, query) : empty
+        },
+      },
     }
   }
 
-  #sweeperOf(chunks: ChunkStore): ChunkSweeper {
-    const signs = () => {
-      const members = [...this.nodes.values()].map(({ id, replication: { health } }) => {
-        return { isSteady: true, uploads: { boot: id, ...health.uploads } }
-      })
-      return { isComplete: true, lapses: 0, members }
+  #controlView() {
+    return {
+      get: async (key) => ok(this.control.get(key)),
+      write: async ([{ key, value }]) => ok(this.control.set(key, { value, revision: 1 }).size),
     }
-    return new ChunkSweeper({
-      chunks,
-      manifests: () => this.manifests.values(),
-      quiet: (signal) => quietPeriod(signs, signal, { lookMs: 1, staleMs: 1, quietMs: 2 }),
-      report: () => {},
-      pauseMs: 1,
-    })
   }
-}
-
-export type BlobWorldOptions = NetworkTwinOptions & {
-  readonly nodes?: readonly string[]
-  /** Of every chunk; `n1` to `n3` if absent. */
-  readonly replicas?: readonly string[]
-  /** How long an upload tries; once if absent. */
-  readonly waitMs?: number
-  /** Nodes remove the chunks of blobs that have gone, at once. */
-  readonly sweeps?: boolean
-}
-
-export type BlobNode = {
-  readonly id: NodeId
-  readonly disk: DiskTwin
-  readonly storage: Storage
-  readonly replication: BlobReplication
-  readonly store: ReturnType<typeof createBlobStore>
-  readonly sweeper: ChunkSweeper | undefined
 }
 
 export function openOn(disk: DiskTwin): Promise<Storage> {
@@ -136,12 +201,16 @@ export function openOn(disk: DiskTwin): Promise<Storage> {
 export async function chunkFiles(disk: DiskTwin): Promise<string[]> {
   const names: string[] = []
   for (const directory of await disk.list('/data/chunks')) {
-    if (directory === 'unclean') continue
+    if (directory === 'unclean' || directory === 'damaged') continue
     for (const name of await disk.list(`/data/chunks/${directory}`)) {
       names.push(`/data/chunks/${directory}/${name}`)
     }
   }
   return names.sort()
+}
+
+export function chunkPath(digest: string): string {
+  return `/data/chunks/${digest.slice(0, 2)}/${digest}`
 }
 
 /** Lets the bytes at `position` rot. */

@@ -2,8 +2,8 @@ import { afterEach, describe, expect, test, vi } from 'vitest'
 import { hex } from '../../../src/base/bytes.ts'
 import { sha256 } from '../../../src/base/hash.ts'
 import type { Digest, NodeId } from '../../../src/base/ids.ts'
-import { ChunkIntake } from '../../../src/cluster/blob/chunk-intake.driver.ts'
-import type { StoreQuestion } from '../../../src/cluster/blob/chunk-question.ts'
+import { ChunkIntake } from '../../../src/cluster/blob/replication/chunk-intake.driver.ts'
+import type { StoreQuestion } from '../../../src/cluster/blob/replication/chunk-question.ts'
 import { SEGMENT_BYTES } from '../../../src/storage/segment-pool.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
 import { DiskTwin } from '../../twin/disk.ts'
@@ -41,11 +41,9 @@ function segment(index: number, change: Partial<StoreQuestion> = {}): StoreQuest
 test('a chunk is there when its last segment has been answered', async () => {
   const { intake, chunks } = await openIntake()
   expect(await intake.store(a, segment(0))).toBe('taken')
-  expect(intake.isArriving(digest)).toBe(true)
   expect(await intake.store(a, segment(1))).toBe('taken')
   expect(await chunks.has(digest)).toBe(false)
   expect(await intake.store(a, segment(2))).toBe('stored')
-  expect(intake.isArriving(digest)).toBe(false)
   const into = new Uint8Array(bytes.length)
   expect(await chunks.read(digest, into, 0)).toEqual({ ok: true })
   expect(into).toEqual(bytes)
@@ -98,7 +96,6 @@ test('what is abandoned is dropped', async () => {
   const { intake, disk } = await openIntake()
   await intake.store(a, segment(0))
   intake.abandon(b, 1)
-  expect(intake.isArriving(digest)).toBe(true)
   intake.abandon(a, 1)
   intake.abandon(a, 1)
   expect(await intake.store(a, segment(1))).toBe('unexpected')

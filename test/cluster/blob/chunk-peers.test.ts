@@ -2,8 +2,11 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { hex } from '../../../src/base/bytes.ts'
 import { sha256 } from '../../../src/base/hash.ts'
 import type { Digest, NodeId } from '../../../src/base/ids.ts'
-import { ChunkPeers, type OutgoingChunk } from '../../../src/cluster/blob/chunk-peers.driver.ts'
-import { storeLength, writeStore } from '../../../src/cluster/blob/chunk-question.ts'
+import {
+  ChunkPeers,
+  type OutgoingChunk,
+} from '../../../src/cluster/blob/replication/chunk-peers.driver.ts'
+import { storeLength, writeStore } from '../../../src/cluster/blob/replication/chunk-question.ts'
 import type { ChunkStore } from '../../../src/storage/index.ts'
 import { SEGMENT_BYTES } from '../../../src/storage/segment-pool.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
@@ -27,7 +30,7 @@ afterEach(async () => {
 async function open(network: NetworkTwin, id: NodeId, change?: Partial<ChunkStore>) {
   const storage = await openOn(new DiskTwin())
   const chunks = change === undefined ? storage.chunks : { ...storage.chunks, ...change }
-  const peers = new ChunkPeers(network.join(id), chunks as ChunkStore)
+  const peers = new ChunkPeers(network.join(id), chunks as ChunkStore, () => true)
   opened.push({ peers, storage })
   return peers
 }

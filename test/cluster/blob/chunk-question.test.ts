@@ -6,13 +6,15 @@ import {
   decodeReadAnswer,
   decodeStoreAnswer,
   encodeAbandon,
+  encodeHolds,
+  encodeKeep,
   encodeNothing,
   encodeRead,
   encodeStoreAnswer,
   readAnswer,
   storeLength,
   writeStore,
-} from '../../../src/cluster/blob/chunk-question.ts'
+} from '../../../src/cluster/blob/replication/chunk-question.ts'
 import { CHUNK_BYTES } from '../../../src/storage/chunk-store.ts'
 import { SEGMENT_BYTES } from '../../../src/storage/segment-pool.ts'
 
@@ -42,6 +44,9 @@ test('the other questions go there and back', () => {
   expect(decodeQuestion(encodeAbandon(transfer))).toEqual({ kind: 'abandon', transfer })
   const read = { digest, position: CHUNK_BYTES - 3, length: 3 }
   expect(decodeQuestion(encodeRead(read))).toEqual({ kind: 'read', ...read })
+  expect(decodeQuestion(encodeKeep(transfer, digest))).toEqual({ kind: 'keep', transfer, digest })
+  const digests = [digest, 'f'.repeat(64)]
+  expect(decodeQuestion(encodeHolds(digests))).toEqual({ kind: 'holds', digests })
 })
 
 test('answers go there and back', () => {
@@ -62,6 +67,10 @@ test('what is no question is refused', () => {
     Uint8Array.of(9),
     encodeAbandon(1).subarray(1),
     Uint8Array.of(...encodeAbandon(1), 0),
+    encodeKeep(1, digest).subarray(0, 38),
+    encodeHolds([]),
+    encodeHolds([digest]).subarray(0, 32),
+    encodeHolds(new Array(513).fill(digest)),
     encodeRead(tooLong),
     encodeRead(beyond),
     encodeRead({ digest, position: 0, length: 0 }),
@@ -85,7 +94,7 @@ test('what is no answer is refused', () => {
 
 test('no bytes make it throw', () => {
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 0, max: 3 }), (bytes, kind) => {
+    fc.property(fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 0, max: 5 }), (bytes, kind) => {
       decodeQuestion(Uint8Array.of(kind, ...bytes))
       decodeReadAnswer(bytes, 3)
       decodeStoreAnswer(bytes)

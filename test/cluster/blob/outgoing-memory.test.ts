@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { OutgoingMemory } from '../../../src/cluster/blob/outgoing-memory.ts'
+import { OutgoingMemory } from '../../../src/cluster/blob/replication/outgoing-memory.ts'
 import { CHUNK_BYTES } from '../../../src/storage/chunk-store.ts'
 import { SEGMENT_BYTES, SegmentPool } from '../../../src/storage/segment-pool.ts'
 

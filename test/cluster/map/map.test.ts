@@ -46,7 +46,9 @@ async function readText(space: MapSpace, sortKey: string): Promise<string | unde
 
 async function valuesOf(map: ReplicatedMap): Promise<string[]> {
   const values: string[] = []
-  for await (const value of map.valuesHere('s')) values.push(text(value))
+  for await (const { value } of map.entriesHere('s', partitionOf('s', 'p'))) {
+    values.push(text(value))
+  }
   return values
 }
 

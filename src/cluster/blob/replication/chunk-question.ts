@@ -4,16 +4,34 @@
  *     store    1  transfer (6)  size of the chunk (4)  position (4)  SHA-256 (32)  the segment at that position
  *     abandon  2  transfer (6)
  *     read     3  number of bytes (4)  position (4)  SHA-256 (32)
+ *     keep     4  transfer (6)  SHA-256 (32)
+ *     holds    5  SHA-256 (32 each)
  *
- * The answer to a read is 0 and the bytes, or 1 when there are none. The answer to the others is one byte, its place in
- * `STORE_ANSWERS`. A chunk is stored segment by segment, each after the answer to the one before.
+ * The answer to a read is 0 and the bytes, or 1 when there are none. That to `holds` is a byte for
+ * each chunk, 1 or 0. That to the others is one byte, its place in `STORE_ANSWERS`. A chunk is
+ * stored segment by segment, each after the answer to the one before. The last two questions need
+ * the feature `chunk-references`.
  */
-import { encodeBinary } from '../../base/binary.ts'
-import { bytesOfHex, hex } from '../../base/bytes.ts'
-import type { Digest } from '../../base/ids.ts'
-import { CHUNK_BYTES, SEGMENT_BYTES } from '../../storage/index.ts'
+import { encodeBinary } from '../../../base/binary.ts'
+import { bytesOfHex, concat, hex } from '../../../base/bytes.ts'
+import type { Digest } from '../../../base/ids.ts'
+import { CHUNK_BYTES, SEGMENT_BYTES } from '../../../storage/index.ts'
 
-export type ChunkQuestion = StoreQuestion | AbandonQuestion | ReadQuestion
+export type ChunkQuestion =
+  | StoreQuestion
+  | AbandonQuestion
+  | ReadQuestion
+  | KeepQuestion
+  | HoldsQuestion
+
+/** The chunk of this transfer has its reference now. The answer is `stored` if it is there. */
+type KeepQuestion = { readonly kind: 'keep'; readonly transfer: number; readonly digest: Digest }
+
+/** Which of these chunks the node must hold, and has without known damage. */
+type HoldsQuestion = { readonly kind: 'holds'; readonly digests: readonly Digest[] }
+
+/** Looking for so many files takes some milliseconds. */
+export const HOLDS_MAX = 512
 
 /** A segment of a chunk. `transfer` is the sender's name for this attempt to store it, and never used again. */
 export type StoreQuestion = {
@@ -81,6 +99,19 @@ export function encodeRead({ digest, position, length }: Omit<ReadQuestion, 'kin
   )
 }
 
+export function encodeKeep(transfer: number, digest: Digest): Uint8Array {
+  return encodeBinary((writer) => writer.uint8(KEEP).uint48(transfer).bytes(bytesOfHex(digest)))
+}
+
+export function encodeHolds(digests: readonly Digest[]): Uint8Array {
+  return concat([Uint8Array.of(HOLDS), ...digests.map(bytesOfHex)])
+}
+
+/** Undefined when it is no answer about `count` chunks. */
+export function decodeHoldsAnswer(answer: Uint8Array, count: number): boolean[] | undefined {
+  return answer.length === count ? Array.from(answer, (byte) => byte === 1) : undefined
+}
+
 /** Undefined when it is none. The bytes of a segment are a view. */
 export function decodeQuestion(question: Uint8Array): ChunkQuestion | undefined {
   const view = viewOf(question)
@@ -97,6 +128,16 @@ export function decodeQuestion(question: Uint8Array): ChunkQuestion | undefined 
       if (length === 0 || length > SEGMENT_BYTES || position + length > CHUNK_BYTES)
         return undefined
       return { kind: 'read', digest: hex(question.subarray(9)) as Digest, position, length }
+    }
+    case KEEP: {
+      if (question.length !== KEEP_BYTES) return undefined
+      return { kind: 'keep', transfer: uint48(view, 1), digest: digestAt(question, 7) }
+    }
+    case HOLDS: {
+      const length = (question.length - 1) / DIGEST_BYTES
+      if (!Number.isInteger(length) || length === 0 || length > HOLDS_MAX) return undefined
+      const digests = Array.from({ length }, (_, at) => digestAt(question, 1 + at * DIGEST_BYTES))
+      return { kind: 'holds', digests }
     }
     default:
       return undefined
@@ -139,12 +180,20 @@ export function segmentLength(sizeBytes: number, position: number): number {
 const STORE = 1
 const ABANDON = 2
 const READ = 3
+const KEEP = 4
+const HOLDS = 5
 const BYTES = 0
 const NOTHING = 1
 
 const STORE_HEAD_BYTES = 47
 const ABANDON_BYTES = 7
 const READ_BYTES = 41
+const KEEP_BYTES = 39
+const DIGEST_BYTES = 32
+
+function digestAt(question: Uint8Array, start: number): Digest {
+  return hex(question.subarray(start, start + DIGEST_BYTES)) as Digest
+}
 
 function decodeStore(question: Uint8Array, view: DataView): StoreQuestion | undefined {
   if (question.length <= STORE_HEAD_BYTES) return undefined

@@ -1,16 +1,21 @@
 import { createHash } from 'node:crypto'
-import type { Digest, NodeId } from '../../base/ids.ts'
-import type { NoSpace } from '../../base/port.ts'
-import type { Result } from '../../base/result.ts'
-import { type ChunkStage, type ChunkStore, SegmentPool } from '../../storage/index.ts'
+import type { Digest, NodeId } from '../../../base/ids.ts'
+import type { NoSpace } from '../../../base/port.ts'
+import type { Result } from '../../../base/result.ts'
+import {
+  type ChunkStage,
+  type ChunkStore,
+  SegmentPool,
+  type StageOutcome,
+} from '../../../storage/index.ts'
 import type { StoreAnswer, StoreQuestion } from './chunk-question.ts'
 
 /**
  * Stores chunks for other nodes: staged while they arrive, published when their SHA-256 is right. Unfinished chunks are dropped
  * after some silence at the latest.
  *
- * A stored chunk can still be abandoned, since its upload may fail. A successful upload sends no further message, so without one
- * the chunk stays.
+ * A stored chunk is pinned, so that no sweep takes it while it has no reference. The pin ends when
+ * the sender keeps or abandons the chunk, or is gone.
  */
 export class ChunkIntake {
   readonly #chunks: ChunkStore
@@ -69,9 +74,11 @@ export class ChunkIntake {
     this.#release(name, 'dropped')
   }
 
-  /** Whether the chunk is on its way here. */
-  isArriving(digest: Digest): boolean {
-    return [...this.#arrivals.values()].some((arrival) => arrival.digest === digest)
+  /** Unpins a chunk that has got its reference, and resolves with whether it is here. */
+  async keep(from: NodeId, transfer: number, digest: Digest): Promise<boolean> {
+    const isHere = !this.#isClosed && (await this.#chunks.has(digest))
+    this.#release(`${transfer} ${from}`, 'kept')
+    return isHere
   }
 
   /** Drops incomplete chunks. No call may follow. */
@@ -144,8 +151,7 @@ export class ChunkIntake {
       this.#release(oldest, 'unknown')
   }
 
-  /** `unknown`, since no manifest is known here that refers to it. */
-  #release(name: string, outcome: 'dropped' | 'unknown'): void {
+  #release(name: string, outcome: StageOutcome): void {
     const stored = this.#stored.get(name)
     if (stored === undefined) return
     this.#stored.delete(name)

@@ -1,5 +1,5 @@
-import { assert } from '../../base/assert.ts'
-import { CHUNK_BYTES, type SegmentPool } from '../../storage/index.ts'
+import { assert } from '../../../base/assert.ts'
+import { CHUNK_BYTES, type SegmentPool } from '../../../storage/index.ts'
 
 /**
  * Keeps the chunks of uploads in memory until other nodes have them, as far as there is room. Reading them back from the disk

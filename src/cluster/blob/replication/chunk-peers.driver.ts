@@ -1,19 +1,22 @@
 /** Stores chunks on other nodes, reads them from there, and serves the same requests here. */
 import { randomInt } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Digest, NodeId } from '../../base/ids.ts'
-import type { Result } from '../../base/result.ts'
-import { Semaphore } from '../../base/semaphore.ts'
-import { type ChunkStore, SEGMENT_BYTES } from '../../storage/index.ts'
-import { type CallFailure, Calls, type PreparedQuestion } from '../wire/calls.driver.ts'
-import { CHUNK_CHANNEL, giveBackPayload, type PeerNetwork } from '../wire/index.ts'
+import type { Digest, NodeId } from '../../../base/ids.ts'
+import type { Result } from '../../../base/result.ts'
+import { Semaphore } from '../../../base/semaphore.ts'
+import { type ChunkStore, SEGMENT_BYTES } from '../../../storage/index.ts'
+import { type CallFailure, Calls, type PreparedQuestion } from '../../wire/calls.driver.ts'
+import { CHUNK_CHANNEL, giveBackPayload, type PeerNetwork } from '../../wire/index.ts'
 import { ChunkIntake } from './chunk-intake.driver.ts'
 import {
   type ChunkQuestion,
+  decodeHoldsAnswer,
   decodeQuestion,
   decodeReadAnswer,
   decodeStoreAnswer,
   encodeAbandon,
+  encodeHolds,
+  encodeKeep,
   encodeNothing,
   encodeRead,
   encodeStoreAnswer,
@@ -22,20 +25,22 @@ import {
 } from './chunk-question.ts'
 
 export class ChunkPeers {
-  readonly intake: ChunkIntake
+  readonly #intake: ChunkIntake
   readonly #network: PeerNetwork
   readonly #chunks: ChunkStore
+  readonly #isOwn: (digest: Digest) => boolean
   readonly #calls: Calls
   readonly #stores = new TurnsByPeer(TRANSFERS_MAX, TRANSFERS_WAITING_MAX)
   readonly #reads = new TurnsByPeer(READS_MAX, READS_WAITING_MAX)
   #transferLast = randomInt(2 ** 40)
   #isClosed = false
 
-  /** Listens to the channel of chunks from now on. */
-  constructor(network: PeerNetwork, chunks: ChunkStore) {
+  /** Listens to the channel of chunks from now on. `isOwn`: this node must hold the chunk. */
+  constructor(network: PeerNetwork, chunks: ChunkStore, isOwn: (digest: Digest) => boolean) {
+    this.#isOwn = isOwn
     this.#network = network
     this.#chunks = chunks
-    this.intake = new ChunkIntake(chunks, (peer) => network.isConnected(peer))
+    this.#intake = new ChunkIntake(chunks, (peer) => network.isConnected(peer))
     this.#calls = new Calls({
       network,
       channel: CHUNK_CHANNEL,
@@ -78,6 +83,21 @@ export class ChunkPeers {
     return (await this.#ask(to, encodeAbandon(transfer), () => this.#isClosed)).ok
   }
 
+  /** Tells the peer that a chunk has its reference now; resolves with whether it has the chunk. */
+  async keep(to: NodeId, transfer: number, digest: Digest): Promise<boolean> {
+    const answer = await this.#ask(to, encodeKeep(transfer, digest), () => this.#isClosed)
+    return answer.ok && answer.value === 'stored'
+  }
+
+  /** Whether the peer holds each of at most `HOLDS_MAX` chunks; undefined without an answer. */
+  async holds(peer: NodeId, digests: readonly Digest[]): Promise<readonly boolean[] | undefined> {
+    const answer = await this.#calls.call(peer, encodeHolds(digests), {
+      timeoutMs: STORE_MS,
+      decode: (bytes) => decodeHoldsAnswer(bytes, digests.length),
+    })
+    return answer.ok ? answer.value : undefined
+  }
+
   /** Fills `into` from `position` on of the peer's chunk; nothing is verified. */
   async read(
     from: NodeId,
@@ -103,7 +123,7 @@ export class ChunkPeers {
   async close(): Promise<void> {
     this.#isClosed = true
     this.#calls.close()
-    await this.intake.close()
+    await this.#intake.close()
   }
 
   async #store(to: NodeId, chunk: OutgoingChunk): Promise<StoreOutcome> {
@@ -150,13 +170,22 @@ export class ChunkPeers {
   async #serve(from: NodeId, question: ChunkQuestion): Promise<Uint8Array> {
     switch (question.kind) {
       case 'store': {
-        const answer = this.intake.store(from, question)
+        const answer = this.#intake.store(from, question)
         giveBackPayload(question.bytes)
         return encodeStoreAnswer(await answer)
       }
       case 'abandon':
-        this.intake.abandon(from, question.transfer)
+        this.#intake.abandon(from, question.transfer)
         return encodeStoreAnswer('unexpected')
+      case 'keep': {
+        const isHere = await this.#intake.keep(from, question.transfer, question.digest)
+        return encodeStoreAnswer(isHere ? 'stored' : 'unexpected')
+      }
+      case 'holds': {
+        // A copy that this node is about to remove must not count.
+        const held = question.digests.map((it) => this.#isOwn(it) && this.#chunks.has(it))
+        return Uint8Array.from(await Promise.all(held), Number)
+      }
       case 'read': {
         const { answer, bytes } = readAnswer(question.length)
         const read = await this.#chunks.read(question.digest, bytes, question.position)

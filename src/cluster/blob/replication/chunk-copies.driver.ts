@@ -1,10 +1,11 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Digest, NodeId } from '../../base/ids.ts'
-import type { NoSpace, Unavailable } from '../../base/port.ts'
-import { err, ok, type Result } from '../../base/result.ts'
-import { giveBack } from '../../base/transient.ts'
-import type { ChunkStage, StageOutcome } from '../../storage/index.ts'
-import type { OwedCopy } from './chunk-debts.driver.ts'
+import { concurrently } from '../../../base/concurrently.ts'
+import type { Digest, NodeId } from '../../../base/ids.ts'
+import type { NoSpace, Unavailable } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { giveBack } from '../../../base/transient.ts'
+import type { ChunkStage, StageOutcome } from '../../../storage/index.ts'
+import type { ChunkPlacement, ChunkRow } from '../chunk-placement.ts'
 import type { ChunkPeers, OutgoingChunk, SegmentQuestion } from './chunk-peers.driver.ts'
 import { storeLength, writeStore } from './chunk-question.ts'
 import type { KeptChunk } from './outgoing-memory.ts'
@@ -41,12 +42,25 @@ export class ChunkCopies {
   }
 
   /**
+   * Call it once the chunks have their references, which were committed in these epochs. Resolves
+   * with ok when a majority of the replicas of that epoch or a later one has confirmed each chunk.
+   */
+  async confirm(epochs: ReadonlyMap<Digest, number>): Promise<Result<void, NoSpace | Unavailable>> {
+    let outcome: Result<void, NoSpace | Unavailable> = ok(undefined)
+    const atOnce = Math.min(this.#copies.length, CONFIRMS_AT_ONCE)
+    await concurrently(this.#copies, atOnce, async (copy) => {
+      const confirmed = outcome.ok ? await copy.confirm(epochs) : outcome
+      if (!confirmed.ok) outcome = confirmed
+    })
+    return outcome
+  }
+
+  /**
    * Ends the stages; call it once. When it resolves, dropped chunks are gone from this node and no longer sent, while other nodes
    * are still being told; kept ones are still being copied.
    */
   async end(outcome: StageOutcome): Promise<void> {
-    const { lingering, ended } = this.#options
-    ended()
+    const { lingering } = this.#options
     if (outcome === 'dropped' || lingering.size >= LINGERING_MAX) {
       this.#stop()
     }
@@ -97,16 +111,10 @@ export class ChunkCopies {
 }
 
 export type CopiesOptions = {
-  readonly self: NodeId
   readonly peers: ChunkPeers
-  /** The nodes that should have the chunk; undefined when unknown. */
-  readonly replicasOf: (digest: Digest) => readonly NodeId[] | undefined
+  readonly placement: ChunkPlacement
   /** How long to try to reach enough replicas. */
   readonly waitMs: number
-  /** Called for copies that were given up, of kept chunks. */
-  readonly owe: (copy: OwedCopy) => void
-  /** The upload has ended: a manifest names its chunks, or none ever will. */
-  readonly ended: () => void
   /** Answered uploads whose last copies are still being made. */
   readonly lingering: Set<Lingering>
 }
@@ -119,11 +127,22 @@ export type Lingering = { stop(): void; readonly ended: Promise<void> }
  */
 const CHUNKS_UNDER_WAY_MAX = 4
 
+/** Each is one short question per replica. */
+const CONFIRMS_AT_ONCE = 16
+
 /** More of them mean that a replica is slow; it will fetch missing chunks later. */
 const LINGERING_MAX = 64
 
 /** A node that restarts is back within seconds. */
 const RETRY_MS = 250
+
+/** A new table reaches all nodes within milliseconds. */
+const TABLE_POLL_MS = 20
+
+const NO_ROW = err({ kind: 'unavailable', reason: 'the partitions are not assigned yet' } as const)
+
+/** One attempt to have the chunk on a majority of a row. */
+type Round = { readonly deadlineMs: number; hasMajority: boolean }
 
 class ChunkCopy {
   /** On a majority of the replicas, this node included where it is one. */
@@ -133,30 +152,37 @@ class ChunkCopy {
   readonly #chunk: SealedChunk
   readonly #options: CopiesOptions
   readonly #stop = Promise.withResolvers<undefined>()
-  readonly #isReplica: boolean
-  readonly #sent: Promise<unknown>
-  readonly #published: Promise<Result<void, NoSpace>>
-  /** Replicas that may lack the chunk and to which it is no longer sent. */
-  readonly #lacking: NodeId[] = []
+  /** The latest attempt with each peer. Resolves with the transfer if the peer has the chunk. */
+  readonly #attempts = new Map<NodeId, Promise<number | undefined>>()
+  /** Undefined unless this node is a replica. */
+  #published: Promise<Result<void, NoSpace>> | undefined
   #isStopped = false
-  #hasEnough = false
 
   constructor(chunk: SealedChunk, options: CopiesOptions) {
     this.#chunk = chunk
     this.#options = options
-    const replicas = options.replicasOf(chunk.digest)
-    const others = replicas?.filter((id) => id !== options.self) ?? []
-    this.#isReplica = replicas?.includes(options.self) ?? false
-    this.#published = this.#isReplica ? chunk.stage.publish() : Promise.resolve(ok(undefined))
-    const deadlineMs = performance.now() + options.waitMs
+    const row = options.placement.rowOf(chunk.digest)
+    const others = row?.replicas.filter((id) => id !== options.placement.self) ?? []
+    const round = this.#newRound()
     const first = this.#outgoing(others.length)
-    const sent = others.map((to) => this.#copyTo(to, first, deadlineMs))
-    this.#sent = Promise.allSettled(sent)
-    this.enough = replicas
-      ? this.#count(sent, Math.floor(replicas.length / 2) + 1)
-      : Promise.resolve(err({ kind: 'unavailable', reason: 'the partitions are not assigned yet' }))
+    for (const to of others) this.#attempts.set(to, this.#copyTo(to, first, round))
+    this.enough = row === undefined ? Promise.resolve(NO_ROW) : this.#awaitMajority(row, round)
     // The next await sees the failure; until then it must not count as unhandled.
     this.enough.catch(() => {})
+  }
+
+  /** As `ChunkCopies.confirm`. Replicas that are new, or have lost the chunk, get it now. */
+  async confirm(epochs: ReadonlyMap<Digest, number>): Promise<Result<void, NoSpace | Unavailable>> {
+    const round = this.#newRound()
+    const row = await this.#rowSince(epochs.get(this.#chunk.digest) ?? 0, round)
+    if (row === undefined) return NO_ROW
+    for (const to of new Set([...this.#attempts.keys(), ...row.replicas])) {
+      if (to === this.#options.placement.self) continue
+      const attempt = this.#keepOn(to, row.replicas.includes(to) ? round : undefined)
+      attempt.catch(() => {})
+      this.#attempts.set(to, attempt)
+    }
+    return this.#awaitMajority(row, round)
   }
 
   /** Stops sending. */
@@ -166,49 +192,72 @@ class ChunkCopy {
   }
 
   async end(outcome: StageOutcome): Promise<void> {
-    await this.#sent
+    await Promise.allSettled(this.#attempts.values())
     this.#chunk.kept?.release()
-    await this.#published.catch(() => {})
-    const { digest, sizeBytes } = this.#chunk
-    if (outcome !== 'dropped')
-      for (const to of this.#lacking) this.#options.owe({ digest, sizeBytes, to })
-    await this.#chunk.stage.end(this.#isReplica ? outcome : 'dropped')
+    await this.#published?.catch(() => {})
+    await this.#chunk.stage.end(this.#published === undefined ? 'dropped' : outcome)
   }
 
-  async #count(
-    sent: readonly Promise<boolean>[],
-    quorum: number,
+  #newRound(): Round {
+    return { deadlineMs: performance.now() + this.#options.waitMs, hasMajority: false }
+  }
+
+  async #rowSince(epoch: number, { deadlineMs }: Round): Promise<ChunkRow | undefined> {
+    for (;;) {
+      const row = this.#options.placement.rowOf(this.#chunk.digest)
+      if (row !== undefined && row.epoch >= epoch) return row
+      if (performance.now() > deadlineMs) return undefined
+      await pause(TABLE_POLL_MS)
+    }
+  }
+
+  async #awaitMajority(
+    { replicas }: ChunkRow,
+    round: Round,
   ): Promise<Result<void, NoSpace | Unavailable>> {
-    let missing = quorum - (this.#isReplica ? 1 : 0)
+    const isReplica = replicas.includes(this.#options.placement.self)
+    if (isReplica) this.#published ??= this.#chunk.stage.publish()
+    this.#published?.catch(() => {})
+    let missing = Math.floor(replicas.length / 2) + 1 - (isReplica ? 1 : 0)
     const { promise, resolve } = Promise.withResolvers<void>()
     if (missing <= 0) resolve()
-    const counted = sent.map(async (copy) => {
-      if ((await copy) && --missing === 0) resolve()
+    const counted = replicas.map(async (id) => {
+      if ((await this.#attempts.get(id)) !== undefined && --missing === 0) resolve()
     })
     await Promise.race([promise, Promise.all(counted)])
     const published = await this.#published
-    if (!published.ok) return published
-    this.#hasEnough = missing <= 0
-    if (this.#hasEnough) return ok(undefined)
-    const { length } = sent
-    const reason = `too few of ${length + (this.#isReplica ? 1 : 0)} nodes could store a chunk`
+    if (published?.ok === false) return published
+    round.hasMajority = missing <= 0
+    if (round.hasMajority) return ok(undefined)
+    const reason = `too few of ${replicas.length} nodes could store a chunk`
     return err({ kind: 'unavailable', reason })
   }
 
-  /** `first` is the transfer that all peers share at first. */
-  async #copyTo(to: NodeId, first: OutgoingChunk, deadlineMs: number): Promise<boolean> {
+  /** `round` is undefined for a node that is no replica any more, and only has to unpin. */
+  async #keepOn(to: NodeId, round: Round | undefined): Promise<number | undefined> {
+    const kept = await this.#keep(to, await this.#attempts.get(to))
+    if (kept !== undefined || round === undefined || round.hasMajority) return kept
+    return this.#keep(to, await this.#copyTo(to, this.#outgoing(1), round))
+  }
+
+  async #keep(to: NodeId, transfer: number | undefined): Promise<number | undefined> {
+    if (transfer === undefined) return undefined
+    const keeping = this.#options.peers.keep(to, transfer, this.#chunk.digest)
+    return (await Promise.race([keeping, this.#stop.promise])) ? transfer : undefined
+  }
+
+  /** `first` is the transfer that all peers share at first. A replica that fails fetches later. */
+  async #copyTo(to: NodeId, first: OutgoingChunk, round: Round): Promise<number | undefined> {
     const { peers } = this.#options
     for (let chunk = first; ; chunk = this.#outgoing(1)) {
-      const outcome = await peers.store(to, chunk, Math.max(0, deadlineMs - performance.now()))
+      const patienceMs = Math.max(0, round.deadlineMs - performance.now())
+      const outcome = await peers.store(to, chunk, patienceMs)
       if (outcome === 'stored') {
         this.stored.push({ to, transfer: chunk.transfer })
-        return true
+        return chunk.transfer
       }
-      const isLate = performance.now() > deadlineMs
-      if (outcome === 'no-space' || this.#hasEnough || this.#isStopped || isLate) {
-        this.#lacking.push(to)
-        return false
-      }
+      const isLate = performance.now() > round.deadlineMs
+      if (outcome === 'no-space' || round.hasMajority || this.#isStopped || isLate) return undefined
       await Promise.race([pause(RETRY_MS, undefined, { ref: false }), this.#stop.promise])
     }
   }

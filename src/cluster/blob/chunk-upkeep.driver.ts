@@ -1,0 +1,196 @@
+import type { PartitionId } from '../../base/ids.ts'
+import type { ControlStore } from '../../base/port.ts'
+import type { ChunkStore } from '../../storage/index.ts'
+import type { Report } from '../report.ts'
+import type { BlobMap } from './blob-map.ts'
+import { type ChunkPlacement, PARTITIONS } from './chunk-placement.ts'
+import { REFERENCE_SPACE } from './chunk-reference.ts'
+import { MANIFEST_SPACE } from './manifest.ts'
+import { Manifests } from './manifests.driver.ts'
+import { PeriodicTask } from './periodic-task.driver.ts'
+import { ChunkIndex } from './references/chunk-index.driver.ts'
+import { ChunkSweeper } from './references/chunk-sweeper.driver.ts'
+import { INDEXED_KEY, IndexBackfill } from './references/index-backfill.driver.ts'
+import { ChunkFetcher } from './repair/chunk-fetcher.driver.ts'
+import { ChunkRepair } from './repair/chunk-repair.driver.ts'
+import { ChunkCatalog } from './repair/index.ts'
+import type { BlobReplication } from './replication/blob-replication.driver.ts'
+
+export type ChunkUpkeepOptions = {
+  readonly chunks: ChunkStore
+  readonly map: BlobMap
+  readonly control: Pick<ControlStore, 'get' | 'write'>
+  readonly placement: ChunkPlacement
+  /** Absent on a single node. Its owner closes it. */
+  readonly replication: BlobReplication | undefined
+  /** Whether all members know the feature `chunk-references`. */
+  readonly isEnabled: () => boolean
+  /** Whether work that one node does for all is this one's. */
+  readonly isCoordinator: () => boolean
+  readonly report: Report
+  /** Shorter times, for tests. */
+  readonly timing?: {
+    readonly tickMs: number
+    readonly arrivalMs: number
+    /** As in `SweeperOptions`. */
+    readonly pauseMs: number
+    /** As in `ChunkIndexOptions`. */
+    readonly graceMs?: number
+  }
+}
+
+/** An entry of the map after a write; without a value it was deleted. */
+type ChangedEntry = {
+  readonly space: string
+  readonly partitionKey: string
+  readonly sortKey: string
+  readonly value: Uint8Array | undefined
+}
+
+/** A move waits for a tick at each step; an idle one costs some microseconds. */
+const TICK_MS = 250
+
+/** A chunk is sent together with its reference, so it is overdue after this time. */
+const ARRIVAL_MS = 2_000
+
+/** The background work on the chunks of this node: references, repair and sweeps. */
+export class ChunkUpkeep {
+  readonly index: ChunkIndex
+  readonly backfill: IndexBackfill
+  readonly catalog: ChunkCatalog
+  readonly fetcher: ChunkFetcher
+  readonly repair: ChunkRepair
+  readonly sweeper: ChunkSweeper
+  readonly #options: ChunkUpkeepOptions
+  readonly #tasks: readonly PeriodicTask[]
+  #followed = new Set<PartitionId>()
+  #kept = new Set<PartitionId>()
+  #connected = 0
+
+  constructor(options: ChunkUpkeepOptions) {
+    const { chunks, map, control, placement, replication, report, timing } = options
+    this.#options = options
+    const index = new ChunkIndex({
+      references: map.space(REFERENCE_SPACE),
+      manifests: new Manifests(map.space(MANIFEST_SPACE)),
+      isEnabled: options.isEnabled,
+      refresh: async () => (await control.get(INDEXED_KEY)).ok,
+      graceMs: timing?.graceMs,
+    })
+    this.index = index
+    this.backfill = new IndexBackfill({
+      map,
+      index,
+      control,
+      isCoordinator: options.isCoordinator,
+      partitions: async () => (replication ? PARTITIONS : map.partitionsWith(MANIFEST_SPACE)),
+      changed: () => this.#invalidateAll(),
+      report,
+    })
+    const catalog = new ChunkCatalog({ map, placement, isIndexed: () => this.isIndexed })
+    const fetcher = new ChunkFetcher(chunks, replication)
+    this.catalog = catalog
+    this.fetcher = fetcher
+    this.repair = new ChunkRepair({ chunks, catalog, placement, index, fetcher, report })
+    const peers = replication?.peers
+    const pauseMs = timing?.pauseMs
+    this.sweeper = new ChunkSweeper({ chunks, map, index, placement, peers, report, pauseMs })
+    this.#tasks = this.#createTasks()
+  }
+
+  /** Whether all blobs have their chunk references. Nothing is swept or moved before. */
+  get isIndexed(): boolean {
+    return this.backfill.state === 'complete'
+  }
+
+  start(): void {
+    this.tableChanged()
+    for (const task of this.#tasks) {
+      task.start()
+      task.runNow()
+    }
+  }
+
+  /** Entries were stored in this node's replica. Cheap. */
+  stored(partition: PartitionId, entries: readonly ChangedEntry[]): void {
+    const arrivalMs = this.#options.timing?.arrivalMs ?? ARRIVAL_MS
+    for (const { space, partitionKey, sortKey, value } of entries) {
+      if (space === REFERENCE_SPACE && value === undefined) this.sweeper.schedule()
+      if (space !== this.catalog.space) continue
+      const stock = this.repair.stockOf(partition)
+      if (value === undefined) {
+        stock.outdate()
+        continue
+      }
+      for (const { digest, sizeBytes } of this.catalog.chunksOf({ partitionKey, sortKey, value })) {
+        stock.expect(digest, sizeBytes, performance.now() + arrivalMs)
+      }
+    }
+  }
+
+  /** The replicas have caught up: nobody sends the chunks of what they had missed. */
+  caughtUp(): void {
+    for (const stock of this.repair.stocks) stock.stopExpecting()
+  }
+
+  /** The partition table may have changed. */
+  tableChanged(): void {
+    const { placement } = this.#options
+    const followed = new Set(PARTITIONS.filter((partition) => placement.follows(partition)))
+    const kept = new Set(PARTITIONS.filter((partition) => placement.keeps(partition)))
+    const gained = without(followed, this.#followed)
+    for (const partition of gained) this.repair.stockOf(partition).invalidate()
+    for (const partition of without(this.#followed, followed)) {
+      this.repair.stockOf(partition).outdate()
+    }
+    // A manifest in any partition may name chunks of the gained ones.
+    if (gained.length > 0 && !this.isIndexed) this.#invalidateAll()
+    if (without(this.#kept, kept).length > 0) this.sweeper.schedule()
+    this.#followed = followed
+    this.#kept = kept
+  }
+
+  /** Resolves when the work under way has ended, which may wait for calls to other nodes. */
+  async close(): Promise<void> {
+    this.index.close()
+    const closing = this.#tasks.map((task) => task.close())
+    await Promise.all([...closing, this.repair.close(), this.fetcher.close()])
+  }
+
+  #createTasks(): readonly PeriodicTask[] {
+    const { report, timing } = this.#options
+    const task = (failure: string, run: (signal: AbortSignal) => Promise<void>) =>
+      new PeriodicTask({ intervalMs: timing?.tickMs ?? TICK_MS, run, report, failure })
+    return [
+      task('the references of chunks could not be recorded', (signal) =>
+        this.backfill.advance(signal),
+      ),
+      task('the chunks of this node could not be checked', async (signal) => {
+        if (this.backfill.state !== 'unknown') await this.repair.count(signal)
+      }),
+      task('missing chunks could not be fetched', (signal) => {
+        this.#retryIfNodeReturned()
+        return this.repair.fetch(signal)
+      }),
+      task('chunks that nothing refers to stay for now', async (signal) => {
+        if (this.isIndexed) await this.sweeper.advance(signal)
+      }),
+    ]
+  }
+
+  #invalidateAll(): void {
+    for (const stock of this.repair.stocks) stock.invalidate()
+  }
+
+  #retryIfNodeReturned(): void {
+    const { placement, replication } = this.#options
+    if (replication === undefined) return
+    const connected = placement.members().filter((id) => replication.peers.isConnected(id)).length
+    if (connected > this.#connected) for (const stock of this.repair.stocks) stock.retryNow()
+    this.#connected = connected
+  }
+}
+
+function without<T>(all: ReadonlySet<T>, left: ReadonlySet<T>): T[] {
+  return [...all].filter((each) => !left.has(each))
+}

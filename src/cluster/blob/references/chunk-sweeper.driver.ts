@@ -1,0 +1,105 @@
+import type { Digest } from '../../../base/ids.ts'
+import type { ChunkStore } from '../../../storage/index.ts'
+import type { Report } from '../../report.ts'
+import type { BlobMap } from '../blob-map.ts'
+import { type ChunkPlacement, partitionOfChunk } from '../chunk-placement.ts'
+import { REFERENCE_SPACE } from '../chunk-reference.ts'
+import type { ChunkPeers } from '../replication/chunk-peers.driver.ts'
+import type { ChunkIndex } from './chunk-index.driver.ts'
+
+export type SweeperOptions = {
+  readonly chunks: ChunkStore
+  readonly map: BlobMap
+  readonly index: ChunkIndex
+  readonly placement: ChunkPlacement
+  /** Absent on a single node. */
+  readonly peers: ChunkPeers | undefined
+  readonly report: Report
+  /** How long a sweep waits for further deletions; `PAUSE_MS` if absent. */
+  readonly pauseMs?: number | undefined
+}
+
+const PAUSE_MS = 3_000
+
+/** The pause doubles up to this while sweeps remove nothing and have to spare something. */
+const PAUSE_MAX_MS = 60_000
+
+/** The pause after a sweep is at least this many times what it took to read the references. */
+const REST = 20
+
+/**
+ * Frees the space of chunks that have no reference, or whose partition has moved to other nodes.
+ * This node's replicas only suggest what to remove: the partition's primary confirms each chunk, so
+ * a sweep needs a majority of that partition and no other member.
+ *
+ * A sweep reads all references and lists all files, so it waits for further deletions first.
+ */
+export class ChunkSweeper {
+  readonly #options: SweeperOptions
+  #dueMs: number | undefined
+  #notBeforeMs = 0
+  #fruitlessSweeps = 0
+
+  constructor(options: SweeperOptions) {
+    this.#options = options
+  }
+
+  /** A reference or a partition has gone from this node. */
+  schedule(): void {
+    this.#options.chunks.expectOrphans()
+    if (this.#fruitlessSweeps > 0) this.#dueMs = undefined
+    this.#fruitlessSweeps = 0
+  }
+
+  /** Sweeps if that is due. Call it regularly, and only when all blobs have their references. */
+  async advance(signal: AbortSignal): Promise<void> {
+    const { chunks, placement, report, pauseMs = PAUSE_MS } = this.#options
+    if (!chunks.needsSweep || !placement.hasTable) return
+    const nowMs = performance.now()
+    this.#dueMs ??= nowMs + Math.min(pauseMs * 2 ** this.#fruitlessSweeps, PAUSE_MAX_MS)
+    if (nowMs < Math.max(this.#dueMs, this.#notBeforeMs)) return
+    this.#dueMs = undefined
+    this.#fruitlessSweeps++
+    let isUnavailable = false
+    const removed = await chunks.sweep(this.#referenced(signal), async (digest) => {
+      // Without a quorum each question would wait for its time-out.
+      if (isUnavailable || signal.aborted) return false
+      const verdict = await this.#mayRemove(digest)
+      isUnavailable ||= verdict === undefined
+      return verdict === true
+    })
+    if (removed > 0 || !chunks.needsSweep) this.#fruitlessSweeps = 0
+    if (removed > 0) report('info', 'chunks that nothing refers to were removed', { removed })
+  }
+
+  async *#referenced(signal: AbortSignal): AsyncGenerator<Digest> {
+    const { map, placement } = this.#options
+    const begunMs = performance.now()
+    for (const partition of await map.partitionsWith(REFERENCE_SPACE)) {
+      signal.throwIfAborted()
+      if (!placement.keeps(partition)) continue
+      for await (const { partitionKey } of map.entriesHere(REFERENCE_SPACE, partition)) {
+        yield partitionKey as Digest
+      }
+    }
+    const endedMs = performance.now()
+    this.#notBeforeMs = endedMs + REST * (endedMs - begunMs)
+  }
+
+  /** Undefined when the chunk's partition does not answer. */
+  async #mayRemove(digest: Digest): Promise<boolean | undefined> {
+    const isReferenced = await this.#options.index.isReferenced(digest)
+    if (!isReferenced.ok) return undefined
+    return !isReferenced.value || this.#hasMoved(digest)
+  }
+
+  /** Whether the chunk belongs on other nodes only, and all of them have it. */
+  async #hasMoved(digest: Digest): Promise<boolean> {
+    const { placement, peers } = this.#options
+    const partition = partitionOfChunk(digest)
+    const row = placement.row(partition)
+    if (row === undefined || peers === undefined || placement.keeps(partition)) return false
+    const answers = await Promise.all(row.replicas.map((id) => peers.holds(id, [digest])))
+    return answers.every((held) => held?.[0] === true) && !placement.keeps(partition)
+  }
+}

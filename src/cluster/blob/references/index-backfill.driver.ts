@@ -1,0 +1,140 @@
+import { randomUUID } from 'node:crypto'
+import { concurrently } from '../../../base/concurrently.ts'
+import type { Digest, PartitionId, RequestId } from '../../../base/ids.ts'
+import type { ControlStore } from '../../../base/port.ts'
+import type { Report } from '../../report.ts'
+import type { BlobMap } from '../blob-map.ts'
+import { decodeFirstPage, MANIFEST_SPACE, pageKey, REFERENCES_KEY } from '../manifest.ts'
+import type { ChunkIndex } from './chunk-index.driver.ts'
+
+/**
+ * The control key that says that every blob has its chunk references. Its value is JSON:
+ * `unreferencedBytes`, the size of the blobs that can never be deleted. A recovery removes it.
+ */
+export const INDEXED_KEY = 'cluster/chunks-indexed'
+
+export type IndexBackfillOptions = {
+  readonly map: BlobMap
+  readonly index: ChunkIndex
+  readonly control: Pick<ControlStore, 'get' | 'write'>
+  /** Whether the backfill is this node's job. Two at once do no harm. */
+  readonly isCoordinator: () => boolean
+  /** The partitions that may have manifests. */
+  readonly partitions: () => Promise<readonly PartitionId[]>
+  /** Called when `state` has changed. */
+  readonly changed: () => void
+  readonly report: Report
+}
+
+/** Each has one call under way; deploys come first. */
+const PARTITIONS_AT_ONCE = 8
+
+/** Gives the blobs of earlier releases their chunk references, and knows when all have them. */
+export class IndexBackfill {
+  readonly #options: IndexBackfillOptions
+  /** The partitions that this node has finished, with their unreferenced bytes. */
+  readonly #done = new Map<PartitionId, number>()
+  #state: 'unknown' | 'pending' | 'complete' = 'unknown'
+  #unreferencedBytes = 0
+
+  constructor(options: IndexBackfillOptions) {
+    this.#options = options
+  }
+
+  /** `unknown` until the control state has answered. */
+  get state(): 'unknown' | 'pending' | 'complete' {
+    return this.#state
+  }
+
+  /** The size of the blobs that were stored before blobs had references, once `complete`. */
+  get unreferencedBytes(): number {
+    return this.#unreferencedBytes
+  }
+
+  /** Reads the state, and does the backfill if it is due. Call it regularly. */
+  async advance(signal: AbortSignal): Promise<void> {
+    const { control, index, isCoordinator, changed } = this.#options
+    if (this.#state === 'complete' || (this.#state === 'pending' && !index.isEnabled)) return
+    const found = await untilAborted(control.get(INDEXED_KEY), signal)
+    if (!found?.ok) return
+    const state = found.value === undefined ? 'pending' : 'complete'
+    if (found.value !== undefined) {
+      this.#unreferencedBytes = JSON.parse(found.value.value).unreferencedBytes
+    }
+    const hasChanged = state !== this.#state
+    this.#state = state
+    if (hasChanged) changed()
+    if (state === 'complete' || !index.isEnabled || !isCoordinator()) return
+    if (await this.#backfill(signal)) await this.advance(signal)
+  }
+
+  /**
+   * Gives all manifests of a partition the references that they lack. Resolves with the size of its
+   * unreferenced blobs, or undefined if it has to be tried again.
+   */
+  async indexPartition(partition: PartitionId, signal: AbortSignal): Promise<number | undefined> {
+    const blobs = await this.#chunkedBlobsIn(partition)
+    if (blobs === undefined) return undefined
+    let unreferencedBytes = 0
+    for (const [digest, { sizeBytes, isReferenced }] of blobs) {
+      if (signal.aborted || !(await this.#options.index.ensure(digest)).ok) return undefined
+      if (!isReferenced) unreferencedBytes += sizeBytes
+    }
+    return unreferencedBytes
+  }
+
+  async #backfill(signal: AbortSignal): Promise<boolean> {
+    const { control, partitions, report } = this.#options
+    const open = (await partitions()).filter((partition) => !this.#done.has(partition))
+    let hasFailed = false
+    await concurrently(open, PARTITIONS_AT_ONCE, async (partition) => {
+      if (hasFailed || signal.aborted) return
+      const bytes = await this.indexPartition(partition, signal)
+      if (bytes === undefined) hasFailed = true
+      else this.#done.set(partition, bytes)
+    })
+    if (hasFailed || signal.aborted) return false
+    const unreferencedBytes = [...this.#done.values()].reduce((sum, bytes) => sum + bytes, 0)
+    const value = JSON.stringify({ unreferencedBytes })
+    const requestId = `index-${randomUUID()}` as RequestId
+    const writing = control.write([{ kind: 'put', key: INDEXED_KEY, value }], { requestId })
+    const written = await untilAborted(writing, signal)
+    if (!written?.ok) return false
+    if (this.#done.size > 0) {
+      report('info', 'all chunks have their references recorded', { unreferencedBytes })
+    }
+    return true
+  }
+
+  /** From the partition's primary, so that no committed manifest is overlooked. */
+  async #chunkedBlobsIn(partition: PartitionId) {
+    const blobs = new Map<Digest, { readonly sizeBytes: number; isReferenced: boolean }>()
+    const query = { spaces: [MANIFEST_SPACE], isInverted: false, since: undefined }
+    let after: string | undefined
+    do {
+      const page = await this.#options.map.transfer.page(partition, { ...query, after })
+      if (!page.ok || page.value === undefined) return undefined
+      for (const { partitionKey, sortKey, value } of page.value.entries) {
+        const digest = partitionKey as Digest
+        // The first page sorts before the references.
+        const known = blobs.get(digest)
+        if (sortKey === REFERENCES_KEY && known !== undefined) known.isReferenced = true
+        if (sortKey !== pageKey(0)) continue
+        const { blob, inline } = decodeFirstPage(digest, value)
+        if (!inline) blobs.set(digest, { sizeBytes: blob.sizeBytes, isReferenced: false })
+      }
+      after = page.value.next
+    } while (after !== undefined)
+    return blobs
+  }
+}
+
+/** A node without a quorum would otherwise wait for the time-out before it stops. */
+function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+  if (signal.aborted) return Promise.resolve(undefined)
+  const { promise, resolve, reject } = Promise.withResolvers<T | undefined>()
+  const abort = () => resolve(undefined)
+  signal.addEventListener('abort', abort)
+  work.then(resolve, reject)
+  return promise.finally(() => signal.removeEventListener('abort', abort))
+}

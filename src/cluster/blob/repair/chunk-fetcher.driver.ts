@@ -1,0 +1,112 @@
+import { createHash } from 'node:crypto'
+import type { Digest } from '../../../base/ids.ts'
+import { Semaphore } from '../../../base/semaphore.ts'
+import {
+  type ChunkStage,
+  type ChunkStore,
+  SEGMENT_BYTES,
+  SegmentPool,
+} from '../../../storage/index.ts'
+import { type ChunkEntry, isIntact } from '../manifest.ts'
+import type { BlobReplication } from '../replication/blob-replication.driver.ts'
+import { segmentLength } from '../replication/index.ts'
+import { RateLimit } from './rate-limit.driver.ts'
+
+/** `nowhere`: all nodes that should have it were asked. `failed`: it may work later. */
+export type FetchOutcome = 'fetched' | 'nowhere' | 'failed'
+
+/** Each has one segment in flight, or waits for its sync. */
+export const FETCHES_AT_ONCE = 8
+
+/** Fetches that reads have asked for. If there is no room, the next read asks again. */
+const FETCHES_WAITING_MAX = 1_024
+
+/** Leaves most of a fast disk and network to clients. */
+const FETCH_BYTES_PER_SECOND = 200_000_000
+
+/**
+ * Rebuilds chunks on this node. Each segment comes from whichever copy has it intact, so copies
+ * that are all damaged, but in different places, still give a good one.
+ */
+export class ChunkFetcher {
+  readonly #chunks: ChunkStore
+  readonly #replication: BlobReplication | undefined
+  readonly #turns = new Semaphore(FETCHES_AT_ONCE, FETCHES_WAITING_MAX)
+  readonly #rate = new RateLimit(FETCH_BYTES_PER_SECOND)
+  readonly #segments = new SegmentPool()
+  readonly #fetching = new Map<Digest, Promise<FetchOutcome>>()
+  #fetched = 0
+  #isClosed = false
+
+  /** `replication` is absent on a single node. */
+  constructor(chunks: ChunkStore, replication: BlobReplication | undefined) {
+    this.#chunks = chunks
+    this.#replication = replication
+  }
+
+  /** Chunks fetched since the start. */
+  get fetched(): number {
+    return this.#fetched
+  }
+
+  /** Joins a fetch of the same chunk that is under way. */
+  fetch(entry: ChunkEntry): Promise<FetchOutcome> {
+    const underWay = this.#fetching.get(entry.digest)
+    if (underWay !== undefined) return underWay
+    const fetching = this.#turns
+      .take(() => this.#fetch(entry))
+      .then((outcome) => outcome ?? 'failed')
+      // A disk that has failed stops the node by itself.
+      .catch(() => 'failed' as const)
+      .finally(() => this.#fetching.delete(entry.digest))
+    this.#fetching.set(entry.digest, fetching)
+    return fetching
+  }
+
+  /** Later fetches fail. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all(this.#fetching.values())
+  }
+
+  async #fetch(entry: ChunkEntry): Promise<FetchOutcome> {
+    if (this.#isClosed) return 'failed'
+    const stage = this.#chunks.stage()
+    const memory = this.#segments.take()
+    let outcome: FetchOutcome = 'failed'
+    try {
+      outcome = await this.#assemble(entry, stage, memory)
+    } finally {
+      this.#segments.give(memory)
+      await stage.end(outcome === 'fetched' ? 'kept' : 'dropped')
+    }
+    if (outcome === 'fetched') this.#fetched++
+    return outcome
+  }
+
+  async #assemble(entry: ChunkEntry, stage: ChunkStage, memory: Uint8Array): Promise<FetchOutcome> {
+    const { digest, sizeBytes } = entry
+    const hash = createHash('sha256')
+    for (let position = 0; position < sizeBytes; position += SEGMENT_BYTES) {
+      const segment = memory.subarray(0, segmentLength(sizeBytes, position))
+      if (this.#isClosed) return 'failed'
+      const outcome = await this.#readSegment(entry, segment, position / SEGMENT_BYTES)
+      if (outcome !== 'fetched') return outcome
+      hash.update(segment)
+      if (!(await stage.append(segment)).ok) return 'failed'
+      await this.#rate.spend(segment.length)
+    }
+    if (hash.digest('hex') !== digest) return 'nowhere'
+    return (await stage.seal(digest)).ok && (await stage.publish()).ok ? 'fetched' : 'failed'
+  }
+
+  async #readSegment(entry: ChunkEntry, into: Uint8Array, index: number): Promise<FetchOutcome> {
+    if (this.#chunks.isDamaged(entry.digest)) {
+      const own = await this.#chunks.read(entry.digest, into, index * SEGMENT_BYTES)
+      if (own.ok && isIntact(into, entry, index)) return 'fetched'
+    }
+    const read = await this.#replication?.read(entry, into, index, 'a chunk is missing')
+    if (read?.ok) return 'fetched'
+    return read?.error.kind === 'unavailable' ? 'failed' : 'nowhere'
+  }
+}

@@ -1,0 +1,230 @@
+import { assert } from '../../../base/assert.ts'
+import { concurrently } from '../../../base/concurrently.ts'
+import type { Digest, PartitionId } from '../../../base/ids.ts'
+import type { ChunkCondition, ChunkStore } from '../../../storage/index.ts'
+import type { Report } from '../../report.ts'
+import { type ChunkPlacement, PARTITIONS, partitionOfChunk } from '../chunk-placement.ts'
+import type { ReferencedChunk } from '../chunk-reference.ts'
+import type { ChunkEntry } from '../manifest.ts'
+import type { ChunkIndex } from '../references/chunk-index.driver.ts'
+import type { ChunkCatalog } from './chunk-catalog.ts'
+import { type ChunkFetcher, FETCHES_AT_ONCE } from './chunk-fetcher.driver.ts'
+import { emptyTally, PartitionStock } from './partition-stock.ts'
+
+export type ChunkRepairOptions = {
+  readonly chunks: ChunkStore
+  readonly catalog: ChunkCatalog
+  readonly placement: ChunkPlacement
+  readonly index: ChunkIndex
+  readonly fetcher: ChunkFetcher
+  readonly report: Report
+}
+
+/** The chunks of one partition on this node. */
+export type PartitionChunks = {
+  readonly bytes: number
+  readonly missingBytes: number
+  /** It has the chunk of every reference that its replica has stored, unless no node has it. */
+  readonly isComplete: boolean
+}
+
+/** With more partitions to count than this, it pays to find the empty ones first. */
+const FEW_PARTITIONS = 16
+
+const DAMAGED =
+  'a chunk on the disk of this node is damaged; aether verify repairs it, or names the artifact'
+const STILL_MISSING =
+  'this node lacks chunks and could not fetch them; aether cluster status names unreadable artifacts'
+
+/**
+ * Keeps this node's chunks complete. `count` finds what is missing: in all partitions after a
+ * start, in those that the node gets, and where a new reference is not followed by its chunk.
+ * `fetch` gets it from other nodes. They run side by side, so the numbers are known early.
+ */
+export class ChunkRepair {
+  readonly #options: ChunkRepairOptions
+  readonly #stocks = PARTITIONS.map(() => new PartitionStock())
+  readonly #suspects = new Map<Digest, Promise<void>>()
+  #reportedMissing = 0
+  #isClosed = false
+
+  constructor(options: ChunkRepairOptions) {
+    this.#options = options
+    options.chunks.onPublished((digest) => {
+      const stock = this.stockOf(partitionOfChunk(digest))
+      if (stock.tally.missing > 0 && !stock.isBusy) stock.outdate()
+    })
+  }
+
+  /** The sums over all partitions. */
+  get totals(): { missing: number; lost: number; isCatchingUp: boolean } {
+    const totals = { missing: 0, lost: 0, isCatchingUp: !this.#options.placement.hasTable }
+    for (const { tally, isCatchingUp } of this.#stocks) {
+      totals.missing += tally.missing
+      totals.lost += tally.lost
+      totals.isCatchingUp ||= isCatchingUp
+    }
+    return totals
+  }
+
+  get stocks(): readonly PartitionStock[] {
+    return this.#stocks
+  }
+
+  stockOf(partition: PartitionId): PartitionStock {
+    const stock = this.#stocks[partition]
+    assert(stock !== undefined, 'chunks fall into strong partitions')
+    return stock
+  }
+
+  partitionChunks(partition: PartitionId): PartitionChunks {
+    const { tally, isUnchecked, expected } = this.stockOf(partition)
+    const isChecked = this.#options.catalog.isIndexed && !isUnchecked && expected.size === 0
+    const { bytes, missingBytes, missing, lost } = tally
+    return { bytes, missingBytes, isComplete: isChecked && missing <= lost }
+  }
+
+  /** A read has found the chunk damaged or missing here. Repairs it in the background. */
+  suspect(entry: ChunkEntry): void {
+    const { digest } = entry
+    const partition = partitionOfChunk(digest)
+    const { chunks, placement } = this.#options
+    if (this.#isClosed || this.#suspects.has(digest) || !placement.follows(partition)) return
+    // Its repair has failed already, and is retried with a back-off.
+    if (chunks.isDamaged(digest) && this.stockOf(partition).tally.missing > 0) return
+    const repairing = this.verify(entry)
+      .then(async (condition) => {
+        if (condition === 'intact') return
+        const outcome = await this.#options.fetcher.fetch(entry)
+        if (outcome !== 'fetched') this.stockOf(partition).invalidate()
+      })
+      // The read that found it has the error too.
+      .catch(() => {})
+      .finally(() => this.#suspects.delete(digest))
+    this.#suspects.set(digest, repairing)
+  }
+
+  /** Reads the whole chunk, and logs new damage. */
+  async verify({ digest }: ChunkEntry): Promise<ChunkCondition> {
+    const { chunks, report } = this.#options
+    const wasKnown = chunks.isDamaged(digest)
+    const condition = await chunks.verify(digest)
+    if (condition === 'damaged' && !wasKnown) report('warn', DAMAGED, { chunk: digest })
+    return condition
+  }
+
+  /** Looks for the expected chunks, and counts the partitions that need it. */
+  async count(signal: AbortSignal): Promise<void> {
+    for (const stock of this.#stocks) {
+      if (stock.expected.size > 0) await this.#checkExpected(stock)
+    }
+    let due = PARTITIONS.filter((partition) => this.stockOf(partition).needsCount)
+    if (due.length > FEW_PARTITIONS) due = await this.#withoutEmpty(due)
+    // One damaged record must not keep the other partitions unchecked.
+    const failures: unknown[] = []
+    for (const partition of due) {
+      signal.throwIfAborted()
+      await this.#countIn(partition).catch((cause) => failures.push(cause))
+    }
+    if (failures.length > 0) throw failures[0]
+  }
+
+  /** Fetches what `count` has found missing. */
+  async fetch(signal: AbortSignal): Promise<void> {
+    const { fetcher, report } = this.#options
+    const nowMs = performance.now()
+    const due = PARTITIONS.filter((partition) => this.stockOf(partition).needsFetch(nowMs))
+    if (due.length === 0) return
+    const before = fetcher.fetched
+    await concurrently(due, FETCHES_AT_ONCE, (partition) => this.#fetchIn(partition, signal))
+    const fetched = fetcher.fetched - before
+    if (fetched > 0) report('info', 'chunks that this node lacked were fetched', { fetched })
+    const { missing, lost, isCatchingUp } = this.totals
+    if (isCatchingUp) return
+    if (missing > this.#reportedMissing) report('warn', STILL_MISSING, { missing, lost })
+    this.#reportedMissing = missing
+  }
+
+  /** Resolves when the repairs that reads have asked for have ended. No call may follow. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all(this.#suspects.values())
+  }
+
+  async #checkExpected(stock: PartitionStock): Promise<void> {
+    for (const [digest, dueMs] of [...stock.expected]) {
+      const isHere = await this.#options.chunks.has(digest)
+      if (!isHere && performance.now() < dueMs) continue
+      stock.expected.delete(digest)
+      if (!isHere) stock.invalidate()
+    }
+  }
+
+  async #withoutEmpty(due: readonly PartitionId[]): Promise<PartitionId[]> {
+    const counts = due.map((partition) => this.stockOf(partition).beginCount())
+    const used = new Set(await this.#options.catalog.partitions())
+    due.forEach((partition, at) => {
+      if (used.has(partition)) this.stockOf(partition).outdate()
+      else counts[at]?.(emptyTally())
+    })
+    return due.filter((partition) => used.has(partition))
+  }
+
+  async #countIn(partition: PartitionId): Promise<void> {
+    const { catalog, chunks } = this.#options
+    const stock = this.stockOf(partition)
+    if (!stock.needsCount) return
+    const counted = stock.beginCount()
+    const tally = emptyTally()
+    stock.isBusy = true
+    try {
+      for await (const { entry } of catalog.chunksIn(partition)) {
+        tally.bytes += entry.sizeBytes
+        if (stock.expected.has(entry.digest) || (await chunks.has(entry.digest))) continue
+        tally.missing++
+        tally.missingBytes += entry.sizeBytes
+      }
+      counted(tally)
+    } finally {
+      stock.isBusy = false
+    }
+  }
+
+  async #fetchIn(partition: PartitionId, signal: AbortSignal): Promise<void> {
+    const { catalog, chunks } = this.#options
+    const stock = this.stockOf(partition)
+    if (!stock.needsFetch(performance.now())) return
+    const tally = emptyTally()
+    let isDone = true
+    stock.isBusy = true
+    try {
+      for await (const chunk of catalog.chunksIn(partition)) {
+        signal.throwIfAborted()
+        const { digest, sizeBytes } = chunk.entry
+        tally.bytes += sizeBytes
+        if (stock.expected.has(digest) || (await chunks.has(digest))) continue
+        const outcome = await this.#restore(chunk)
+        if (outcome === 'fetched') {
+          stock.tally.missingBytes = Math.max(0, stock.tally.missingBytes - sizeBytes)
+          continue
+        }
+        isDone = false
+        if (outcome === 'unneeded') continue
+        tally.missing++
+        if (outcome === 'nowhere') tally.lost++
+        else tally.missingBytes += sizeBytes
+      }
+      stock.fetched(tally, isDone, performance.now())
+    } finally {
+      stock.isBusy = false
+    }
+  }
+
+  /** `unneeded`: no blob has the chunk, since its upload has not finished, or never will. */
+  async #restore(chunk: ReferencedChunk) {
+    const { fetcher, index } = this.#options
+    const outcome = await fetcher.fetch(chunk.entry)
+    if (outcome === 'fetched' || chunk.references.length === 0) return outcome
+    return (await index.blobsNeeding(chunk)).length === 0 ? 'unneeded' : outcome
+  }
+}

@@ -1,0 +1,1 @@
+export { ChunkCatalog } from './chunk-catalog.ts'
