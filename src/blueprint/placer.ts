@@ -30,6 +30,11 @@ export class Placer {
     return node
   }
 
+  /** Whether `take` would find a node. */
+  hasRoom(wanted: Wanted): boolean {
+    return this.#hosts.some((host) => this.#fits(host, wanted))
+  }
+
   /** Why no node has room for one more, with the numbers. */
   explain(wanted: Wanted): string {
     const up = this.#hosts.filter(isOpen)
@@ -66,8 +71,8 @@ export class Placer {
   }
 }
 
-function isOpen({ downMs, isReserved }: Host): boolean {
-  return downMs === 0 && !isReserved
+function isOpen({ downMs, isReserved, isDraining }: Host): boolean {
+  return downMs === 0 && !isReserved && !isDraining
 }
 
 function hasJava({ javas }: Host, { java, isJavaExact = false }: Wanted): boolean {

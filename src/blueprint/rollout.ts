@@ -9,6 +9,8 @@ export type Situation = {
   readonly hasEnded: (instance: Instance) => boolean
   /** Whether its node has been down for so long that others take over. */
   readonly isLost: (instance: Instance) => boolean
+  /** Whether its node is about to leave the cluster. */
+  readonly isDraining: (instance: Instance) => boolean
   readonly placer: Placer
   /** Whether it could start again. Nothing is left of versions that were replaced before all their instances were. */
   readonly hasVersion: (instance: Instance) => boolean
@@ -21,6 +23,7 @@ export type Situation = {
  * New instances start beside the old ones, which leave when the new ones have stayed healthy, so
  * that never fewer serve than before.
  * Singletons and instances with data are replaced in place instead, one after the other.
+ * An instance on a draining node is replaced like an old one, unless it has data.
  */
 export function nextInstances(
   wanted: Wanted,
@@ -51,6 +54,10 @@ function replaceInPlace(
     if (wanted.isSingleton && kept.length > 0) return remaining
     return [...remaining, ...start(wanted, wanted.instances - staying.length, situation)]
   }
+  const isMovable = !wanted.hasData && situation.placer.hasRoom(wanted)
+  if (isMovable && staying.some(situation.isDraining)) {
+    return remaining.map((instance) => leaving(instance, situation.isDraining(instance)))
+  }
   const isServing = (instance: Instance) => isHealthy(instance, situation)
   const old = staying.filter(({ build }) => build !== wanted.build)
   const renewed = staying.filter(({ build }) => build === wanted.build)
@@ -68,8 +75,10 @@ function replaceBeside(
   situation: Situation,
 ): readonly Instance[] {
   const staying = kept.filter(({ isLeaving }) => !isLeaving)
-  const renewed = staying.filter(({ build }) => build === wanted.build)
-  const old = staying.filter(({ build }) => build !== wanted.build)
+  const renewed = staying.filter((it) => it.build === wanted.build && !situation.isDraining(it))
+  const old = staying.filter((instance) => !renewed.includes(instance))
+  // Ending an instance on a draining node makes no room for another.
+  const occupying = old.filter((instance) => !situation.isDraining(instance))
   const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
   const missing = wanted.instances - renewed.length
   const atOnce = Math.ceil(wanted.instances / STEPS) - (renewed.length - healthy)
@@ -77,11 +86,11 @@ function replaceBeside(
   // Without room beside the old ones, one of several old instances leaves first, and the next one after that.
   const isStuck = started.length === 0 && missing > 0 && atOnce > 0
   const isMissed = old.length + healthy === 1
-  const makesRoom = isStuck && old.length > 0 && !isMissed && kept.length === staying.length
+  const makesRoom = isStuck && occupying.length > 0 && !isMissed && kept.length === staying.length
   const needed = Math.max(0, wanted.instances - healthy)
   const oldKept = makesRoom ? Math.min(needed, old.length - 1) : needed
   const surplus = new Set([
-    ...leavers(old, old.length - oldKept, situation),
+    ...leavers(makesRoom ? occupying : old, old.length - oldKept, situation),
     ...leavers(renewed, -missing, situation),
   ])
   return [...kept.map((instance) => leaving(instance, surplus.has(instance))), ...started]
@@ -103,8 +112,8 @@ function start(wanted: Wanted, count: number, { placer, newId }: Situation): Ins
 }
 
 /**
- * The `count` least useful instances: first those that do not serve, then those that could not start again, then those that share their
- * node with most others.
+ * The `count` least useful instances: first those that do not serve, then those that could not
+ * start again, those on draining nodes, and those that share their node with most others.
  */
 function leavers(
   among: readonly Instance[],
@@ -115,6 +124,7 @@ function leavers(
   const worth = (instance: Instance) =>
     (isHealthy(instance, situation) ? 10_000 : 0) +
     (situation.hasVersion(instance) ? 1_000 : 0) -
+    (situation.isDraining(instance) ? 500 : 0) -
     neighbours(instance)
   return new Set([...among].sort((a, b) => worth(a) - worth(b)).slice(0, Math.max(0, count)))
 }

@@ -83,6 +83,7 @@ export function createApplications(
     newRequestId,
     report: (level, message, detail) => logger[level](detail, message),
   })
+  cluster.members.data.holdDrain((node) => platform.remainingOn(node))
   const calls = callsOf(cluster, platform, repository)
   const connections = serveContexts({ cluster, feed: platform.feed, http, registry, log: logger })
   const admin = new ServiceAdmin({ platform, calls, connections, bundled })

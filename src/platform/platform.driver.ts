@@ -33,6 +33,7 @@ import { type RemoteReports, remoteReports } from './remotes.driver.ts'
 import { AnsweredRequests } from './routes/answered-requests.ts'
 import { RouteRegistry } from './routes/route-registry.driver.ts'
 import { RouteTables } from './routes/route-tables.driver.ts'
+import { remainingOn } from './scheduler/drain.ts'
 import { Reconciler } from './scheduler/reconciler.driver.ts'
 import type { ServiceFeed } from './services/feed.driver.ts'
 import {
@@ -232,6 +233,11 @@ export class Platform {
   remotes(): Promise<RemoteReports> {
     const { members, isKnownByAll, remotes } = this.#options
     return remoteReports({ members, isKnownByAll, remotes, peers: this.#peers })
+  }
+
+  /** What keeps a draining node in the cluster, in words. */
+  remainingOn(node: NodeId): string | undefined {
+    return this.isKnown ? remainingOn(node, this.state.records) : 'instances that are not known yet'
   }
 
   /** The instances that run on this node. */

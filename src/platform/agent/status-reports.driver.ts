@@ -119,8 +119,8 @@ export class StatusReports {
     for (const { id } of members) this.#known.add(id)
     const removed = [...this.#known]
       .filter((id) => !members.some((member) => member.id === id))
-      .map((id) => ({ id, state: 'down' as const, vitals: undefined }))
-    return [...members, ...removed].map(({ id, state, vitals }) => {
+      .map((id) => ({ id, state: 'down' as const, vitals: undefined, isDraining: false }))
+    return [...members, ...removed].map(({ id, state, vitals, isDraining = false }) => {
       if (state !== 'down') this.#downSince.delete(id)
       else if (!this.#downSince.has(id)) this.#downSince.set(id, now)
       const published = this.#reports.get(id)?.host
@@ -130,6 +130,7 @@ export class StatusReports {
         zone: published?.zone,
         downMs: since === undefined ? 0 : Math.max(1, now - since),
         isReserved: state === 'leaving' || vitals?.isFull === true,
+        isDraining,
         memoryBytes: published?.memoryBytes ?? 0,
         javas: published?.javas ?? [],
       }

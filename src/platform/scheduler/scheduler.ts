@@ -71,6 +71,7 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
     healthOf: (id) => healthOf(world, assigned.instances, id),
     hasEnded: (instance) => hasEnded(instance, world, name),
     isLost: ({ node }) => isLost(node, world),
+    isDraining: ({ node }) => world.hosts.some((it) => it.id === node && it.isDraining),
     placer,
     hasVersion: ({ build }) => sliceOf(record, build) !== undefined,
     newId: () => `${name}.${slice}.${next++}`,

@@ -2,7 +2,9 @@
  * Three nodes in virtual time, with the real consensus, failure detector, scheduler, leases and
  * supervisor. Only the network, the disks and the processes of instances are simulated.
  */
+
 import { withVersion } from '../../../src/platform/deployments/canary.ts'
+import { remainingOn } from '../../../src/platform/scheduler/drain.ts'
 import { BLUEPRINTS, encodeBlueprintRecord } from '../../../src/platform/state/records.ts'
 import { ProcessClock, VirtualClock } from '../../twin/clock.ts'
 import { type SliceOptions, slice } from '../world.ts'
@@ -52,6 +54,15 @@ export class VirtualCluster {
 
   delete(at: string): void {
     this.#write(at, { kind: 'delete', key: `${BLUEPRINTS}shop` })
+  }
+
+  drain(...ids: string[]): void {
+    for (const { member } of this.#nodes.values()) member.draining = new Set(ids)
+  }
+
+  /** What keeps the node from being removed. */
+  remainingOn(id: string): string | undefined {
+    return remainingOn(id, this.#nodes.get('n1').platform.state.records)
   }
 
   blueprint(at = 'n1') {

@@ -56,8 +56,15 @@ export class VirtualMember {
     clock.every(ROLES_TICK_MS, () => this.#tick())
   }
 
+  /** As the partition table would have them. */
+  draining: ReadonlySet<string> = new Set()
+
   status() {
-    const members = this.#detector.health().map((health) => ({ ...health, role: 'voter' }))
+    const members = this.#detector.health().map((health) => ({
+      ...health,
+      role: 'voter',
+      isDraining: this.draining.has(health.id),
+    }))
     return { self: this.id, members, hasQuorum: NODES.some(this.#peers.isConnected) }
   }
 

@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import * as api from '../../../api-types/services.ts'
 import { err, ok } from '../../../base/result.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
-import { readSliceJar } from '../../../slice/jar.disk.ts'
+import { readServiceJar, readSliceJar } from '../../../slice/jar.disk.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { refused } from '../../output/failure.ts'
@@ -80,13 +80,16 @@ export async function upgrade(
 
 /** The manifest of a slice names it: there need not be a POM. */
 async function installJar(jar: string, session: Session): Outcome {
-  const slice = await readSliceJar(resolve(session.surroundings.cwd, jar))
+  const path = resolve(session.surroundings.cwd, jar)
+  const slice = await readSliceJar(path)
   if (!slice.ok) return err(refused(`${jar} is no service: ${slice.error.detail}`))
   const { groupId, artifactId, version } = slice.value.manifest
   if (groupId !== SERVICE_GROUP) {
     const detail = `${jar} is no service: its Slice-Artifact is ${groupId}:${artifactId}:${version}`
     return err(refused(detail, `Services have the group ${SERVICE_GROUP}.`))
   }
+  const described = await readServiceJar(path)
+  if (!described.ok) return err(refused(`${jar} is no service: ${described.error.detail}`))
   return deployService(jar, slice.value.manifest, session)
 }
 

@@ -1,0 +1,21 @@
+import type { NodeId } from '../../base/ids.ts'
+import { requiredBy } from '../agent/tasks.ts'
+import { holdsRows } from '../services/placement.ts'
+import { type Records, sliceOf } from '../state/records.ts'
+
+/** What has yet to leave a draining node, in words; undefined when it can be removed. */
+export function remainingOn(node: NodeId, records: Records): string | undefined {
+  const instances = [...records.assignments].flatMap(([name, { record }]) =>
+    record.instances
+      .filter((instance) => instance.node === node)
+      .map(({ id, build }) => {
+        const { hasData } = sliceOf(records.blueprints.get(name)?.record, build) ?? {}
+        return hasData ? `${id} (it has data, and does not move)` : id
+      }),
+  )
+  const required = requiredBy(records)
+  const services = [...records.placements].flatMap(([service, { record }]) =>
+    required.has(service) && holdsRows(record, node) ? `the data of ${service}` : [],
+  )
+  return [...instances, ...services].join(', ') || undefined
+}
