@@ -17,6 +17,7 @@ import { mapRoutes } from './routes/map.ts'
 import { type NodeRouteParts, nodeRoutes } from './routes/node.ts'
 import { routeRoutes } from './routes/routes.ts'
 import { secretRoutes } from './routes/secrets.ts'
+import { type SelfParts, selfRoutes } from './routes/self.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { sliceMapRoutes } from './routes/slice-maps.ts'
 import { webhookRoutes } from './routes/webhooks.ts'
@@ -25,6 +26,7 @@ import type { UnconvertedParts } from './unconverted.ts'
 export type ApiParts = NodeRouteParts &
   AccessRouteParts &
   BackupParts &
+  SelfParts &
   UnconvertedParts & {
     readonly auditor: Auditor
     readonly map: DistributedMap
@@ -49,6 +51,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...logRoutes(parts.platform),
     ...serviceRoutes(parts.platform),
     ...routeRoutes(parts.platform),
+    ...selfRoutes(parts),
     ...secretRoutes(parts.platform),
     ...callRoutes(parts.calls, parts.isInline),
     ...controlRoutes(parts.control, parts.newRequestId),

@@ -1,6 +1,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
+import type { Platform } from '../../platform/platform.driver.ts'
 import type { AuditRecorder, Exchange } from '../../slice/index.ts'
 import type { TokenStore } from '../access/token-store.ts'
 import type { Answered } from './api-refusal.ts'
@@ -8,9 +9,9 @@ import { type SourceClient, serveArtifact } from './artifact-api.ts'
 import { MirrorApi, type MirrorClient } from './mirror-api.ts'
 import type { KeySettings } from './mirror-keys.ts'
 import { RepositoryApi, type RepositoryClient } from './repository-api.ts'
-import { type SelfParts, serveSelf } from './self-api.ts'
 
-export type UnconvertedParts = SelfParts & {
+export type UnconvertedParts = {
+  readonly platform: Platform
   readonly auditor: AuditRecorder
   readonly control: ControlStore
   readonly tokens: TokenStore
@@ -40,9 +41,6 @@ export function unconvertedRoutes(
     if (path.startsWith(ARTIFACTS)) {
       return serveArtifact(exchange, path.slice(ARTIFACTS.length - 1), parts.repositories)
     }
-    if (path.startsWith(SELF)) {
-      return serveSelf(exchange, path.slice(SELF.length), parts)
-    }
     if (path.startsWith(MIRROR)) return mirror.serve(exchange, path.slice(MIRROR.length - 1))
     return otherwise(exchange)
   }
@@ -50,7 +48,6 @@ export function unconvertedRoutes(
 
 const REPOSITORIES = '/api/v1/repositories'
 const ARTIFACTS = '/api/v1/artifacts/'
-const SELF = '/api/v1/self'
 const MIRROR = '/api/v1/mirror/'
 
 /** A target in absolute form (RFC 9112 §3.2.2) has an authority in front, which the guard has checked. */

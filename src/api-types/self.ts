@@ -1,0 +1,53 @@
+/** For an instance, which names itself by its port. See docs/slice-protocol.md. */
+import * as z from 'zod/mini'
+import { endpoint } from './endpoint.ts'
+
+const JSON_BODY = { mediaType: 'application/json' } as const
+
+export const getSelf = endpoint({
+  method: 'GET',
+  path: '/self/{port}',
+  summary: 'Describe the calling instance',
+  right: 'instance',
+  response: z.object({
+    id: z.string(),
+    blueprint: z.string(),
+    name: z.string(),
+    artifact: z.optional(z.string()),
+    digest: z.optional(z.string()),
+    configuration: z.record(z.string(), z.unknown()),
+  }),
+})
+
+export const putMetrics = endpoint({
+  method: 'PUT',
+  path: '/self/{port}/metrics',
+  summary: 'Report all metrics of the calling instance',
+  right: 'instance',
+  audit: false,
+  body: JSON_BODY,
+  // A thousand values with their labels.
+  bodyBytesMax: 512 * 1_024,
+})
+
+export const putRoutes = endpoint({
+  method: 'PUT',
+  path: '/self/{port}/routes',
+  summary: 'Register all routes of the calling instance',
+  right: 'instance',
+  audit: false,
+  body: JSON_BODY,
+  // Twice of what is kept, since JSON may have spaces.
+  bodyBytesMax: 128 * 1_024,
+})
+
+export const putTraffic = endpoint({
+  method: 'PUT',
+  path: '/self/{port}/traffic',
+  summary: 'Report the traffic on all routes, as a service that subscribes to them',
+  right: 'instance',
+  audit: false,
+  body: JSON_BODY,
+  // Some thousand routes.
+  bodyBytesMax: 4 * 1_024 ** 2,
+})

@@ -1,0 +1,99 @@
+import type * as z from 'zod'
+import type { Endpoint } from '../../../api-types/endpoint.ts'
+import { getSelf, putMetrics, putRoutes, putTraffic } from '../../../api-types/self.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type InstanceReport, serviceOwner, sliceOf } from '../../../platform/index.ts'
+import type { Platform } from '../../../platform/platform.driver.ts'
+import { challengeOf } from '../../../slice/challenge.http.ts'
+import { describeIssues, type Exchange, type Principal } from '../../../slice/index.ts'
+import { ReportedTraffic, type RouteMetrics } from '../../metrics/route-metrics.ts'
+import { ReportedMetrics, type SliceMetrics } from '../../metrics/slice-metrics.ts'
+import { type ApiRefusal, badRequest, notFound } from '../api-refusal.ts'
+import { platformRefusal } from '../platform-refusal.ts'
+import { readJson } from '../request.ts'
+import { type Route, route } from '../route.ts'
+
+export type SelfParts = {
+  readonly platform: Platform
+  readonly sliceMetrics: SliceMetrics
+  readonly routeMetrics: RouteMetrics
+}
+
+/** What an instance may ask and report about itself. */
+export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfParts): Route[] {
+  return [
+    route(getSelf, ({ params, principal }) => {
+      const instance = instanceAt(platform, params.port, principal)
+      if (instance === undefined) return UNKNOWN_PORT
+      const { id, blueprint, slice: name, build } = instance
+      const slice = sliceOf(platform.state.records.blueprints.get(blueprint)?.record, build)
+      const { artifact, digest } = slice?.jar ?? {}
+      return ok({ id, blueprint, name, artifact, digest, configuration: slice?.config ?? {} })
+    }),
+
+    route(putMetrics, async ({ params, principal, exchange }) => {
+      const instance = instanceAt(platform, params.port, principal)
+      if (instance === undefined) return UNKNOWN_PORT
+      const metrics = await readReport(exchange, putMetrics, ReportedMetrics)
+      if (!metrics.ok) return metrics
+      sliceMetrics.report(instance.id, metrics.value)
+      return ok(undefined)
+    }),
+
+    route(putRoutes, async ({ params, principal, exchange }) => {
+      const instance = instanceAt(platform, params.port, principal)
+      if (instance === undefined) return UNKNOWN_PORT
+      const { blueprint, slice, build } = instance
+      if (principal.instanceOf !== blueprint) return NO_BLUEPRINT
+      const given = await readJson(exchange, putRoutes)
+      if (!given.ok) return given
+      const registered = await platform.registered.register(
+        { blueprint, slice, build },
+        given.value,
+      )
+      if (registered.ok) return ok(undefined)
+      const { kind, detail } = registered.error
+      return err(kind === 'invalid' ? badRequest(detail) : platformRefusal(registered.error))
+    }),
+
+    route(putTraffic, async ({ params, principal, exchange }) => {
+      const instance = instanceAt(platform, params.port, principal)
+      if (instance === undefined) return UNKNOWN_PORT
+      const isService = principal.instanceOf === serviceOwner(instance.slice)
+      const isRouter = platform.feed.descriptorOf(instance.slice)?.subscribe.includes('routes')
+      if (!isService || !isRouter) return err(challengeOf(principal))
+      const traffic = await readReport(exchange, putTraffic, ReportedTraffic)
+      if (!traffic.ok) return traffic
+      routeMetrics.report(instance.id, traffic.value)
+      platform.answered.report(instance.id, traffic.value.answered)
+      platform.statusReports.publish()
+      return ok(undefined)
+    }),
+  ]
+}
+
+function instanceAt(
+  platform: Platform,
+  port: string,
+  { instanceOf = '' }: Principal,
+): InstanceReport | undefined {
+  return platform
+    .own()
+    .find(
+      (it) => `${it.port}` === port && [it.blueprint, serviceOwner(it.slice)].includes(instanceOf),
+    )
+}
+
+async function readReport<T>(
+  exchange: Exchange,
+  endpoint: Endpoint,
+  schema: z.ZodType<T>,
+): Promise<Result<T, ApiRefusal>> {
+  const given = await readJson(exchange, endpoint)
+  if (!given.ok) return given
+  const { success, data, error } = schema.safeParse(given.value)
+  return success ? ok(data) : err(badRequest(describeIssues(error)))
+}
+
+const UNKNOWN_PORT = err(notFound('Name the port of this instance, as in its variable PORT.'))
+const NO_BLUEPRINT = err(badRequest('Only slices of blueprints have routes.'))
