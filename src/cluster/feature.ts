@@ -54,6 +54,10 @@ export const FEATURES = {
   moves: 5,
   /** The references of chunks, generations of manifests, and all calls about them. */
   'chunk-references': 5,
+  /** Control keys below `platform/min-version/`, and so blocks, quotas and clean-up rules. */
+  'min-version': 5,
+  /** The trash and download counts. Written at once, under keys that older nodes never read. */
+  'trash-and-downloads': 5,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -26,6 +26,7 @@ import { type Auditor, auditorOf } from './audit/auditor.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import type { Config } from './config/config.ts'
+import { hostingFor } from './hosting.ts'
 import { HttpServer } from './http/server.ts'
 import { TlsIdentity } from './http/tls.ts'
 import { consensusMeter, showCluster } from './metrics/cluster-metrics.ts'
@@ -152,7 +153,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     accessSettings: accessSettingsOf(config),
     audit: parts.auditor,
     backups: backupsOf(parts, options),
-    slicePlatform: slicePlatform(parts, http, logger),
+    slicePlatform: slicePlatform(parts, http, options),
   })
   const shown = {
     version: VERSION,
@@ -287,7 +288,7 @@ function vitalSigns(cluster: Cluster, { data }: Config, isReady: () => boolean):
 function slicePlatform(
   { cluster, metrics, loaded: { configurations }, auditor }: NodeParts,
   server: HttpServer,
-  logger: Logger,
+  { config: { data }, logger }: NodeOptions,
 ): SlicePlatform {
   return {
     mountsOf: (name) => server.mountsOf(name),
@@ -303,6 +304,7 @@ function slicePlatform(
       http,
       remotes: REMOTES,
       audit: auditor,
+      hosting: hostingFor(identity.name, { cluster, data, newRequestId }),
       newRequestId,
     }),
   }

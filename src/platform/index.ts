@@ -1,4 +1,5 @@
 export { serviceOwner } from './agent/instance-token.ts'
+export { artifactsInUse } from './deployments/artifacts-in-use.ts'
 export type { SliceChange } from './deployments/changes.ts'
 export type { Author } from './deployments/checks.ts'
 export type { BlueprintStatus, Service } from './deployments/overview.ts'
@@ -11,6 +12,7 @@ export {
   testRoute,
 } from './routes/route-list.ts'
 export { isLeader } from './scheduler/leader.ts'
+export { setMinVersion } from './services/min-version.ts'
 export { taken, takenBack } from './services/service-change.ts'
 export type { ServiceHost, ServiceSetup } from './services/service-host.ts'
 export { type ServiceRecord, sliceOf } from './state/records.ts'

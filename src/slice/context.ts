@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { DistributedMap, SliceContext } from 'aether/slice'
 import type { AuditRecorder } from './audit.ts'
+import type { Hosting } from './hosting.ts'
 import type { Principal } from './principal.ts'
 import type { Problem } from './problem.ts'
 import type { Remotes } from './remotes.ts'
@@ -21,6 +22,8 @@ export type InlineContext = Pick<
   readonly http: HttpMounts
   readonly remotes: Remotes
   readonly audit: AuditRecorder
+  /** Absent on nodes of 0.2.0. */
+  readonly hosting?: Hosting
 }
 
 /** Structured logging; fields are logged as they are, so never pass a secret. */

@@ -32,6 +32,7 @@ export {
   type Slice,
   type SliceSettings,
 } from './definition.ts'
+export type { Hosting, VersionRefusal } from './hosting.ts'
 export { type LifecycleInput, limitMsOf, type SliceState, step } from './lifecycle.ts'
 export {
   foldLine,

@@ -2,6 +2,7 @@ import type { RequestId } from '../../base/ids.ts'
 import type { BlobStore, ControlStore, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { decodeRecord, encodeRecord, SERVICES, type ServiceRecord } from '../state/records.ts'
+import { readMinVersion } from './min-version.ts'
 import { jarsIn } from './service-change.ts'
 
 export type ServiceStoreOptions = {
@@ -23,6 +24,11 @@ export class ServiceStore {
     const found = await this.#options.control.get(SERVICES + name)
     if (!found.ok) return found
     return ok(found.value && decodeRecord<ServiceRecord>(found.value.value))
+  }
+
+  /** The oldest version that the service allows; undefined when it allows all. */
+  minVersion(name: string): Promise<Result<string | undefined, Unavailable>> {
+    return readMinVersion(this.#options.control, name)
   }
 
   /** Whether a record names a version with a build digest, such as `0.3.0+1a2b3c4d`. */

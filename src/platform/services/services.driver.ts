@@ -260,6 +260,13 @@ export class Services {
   /** Writes down that this version is to run, and keeps its jar for as long as it may. */
   async #choose(name: string, version: string): Promise<Result<ServiceVersion, PlatformRefusal>> {
     const { catalog, state, inside, isKnownByAll } = this.#options
+    const min = await this.#options.store.minVersion(name)
+    if (!min.ok) return err(unavailable(min.error.reason))
+    if (min.value !== undefined && catalog.compare(version, min.value) < 0) {
+      const detail = `${name} has settings that versions older than ${min.value} would ignore`
+      const next = 'Remove them first: see aether block list and aether repo list.'
+      return err({ kind: 'conflict', detail, next })
+    }
     const loaded = await catalog.load(name, version)
     if (!loaded.ok) return loaded
     const chosen = loaded.value

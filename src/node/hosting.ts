@@ -1,0 +1,37 @@
+import type { RequestId } from '../base/ids.ts'
+import { err } from '../base/result.ts'
+import type { Cluster } from '../cluster/cluster.driver.ts'
+import { artifactsInUse, setMinVersion } from '../platform/index.ts'
+import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
+import type { Hosting } from '../slice/index.ts'
+import { localDisk } from '../storage/disk.ts'
+import { compareVersions } from './services/bundled.ts'
+
+type HostingParts = {
+  readonly cluster: Pick<Cluster, 'control' | 'isKnownByAll'>
+  /** The data directory. */
+  readonly data: string
+  readonly newRequestId: () => RequestId
+}
+
+const OLDER_NODES = {
+  kind: 'policy',
+  detail:
+    'Some nodes run an older Aether, which would ignore this, or are down. See aether cluster status.',
+} as const
+
+export function hostingFor(
+  service: string,
+  { cluster, data, newRequestId }: HostingParts,
+): Hosting {
+  const { control } = cluster
+  const isKnownByAll = () => cluster.isKnownByAll('min-version')
+  return {
+    freeSpace: () => localDisk.freeSpace(data),
+    artifactsInUse: () => artifactsInUse(control),
+    async requireVersion(version) {
+      if (version !== undefined && !(await waitForFeature(isKnownByAll))) return err(OLDER_NODES)
+      return setMinVersion({ control, newRequestId, compare: compareVersions }, service, version)
+    },
+  }
+}

@@ -1,0 +1,40 @@
+import type { ControlStore, Unavailable } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { jarsIn } from '../services/service-change.ts'
+import {
+  BLUEPRINTS,
+  decodeBlueprintRecord,
+  decodeRecord,
+  type Jar,
+  SERVICES,
+  type ServiceRecord,
+  versionsIn,
+} from '../state/records.ts'
+
+/** The coordinates of all jars that run, are being rolled out, or that a failed change returns to. */
+export async function artifactsInUse(
+  control: ControlStore,
+): Promise<Result<readonly string[], Unavailable>> {
+  const [blueprints, services] = await Promise.all([
+    control.list(BLUEPRINTS),
+    control.list(SERVICES),
+  ])
+  if (!blueprints.ok) return blueprints
+  if (!services.ok) return services
+  const jars: Jar[] = []
+  for (const { key, value } of blueprints.value) {
+    const record = decodeBlueprintRecord(value)
+    if (record === undefined) return err(unreadable(key))
+    jars.push(...versionsIn(record).flatMap(({ slices }) => slices.map(({ jar }) => jar)))
+  }
+  for (const { key, value } of services.value) {
+    const record = decodeRecord<ServiceRecord>(value)
+    if (record === undefined) return err(unreadable(key))
+    jars.push(...jarsIn(record))
+  }
+  return ok(jars.map(({ artifact }) => artifact))
+}
+
+function unreadable(key: string): Unavailable {
+  return { kind: 'unavailable', reason: `a newer Aether has written ${key}` }
+}

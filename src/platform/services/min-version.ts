@@ -1,0 +1,64 @@
+/**
+ * The oldest version that a service may run. A service sets it while it has state that older
+ * versions would ignore. The key is apart from the service's record, so that backups have it.
+ */
+
+import type { RequestId } from '../../base/ids.ts'
+import type { ControlStore, Unavailable } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { VersionRefusal } from '../../slice/index.ts'
+import { decodeRecord, PLATFORM, SERVICES, type ServiceRecord } from '../state/records.ts'
+
+type MinVersionParts = {
+  readonly control: ControlStore
+  readonly newRequestId: () => RequestId
+  /** Below 0 when `a` is older than `b`. */
+  readonly compare: (a: string, b: string) => number
+}
+
+const MIN_VERSIONS = `${PLATFORM}min-version/`
+
+/** Undefined when the service may run in any version. */
+export async function readMinVersion(
+  control: ControlStore,
+  service: string,
+): Promise<Result<string | undefined, Unavailable>> {
+  const found = await control.get(MIN_VERSIONS + service)
+  return found.ok ? ok(found.value && (JSON.parse(found.value.value) as string)) : found
+}
+
+/** Refused while an older version runs or is being rolled out. Undefined lifts the limit. */
+export async function setMinVersion(
+  { control, newRequestId, compare }: MinVersionParts,
+  service: string,
+  version: string | undefined,
+): Promise<Result<void, VersionRefusal>> {
+  const key = MIN_VERSIONS + service
+  for (;;) {
+    const known = await readMinVersion(control, service)
+    if (!known.ok) return err(unavailable(known.error.reason))
+    const found = await control.get(SERVICES + service)
+    if (!found.ok) return err(unavailable(found.error.reason))
+    const { current, next } = (found.value && decodeRecord<ServiceRecord>(found.value.value)) ?? {}
+    const older = [current, next].find((it) => it && version && compare(it.version, version) < 0)
+    if (older !== undefined) {
+      const why = `${service} ${older.version} runs on some nodes, and would ignore this`
+      return err({ kind: 'policy', detail: `${why}. Upgrade it: aether infra upgrade ${service}` })
+    }
+    if (known.value === version) return ok(undefined)
+    const value = JSON.stringify(version)
+    const written = await control.write(
+      [version === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }],
+      {
+        preconditions: [{ key: SERVICES + service, revision: found.value?.revision ?? 'absent' }],
+        requestId: newRequestId(),
+      },
+    )
+    if (written.ok) return ok(undefined)
+    if (written.error.kind !== 'conflict') return err(unavailable(written.error.reason))
+  }
+}
+
+function unavailable(reason: string): VersionRefusal {
+  return { kind: 'unavailable', detail: `${reason}. Try again.` }
+}
