@@ -9,6 +9,7 @@ import { Deployer } from './deploy/deployer.ts'
 import { ComponentHttp } from './http/component.http.ts'
 import { MavenHttp } from './http/http.ts'
 import { JsonService } from './json-service.ts'
+import { Lifecycle, lifecycleMethods } from './lifecycle.ts'
 import { FactSource } from './metadata/facts.ts'
 import { decompress } from './proxy/decompress.driver.ts'
 import { Adoption, ArtifactSources, Ownership, ProxyCache, RemoteStorage } from './proxy/index.ts'
@@ -34,11 +35,17 @@ let storage: RemoteStorage | undefined
 let registry: RepositoryRegistry | undefined
 let mirror: Mirror | undefined
 let sources: ArtifactSources | undefined
+let lifecycle: Lifecycle | undefined
 let search: ArtifactSearch | undefined
 
 /** The artifact repository: Maven's protocol below `/repository/`, and methods for other slices and the node. */
 export const slice = defineSlice({
   settings,
+
+  admin: lifecycleMethods(() => {
+    assert(lifecycle !== undefined, 'artifact-repo is called outside of its ACTIVE state')
+    return lifecycle
+  }, known),
 
   methods: {
     ...mirrorMethods(() => {
@@ -121,20 +128,32 @@ export const slice = defineSlice({
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (home: string) => proxies?.forget(home)
     const anyIn = (repository: string) => explained().anyIn(repository)
-    registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn })
-    await registry.open()
+    lifecycle = new Lifecycle({ context, store, tree, facts, repositories, storage, sleep })
+    const { hooks, blocks, quotas, remover, counter: downloads } = lifecycle
+    registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn, hooks })
+    await Promise.all([registry.open(), lifecycle.open()])
     void storage.run()
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts })
     search = new ArtifactSearch({ repositories, tree, facts, sleep, ...context.clock })
-    const reader = new Reader({ store, tree, facts, proxies })
-    const deployer = new Deployer({ store, tree, facts, audit, uploadBytesMax })
+    const reader = new Reader({ store, tree, facts, proxies, blocks })
+    const deployer = new Deployer({
+      store,
+      tree,
+      facts,
+      audit,
+      blocks,
+      quotas,
+      remover,
+      downloads,
+      uploadBytesMax,
+    })
     service = new ArtifactService({ repositories, reader, deployer, store, tree })
     jsonService = new JsonService(service, repositories)
     const adoption = new Adoption({ repositories, store, storage, tree, uploadBytesMax })
     const served = (found: FoundFile) => proxies?.served(found)
-    const carried = { repositories, reader, deployer, adoption, store, tree }
-    const http = new MavenHttp({ serverId, served, audit, ...carried })
+    const carried = { repositories, reader, deployer, adoption, store, tree, blocks }
+    const http = new MavenHttp({ serverId, served, audit, remover, downloads, ...carried })
     mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
     context.http.mount('/repository/', recorded(http.handle, mirror))
     context.http.mount(
@@ -146,6 +165,8 @@ export const slice = defineSlice({
   async stop(): Promise<void> {
     service = undefined
     mirror = undefined
+    await lifecycle?.close()
+    lifecycle = undefined
     await proxies?.close()
     proxies = undefined
     await storage?.close()

@@ -2,8 +2,10 @@
  * Admin methods: what a service offers to operators. The node serves each below
  * `/api/v1/services/<service>/`, checks the caller's right, and writes the audit entry.
  */
+
 import * as z from 'zod/mini'
 import { err, type Result } from '../base/result.ts'
+import type { AuditEvent } from './audit.ts'
 import type { Principal } from './principal.ts'
 import type { Problem } from './problem.ts'
 
@@ -84,7 +86,7 @@ export type AdminCall = {
 /** Writes an audit entry, by default with the declared action and the caller as its author. */
 export type WriteAudit = (
   subject: string,
-  instead?: { readonly action?: string; readonly by?: string },
+  more?: Partial<Pick<AuditEvent, 'action' | 'by' | 'detail' | 'artifact'>>,
 ) => Promise<void>
 
 /** The node chooses the HTTP status by `kind`, unless the refusal is a whole problem. */

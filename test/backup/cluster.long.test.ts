@@ -85,6 +85,8 @@ class Load {
       if (number % 3 !== 0 || victim === undefined) continue
       this.present.delete(victim)
       if ((await statusOf(admin.send('DELETE', dirname(victim)))) === 204) this.deleted.add(victim)
+      // Only then are its bytes released.
+      await statusOf(admin.send('POST', '/api/v1/services/artifact-repo/purge', '{"all":true}'))
     }
   }
 }

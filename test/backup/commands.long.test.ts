@@ -105,9 +105,9 @@ test('restores files, repositories in their order, tokens, secrets and maps', as
 
   // Both records keep the shared bytes, and the last one frees them.
   const chunk = fileOf(join(next.server.data, 'chunks'), shared)
-  await next.send('DELETE', jarPath('twin', '1'))
+  await next.json('delete', 'com.acme:twin:1', '--purge')
   expect(await next.digest(jarPath('twin', '2'))).toBe(sha256(shared))
-  await next.send('DELETE', jarPath('twin', '2'))
+  await next.json('delete', 'com.acme:twin:2', '--purge')
   await expect.poll(() => existsSync(chunk)).toBe(false)
 
   // The restored server continues the directory of the old one.
@@ -122,7 +122,7 @@ test('copies only what has changed, and keeps the newest backups', async () => {
   const objects = join(node.home, 'out/objects')
   const first = await node.json('backup', 'create', 'out')
   await node.deploy(jarPath('many', '20'), bytesOf('20', 9e3))
-  await node.send('DELETE', jarPath('jar0'))
+  await node.json('delete', 'com.acme:jar0', '--purge')
   const second = await node.json('backup', 'create', 'out', '--keep', '2')
   expect(second.addedBytes).toBeLessThan(20_000)
   const deleted = fileOf(objects, jars.get(jarPath('jar0'))!)

@@ -1,5 +1,6 @@
 import { readdirSync, statSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { aether } from '../cli/fixture.ts'
 import { type Server, startServer } from '../fixture/server.ts'
 import { Client, detailOf, head, hex, metadataNaming, noise, Wire } from './client.ts'
 
@@ -29,7 +30,7 @@ afterAll(async () => {
   await server.stop()
 })
 
-it('a large file that is deleted gives back its space', async () => {
+it('a large file that is purged gives back its space', async () => {
   // A node of its own, whose disk has nothing of other tests.
   const server = await startServer()
   const client = new Client(server)
@@ -44,6 +45,8 @@ it('a large file that is deleted gives back its space', async () => {
   expect((await client.put('releases/space/a.bin', noise(5_000_000, 'space'))).status).toBe(201)
   expect(usedBytes()).toBe(before + 5_000_000)
   expect((await client.delete('releases/space')).status).toBe(204)
+  const env = { AETHER_SERVER: server.url, AETHER_TOKEN: `${server.token}` }
+  expect(await aether(['trash', 'purge', '--all'], { env })).toMatchObject({ exitCode: 0 })
   await expect.poll(usedBytes, { timeout: 20_000 }).toBe(before)
 })
 

@@ -6,13 +6,16 @@ import { createBlobStore } from '../../src/cluster/blob/blob-store.driver.ts'
 import { openReplicatedMap } from '../../src/cluster/map/map.driver.ts'
 import { Deployer } from '../../src/maven/deploy/deployer.ts'
 import type { Precondition } from '../../src/maven/deploy/precondition.ts'
+import { Lifecycle } from '../../src/maven/lifecycle.ts'
 import { FactSource } from '../../src/maven/metadata/facts.ts'
 import type { Metadata } from '../../src/maven/metadata/metadata.ts'
 import type { Coordinates } from '../../src/maven/model/coordinates.ts'
 import { Reader } from '../../src/maven/read/reader.ts'
 import type { HostedRepository } from '../../src/maven/repositories/repository.ts'
+import { Repositories } from '../../src/maven/repositories/repository.ts'
 import { ArtifactStore } from '../../src/maven/store/store.ts'
 import { Tree } from '../../src/maven/store/tree.ts'
+import { newDeletion } from '../../src/maven/trash/trash-index.ts'
 import { BlobCache } from '../../src/storage/index.ts'
 import { openTwinStorage } from '../cluster/fixture.ts'
 import { DiskTwin } from '../twin/disk.ts'
@@ -40,11 +43,26 @@ export async function openRepository(
   const store = new ArtifactStore({ map, blobs, clock, newRequestId })
   const events = []
   const audit = { record: async (it) => void events.push(it), enqueue: (it) => events.push(it) }
-  const parts = { store, tree: new Tree(store), facts: new FactSource(store), audit }
-  const deployer = new Deployer({ ...parts, uploadBytesMax: 1_000_000_000 })
   const repository: HostedRepository = {
-    ...{ type: 'hosted', name: 'r', versions, adminOnly: false },
+    type: 'hosted',
+    name: 'r',
+    versions,
+    adminOnly: false,
     ...settings,
+  }
+  const stores = { store, tree: new Tree(store), facts: new FactSource(store) }
+  const lifecycle = new Lifecycle({
+    ...stores,
+    context: { map, audit },
+    repositories: new Repositories({ r: repository }),
+  })
+  const { blocks, quotas, remover, counter } = lifecycle
+  const parts = { ...stores, audit, blocks, quotas, remover, downloads: counter }
+  const deployer = new Deployer({ ...parts, uploadBytesMax: 1_000_000_000 })
+  /** Moves a file or a directory to the trash. */
+  const remove = (path: string, precondition?: Precondition) => {
+    const deletion = newDeletion(store, 'someone', 'delete')
+    return remover.remove(repository, path, { deletion, precondition })
   }
   /** What became of an upload: its outcome, or the kind of its refusal. */
   const put = async (
@@ -70,7 +88,20 @@ export async function openRepository(
     passedMs += minutes * 60_000
   }
   const reader = new Reader(parts)
-  return { repository, ...parts, disk, events, reader, deployer, put, nameVersion, pass, close }
+  return {
+    repository,
+    ...parts,
+    disk,
+    events,
+    reader,
+    deployer,
+    lifecycle,
+    put,
+    remove,
+    nameVersion,
+    pass,
+    close,
+  }
 }
 
 async function* once(body: string): AsyncGenerator<Uint8Array> {

@@ -26,7 +26,7 @@ async function isKept(body: string): Promise<boolean> {
 }
 
 async function remove(path: string): Promise<void> {
-  expect(await opened.deployer.remove(opened.repository, path)).toMatchObject({ ok: true })
+  expect(await opened.remover.remove(opened.repository, path, {})).toMatchObject({ ok: true })
 }
 
 test('bytes go with the last file that has them', async () => {
@@ -61,11 +61,11 @@ test('the bytes of a damaged file go when it is sent again', async () => {
 test('the bytes of a file go that is replaced in the middle of its removal', async () => {
   const path = 'notes/x.bin'
   await opened.put(path, A)
-  const removeFile = opened.store.removeFile.bind(opened.store)
-  opened.store.removeFile = async (...file) => {
-    opened.store.removeFile = removeFile
+  const write = opened.store.write.bind(opened.store)
+  opened.store.write = async (...first) => {
+    opened.store.write = write
     expect(await opened.put(path, B)).toBe('replaced')
-    return removeFile(...file)
+    return write(...first)
   }
   await remove(path)
   expect([await isKept(A), await isKept(B)]).toEqual([false, false])
@@ -92,7 +92,7 @@ test.each([1, 2, 3])(
       const requests = Array.from({ length: 8 }, () => {
         const path = anyOf(paths)
         return random() < 0.4
-          ? opened.deployer.remove(opened.repository, random() < 0.2 ? 'notes' : path)
+          ? opened.remover.remove(opened.repository, random() < 0.2 ? 'notes' : path, {})
           : opened.put(path, streamed(anyOf(BODIES)))
       })
       await Promise.all(requests)

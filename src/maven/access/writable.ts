@@ -3,7 +3,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Action, maySomewhere, type Principal } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { forbidden, type Refusal } from '../model/refusal.ts'
-import type { HostedRepository, Repositories } from '../repositories/repository.ts'
+import type { HostedRepository, Member, Repositories } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { groupIdOfArtifactAt, groupIdOfDirectory, groupIdOfFile } from './group-id.ts'
 import { hasArtifactFiles } from './readable.ts'
@@ -44,7 +44,7 @@ export function checkDeploy(
 export async function checkDelete(
   store: ArtifactStore,
   principal: Principal,
-  repository: HostedRepository,
+  repository: Member,
   path: string,
 ): Promise<Result<void, Refusal>> {
   const check = (groupId: string | undefined) => {

@@ -2,6 +2,7 @@ import * as z from 'zod/mini'
 import { ok, type Result } from '../../base/result.ts'
 import { type Frame, type Listed, type Manifest, nameOf } from '../../bundle-format/index.ts'
 import { defineMethod, type InlineContext, type Slice } from '../../slice/index.ts'
+import type { Blocks } from '../blocks/blocks.ts'
 import type { Deployer } from '../deploy/deployer.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { type MetadataPath, parseLayout } from '../model/layout.ts'
@@ -20,6 +21,7 @@ import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksu
 type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
   UpstreamChecksumParts & {
     readonly reader: Reader
+    readonly blocks: Blocks
     readonly deployer: Deployer
     readonly adoption: Adoption
     readonly store: ArtifactStore

@@ -13,6 +13,7 @@ import {
   renderSet,
   type Withdrawn,
 } from '../../bundle-format/index.ts'
+import type { Block, Blocks } from '../blocks/blocks.ts'
 import { isMainFile } from '../metadata/metadata.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { artifactPath } from '../model/coordinates.ts'
@@ -32,6 +33,7 @@ type PartExportParts = {
   readonly repositories: Repositories
   readonly reader: Reader
   readonly store: ArtifactStore
+  readonly blocks: Blocks
 }
 
 /** Small enough for slow scanners and for FAT32, and little is lost with one that cannot be read. */
@@ -69,6 +71,8 @@ type Stock = {
   /** Wanted files that nobody has any more. */
   readonly gone: readonly string[]
   readonly plugins: readonly PluginName[]
+  /** The blocks that were in force. */
+  readonly blocks: readonly Block[]
 }
 
 /** Fills the parts of a bundle with what a site lacks. */
@@ -167,7 +171,8 @@ export class PartExport {
   async #stockOf(site: string, { wanted }: Site): Promise<Result<Stock, Refusal>> {
     const timeMs = this.#parts.store.nowMs()
     const last = this.#looked
-    const isFresh = last !== undefined && timeMs - last.timeMs < STOCK_AGE_MS_MAX
+    const blocks = this.#parts.blocks.all
+    const isFresh = last?.blocks === blocks && timeMs - last.timeMs < STOCK_AGE_MS_MAX
     if (isFresh && last.site === site && last.wanted === wanted.length) return ok(last)
     const present = new Map<string, Present>()
     const gone: string[] = []
@@ -187,7 +192,7 @@ export class PartExport {
       }
     }
     const sorted = [...present].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, found]) => found)
-    const stock = { present: sorted, gone, plugins: pluginsAmong(sorted, prefixes) }
+    const stock = { present: sorted, gone, plugins: pluginsAmong(sorted, prefixes), blocks }
     this.#looked = { ...stock, site, wanted: wanted.length, timeMs }
     return ok(stock)
   }
@@ -223,7 +228,10 @@ export class PartExport {
     })
   }
 
-  /** Releases that the site was sent and that somebody has deleted here since. Caches and builds of SNAPSHOTs come and go. */
+  /**
+   * Files that the site was sent and that are blocked here, and releases that were deleted. Copies
+   * of upstreams and builds of SNAPSHOTs come and go.
+   */
   async #withdrawn(
     { sent, round }: Site,
     present: ReadonlySet<string>,
@@ -232,16 +240,27 @@ export class PartExport {
     for (const [name, known] of sent) {
       if (present.has(name) || (known.isWithdrawn && known.round === round)) continue
       const slash = name.indexOf('/')
-      const repository = this.#parts.repositories.findHosted(name.slice(0, slash))
-      const layout = parseLayout(name.slice(slash + 1))
-      if (!repository.ok || (layout.kind === 'artifact' && layout.snapshot !== undefined)) continue
-      const place = { partitionKey: `${repository.value.name}/${layout.home}`, path: layout.path }
-      const found = await this.#parts.store.file(place)
-      if (!found.ok) return found
-      if (found.value !== undefined) continue
-      withdrawn.push({ repository: repository.value.name, path: layout.path, sha256: known.sha256 })
+      const file = { repository: name.slice(0, slash), path: name.slice(slash + 1) }
+      const isWithdrawn = await this.#isWithdrawn(file.repository, file.path, known.sha256)
+      if (!isWithdrawn.ok) return isWithdrawn
+      if (isWithdrawn.value) withdrawn.push({ ...file, sha256: known.sha256 })
     }
     return ok(withdrawn)
+  }
+
+  async #isWithdrawn(
+    repository: string,
+    path: string,
+    sha256: Digest,
+  ): Promise<Result<boolean, Refusal>> {
+    const { repositories, store, blocks } = this.#parts
+    const layout = parseLayout(path)
+    const found = await store.file({ partitionKey: `${repository}/${layout.home}`, path })
+    if (!found.ok) return found
+    const sums = found.value?.record.sums
+    if (blocks.check(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
+    const isBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
+    return ok(sums === undefined && !isBuild && repositories.findHosted(repository).ok)
   }
 
   /** The artifacts among the files: the main files, and POMs that have none here. */
@@ -290,7 +309,7 @@ export class PartExport {
 }
 
 /** What cannot be had any more, whoever asks; after any other refusal it can be had later. */
-const IS_GONE: ReadonlySet<Refusal['kind']> = new Set(['not-found', 'withheld'])
+const IS_GONE: ReadonlySet<Refusal['kind']> = new Set(['not-found', 'withheld', 'blocked'])
 
 /** A file that is neither description nor signature. */
 function isArtifact({ coordinates, signatureOf }: ArtifactPath): boolean {

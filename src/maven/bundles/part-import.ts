@@ -6,6 +6,7 @@ import {
   type PartFile,
   type Withdrawn,
 } from '../../bundle-format/index.ts'
+import type { Blocks } from '../blocks/blocks.ts'
 import type { Deployer } from '../deploy/deployer.ts'
 import { interrupted } from '../deploy/intake.ts'
 import { parseLayout } from '../model/layout.ts'
@@ -23,6 +24,7 @@ import { type NeededRepositories, neededRepositories } from './needed-repositori
 type PartImportParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
+  readonly blocks: Blocks
   readonly metadata: MetadataImport
   readonly deployer: Deployer
   readonly adoption: Adoption
@@ -170,6 +172,8 @@ export class PartImport {
     const { repositories, store } = this.#parts
     const checked = checkPath(file.path)
     if (!checked.ok) return refuse('invalid', checked.error.detail)
+    const blocked = this.#parts.blocks.check(parseLayout(file.path), file)
+    if (blocked !== undefined) return err(blocked)
     const found = repositories.find(file.repository)
     if (!found.ok) return ok(undefined)
     const wanted = file.origin === undefined ? 'hosted' : 'proxy'
@@ -237,8 +241,15 @@ export class PartImport {
 
 /** Refusals that concern one file; after any other one nothing else would work either. */
 const OF_THE_FILE: ReadonlySet<Refusal['kind']> = new Set([
-  ...(['invalid', 'policy', 'not-found', 'read-only', 'exists', 'mismatch'] as const),
-  ...(['precondition', 'too-large'] as const),
+  'invalid',
+  'policy',
+  'not-found',
+  'read-only',
+  'exists',
+  'mismatch',
+  'precondition',
+  'too-large',
+  'blocked',
 ])
 
 function refuse(

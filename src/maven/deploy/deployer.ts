@@ -1,20 +1,32 @@
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
+import type { Blocks } from '../blocks/blocks.ts'
+import type { Quotas } from '../cleanup/quotas.ts'
+import type { FactSource } from '../metadata/facts.ts'
 import type { FileKind } from '../model/coordinates.ts'
 import { checkFileName } from '../model/file-name.ts'
 import { isStoredAsNamed, type LayoutPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
 import { pieces } from '../store/content.ts'
-import { Remover, type RemoverParts } from '../store/remover.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import type { Remover } from '../trash/remover.ts'
+import type { DownloadCounter } from '../usage/download-counter.ts'
 import { ChecksumUpload } from './checksum-upload.ts'
 import { FileUpload } from './file-upload.ts'
 import { type Content, takeIn } from './intake.ts'
 import { MetadataUpload } from './metadata-upload.ts'
 import { notConditional, type Precondition } from './precondition.ts'
 
-export type DeployerParts = RemoverParts & {
+export type DeployerParts = {
+  readonly store: ArtifactStore
+  readonly facts: FactSource
+  readonly tree: Tree
+  readonly blocks: Blocks
+  readonly quotas: Quotas
+  readonly downloads: Pick<DownloadCounter, 'noteUse'>
   readonly remover: Remover
   /** The largest artifact accepted, in bytes. */
   readonly uploadBytesMax: number
@@ -58,8 +70,8 @@ export type UploadOf<L extends LayoutPath> = UploadRequest & { readonly layout: 
 export class Deployer {
   readonly #parts: DeployerParts
 
-  constructor(parts: Omit<DeployerParts, 'remover'>) {
-    this.#parts = { ...parts, remover: new Remover(parts) }
+  constructor(parts: DeployerParts) {
+    this.#parts = parts
   }
 
   /** Refuses whatever can be refused without the body, so that the client need not send it. */
@@ -67,6 +79,8 @@ export class Deployer {
     const layout = parseLayout(request.path)
     const allowed = checkVersionPolicy(request.repository, layout)
     if (!allowed.ok) return allowed
+    const blocked = this.#parts.blocks.check(layout)
+    if (blocked !== undefined) return err(blocked)
     if (request.precondition !== undefined && !isStoredAsNamed(layout)) return err(notConditional())
     switch (layout.kind) {
       case 'checksum':
@@ -107,14 +121,5 @@ export class Deployer {
       await store.release(content)
       return stored
     })
-  }
-
-  /** As `Remover.remove`. */
-  remove(
-    repository: HostedRepository,
-    path: string,
-    precondition?: Precondition,
-  ): Promise<Result<void, Refusal>> {
-    return this.#parts.remover.remove(repository, path, precondition)
   }
 }

@@ -78,7 +78,10 @@ export class FileUpload implements Upload {
     const found = await fileAt(parts.store, request, request.path)
     if (!found.ok) return found
     const existing = found.value?.record
-    if (existing === undefined) return ok(new FileUpload(parts, request, undefined))
+    if (existing === undefined) {
+      const fits = await parts.quotas.check(request.repository, request.sizeBytes ?? 0)
+      return fits.ok ? ok(new FileUpload(parts, request, undefined)) : fits
+    }
     const allowed = await checkReplacement(parts, request, existing)
     if (allowed.ok) return ok(new FileUpload(parts, request, found.value))
     const { sizeBytes, sha256 } = request
@@ -142,6 +145,8 @@ export class FileUpload implements Upload {
 
   /** Writes the record under the condition that nothing it was decided on has changed, again until that holds. */
   async #store(content: Content, build: string | undefined): Promise<Result<Stored, Refusal>> {
+    const blocked = this.#parts.blocks.check(this.#request.layout, content.sums)
+    if (blocked !== undefined) return err(blocked)
     const packaging = await this.#packagingOf(content)
     const claimed = placeOf(this.#request, this.#request.path)
     let wanted = build
@@ -198,7 +203,7 @@ export class FileUpload implements Upload {
     packaging: string | undefined,
     { existing, checks, held, timeMs }: Decided,
   ): Promise<Result<'written' | 'changed', Refusal>> {
-    const { store, tree } = this.#parts
+    const { store, tree, quotas, downloads } = this.#parts
     const { repository, path, publisher, kind, layout } = this.#request
     const isCalled = kind !== undefined && isAmbiguous(kind) && isOfSnapshot(layout)
     const checked = await this.#check(content, held.claims)
@@ -219,6 +224,9 @@ export class FileUpload implements Upload {
       const added = await tree.add(repository.name, layout.home)
       if (!added.ok) return added
     }
+    const addedBytes = record.sizeBytes - (existing?.record.sizeBytes ?? 0)
+    const charged = await quotas.charge(repository, Math.max(0, addedBytes))
+    if (!charged.ok) return charged
     const written = await store.write(store.artifacts, place.partitionKey, [
       ...recordOperations(place, record, content.source, existing),
       claimsOperation(path, held),
@@ -226,12 +234,14 @@ export class FileUpload implements Upload {
     ])
     if (written.ok) {
       this.#mayBeRecorded = true
+      downloads.noteUse(place.partitionKey)
       if (existing !== undefined) await store.release(existing.record)
+      await quotas.charge(repository, Math.min(0, addedBytes))
       return ok('written')
     }
-    if (written.error.kind === 'conflict') return ok('changed')
     this.#mayBeRecorded = written.error.kind === 'outcome-unknown'
-    return err(storeRefusal(written.error))
+    if (!this.#mayBeRecorded) await quotas.charge(repository, -Math.max(0, addedBytes))
+    return written.error.kind === 'conflict' ? ok('changed') : err(storeRefusal(written.error))
   }
 
   /** Compares the content with the checksums that arrived before it. */

@@ -40,7 +40,7 @@ export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolea
 /** The head for a file that is still being fetched. It has the checksums that are known already. */
 export function arrivingHead(
   layout: LayoutPath,
-  { sums, sizeBytes, timeMs }: Omit<ArrivingFile, 'body'>,
+  { sums, sizeBytes, timeMs }: Pick<ArrivingFile, 'sums' | 'sizeBytes' | 'timeMs'>,
 ): Head {
   const mediaType = mediaTypeOf(layout.path)
   const fields = [

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Digest } from '../../base/ids.ts'
-import type { AuditRecorder, Exchange } from '../../slice/index.ts'
+import type { Exchange } from '../../slice/index.ts'
 import {
   findBrowsable,
   findReadable,
@@ -9,7 +9,7 @@ import {
   needsCredentials,
   redact,
 } from '../access/readable.ts'
-import { checkDelete, checkDeploy, findWritable } from '../access/writable.ts'
+import { checkDeploy, findWritable } from '../access/writable.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { knownBody } from '../deploy/checksum-deploy.ts'
 import type { Deployer, Stored, UploadRequest } from '../deploy/deployer.ts'
@@ -21,25 +21,26 @@ import { adopt, isAdoption } from '../proxy/adoption.http.ts'
 import type { Adoption } from '../proxy/index.ts'
 import { hasPassed, seenVia, viaOf } from '../proxy/index.ts'
 import { isDirectory } from '../read/listing.ts'
-import type { FoundFile, Generated, Reader } from '../read/reader.ts'
-import type { HostedRepository, Repositories, Repository } from '../repositories/repository.ts'
-import { artifactChange } from '../store/artifact-change.ts'
-import type { ArtifactStore, StoredFile } from '../store/store.ts'
+import type { Generated } from '../read/metadata-reader.ts'
+import type { FoundFile, Reader } from '../read/reader.ts'
+import type { HostedRepository, Repository } from '../repositories/repository.ts'
+import type { StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { countRequest } from '../usage/count.http.ts'
+import type { DownloadCounter } from '../usage/download-counter.ts'
 import { bodyOf } from './body.http.ts'
+import { answerDelete, type DeleteRequestParts } from './delete.http.ts'
 import { DirectoryHttp, redirectToListing } from './directory.http.ts'
 import { arrivingHead, fileHead, generatedHead, type Head } from './head.http.ts'
 import { refuse } from './problem.http.ts'
 import { isConditional, pinWhileSent, sendArriving, sendBytes, sendFile } from './response.http.ts'
 
-export type MavenHttpParts = {
-  readonly repositories: Repositories
+export type MavenHttpParts = DeleteRequestParts & {
   readonly reader: Reader
   readonly deployer: Deployer
   readonly adoption: Adoption
-  readonly store: ArtifactStore
   readonly tree: Tree
-  readonly audit: AuditRecorder
+  readonly downloads: DownloadCounter
   /** Names this server to others; see `via.ts`. */
   readonly serverId: string
   /** Told of each stored file that a client gets. */
@@ -90,6 +91,7 @@ export class MavenHttp {
     const { found, bytes } = atHand
     const { inline, sums } = found.stored.record
     this.#parts.served(found)
+    countRequest(this.#parts.downloads, exchange, found.place.partitionKey, layout)
     if (!inline) pinWhileSent(exchange.response, this.#parts.store.blobs, sums.sha256)
     sendBytes(exchange, this.#headOf(found, path), bytes)
     return true
@@ -116,7 +118,7 @@ export class MavenHttp {
       case 'DELETE':
         if (parsed.value.hasQuery) return refusal('invalid', NO_QUERY)
         if (request.method === 'PUT') return this.#write(exchange, parsed.value)
-        return this.#remove(exchange, parsed.value)
+        return answerDelete(this.#parts, exchange, parsed.value)
       default:
         exchange.refuse(
           {
@@ -188,6 +190,11 @@ export class MavenHttp {
       if (!found.ok || !found.value) return file.error
       return redirectToListing(exchange, target.segments.at(-1) ?? '')
     }
+    const partitionKey =
+      'body' in file.value
+        ? `${file.value.repository}/${layout.home}`
+        : file.value.place.partitionKey
+    countRequest(this.#parts.downloads, exchange, partitionKey, layout)
     if (!('body' in file.value)) return this.#sendFound(exchange, file.value, target.path)
     await sendArriving(exchange, arrivingHead(layout, file.value), file.value.body)
     return undefined
@@ -278,26 +285,6 @@ export class MavenHttp {
     return undefined
   }
 
-  async #remove(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
-    const { response, principal } = exchange
-    const { repositories } = this.#parts
-    const hosted = findWritable(repositories, principal, target.repository, 'delete')
-    if (!hosted.ok) return hosted.error
-    if (target.isResolved) return refusal('invalid', NOT_EXACT)
-    if (target.path === '') return refusal('policy', 'A repository cannot be deleted as a whole.')
-    const allowed = await checkDelete(this.#parts.store, principal, hosted.value, target.path)
-    if (!allowed.ok) return allowed.error
-    const precondition = preconditionOf(exchange.request.headers)
-    const from = exchange.request.socket.remoteAddress
-    const removed = await this.#parts.deployer.remove(hosted.value, target.path, precondition)
-    if (!removed.ok) return removed.error
-    const { name: repository } = hosted.value
-    const change = artifactChange({ change: 'deleted', repository, path: target.path })
-    await this.#parts.audit.record({ by: principal.name, from, action: 'delete', ...change })
-    response.writeHead(204).end()
-    return undefined
-  }
-
   #metadataHeadOf(made: Generated): Head {
     let head = this.#metadataHeads.get(made)
     if (head === undefined) {
@@ -329,10 +316,6 @@ const ROOT = /^\/repository\/+(?:\?|$)/
 
 /** A request is carried out or refused; nothing in it is ignored. */
 const NO_QUERY = 'A repository path takes no query here: leave out "?" and what follows it.'
-
-/** With an empty variable in its URL a script would delete all versions instead of one. */
-const NOT_EXACT =
-  'To delete something, write its path without ".", ".." and "//". Is a variable in it empty?'
 
 function isReading({ method }: IncomingMessage): boolean {
   return method === 'GET' || method === 'HEAD'

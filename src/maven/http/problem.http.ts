@@ -17,12 +17,14 @@ const STATUS: Readonly<Record<RefusalKind, { readonly status: number; readonly t
   forbidden: { status: 403, title: 'Forbidden' },
   'not-found': { status: 404, title: 'Not found' },
   withheld: { status: 403, title: 'Not available here' },
+  blocked: { status: 403, title: 'Blocked' },
   looped: { status: 508, title: 'Loop detected' },
   exists: { status: 409, title: 'Exists with other bytes' },
   mismatch: { status: 409, title: 'Checksum does not match' },
   precondition: { status: 412, title: 'Precondition failed' },
   'too-large': { status: 413, title: 'Too large' },
   'no-space': { status: 507, title: 'Disk full' },
+  quota: { status: 507, title: 'Quota exceeded' },
   unavailable: { status: 503, title: 'Unavailable' },
   'outcome-unknown': { status: 503, title: 'Outcome unknown' },
   interrupted: { status: 400, title: 'Upload interrupted' },
@@ -46,7 +48,8 @@ export function refuse(exchange: Exchange, why: Refusal): void {
 }
 
 function problemOf(refusal: Refusal): ProblemResponse {
-  const { status, title } = STATUS[refusal.kind]
+  const { status, title: name } = STATUS[refusal.kind]
+  const title = refusal.summary === undefined ? name : `${name}: ${refusal.summary}`
   return { problem: { status, title, detail: refusal.detail }, headers: headersOf(refusal) }
 }
 

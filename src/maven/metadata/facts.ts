@@ -19,7 +19,7 @@ export type ArtifactFacts = {
   readonly marks: readonly VersionMark[]
 }
 
-/** The most files and artifacts in the cache, of some 500 bytes each. */
+/** The most files and artifacts in the cache, of some 700 bytes each. */
 const REMEMBERED_MAX = 50_000
 
 /**
@@ -142,6 +142,11 @@ function drop(from: Remembered, sortKey: string): void {
   else from.marks.delete(completed)
 }
 
+/** The facts of those records that are in Maven's layout. */
+export function factsIn(records: readonly Entry[]): readonly FileFact[] {
+  return records.flatMap(({ sortKey, value }) => factOf(sortKey, decodeRecord(value)) ?? [])
+}
+
 function factOf(path: string, record: FileRecord): FileFact | undefined {
   const layout = parseLayout(path)
   if (layout.kind !== 'artifact') return undefined
@@ -157,6 +162,8 @@ function factOf(path: string, record: FileRecord): FileFact | undefined {
     quarantined: isQuarantined(record),
     assigned: record.assigned,
     kind: record.kind,
+    sha1: record.sums.sha1,
+    sha256: record.sums.sha256,
   }
 }
 

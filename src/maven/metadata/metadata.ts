@@ -3,6 +3,7 @@
  * directory. No client's file is ever kept, so concurrent deploys cannot lose a version. Laws: equal records give equal metadata,
  * in whatever order they come; `mergeMetadata` is commutative, associative and, for metadata made here, idempotent.
  */
+import type { Digest } from '../../base/ids.ts'
 import type { FileKind } from '../model/coordinates.ts'
 import type { SnapshotName } from '../model/layout.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
@@ -78,6 +79,18 @@ export function mergeMetadata(members: readonly Metadata[]): Metadata | undefine
   }
 }
 
+/** An artifact's metadata without some versions; the same object when it lists none of them. */
+export function withoutVersions(
+  metadata: Metadata,
+  isLeftOut: (version: string) => boolean,
+): Metadata {
+  const { latest, release, ...rest } = metadata
+  const named = [...metadata.versions, latest, release].filter(isDefined)
+  if (!named.some(isLeftOut)) return metadata
+  const versions = metadata.versions.filter((version) => !isLeftOut(version))
+  return { ...rest, ...highestOf(sortVersions(versions)), versions }
+}
+
 /** The content of a `maven-metadata.xml`, of any level. */
 export type Metadata = {
   readonly groupId?: string
@@ -132,6 +145,9 @@ export type FileFact = {
   readonly assigned?: boolean | undefined
   /** Classifier and extension as the publisher named them. They override those that were read from the file's name. */
   readonly kind?: FileKind | undefined
+  /** Absent for a file that is only known from an upstream's metadata. */
+  readonly sha1?: string
+  readonly sha256?: Digest
 }
 
 /** A version, or a build of a SNAPSHOT, that a client's metadata named, and when: it vouches for the files of that time. */

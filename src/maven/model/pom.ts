@@ -16,6 +16,7 @@ export function parsePom(bytes: Uint8Array): Result<PomFacts, XmlRefusal> {
     name: clip(textOf(project, 'name')),
     description: clip(textOf(project, 'description')),
     relocation: parseRelocation(project),
+    parent: parseParent(parent),
   })
 }
 
@@ -46,6 +47,14 @@ export type PomFacts = {
   readonly description: string | undefined
   /** Where the artifact has moved. */
   readonly relocation: Relocation | undefined
+  readonly parent: Parent | undefined
+}
+
+/** `version` is undefined when it is made of properties. */
+type Parent = {
+  readonly groupId: string
+  readonly artifactId: string
+  readonly version: string | undefined
 }
 
 /** Undefined parts stay the same. */
@@ -73,6 +82,13 @@ const READ = [
 
 /** They are shown on pages and kept in records, which are small. */
 const PROSE_LENGTH_MAX = 1_024
+
+function parseParent(parent: XmlElement | undefined): Parent | undefined {
+  const groupId = literal(textOf(parent, 'groupId'))
+  const artifactId = literal(textOf(parent, 'artifactId'))
+  if (groupId === undefined || artifactId === undefined) return undefined
+  return { groupId, artifactId, version: literal(textOf(parent, 'version')) }
+}
 
 function parseRelocation(project: XmlElement): Relocation | undefined {
   const [distribution] = childrenOf(project, 'distributionManagement')

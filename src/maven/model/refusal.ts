@@ -5,6 +5,8 @@ import type { Permission } from '../../slice/index.ts'
 export type Refusal = {
   readonly kind: RefusalKind
   readonly detail: string
+  /** The gist of `detail` for the status line, which is all that Maven 3.8 and Gradle print. */
+  readonly summary?: string
   /** When it may be worth another try. */
   readonly retryAfterS?: number
   /** The right that the principal lacks. */
@@ -25,6 +27,8 @@ export type RefusalKind =
   | 'not-found'
   /** It may exist elsewhere, and is not to be had here. No client remembers that for longer than its build. */
   | 'withheld'
+  /** A block or the minimum age keeps it from all builds. */
+  | 'blocked'
   /** The request came back from a remote that was asked for this file. */
   | 'looped'
   /** A file that never changes exists with other bytes. */
@@ -35,6 +39,8 @@ export type RefusalKind =
   | 'precondition'
   | 'too-large'
   | 'no-space'
+  /** The repository's quota has no room for it. */
+  | 'quota'
   /** Too few replicas or too many requests: try again later. */
   | 'unavailable'
   /** It may or may not have happened; repeating the request finds out. */

@@ -3,6 +3,9 @@ import type { SharedBody } from './shared-body.ts'
 
 /** A file that clients can read while it is fetched from another server. */
 export type ArrivingFile = Pick<FileRecord, 'sizeBytes' | 'timeMs'> & {
+  /** The proxy repository that fetches it. */
+  readonly repository: string
+  readonly lastModified: string | undefined
   /** As the other server announced them. They are right if the body can be read to its end. */
   readonly sums: Partial<Sums>
   readonly body: SharedBody

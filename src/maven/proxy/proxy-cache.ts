@@ -20,6 +20,7 @@ import { bytesOf } from '../store/content.ts'
 import type { Sums } from '../store/record.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import { collectMetadata } from './metadata-sources.ts'
+import { type FileTimes, MinimumAge } from './minimum-age.ts'
 import { OfflineAnswers } from './offline-answers.ts'
 import { Ownership, type Spared } from './ownership.ts'
 import { buildsIn } from './remote-builds.ts'
@@ -47,6 +48,7 @@ export class ProxyCache {
   readonly #copies: RemoteCopies
   readonly #report: RemoteReport
   readonly #offline: OfflineAnswers
+  readonly #minimumAge: MinimumAge
   readonly #parsed = new Map<string, Parsed>()
   readonly #builds = new WeakMap<Metadata, ArtifactFacts>()
 
@@ -55,6 +57,10 @@ export class ProxyCache {
     this.#ownership = new Ownership(parts)
     this.#copies = new RemoteCopies(parts)
     this.#offline = new OfflineAnswers(parts)
+    this.#minimumAge = new MinimumAge({
+      store: parts.store,
+      fetch: (proxy, layout) => this.#copies.fetch(proxy, layout),
+    })
     this.#report = new RemoteReport(this.#copies, parts.storage)
   }
 
@@ -93,6 +99,18 @@ export class ProxyCache {
     if (!verdict.ok || verdict.value.asked.length === 0) return false
     await this.#copies.fetch(source, layout)
     return true
+  }
+
+  /** Why a file of this repository is too new to be served; undefined when it is not. */
+  checkAge(
+    repository: string,
+    layout: ArtifactPath | OtherPath,
+    file: FileTimes,
+  ): Promise<Refusal | undefined> | undefined {
+    const found = this.#parts.repositories.find(repository)
+    if (!found.ok || found.value.type !== 'proxy' || layout.kind !== 'artifact') return undefined
+    const proxy = found.value
+    return proxy.minAge === undefined ? undefined : this.#minimumAge.check(proxy, layout, file)
   }
 
   /** When this resolves nothing more is fetched or stored. */
@@ -137,7 +155,11 @@ export class ProxyCache {
     const verdict = await this.#ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
     return collectMetadata(verdict.value, {
-      read: (proxy) => this.#metadataOf(proxy, layout),
+      read: async (proxy) => {
+        const read = await this.#metadataOf(proxy, layout)
+        if (!read.ok || read.value === undefined || proxy.minAge === undefined) return read
+        return ok(await this.#minimumAge.filter(proxy, layout, read.value))
+      },
       hasCopy: async (proxy) => {
         const copy = await this.#parts.store.file(placeOf(proxy, layout))
         return copy.ok && copy.value !== undefined

@@ -121,13 +121,13 @@ export class RemoteIntake {
 
   /** Clients read the body while it is stored. On a full disk they still get it. */
   async #takeShared(arrived: Arrived, sizeBytes: number): Promise<Taken> {
-    const { arriving, answer, expectation, limits, timeMs } = arrived
+    const { arriving, answer, expectation, limits } = arrived
     const { store } = this.#parts
     const body = this.#share(answer.body, sizeBytes)
     const { path } = arriving.layout
     const begin = (first: Uint8Array) => {
       if (isErrorPage(path, first)) return
-      arriving.begin({ sizeBytes, timeMs, sums: sumsAtOnce(arriving, answer), body })
+      offer(arrived, body, sumsAtOnce(arriving, answer))
     }
     this.#sharedBodies += 1
     try {
@@ -177,11 +177,9 @@ export class RemoteIntake {
   }
 
   /** Verifies and records what has arrived. */
-  async #keep(
-    { arriving, answer: { headers }, expectation, before, timeMs }: Arrived,
-    content: Content,
-    body?: SharedBody,
-  ): Promise<Taken> {
+  async #keep(arrived: Arrived, content: Content, body?: SharedBody): Promise<Taken> {
+    const { arriving, expectation, before } = arrived
+    const { headers } = arrived.answer
     const expected = await expectation
     const received = { content, contentType: headers['content-type'] }
     const checked = expected.ok
@@ -196,11 +194,11 @@ export class RemoteIntake {
     }
     if (checked.ok) {
       body?.store(content.sums.sha256)
-      if (arriving.layout.kind !== 'metadata') await this.#passOn(arriving, content, timeMs)
+      if (arriving.layout.kind !== 'metadata') await this.#passOn(arrived, content)
       const { etag, 'last-modified': lastModified } = headers
       const origin = { url: arriving.proxy.url, etag, lastModified }
       const verified = expected.ok ? algorithmsOf(expected.value.sums) : []
-      return this.#record(arriving, content, { origin, verified, timeMs })
+      return this.#record(arrived, content, { origin, verified })
     }
     await this.#parts.store.release(content)
     return checked
@@ -208,19 +206,20 @@ export class RemoteIntake {
 
   /** If another node has recorded the file meanwhile, its record stays. */
   async #record(
-    arriving: Arriving,
+    arrived: Arrived,
     content: Content,
-    {
-      origin,
-      verified,
-      timeMs,
-    }: Pick<FileRecord, 'verified' | 'timeMs'> & { origin: Omit<Origin, 'checkedMs'> },
+    { origin, verified }: Pick<FileRecord, 'verified'> & { origin: Omit<Origin, 'checkedMs'> },
   ): Promise<Taken> {
-    const { proxy, layout, place, existing } = arriving
+    const { timeMs } = arrived
+    const { proxy, layout, place, existing } = arrived.arriving
     const { store, tree } = this.#parts
     const { sizeBytes, sums, source, reference } = content
     const record: FileRecord = {
-      ...{ sizeBytes, timeMs, sums, verified, mismatched: [] },
+      sizeBytes,
+      timeMs,
+      sums,
+      verified,
+      mismatched: [],
       inline: source.kind === 'inline',
       publisher: proxy.name,
       ...(reference === undefined ? {} : { reference }),
@@ -228,7 +227,7 @@ export class RemoteIntake {
     }
     const added = await tree.add(proxy.name, layout.home)
     if (!added.ok) {
-      return this.#unrecorded(arriving, content, timeMs, added.error)
+      return this.#unrecorded(arrived, content, added.error)
     }
     const operations = recordOperations(place, record, source, existing)
     const written = await store.write(store.artifacts, place.partitionKey, operations)
@@ -240,38 +239,36 @@ export class RemoteIntake {
       return ok(undefined)
     }
     if (written.error.kind !== 'conflict') {
-      return this.#unrecorded(arriving, content, timeMs, storeRefusal(written.error))
+      return this.#unrecorded(arrived, content, storeRefusal(written.error))
     }
     await store.release(content)
     return ok(undefined)
   }
 
   /** Clients get a small file as soon as it is verified. They need not wait until it is on the disk. */
-  async #passOn(
-    { begin }: Arriving,
-    { source, sizeBytes, sums }: Content,
-    timeMs: number,
-  ): Promise<void> {
+  async #passOn(arrived: Arrived, { source, sums }: Content): Promise<void> {
     if (source.kind !== 'inline') return
-    const body = await SharedBody.of(source.bytes, this.#parts.store.blobs)
-    begin({ sizeBytes, timeMs, sums, body })
+    offer(arrived, await SharedBody.of(source.bytes, this.#parts.store.blobs), sums)
   }
 
-  async #unrecorded(
-    arriving: Arriving,
-    content: Content,
-    timeMs: number,
-    refusal: Refusal,
-  ): Promise<Taken> {
+  async #unrecorded(arrived: Arrived, content: Content, refusal: Refusal): Promise<Taken> {
+    const { arriving } = arrived
     const { store } = this.#parts
     if (refusal.kind === 'no-space' && content.source.kind === 'inline') {
       arriving.passedOn(content.sums)
-      if (arriving.layout.kind === 'metadata') await this.#passOn(arriving, content, timeMs)
+      if (arriving.layout.kind === 'metadata') await this.#passOn(arrived, content)
     }
     // The record may have been written.
     if (refusal.kind !== 'outcome-unknown') await store.release(content)
     return err({ by: 'us', refusal })
   }
+}
+
+/** Lets the clients that wait for the file read it. */
+function offer({ arriving, answer, timeMs }: Arrived, body: SharedBody, sums: Partial<Sums>): void {
+  const repository = arriving.proxy.name
+  const lastModified = answer.headers['last-modified']
+  arriving.begin({ sizeBytes: body.sizeBytes, timeMs, sums, body, repository, lastModified })
 }
 
 /** Like a release that changes here: whoever wants the new bytes has to say so. */

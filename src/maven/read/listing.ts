@@ -5,6 +5,7 @@ import { checksumExtension } from '../model/checksum.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
 import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
 import { decodeRecord, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -176,10 +177,6 @@ async function leadsSomewhere(
     left.push(...below.value.map((name) => under(path, name)))
   }
   return ok(true)
-}
-
-function parentOf(directory: string): string {
-  return directory.slice(0, Math.max(0, directory.lastIndexOf('/')))
 }
 
 function under(directory: string, name: string): string {

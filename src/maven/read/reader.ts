@@ -1,16 +1,6 @@
 import { createHash } from 'node:crypto'
 import { err, ok, type Result } from '../../base/result.ts'
 import { isFinal } from '../deploy/replacement.ts'
-import { Derived } from '../metadata/derived.ts'
-import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
-import {
-  artifactMetadata,
-  groupMetadata,
-  type Metadata,
-  mergeMetadata,
-  parseTime,
-} from '../metadata/metadata.ts'
-import { renderMetadata } from '../metadata/metadata-xml.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import {
   type ArtifactPath,
@@ -21,28 +11,13 @@ import {
   type OtherPath,
   parseLayout,
 } from '../model/layout.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
-import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
+import type { Refusal } from '../model/refusal.ts'
 import type { ArrivingFile, ProxyCache } from '../proxy/index.ts'
-import {
-  hostedOf,
-  type Member,
-  membersOf,
-  proxiesOf,
-  type Repository,
-} from '../repositories/repository.ts'
+import { type Member, membersOf, proxiesOf, type Repository } from '../repositories/repository.ts'
 import { checksumOf, type Source } from '../store/content.ts'
 import { isQuarantined } from '../store/record.ts'
-import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
-import type { Tree } from '../store/tree.ts'
-
-export type ReaderParts = {
-  readonly store: ArtifactStore
-  readonly facts: FactSource
-  readonly tree: Tree
-  /** Absent where there are no `proxy` repositories. */
-  readonly proxies?: ProxyCache
-}
+import type { RecordKey, StoredFile } from '../store/store.ts'
+import { type Generated, MetadataReader, notFound, type ReaderParts } from './metadata-reader.ts'
 
 /** A stored file. `stored` is the same object while the record is unchanged, so derived values can be cached with it. */
 export type FoundFile = {
@@ -54,21 +29,17 @@ export type FoundFile = {
   readonly isFetched?: true
 }
 
-/** Bytes that the server made from the records, and the time of the newest record in milliseconds since 1970. */
-export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: number | undefined }
-
 /** Reads repositories. Group repositories are asked member by member; a member that cannot answer ends the search. */
 export class Reader {
   readonly #parts: ReaderParts
   readonly #computed = new WeakMap<StoredFile, ReadonlyMap<ChecksumAlgorithm, string>>()
-  readonly #rendered = new WeakMap<Metadata, Generated>()
+  readonly #metadata: MetadataReader
   /** Releases that were found to be final; they stay so. */
   readonly #final = new WeakSet<StoredFile>()
-  readonly #artifacts = new Derived<Metadata | undefined>()
-  readonly #builds = new Derived<SnapshotBuilds>()
 
   constructor(parts: ReaderParts) {
     this.#parts = parts
+    this.#metadata = new MetadataReader(parts)
   }
 
   /** The first member's file with this name; a `-SNAPSHOT` name stands for the newest build of all. Quarantined is not found. */
@@ -76,9 +47,10 @@ export class Reader {
     repository: Repository,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FoundFile, Refusal>> {
-    return this.#find<never>(repository, layout, (proxies, lacking) =>
+    const found = await this.#find<never>(repository, layout, (proxies, lacking) =>
       proxies.fetch(repository, lacking),
     )
+    return found.ok ? this.#admit(layout, found.value) : found
   }
 
   /** The same, but a large file of another server can be read while it arrives. */
@@ -86,7 +58,34 @@ export class Reader {
     repository: Repository,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FoundFile | ArrivingFile, Refusal>> {
-    return this.#find(repository, layout, (proxies, lacking) => proxies.open(repository, lacking))
+    const found = await this.#find(repository, layout, (proxies, lacking) =>
+      proxies.open(repository, lacking),
+    )
+    if (!found.ok) return found
+    if ('place' in found.value) return this.#admit(layout, found.value)
+    const { blocks, proxies } = this.#parts
+    const { sums, repository: name } = found.value
+    // No byte leaves before it is known that the file is not blocked.
+    if (!blocks.canClear(sums)) return this.file(repository, layout)
+    const refused =
+      blocks.check(layout, sums) ?? (await proxies?.checkAge(name, layout, found.value))
+    return refused === undefined ? found : err(refused)
+  }
+
+  /** The file, unless it is blocked or too new. It may be of a build that `layout` stands for. */
+  async #admit(
+    layout: ArtifactPath | OtherPath,
+    found: FoundFile,
+  ): Promise<Result<FoundFile, Refusal>> {
+    const { blocks, proxies } = this.#parts
+    const { partitionKey, path } = found.place
+    const { sums, timeMs, origin } = found.stored.record
+    const blocked = blocks.check(path === layout.path ? layout : parseLayout(path), sums)
+    if (blocked !== undefined || origin === undefined) return blocked ? err(blocked) : ok(found)
+    const name = partitionKey.slice(0, partitionKey.indexOf('/'))
+    const { lastModified } = origin
+    const tooNew = await proxies?.checkAge(name, layout, { timeMs, lastModified })
+    return tooNew === undefined ? ok(found) : err(tooNew)
   }
 
   /** A file of a member, or one that `get` has brought here. */
@@ -98,6 +97,8 @@ export class Reader {
       lacking: ArtifactPath | OtherPath,
     ) => Promise<Result<boolean | Arriving, Refusal>>,
   ): Promise<Result<FoundFile | Arriving, Refusal>> {
+    const blocked = this.#parts.blocks.check(layout)
+    if (blocked !== undefined) return err(blocked)
     const found = await this.#search(repository, layout)
     if (!found.ok) return found
     const { proxies } = this.#parts
@@ -147,10 +148,12 @@ export class Reader {
   ): { readonly found: FoundFile; readonly bytes: Uint8Array } | undefined {
     const [first] = membersOf(repository)
     if (first === undefined || layout.kind !== 'artifact') return undefined
+    if (first.type === 'proxy' && first.minAge !== undefined) return undefined
     const found = this.#known(first, layout)
     if (found === undefined) return undefined
-    const { store } = this.#parts
+    const { store, blocks } = this.#parts
     const { inline, sums } = found.stored.record
+    if (blocks.check(layout, sums) !== undefined) return undefined
     const bytes = inline
       ? store.knownBody(found.place, found.stored)
       : store.blobs.cached(sums.sha256)
@@ -175,50 +178,17 @@ export class Reader {
     return this.#checksumOf(found.value, algorithm)
   }
 
-  /** A `maven-metadata.xml`, derived from the records: the same bytes for the same records. */
-  async metadata(
-    repository: Repository,
-    layout: MetadataPath,
-  ): Promise<Result<Generated, Refusal>> {
-    const { level } = layout
-    if (level.kind === 'version') {
-      const others = (await this.#parts.proxies?.builds(repository, layout, level)) ?? ok([])
-      if (!others.ok) return others
-      const builds = await this.#buildsOf(repository, layout.home, level, others.value)
-      return builds.ok ? this.#render(repository, layout, builds.value.metadata) : builds
-    }
-    const merged = await this.#metadataOfMembers(repository, layout, level)
-    return merged.ok ? this.#render(repository, layout, merged.value) : merged
+  /** As `MetadataReader.read`. */
+  metadata(repository: Repository, layout: MetadataPath): Promise<Result<Generated, Refusal>> {
+    return this.#metadata.read(repository, layout)
   }
 
-  /** The listed versions of an artifact, ascending. */
-  async versions(
+  /** As `MetadataReader.versions`. */
+  versions(
     repository: Repository,
     artifact: { readonly groupId: string; readonly artifactId: string },
   ): Promise<Result<readonly string[], Refusal>> {
-    const directory = `${artifact.groupId.replaceAll('.', '/')}/${artifact.artifactId}`
-    const parts: Metadata[] = []
-    for (const member of hostedOf(repository)) {
-      const facts = await this.#parts.facts.of(member.name, directory)
-      if (!facts.ok) return facts
-      const metadata = artifactMetadata(artifact, facts.value.files, facts.value.marks)
-      if (metadata !== undefined) parts.push(metadata)
-    }
-    return ok(mergeMetadata(parts)?.versions ?? [])
-  }
-
-  #render(
-    repository: Repository,
-    layout: MetadataPath,
-    metadata: Metadata | undefined,
-  ): Result<Generated, Refusal> {
-    if (metadata === undefined) return notFound(repository, layout)
-    let generated = this.#rendered.get(metadata)
-    if (generated === undefined) {
-      generated = { bytes: renderMetadata(metadata), modifiedMs: parseTime(metadata.lastUpdated) }
-      this.#rendered.set(metadata, generated)
-    }
-    return ok(generated)
+    return this.#metadata.versions(repository, artifact)
   }
 
   /** Reads a large file once for each further algorithm, and caches the checksum until the record changes. */
@@ -301,7 +271,7 @@ export class Reader {
         ? await this.#parts.proxies?.builds(repository, metadata, version)
         : undefined
     if (others?.ok === false) return others
-    const builds = await this.#buildsOf(repository, home, version, others?.value ?? [])
+    const builds = await this.#metadata.buildsOf(repository, home, version, others?.value ?? [])
     if (!builds.ok) return builds
     const file = isLiteral
       ? builds.value.newest(coordinates)
@@ -316,70 +286,6 @@ export class Reader {
     const named = parseLayout(file.path)
     return ok({ lacking: named.kind === 'artifact' ? named : layout })
   }
-
-  /** The builds of a `-SNAPSHOT` version in all members, and `others`. Cached if only one of them has some, as usual. */
-  async #buildsOf(
-    repository: Repository,
-    home: string,
-    version: SnapshotDirectory,
-    others: readonly ArtifactFacts[],
-  ): Promise<Result<SnapshotBuilds, Refusal>> {
-    const parts = [...others]
-    for (const member of hostedOf(repository)) {
-      const facts = await this.#parts.facts.of(member.name, home)
-      if (!facts.ok) return facts
-      const hasFiles = facts.value.files.some((file) => file.baseVersion === version.baseVersion)
-      if (hasFiles) parts.push(facts.value)
-    }
-    const [only] = parts
-    if (only !== undefined && parts.length === 1) {
-      const derive = () => new SnapshotBuilds(only, version)
-      return ok(this.#builds.of(only, version.baseVersion, derive))
-    }
-    const files = parts.flatMap((facts) => facts.files)
-    const marks = parts.flatMap((facts) => facts.marks)
-    return ok(new SnapshotBuilds({ files, marks }, version))
-  }
-
-  async #metadataOfMembers(
-    repository: Repository,
-    layout: MetadataPath,
-    { artifact }: Extract<MetadataPath['level'], { kind: 'group-or-artifact' }>,
-  ): Promise<Result<Metadata | undefined, Refusal>> {
-    const { home, directory } = layout
-    const parts: (Metadata | undefined)[] = []
-    for (const member of hostedOf(repository)) {
-      const facts = await this.#parts.facts.of(member.name, home)
-      if (!facts.ok) return facts
-      const { files, marks } = facts.value
-      if (artifact !== undefined && files.length > 0) {
-        const derive = () => artifactMetadata(artifact, files, marks)
-        parts.push(this.#artifacts.of(facts.value, directory, derive))
-      }
-      const plugins = await this.#parts.tree.plugins(member.name, directory)
-      if (!plugins.ok) return plugins
-      parts.push(groupMetadata(plugins.value))
-    }
-    const own = parts.filter((part) => part !== undefined)
-    const others = (await this.#parts.proxies?.metadata(repository, layout)) ?? ok([])
-    // Our own plugins are found by their prefixes while an upstream is down.
-    if (!others.ok && own.length === 0) return others
-    const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
-    return ok(found.length === 1 ? found[0] : mergeMetadata(found))
-  }
-}
-
-/** Other servers' metadata, in which no plugin has the prefix of one of ours: Maven runs the only one that it is told. */
-function withoutPrefixesOf(
-  own: readonly Metadata[],
-  others: readonly Metadata[],
-): readonly Metadata[] {
-  const taken = new Set(own.flatMap(({ plugins }) => plugins.map(({ prefix }) => prefix)))
-  if (taken.size === 0) return others
-  return others.map((each) => ({
-    ...each,
-    plugins: each.plugins.filter(({ prefix }) => !taken.has(prefix)),
-  }))
 }
 
 /** Its readable files never change. */
@@ -389,8 +295,4 @@ function isRelease(layout: ArtifactPath | OtherPath): boolean {
 
 function digest(bytes: Uint8Array, algorithm: ChecksumAlgorithm): string {
   return createHash(algorithm).update(bytes).digest('hex')
-}
-
-function notFound(repository: Repository, layout: LayoutPath): Result<never, Refusal> {
-  return err(refusal('not-found', `'${repository.name}' has no ${layout.path}.`))
 }

@@ -1,8 +1,9 @@
 import type { RequestId } from '../../base/ids.ts'
-import type { ControlChange, ControlOperation, ControlStore, Revision } from '../../base/port.ts'
+import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import type { Repositories, RepositorySettings } from './repository.ts'
+import { ControlWatch } from '../store/control-watch.ts'
+import type { HostedRepository, Repositories, RepositorySettings } from './repository.ts'
 import { checkAdded, complete, type GivenRepository } from './settings.ts'
 
 export type RepositoryRegistryParts = {
@@ -14,6 +15,19 @@ export type RepositoryRegistryParts = {
   readonly anyIn: (repository: string) => Promise<Result<string | undefined, Refusal>>
   /** Called on each node when an artifact is to be looked for anew. */
   readonly refresh: (home: string) => void
+  readonly hooks: SettingsHooks
+}
+
+/** What depends on the settings of repositories. */
+export type SettingsHooks = {
+  /** Runs `write`, which stores these settings or removes a repository, unless it refuses them. */
+  apply(
+    name: string,
+    settings: RepositorySettings[string] | undefined,
+    write: () => Promise<Result<void, Refusal>>,
+  ): Promise<Result<void, Refusal>>
+  /** Figures to show beside a repository's settings. */
+  figures(name: string): Promise<Readonly<Record<string, number>>>
 }
 
 /** A repository as it is listed to users: its settings without secrets. */
@@ -50,29 +64,33 @@ const REFRESH = 'repository-refresh'
 /** Of all these. */
 const WATCHED = 'repository'
 
-/** The pause after a failed read: the cluster may be in the middle of a failover. */
-const RETRY_MS = 100
-
 /** The repositories that were added or changed by command. The control state holds them, so all nodes have the same ones. */
 export class RepositoryRegistry {
   readonly #parts: RepositoryRegistryParts
-  #changes: AsyncIterator<ControlChange> | undefined
-  #isClosed = false
+  readonly #watch: ControlWatch
 
   constructor(parts: RepositoryRegistryParts) {
+    const { control, sleep, refresh } = parts
     this.#parts = parts
+    this.#watch = new ControlWatch({
+      control,
+      sleep,
+      prefix: WATCHED,
+      reload: () => this.#read(),
+      handle: ({ key, value }) => {
+        if (key === REFRESH && value !== undefined) refresh(value)
+        return key === REFRESH
+      },
+    })
   }
 
-  /** Resolves when the repositories are complete. They follow the control state until this is closed. */
-  async open(): Promise<void> {
-    this.#watch()
-    await this.#load()
-    void this.#follow()
+  /** Resolves when the repositories are complete. They follow the control state until `close`. */
+  open(): Promise<void> {
+    return this.#watch.open()
   }
 
   close(): void {
-    this.#isClosed = true
-    void this.#changes?.return?.()
+    this.#watch.close()
   }
 
   /** All repositories, those of the settings too, ascending by name. */
@@ -80,7 +98,8 @@ export class RepositoryRegistry {
     const added = await this.#read()
     if (!added.ok) return added
     const names = this.#parts.repositories.names().sort()
-    return ok(names.flatMap((name) => this.#listed(name) ?? []))
+    const listed = await Promise.all(names.map((name) => this.#listed(name)))
+    return ok(listed.filter((each) => each !== undefined))
   }
 
   /**
@@ -96,29 +115,40 @@ export class RepositoryRegistry {
     const whole = { type: 'proxy', ...versions, ...given }
     const checked = checkAdded(name, whole, repositories.settings)
     if (!checked.ok) return err(refusal('invalid', checked.error))
-    const written = await this.#write(put(name, checked.value), 'absent')
+    const written = await this.#parts.hooks.apply(name, complete(checked.value), () =>
+      this.#write(put(name, checked.value), 'absent'),
+    )
     if (!written.ok) return written.error.kind === 'exists' ? err(taken(name)) : written
     return this.#found(name)
   }
 
   /** Changes settings of a repository; null restores a default. */
   async change(name: string, changes: Given): Promise<Result<Listed, Refusal>> {
-    const { repositories } = this.#parts
     const read = await this.#read()
     if (!read.ok) return read
     const refused = this.#refuseChange(name, 'change')
     if (refused !== undefined) return err(refused)
     const entry = read.value.get(name)
-    const now: Given = entry?.given ?? repositories.settings[name] ?? {}
-    const merged = { ...now, ...changes }
-    const given = Object.fromEntries(Object.entries(merged).filter(([, value]) => value !== null))
-    const checked = checkAdded(name, given, repositories.settings)
-    if (!checked.ok) return err(refusal('invalid', checked.error))
-    const fault = faultOfChange(now, checked.value, changes)
-    if (fault !== undefined) return err(refusal('invalid', fault))
-    const since = entry?.since
-    const written = await this.#write(put(name, checked.value, since), entry?.revision ?? 'absent')
+    const given = this.#changed(name, entry, changes)
+    if (!given.ok) return given
+    const written = await this.#parts.hooks.apply(name, complete(given.value), () =>
+      this.#write(put(name, given.value, entry?.since), entry?.revision ?? 'absent'),
+    )
     return written.ok ? this.#found(name) : written
+  }
+
+  /** A hosted repository as it would be after `change`, which may be one of aether.toml. */
+  async preview(name: string, changes: Given): Promise<Result<HostedRepository, Refusal>> {
+    const read = await this.#read()
+    if (!read.ok) return read
+    const found = this.#parts.repositories.find(name)
+    if (!found.ok) return found
+    const isHosted = found.value.type === 'hosted'
+    const given = isHosted ? this.#changed(name, read.value.get(name), changes) : undefined
+    if (given?.ok === false) return given
+    if (given?.value.type === 'hosted') return ok({ name, adminOnly: false, ...given.value })
+    const detail = `'${name}' is a ${found.value.type} repository. Only hosted ones are cleaned up.`
+    return err(refusal('invalid', detail))
   }
 
   /** Removes a repository: files of other servers are neither fetched nor served any more. Own artifacts have to be deleted before. */
@@ -143,7 +173,9 @@ export class RepositoryRegistry {
       return err(refusal('read-only', detail))
     }
     const revision = read.value.get(name)?.revision ?? 'absent'
-    return this.#write({ kind: 'delete', key: PREFIX + name }, revision)
+    return this.#parts.hooks.apply(name, undefined, () =>
+      this.#write({ kind: 'delete', key: PREFIX + name }, revision),
+    )
   }
 
   /** Whether any remote may be asked, for all nodes. The settings of a node and of a single remote can still forbid it. */
@@ -159,6 +191,20 @@ export class RepositoryRegistry {
     return this.#write({ kind: 'put', key: REFRESH, value: home })
   }
 
+  #changed(
+    name: string,
+    entry: Entry | undefined,
+    changes: Given,
+  ): Result<GivenRepository, Refusal> {
+    const { settings } = this.#parts.repositories
+    const now: Given = entry?.given ?? settings[name] ?? {}
+    const merged = Object.entries({ ...now, ...changes }).filter(([, value]) => value !== null)
+    const checked = checkAdded(name, Object.fromEntries(merged), settings)
+    if (!checked.ok) return err(refusal('invalid', checked.error))
+    const fault = faultOfChange(now, checked.value, changes)
+    return fault === undefined ? checked : err(refusal('invalid', fault))
+  }
+
   #refuseChange(name: string, what: 'change' | 'remove'): Refusal | undefined {
     const { repositories } = this.#parts
     const found = repositories.find(name)
@@ -171,12 +217,12 @@ export class RepositoryRegistry {
     return refusal('read-only', `'${name}' is built in and cannot be removed.`)
   }
 
-  #found(name: string): Result<Listed, Refusal> {
-    const listed = this.#listed(name)
+  async #found(name: string): Promise<Result<Listed, Refusal>> {
+    const listed = await this.#listed(name)
     return listed === undefined ? err(refusal('unavailable', `'${name}' was removed.`)) : ok(listed)
   }
 
-  #listed(name: string): Listed | undefined {
+  async #listed(name: string): Promise<Listed | undefined> {
     const { repositories } = this.#parts
     const found = repositories.find(name)
     const settings = repositories.settings[name]
@@ -188,7 +234,17 @@ export class RepositoryRegistry {
     // Those of `public` may have been removed; it has them again when they are added again.
     const isThere = (member: string) => repositories.find(member).ok
     const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
-    return { name, type, ...shown(settings), ...members, ...offline, isAdded, isDeclared }
+    const figures = await this.#parts.hooks.figures(name)
+    return {
+      name,
+      type,
+      ...shown(settings),
+      ...members,
+      ...offline,
+      ...figures,
+      isAdded,
+      isDeclared,
+    }
   }
 
   async #write(
@@ -202,33 +258,6 @@ export class RepositoryRegistry {
     if (written.ok) return ok(undefined)
     if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
     return err(refusal('exists', 'Somebody else has just changed it. Look at it, and try again.'))
-  }
-
-  /** Starts before each read, so that no change between the two is missed. */
-  #watch(): void {
-    this.#changes = this.#parts.control.watch(WATCHED)[Symbol.asyncIterator]()
-  }
-
-  async #follow(): Promise<void> {
-    while (!this.#isClosed) {
-      try {
-        const change = await this.#changes?.next()
-        if (change === undefined || change.done === true) return
-        const { key, value } = change.value
-        if (key === REFRESH && value !== undefined) {
-          this.#parts.refresh(value)
-          continue
-        }
-      } catch {
-        // The watch fell behind the kept history: start a new one.
-        this.#watch()
-      }
-      await this.#load()
-    }
-  }
-
-  async #load(): Promise<void> {
-    while (!this.#isClosed && !(await this.#read()).ok) await this.#parts.sleep(RETRY_MS)
   }
 
   /** Reads the added repositories, oldest first, and updates the repositories of this node. */

@@ -10,7 +10,19 @@ export type Repository = Member | GroupRepository
 
 export type Member = HostedRepository | ProxyRepository
 
-export type HostedRepository = {
+/** Which versions of each artifact stay. Durations are as they were given, such as `90d`. */
+export type CleanupRules = {
+  /** The newest so many. */
+  readonly keepVersions?: number | undefined
+  /** Those that were deployed within this time. */
+  readonly keepAge?: string | undefined
+  /** Those that were downloaded or deployed within this time. */
+  readonly keepUsed?: string | undefined
+  /** A SNAPSHOT goes once its release exists. */
+  readonly dropReleasedSnapshots?: boolean | undefined
+}
+
+export type HostedRepository = CleanupRules & {
   readonly type: 'hosted'
   readonly name: string
   readonly versions: 'release' | 'snapshot' | 'any'
@@ -18,6 +30,8 @@ export type HostedRepository = {
   readonly adminOnly: boolean
   /** The number of newest builds to keep of each `-SNAPSHOT` version; undefined keeps all. */
   readonly snapshotBuildsMax?: number | undefined
+  /** The most bytes that its files may have together; 0 or undefined means no limit. */
+  readonly quota?: number | undefined
 }
 
 /** Files of another server's repository, kept here once somebody has asked for them. */
@@ -40,6 +54,8 @@ export type ProxyRepository = Remote & {
   readonly notFoundStatuses?: readonly number[] | undefined
   /** `path=checksum`: the SHA-256 or SHA-1 that a file must have, whatever its server publishes. */
   readonly checksumOverrides?: readonly string[] | undefined
+  /** Releases that were published less than this ago, such as `7d`, are not served. */
+  readonly minAge?: string | undefined
   /** No setting: the servers through which the request came that is being answered, see `via.ts`. */
   readonly via?: string
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini'
-import { parseBytes } from '../../base/quantity.ts'
+import { parseBytes, parseDuration } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
   boolean,
@@ -85,6 +85,11 @@ const Bytes = z.pipe(
   z.number({ error: SIZE }),
 )
 
+const DURATION = 'must be a time with its unit, such as "90d" or "12h"'
+const Duration = z
+  .string({ error: DURATION })
+  .check(z.refine((text) => parseDuration(text) !== undefined, { error: DURATION }))
+
 const MINUTES_MAX = 365 * 24 * 60
 const SECONDS_MAX = 600
 
@@ -98,6 +103,13 @@ const Hosted = z.strictObject({
    * The number of newest builds to keep of each SNAPSHOT version. Lower: less space; 1: a build may lose what it is resolving.
    */
   snapshotBuildsMax: z.exactOptional(integer(1)),
+  /** The rules of its clean-up: see `CleanupRules`. */
+  keepVersions: z.exactOptional(integer(1)),
+  keepAge: z.exactOptional(Duration),
+  keepUsed: z.exactOptional(Duration),
+  dropReleasedSnapshots: z.exactOptional(boolean()),
+  /** Uploads beyond it are refused. 0: no limit. */
+  quota: z.exactOptional(Bytes),
 })
 
 const Remote = z.strictObject({
@@ -135,6 +147,8 @@ const Remote = z.strictObject({
   notFoundStatuses: z.exactOptional(NotFoundStatuses),
   /** For files whose published checksum is wrong. */
   checksumOverrides: z.exactOptional(ChecksumOverrides),
+  /** Higher: more time for a malicious release to be found; fixes arrive as much later. */
+  minAge: z.exactOptional(Duration),
 })
 
 /** The cluster can keep the password too. In a file it would be readable by whoever reads the other settings. */

@@ -1,11 +1,13 @@
 /**
- * How one artifact's files are stored in the map. All keys of one artifact share a partition key, so a file, its inline body and
- * the checksums that arrived before it change in one write.
+ * How one artifact's files are stored in the map. All its keys share a partition key, so a file,
+ * its inline body and the checksums that arrived before it change in one write.
  *
- * | sort key | value | |---|---| | `<path>` | the file's record | | `body:<path>` | its bytes, when they are at most
- * INLINE_BODY_BYTES_MAX | | `claims:<path>` | the checksums that were uploaded before their file | | `evicted:<path>` | those of a
- * fetched file that was evicted | | `<home>/complete:<version>` | when the client's metadata last named this version, or this
- * build of a SNAPSHOT |
+ *     <path>                       the file's record
+ *     body:<path>                  its bytes, when they are at most INLINE_BODY_BYTES_MAX
+ *     claims:<path>                the checksums that were uploaded before their file
+ *     evicted:<path>               those of a fetched file that was evicted
+ *     <home>/complete:<version>    the mark: when a client's metadata last named this version
+ *     trash:<id>:<version>:<key>   a deleted record or mark; its body has `body:` before all that
  *
  * No path contains a colon, so the kinds cannot be mixed up.
  */
@@ -91,6 +93,11 @@ export function completeVersion(home: string, sortKey: string): string | undefin
 /** Whether a sort key below an artifact's directory is a file's path. */
 export function isFileKey(sortKey: string): boolean {
   return !sortKey.includes(':')
+}
+
+/** Whether a sort key is that of a mark, in the trash or not. */
+export function isMarkKey(sortKey: string): boolean {
+  return /\/complete:[^/:]*$/.test(sortKey)
 }
 
 const COMPLETE_MARK = 'complete:'

@@ -84,6 +84,10 @@ export class ArtifactStore {
     return this.#parts.clock.nowMs()
   }
 
+  newRequestId(): RequestId {
+    return this.#parts.newRequestId()
+  }
+
   /** The record at exactly this path; undefined when there is none. */
   async file(place: RecordKey): Promise<Result<StoredFile | undefined, Refusal>> {
     const found = await this.artifacts.get(place.partitionKey, place.path)
@@ -197,17 +201,6 @@ export class ArtifactStore {
       ...further,
     ])
     return written.ok ? ok(undefined) : written
-  }
-
-  /** Removes a client's mark, unless it was renewed meanwhile. */
-  async removeMark(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
-    const found = await this.artifacts.get(partitionKey, sortKey)
-    if (!found.ok) return err(storeRefusal(found.error))
-    if (found.value === undefined) return ok(undefined)
-    const operation = { kind: 'delete', sortKey, condition: found.value.version } as const
-    const removed = await this.write(this.artifacts, partitionKey, [operation])
-    if (removed.ok || removed.error.kind === 'conflict') return ok(undefined)
-    return err(storeRefusal(removed.error))
   }
 
   /**

@@ -4,6 +4,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { compareWriteVersions, isSameVersion } from '../../base/write-version.ts'
 import type { PluginPrefix } from '../metadata/metadata.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 
 /** Cached: entries that are known to exist (none is ever removed), and lists of plugins. */
@@ -112,11 +113,20 @@ export class Tree {
     return this.#put(`${repository}/${directory}`, sortKey, utf8(value))
   }
 
+  /** The prefix of the artifact in the directory `home`; undefined unless it is a plugin. */
+  async plugin(
+    repository: string,
+    home: string,
+  ): Promise<Result<PluginPrefix | undefined, Refusal>> {
+    const { partitionKey, sortKey } = pluginKeyOf(repository, home)
+    const found = await this.#store.tree.get(partitionKey, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    return ok(found.value && (JSON.parse(text(found.value.value)) as PluginPrefix))
+  }
+
   /** Frees the prefix of an artifact, if it is a plugin. `home` is the artifact's directory. */
   async removePlugin(repository: string, home: string): Promise<Result<void, Refusal>> {
-    const slash = home.lastIndexOf('/')
-    const partitionKey = `${repository}/${home.slice(0, Math.max(0, slash))}`
-    const sortKey = PLUGIN_PREFIX + home.slice(slash + 1)
+    const { partitionKey, sortKey } = pluginKeyOf(repository, home)
     const found = await this.#store.tree.get(partitionKey, sortKey)
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) return ok(undefined)
@@ -163,4 +173,9 @@ export class Tree {
     } while (after !== undefined)
     return ok(undefined)
   }
+}
+
+function pluginKeyOf(repository: string, home: string) {
+  const sortKey = PLUGIN_PREFIX + home.slice(home.lastIndexOf('/') + 1)
+  return { partitionKey: `${repository}/${parentOf(home)}`, sortKey }
 }

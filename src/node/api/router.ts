@@ -8,6 +8,7 @@ import {
   rightsOf,
 } from '../../api-types/endpoint.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
+import type { AuditEvent } from '../../slice/index.ts'
 import { type Exchange, HttpMethod, type Principal } from '../../slice/index.ts'
 import { isAllowed } from '../access/rights.ts'
 import { type Answered, type ApiRefusal, methodNotAllowed, notFound } from './api-refusal.ts'
@@ -15,9 +16,7 @@ import { checkParams, parseBody, parseQuery, pathOf } from './request.ts'
 import type { Route } from './route.ts'
 
 /** Writes an entry to the audit log. */
-export type AuditLog = (
-  entry: Record<'by' | 'from' | 'action' | 'subject', string>,
-) => Promise<unknown>
+export type AuditLog = (entry: AuditEvent) => Promise<unknown>
 
 export type RouterOptions = {
   readonly routes: readonly Route[]
@@ -83,8 +82,8 @@ async function serve(
     body: body?.value,
     principal,
     exchange,
-    async audit(subject, { action = declared, by = principal.name } = {}) {
-      await auditLog({ by, from, action, subject })
+    async audit(subject, { action = declared, by = principal.name, detail, artifact } = {}) {
+      await auditLog({ by, from, action, subject, detail, artifact })
     },
   })
 }

@@ -114,7 +114,7 @@ test('naming all versions, and removing one of them, looks at each file a few ti
   const named = versions.map((version) => `<version>${version}</version>`).join('')
   const metadata = `<metadata><versioning><versions>${named}</versions></versioning></metadata>`
   expect(await repository.put('com/acme/app/maven-metadata.xml', metadata)).toBe('replaced')
-  await repository.deployer.remove(repository.repository, 'com/acme/app/1.7')
+  await repository.remove('com/acme/app/1.7')
   expect(looks()).toBeLessThan(10 * versions.length)
 })
 

@@ -24,8 +24,7 @@ function matching(ifMatch: string): Precondition {
 }
 
 async function remove(path: string, precondition: Precondition): Promise<string> {
-  const { deployer, repository: target } = repository
-  const removed = await deployer.remove(target, path, precondition)
+  const removed = await repository.remove(path, precondition)
   return removed.ok ? 'removed' : removed.error.kind
 }
 
@@ -96,11 +95,11 @@ test('a removal takes only the file that its condition names', async () => {
 test('a removal looks again when the file has changed since it looked', async () => {
   await repository.put(NOTES, 'one')
   const { store } = repository
-  const removeFile = store.removeFile.bind(store)
-  store.removeFile = async (...file) => {
-    store.removeFile = removeFile
+  const write = store.write.bind(store)
+  store.write = async (...first) => {
+    store.write = write
     await repository.put(NOTES, 'two')
-    return removeFile(...file)
+    return write(...first)
   }
   expect(await remove(NOTES, matching(etagOf('one')))).toBe('precondition')
   expect(await remove(NOTES, matching(etagOf('two')))).toBe('removed')

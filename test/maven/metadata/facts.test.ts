@@ -6,7 +6,7 @@ const HOME = 'com/acme/app'
 const file = (version: string) => `${HOME}/${version}/app-${version}.jar`
 
 test('tells the present state, and takes over what has not changed', async () => {
-  const { facts, repository, deployer, put, close } = await openRepository('release')
+  const { facts, repository, remove, put, close } = await openRepository('release')
   const read = async (): Promise<readonly FileFact[]> => {
     const known = await facts.of(repository.name, HOME)
     if (!known.ok) throw new Error(known.error.kind)
@@ -22,7 +22,7 @@ test('tells the present state, and takes over what has not changed', async () =>
   expect(oneAgain).toBe(one)
   expect(quarantined).toEqual({ ...two, quarantined: true })
 
-  await deployer.remove(repository, file('1.0'))
+  await remove(file('1.0'))
   await put(file('1.2'), 'three')
   expect((await read()).map(({ path }) => path)).toEqual([file('1.1'), file('1.2')])
   await close()

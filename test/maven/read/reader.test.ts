@@ -77,7 +77,7 @@ test('a body of a later write than the record is not given out for it', async ()
   const { reader } = repository
   const before = await reader.file(repository.repository, parseLayout(RELEASE) as ArtifactPath)
   if (!before.ok) throw new Error(before.error.kind)
-  await repository.deployer.remove(repository.repository, RELEASE)
+  await repository.remove(RELEASE)
   await repository.put(RELEASE, 'other bytes')
   expect(await reader.source(before.value)).toMatchObject({ error: { kind: 'unavailable' } })
   expect(await read(RELEASE)).toBe('other bytes')

@@ -29,7 +29,8 @@ async function open(declared = {}) {
   const refresh = vi.fn()
   const anyIn = async (name: string) => ok(name === 'full' ? 'com.acme:app' : undefined)
   const parts = { control: host.tenant, repositories, newRequestId, refresh, anyIn }
-  const registry = new RepositoryRegistry({ ...parts, sleep: async () => {} })
+  const hooks = { apply: (_name, _settings, write) => write(), figures: async () => ({}) }
+  const registry = new RepositoryRegistry({ ...parts, hooks, sleep: async () => {} })
   books.push(registry)
   await registry.open()
   return { registry, repositories, refresh }

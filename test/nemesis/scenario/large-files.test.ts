@@ -150,7 +150,9 @@ test('all nodes give back the space of what is deleted, and of what a killed nod
   wire.destroy()
   await victim.start()
   await victim.ready()
-  expect((await client.delete('releases/org/large')).status).toBe(204)
+  const body = JSON.stringify({ target: 'org.large', purge: true })
+  const deleted = await client.send('POST', '/api/v1/services/artifact-repo/delete', { body })
+  expect(deleted.status).toBe(200)
   client.close()
   for (const id of NODES) {
     const files = () => chunksOf(cluster.node(id))

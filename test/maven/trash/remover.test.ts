@@ -69,3 +69,20 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
 })
 
 const POM = '<project><modelVersion>4.0.0</modelVersion></project>'
+
+test('a large directory is removed by a bounded number of writes at a time', async () => {
+  const { store, put, remove, close } = await openRepository('release')
+  const paths = Array.from({ length: 100 }, (_, index) => `g/a/${index}/a-${index}.jar`)
+  await Promise.all(paths.map((path) => put(path, path)))
+  const write = store.write.bind(store)
+  let underWay = 0
+  let most = 0
+  store.write = async (...written) => {
+    most = Math.max(most, ++underWay)
+    return write(...written).finally(() => underWay--)
+  }
+  expect(await remove('g')).toMatchObject({ value: { files: 100 } })
+  expect(most).toBe(32)
+  expect(await remove('g')).toMatchObject({ error: { kind: 'not-found' } })
+  await close()
+})

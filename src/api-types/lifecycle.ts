@@ -1,0 +1,196 @@
+/** The admin methods of `artifact-repo` for the trash, clean-ups, blocks, promotion and usage. */
+import * as z from 'zod/mini'
+import { adminSpec } from '../slice/index.ts'
+
+/** Coordinates or a path, which has at most 1,024 bytes. */
+const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
+const Amount = { files: z.int(), bytes: z.int() }
+
+export const deleteArtifacts = adminSpec({
+  name: 'delete',
+  description: 'Move a version, an artifact, a group or a path to the trash',
+  right: 'delete:somewhere',
+  audit: { action: 'delete' },
+  input: z.strictObject({
+    target: Name,
+    /** By default the one hosted repository that has it. */
+    repository: z.optional(z.string()),
+    purge: z.optional(z.boolean()),
+  }),
+  output: z.object({
+    repository: z.string(),
+    ...Amount,
+    /** Those of the files that did not go to the trash. */
+    purgedFiles: z.int(),
+    deletion: z.optional(z.string()),
+  }),
+})
+
+const TrashFilter = {
+  target: z.optional(Name),
+  repository: z.optional(z.string()),
+  deletion: z.optional(z.string()),
+}
+
+const TrashTotal = { items: z.int(), ...Amount }
+
+export const listTrash = adminSpec({
+  name: 'trash',
+  description: 'List what is in the trash, newest first',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({
+    ...TrashFilter,
+    limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
+  }),
+  output: z.object({
+    items: z.array(
+      z.object({
+        /** `g:a:v`, or a path. */
+        name: z.string(),
+        repository: z.string(),
+        ...Amount,
+        deletion: z.string(),
+        cause: z.enum(['delete', 'clean-up']),
+        by: z.string(),
+        deletedMs: z.number(),
+        expiresMs: z.number(),
+      }),
+    ),
+    total: z.object(TrashTotal),
+  }),
+})
+
+export const restoreFromTrash = adminSpec({
+  name: 'restore',
+  description: 'Undo the latest deletion of something, or a whole deletion',
+  right: 'delete:somewhere',
+  audit: { action: 'restore' },
+  input: z.strictObject(TrashFilter),
+  output: z.object({
+    deletion: z.string(),
+    ...TrashTotal,
+    /** They stay in the trash. The first hundred are listed. */
+    skippedItems: z.int(),
+    skipped: z.array(z.object({ name: z.string(), repository: z.string(), reason: z.string() })),
+    hasEarlier: z.boolean(),
+  }),
+})
+
+export const purgeTrash = adminSpec({
+  name: 'purge',
+  description: 'Delete what is in the trash for good',
+  right: 'delete:somewhere',
+  audit: { action: 'purge' },
+  input: z.strictObject({ ...TrashFilter, all: z.optional(z.boolean()) }),
+  output: z.object(TrashTotal),
+})
+
+export const cleanUp = adminSpec({
+  name: 'clean-up',
+  description: "Apply a hosted repository's clean-up rules now, or show what they would take",
+  right: 'administer',
+  audit: { action: 'clean-up' },
+  input: z.strictObject({
+    repository: z.string(),
+    dryRun: z.optional(z.boolean()),
+    /** Changes of the repository's settings to try in a dry run. */
+    settings: z.optional(z.record(z.string(), z.unknown())),
+  }),
+  output: z.object({
+    repository: z.string(),
+    dryRun: z.boolean(),
+    versions: z.int(),
+    ...Amount,
+    keptVersions: z.int(),
+    /** The first thousand versions. */
+    listed: z.array(z.object({ artifact: z.string(), bytes: z.int() })),
+    deletion: z.optional(z.string()),
+  }),
+})
+
+const Block = z.object({
+  target: z.string(),
+  reason: z.string(),
+  by: z.string(),
+  timeMs: z.number(),
+})
+
+export const addBlock = adminSpec({
+  name: 'block',
+  description: 'Keep versions, or a file with a checksum, from all builds',
+  right: 'administer',
+  audit: { action: 'block', subject: '{target} ({reason})' },
+  input: z.strictObject({
+    target: Name,
+    reason: z.string().check(z.trim(), z.minLength(1), z.maxLength(300)),
+  }),
+  output: Block,
+})
+
+export const removeBlock = adminSpec({
+  name: 'unblock',
+  description: 'Lift a block',
+  right: 'administer',
+  audit: { action: 'unblock', subject: '{target}' },
+  input: z.strictObject({ target: Name }),
+  output: Block,
+})
+
+export const listBlocks = adminSpec({
+  name: 'blocks',
+  description: 'List the blocks, oldest first',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({}),
+  output: z.object({ blocks: z.array(Block) }),
+})
+
+export const promote = adminSpec({
+  name: 'promote',
+  description: 'Make a release of one hosted repository appear in another',
+  right: 'deploy:somewhere',
+  audit: { action: 'promote' },
+  input: z.strictObject({
+    /** `g:a:v`. An artifactId may end with `*`. */
+    artifact: Name,
+    from: z.string(),
+    to: z.string(),
+    /** With all artifacts whose parent POMs lead to it. */
+    modules: z.optional(z.boolean()),
+    dryRun: z.optional(z.boolean()),
+  }),
+  output: z.object({
+    from: z.string(),
+    to: z.string(),
+    dryRun: z.boolean(),
+    artifacts: z.array(z.object({ artifact: z.string(), ...Amount, isNew: z.boolean() })),
+  }),
+})
+
+const Counts = { downloads: z.int(), pomDownloads: z.int() }
+
+export const getUsage = adminSpec({
+  name: 'usage',
+  description: 'Show the downloads of a version, of an artifact, or of whole repositories',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({ artifact: z.optional(Name), repository: z.optional(z.string()) }),
+  output: z.object({
+    /** Nothing is known of the time before. */
+    sinceMs: z.optional(z.number()),
+    /** The most recently used thousand, highest version first. */
+    entries: z.array(
+      z.object({
+        repository: z.string(),
+        version: z.optional(z.string()),
+        ...Counts,
+        lastUsedMs: z.number(),
+        /** Only for callers who may deploy the artifact. */
+        users: z.optional(z.array(z.object({ name: z.string(), lastUsedMs: z.number() }))),
+      }),
+    ),
+    /** Of all entries together, ascending. Days are in UTC; those without downloads are missing. */
+    days: z.array(z.object({ day: z.string(), ...Counts })),
+  }),
+})

@@ -1,0 +1,62 @@
+import type { Result } from '../../base/result.ts'
+import type { Log } from '../../slice/index.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { HostedRepository, Repositories } from '../repositories/repository.ts'
+import { JsonEntry } from '../store/json-entry.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { hasRules } from './rules.ts'
+
+type CleanupScheduleParts = {
+  readonly store: ArtifactStore
+  readonly repositories: Repositories
+  /** Applies the repository's rules, until `isCancelled`. */
+  readonly run: (
+    repository: HostedRepository,
+    isCancelled: () => boolean,
+  ) => Promise<Result<unknown, Refusal>>
+  readonly log: Log
+}
+
+/** The last scheduled run. */
+type LastRun = { readonly startedMs: number; readonly isFinished: boolean }
+
+const INTERVAL_MS = 24 * 60 * 60_000
+
+/** After this a run that has not finished counts as dead. Two at a time would only waste work. */
+const RETRY_MS = 60 * 60_000
+
+/** Runs each repository's clean-up once a day, on the node that first finds it due. */
+export class CleanupSchedule {
+  readonly #parts: CleanupScheduleParts
+
+  constructor(parts: CleanupScheduleParts) {
+    this.#parts = parts
+  }
+
+  /** Call it every few minutes. Reads nothing while no repository has rules. */
+  async poll(isStopping: () => boolean): Promise<void> {
+    const { store, repositories, run, log } = this.#parts
+    for (const repository of repositories.hosted().filter(hasRules)) {
+      const { name } = repository
+      const lastRun = new JsonEntry<LastRun>(store, store.tree, `${name}/`, 'clean-up:')
+      const mine = { startedMs: store.nowMs(), isFinished: false }
+      if (isStopping()) return
+      const claimed = await lastRun.update((last) =>
+        isDue(last, mine.startedMs) ? mine : undefined,
+      )
+      if (!claimed.ok || claimed.value !== mine) continue
+      const settings = JSON.stringify(repositories.settings[name])
+      const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
+      const done = await run(repository, () => isStopping() || hasChanged())
+      if (done.ok) await lastRun.update(() => ({ ...mine, isFinished: true }))
+      else if (!isStopping()) log.warn({ repository: name, reason: done.error.detail }, STOPPED)
+    }
+  }
+}
+
+const STOPPED = 'a clean-up has stopped; it goes on within an hour'
+
+function isDue(last: LastRun | undefined, nowMs: number): boolean {
+  if (last === undefined) return true
+  return Math.abs(nowMs - last.startedMs) >= (last.isFinished ? INTERVAL_MS : RETRY_MS)
+}

@@ -1,0 +1,47 @@
+import type { AuditRecorder, Exchange } from '../../slice/index.ts'
+import { checkDelete } from '../access/writable.ts'
+import { preconditionOf } from '../deploy/precondition.ts'
+import type { RequestPath } from '../model/path.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import { artifactChange } from '../store/artifact-change.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { describeAmount } from '../store/version-audit.ts'
+import { findDeletable } from '../trash/delete-target.ts'
+import type { Remover } from '../trash/remover.ts'
+import { newDeletion } from '../trash/trash-index.ts'
+
+export type DeleteRequestParts = {
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly remover: Remover
+  readonly audit: AuditRecorder
+}
+
+/** With an empty variable in its URL a script would delete all versions instead of one. */
+const NOT_EXACT =
+  'To delete something, write its path without ".", ".." and "//". Is a variable in it empty?'
+
+/** Moves a file or directory to the trash and answers the request, or returns why not. */
+export async function answerDelete(
+  { repositories, store, remover, audit }: DeleteRequestParts,
+  { request, response, principal }: Exchange,
+  { repository: name, path, isResolved }: RequestPath,
+): Promise<Refusal | undefined> {
+  const repository = findDeletable(repositories, principal, name)
+  if (!repository.ok) return repository.error
+  if (isResolved) return refusal('invalid', NOT_EXACT)
+  if (path === '') return refusal('policy', 'A repository cannot be deleted as a whole.')
+  const allowed = await checkDelete(store, principal, repository.value, path)
+  if (!allowed.ok) return allowed.error
+  const from = request.socket.remoteAddress
+  const precondition = preconditionOf(request.headers)
+  const deletion = newDeletion(store, principal.name, 'delete')
+  const removed = await remover.remove(repository.value, path, { deletion, precondition })
+  if (!removed.ok) return removed.error
+  const change = artifactChange({ change: 'deleted', repository: repository.value.name, path })
+  const detail = `${describeAmount(removed.value)}, deletion ${deletion.id}`
+  await audit.record({ by: principal.name, from, action: 'delete', detail, ...change })
+  response.writeHead(204).end()
+  return undefined
+}

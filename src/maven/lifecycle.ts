@@ -1,0 +1,197 @@
+/** Connects what decides which artifacts stay: trash, clean-up, quotas, blocks, download counts. */
+import { err, ok, type Result } from '../base/result.ts'
+import type { AdminMethod, InlineContext, WriteAudit } from '../slice/index.ts'
+import { blockMethods } from './blocks/block-admin.ts'
+import { BlockStore } from './blocks/block-store.ts'
+import { Blocks } from './blocks/blocks.ts'
+import { Cleanup } from './cleanup/cleanup.ts'
+import { cleanupMethod } from './cleanup/cleanup-admin.ts'
+import { CleanupSchedule } from './cleanup/cleanup-schedule.ts'
+import { Quotas } from './cleanup/quotas.ts'
+import type { FactSource } from './metadata/facts.ts'
+import { type Refusal, refusal } from './model/refusal.ts'
+import { promotionMethod } from './promotion/promotion-admin.ts'
+import type { RemoteStorage } from './proxy/index.ts'
+import type { HostedRepository, Member, Repositories } from './repositories/repository.ts'
+import type { RepositoryRegistry, SettingsHooks } from './repositories/repository-registry.ts'
+import { needsGuard, VersionGuard } from './repositories/version-guard.ts'
+import type { Amount } from './store/entry-move.ts'
+import type { ArtifactStore } from './store/store.ts'
+import type { Tree } from './store/tree.ts'
+import { Remover } from './trash/remover.ts'
+import { Trash } from './trash/trash.ts'
+import { trashMethods } from './trash/trash-admin.ts'
+import { TrashExpiry } from './trash/trash-expiry.ts'
+import { newDeletion } from './trash/trash-index.ts'
+import { DownloadCounter } from './usage/download-counter.ts'
+import { DownloadStore } from './usage/download-store.ts'
+import { usageMethod } from './usage/usage-admin.ts'
+
+export type LifecycleParts = {
+  readonly context: Pick<InlineContext, 'control' | 'map' | 'log' | 'hosting' | 'audit'>
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly facts: FactSource
+  readonly repositories: Repositories
+  readonly storage: Pick<RemoteStorage, 'add'>
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+/** The counts of this long are lost in a crash, and are not yet seen on other nodes. */
+const FLUSH_INTERVAL_MS = 10_000
+
+/** Asking for free space takes microseconds, and a full disk fails builds. */
+const TRASH_INTERVAL_MS = 2_000
+
+/** New rules can be corrected for about this long before they take anything. */
+const CLEANUP_INTERVAL_MS = 10 * 60_000
+
+/** The author of what the server does by itself. */
+const SERVER = 'aether'
+
+export class Lifecycle {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly repositories: Repositories
+  readonly blocks = new Blocks()
+  readonly blockStore: BlockStore
+  readonly guard: VersionGuard
+  readonly quotas: Quotas
+  readonly remover: Remover
+  readonly trash: Trash
+  readonly downloads: DownloadStore
+  readonly counter: DownloadCounter
+  readonly #parts: LifecycleParts
+  readonly #running = new Set<Promise<void>>()
+  #isClosed = false
+
+  constructor(parts: LifecycleParts) {
+    const { context, store, tree, facts, repositories, sleep } = parts
+    const { control, map, hosting } = context
+    const account = (repository: Member, change: Amount) => this.#account(repository, change)
+    const newRequestId = () => store.newRequestId()
+    this.#parts = parts
+    this.store = store
+    this.tree = tree
+    this.repositories = repositories
+    this.blockStore = new BlockStore({ control, blocks: this.blocks, newRequestId, sleep })
+    this.guard = new VersionGuard({ hosting, isNeeded: () => this.#needsGuard() })
+    this.quotas = new Quotas({ store, tree })
+    this.remover = new Remover({ store, tree, facts, account })
+    this.trash = new Trash({ store, tree, repositories, account })
+    this.downloads = new DownloadStore(store, map)
+    this.counter = new DownloadCounter(this.downloads, store)
+  }
+
+  /** Resolves when the blocks are in force. Periodic work goes on until `close`. */
+  async open(): Promise<void> {
+    const { context, store, repositories } = this.#parts
+    const { log, hosting } = context
+    await this.blockStore.open()
+    const isStopping = () => this.#isClosed
+    const expiry = new TrashExpiry({
+      trash: this.trash,
+      nowMs: () => store.nowMs(),
+      freeSpace: async () => hosting?.freeSpace(),
+      audit: this.#auditAs('purge'),
+      log,
+    })
+    const run = (repository: HostedRepository, isCancelled: () => boolean) =>
+      this.#cleanUp(repository, isCancelled)
+    const schedule = new CleanupSchedule({ store, repositories, run, log })
+    void this.#repeat(FLUSH_INTERVAL_MS, this.flushDownloads)
+    void this.#repeat(TRASH_INTERVAL_MS, () => expiry.poll(isStopping))
+    void this.#repeat(CLEANUP_INTERVAL_MS, () => schedule.poll(isStopping))
+  }
+
+  /** Writes the last counts. When this resolves nothing more is written. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.blockStore.close()
+    await Promise.all([...this.#running, this.quotas.close(), this.counter.flush()])
+  }
+
+  readonly flushDownloads = (): Promise<void> => this.counter.flush()
+
+  readonly artifactsInUse = async (): Promise<Result<readonly string[], Refusal>> => {
+    const found = await this.#parts.context.hosting?.artifactsInUse()
+    if (found === undefined) return err(OLD_NODE)
+    return found.ok ? found : err(refusal('unavailable', `${found.error.reason}. Try again.`))
+  }
+
+  readonly hooks: SettingsHooks = {
+    apply: async (name, settings, write) => {
+      const before = this.#hosted(name)?.quota
+      const written = await this.guard.change(needsGuard(settings), write)
+      const after = this.#hosted(name)
+      if (written.ok && after?.quota && after.quota !== before) await this.quotas.recount(after)
+      return written
+    },
+    figures: async (name) => {
+      const repository = this.#hosted(name)
+      const used = repository?.quota ? await this.quotas.usedBytes(repository) : undefined
+      return used?.ok ? { usedBytes: used.value } : {}
+    },
+  }
+
+  #hosted(name: string): HostedRepository | undefined {
+    return this.repositories.hosted().find((repository) => repository.name === name)
+  }
+
+  async #needsGuard(): Promise<Result<boolean, Refusal>> {
+    const blocks = await this.blockStore.list()
+    if (!blocks.ok) return blocks
+    return ok(blocks.value.length > 0 || Object.values(this.repositories.settings).some(needsGuard))
+  }
+
+  async #account(repository: Member, change: Amount): Promise<Result<void, Refusal>> {
+    if (repository.type === 'hosted') return this.quotas.charge(repository, change.bytes)
+    this.#parts.storage.add(repository, change)
+    return ok(undefined)
+  }
+
+  async #cleanUp(repository: HostedRepository, isCancelled: () => boolean) {
+    const { store, tree, repositories, remover, blocks, downloads, artifactsInUse } = this
+    await this.counter.flush()
+    const deletion = newDeletion(store, SERVER, 'clean-up')
+    const cleanup = new Cleanup(
+      { store, tree, repositories, remover, blocks, downloads, artifactsInUse },
+      { repository, deletion, isScheduled: true, isCancelled, audit: this.#auditAs('clean-up') },
+    )
+    return cleanup.run()
+  }
+
+  /** For what the server does by itself. */
+  #auditAs(action: string): WriteAudit {
+    return (subject, more) =>
+      this.#parts.context.audit.record({ by: SERVER, action, subject, ...more })
+  }
+
+  async #repeat(intervalMs: number, work: () => Promise<void>): Promise<void> {
+    const { sleep, context } = this.#parts
+    for (await sleep(intervalMs); !this.#isClosed; await sleep(intervalMs)) {
+      const running = work().catch((cause) => {
+        context.log.error({ err: cause }, 'periodic work of the repository has failed')
+      })
+      this.#running.add(running)
+      await running
+      this.#running.delete(running)
+    }
+  }
+}
+
+const OLD_NODE = refusal('policy', 'This node runs an older Aether. Upgrade all nodes first.')
+
+/** The getters are called for each request, since the service may be started again. */
+export function lifecycleMethods(
+  lifecycle: () => Lifecycle,
+  registry: () => RepositoryRegistry,
+): readonly AdminMethod[] {
+  return [
+    ...trashMethods(lifecycle),
+    cleanupMethod(lifecycle, registry),
+    ...blockMethods(lifecycle),
+    promotionMethod(lifecycle),
+    usageMethod(lifecycle),
+  ]
+}

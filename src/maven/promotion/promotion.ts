@@ -1,0 +1,206 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import type { Blocks } from '../blocks/blocks.ts'
+import type { Quotas } from '../cleanup/quotas.ts'
+import { factsIn } from '../metadata/facts.ts'
+import { listedVersions } from '../metadata/metadata.ts'
+import { parseLayout } from '../model/layout.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { parentOf, versionName } from '../model/selector.ts'
+import { isSnapshot } from '../model/version.ts'
+import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
+import { type Amount, essentialsFirst } from '../store/entry-move.ts'
+import { isQuarantined } from '../store/record.ts'
+import type { ArtifactStore, Entry } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { firstOf, versionsIn } from '../store/walk.ts'
+import type { Build } from './modules.ts'
+import { copyFiles, FILES_PER_WRITE, type PromotedFile } from './version-copy.ts'
+
+export type PromotionParts = {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly blocks: Blocks
+  readonly quotas: Quotas
+}
+
+export type PromotionRequest = Build & {
+  readonly from: HostedRepository
+  readonly to: HostedRepository
+  readonly isDryRun: boolean
+  /** Called when a version has appeared at the destination. */
+  readonly onPromoted?: (promoted: Promoted, home: string) => Promise<void>
+}
+
+/** `isNew` is false when the destination had all its files already. */
+export type Promoted = Amount & { readonly artifact: string; readonly isNew: boolean }
+
+/** A version that has passed all checks. */
+type Plan = {
+  readonly home: string
+  readonly files: readonly PromotedFile[]
+  /** Those in its directory that are outside Maven's layout, and have another partition key. */
+  readonly otherFiles: readonly PromotedFile[]
+  /** It is only a POM, which others may need. */
+  readonly isParent: boolean
+}
+
+/** Each round means that a deploy or another promotion has written the same version. */
+const ATTEMPTS_MAX = 8
+
+/** Makes releases of one hosted repository appear in another. They stay where they were, too. */
+export class Promotion {
+  readonly #parts: PromotionParts
+
+  constructor(parts: PromotionParts) {
+    this.#parts = parts
+  }
+
+  /** Checks all artifacts before it writes any. Repeating it completes an interrupted one. */
+  async promote(request: PromotionRequest): Promise<Result<readonly Promoted[], Refusal>> {
+    const { version, homes, to, isDryRun, onPromoted } = request
+    if (isSnapshot(version)) {
+      return err(refusal('policy', `Only releases are promoted, and ${version} is a SNAPSHOT.`))
+    }
+    const plans: Plan[] = []
+    for (const home of homes) {
+      const plan = await this.#plan(request, home)
+      if (!plan.ok) return plan
+      plans.push(plan.value)
+    }
+    const lacking = plans.flatMap(({ files, otherFiles }) => [...files, ...otherFiles])
+    const fits =
+      newBytesIn(lacking) > 0 && (await this.#parts.quotas.check(to, newBytesIn(lacking)))
+    if (fits && !fits.ok) return fits
+    const promoted: Promoted[] = []
+    for (const plan of plans.sort((a, b) => Number(b.isParent) - Number(a.isParent))) {
+      const done = isDryRun ? ok(undefined) : await this.#commit(request, plan)
+      if (!done.ok) return done
+      const summary = summarize(plan, version)
+      promoted.push(summary)
+      if (!isDryRun) await onPromoted?.(summary, plan.home)
+    }
+    return ok(promoted)
+  }
+
+  async #plan(request: PromotionRequest, home: string): Promise<Result<Plan, Refusal>> {
+    const { store } = this.#parts
+    const { from, version } = request
+    const name = versionName(home, version)
+    const found = await firstOf(versionsIn(store, from.name, home, version))
+    if (!found.ok) return found
+    if (found.value === undefined) {
+      const see = `aether versions ${name.slice(0, -version.length - 1)} --repository ${from.name}`
+      return err(refusal('not-found', `'${from.name}' has no ${name}. See what it has: ${see}`))
+    }
+    const marked = await store.mark({ partitionKey: `${from.name}/${home}`, path: home }, version)
+    if (!marked.ok) return marked
+    const facts = factsIn(found.value.files)
+    const marks = marked.value.mark === undefined ? [] : [marked.value.mark]
+    if (listedVersions(facts, marks).length === 0 || facts.some((it) => it.quarantined)) {
+      const why = 'a POM or main file is missing, or a checksum did not match'
+      return err(refusal('policy', `${name} is not complete in '${from.name}': ${why}.`))
+    }
+    const files = await this.#compare(request, home, found.value.files)
+    if (!files.ok) return files
+    const otherFiles = await this.#otherFilesIn(request, `${home}/${version}`)
+    if (!otherFiles.ok) return otherFiles
+    const isParent = facts.some(({ packaging }) => packaging === 'pom')
+    return ok({ home, files: files.value, otherFiles: otherFiles.value, isParent })
+  }
+
+  async #otherFilesIn(
+    request: PromotionRequest,
+    directory: string,
+  ): Promise<Result<readonly PromotedFile[], Refusal>> {
+    for await (const found of versionsIn(this.#parts.store, request.from.name, directory)) {
+      if (!found.ok) return found
+      if (found.value.version !== undefined) continue
+      return this.#compare(request, directory, found.value.files)
+    }
+    return ok([])
+  }
+
+  /** Refuses unless each file may be at the destination, and is missing or the same there. */
+  async #compare(
+    request: PromotionRequest,
+    home: string,
+    entries: readonly Entry[],
+  ): Promise<Result<readonly PromotedFile[], Refusal>> {
+    const { store, blocks } = this.#parts
+    const files: PromotedFile[] = []
+    for (const entry of entries) {
+      const path = entry.sortKey
+      const stored = store.decode(entry)
+      const allowed = checkVersionPolicy(request.to, parseLayout(path))
+      if (!allowed.ok) return allowed
+      const blocked = blocks.check(parseLayout(path), stored.record.sums)
+      if (blocked !== undefined) return err(blocked)
+      const to = { partitionKey: `${request.to.name}/${home}`, path }
+      const existing = await store.file(to)
+      if (!existing.ok) return existing
+      const there = existing.value?.record
+      if (there && (there.sums.sha256 !== stored.record.sums.sha256 || isQuarantined(there))) {
+        const detail = `'${request.to.name}' has ${path} with other bytes. Releases never change.`
+        return err(refusal('exists', detail))
+      }
+      const from = { partitionKey: `${request.from.name}/${home}`, path }
+      files.push({ from, to, stored, existing: existing.value })
+    }
+    return ok(files)
+  }
+
+  async #commit(request: PromotionRequest, first: Plan): Promise<Result<void, Refusal>> {
+    const { tree } = this.#parts
+    const { from, to, version } = request
+    const { home, otherFiles } = first
+    const listed = await tree.add(to.name, otherFiles.length > 0 ? `${home}/${version}` : home)
+    if (!listed.ok) return listed
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const plan = attempt === 0 ? ok(first) : await this.#plan(request, home)
+      const written = plan.ok ? await this.#write(request, plan.value) : plan
+      if (!written.ok) return written
+      if (!written.value) continue
+      const plugin = await tree.plugin(from.name, home)
+      if (!plugin.ok || plugin.value === undefined) return plugin.ok ? ok(undefined) : plugin
+      return tree.addPlugin(to.name, parentOf(home), plugin.value)
+    }
+    return err(refusal('unavailable', 'Other requests are writing this version. Try again.'))
+  }
+
+  /** The last write has the POM, the main file and the mark. False after a conflict. */
+  async #write(
+    { to, version }: PromotionRequest,
+    { home, files, otherFiles }: Plan,
+  ): Promise<Result<boolean, Refusal>> {
+    const { store, quotas } = this.#parts
+    const batchesOf = (some: readonly PromotedFile[]) =>
+      essentialsFirst(some, ({ from }) => from.path, FILES_PER_WRITE).reverse()
+    const batches = [...batchesOf(otherFiles), ...batchesOf(files)]
+    for (const batch of batches) {
+      const charged = await quotas.charge(to, newBytesIn(batch))
+      if (!charged.ok) return charged
+      const mark = batch === batches.at(-1) ? { home, version } : undefined
+      const copied = await copyFiles(store, batch, mark)
+      if (copied.ok && copied.value) continue
+      if (copied.ok || copied.error.kind !== 'outcome-unknown') {
+        await quotas.charge(to, -newBytesIn(batch))
+      }
+      return copied
+    }
+    return ok(true)
+  }
+}
+
+function newBytesIn(files: readonly PromotedFile[]): number {
+  return bytesIn(files.filter(({ existing }) => existing === undefined))
+}
+
+function bytesIn(files: readonly PromotedFile[]): number {
+  return files.reduce((sum, { stored }) => sum + stored.record.sizeBytes, 0)
+}
+
+function summarize({ home, files, otherFiles }: Plan, version: string): Promoted {
+  const all = [...files, ...otherFiles]
+  const isNew = all.some(({ existing }) => existing === undefined)
+  return { artifact: versionName(home, version), files: all.length, bytes: bytesIn(all), isNew }
+}

@@ -1,0 +1,107 @@
+/** Keeps versions out that an upstream has only just published, as most malicious ones are. */
+import { concurrently } from '../../base/concurrently.ts'
+import { parseDuration } from '../../base/quantity.ts'
+import { type Metadata, parseTime, withoutVersions } from '../metadata/metadata.ts'
+import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
+import { checkPath } from '../model/path.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { versionName } from '../model/selector.ts'
+import { isSnapshot, sortVersions } from '../model/version.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+
+type MinimumAgeParts = {
+  readonly store: ArtifactStore
+  /** Fetches a file of the upstream. Whether that has worked shows in the store. */
+  readonly fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<unknown>
+}
+
+/** When a file was fetched, and the `Last-Modified` that came with it. */
+export type FileTimes = { readonly timeMs: number; readonly lastModified?: string | undefined }
+
+/** Release lines, such as 2.17, in which fresh versions are looked for: projects maintain fewer. */
+const LINES_MAX = 16
+
+/** Fresh versions in one line: a month of daily releases. */
+const FRESH_MAX = 32
+
+/** POMs that are fetched at a time. */
+const FETCHES_AT_ONCE = 4
+
+/** Applies the `minAge` of proxy repositories to releases. Builds of a SNAPSHOT are always fresh. */
+export class MinimumAge {
+  readonly #parts: MinimumAgeParts
+
+  constructor(parts: MinimumAgeParts) {
+    this.#parts = parts
+  }
+
+  /** Why a file is withheld. It is as old as its version's POM, if that is older. */
+  async check(
+    proxy: ProxyRepository,
+    layout: ArtifactPath,
+    file: FileTimes,
+  ): Promise<Refusal | undefined> {
+    const { home, baseVersion } = layout
+    const ownMs = publishedMs(file)
+    if (layout.snapshot !== undefined || !this.#isFresh(proxy, ownMs)) return undefined
+    const sinceMs = Math.min(ownMs, (await this.#publishedMs(proxy, home, baseVersion)) ?? ownMs)
+    if (!this.#isFresh(proxy, sinceMs)) return undefined
+    const from = new Date(sinceMs + minAgeMs(proxy)).toISOString().slice(0, 16).replace('T', ' ')
+    const rule = `'${proxy.name}' serves only versions that are ${proxy.minAge} old`
+    const name = versionName(home, baseVersion)
+    const detail = `Too new: ${rule}. ${name} is served from ${from} UTC.`
+    return { kind: 'blocked', detail, summary: `too new, served from ${from} UTC` }
+  }
+
+  /**
+   * An artifact's metadata without fresh versions. It has no time for each version, so the POMs at
+   * the top of each release line are fetched, down to the first that is old enough.
+   */
+  async filter(proxy: ProxyRepository, { home }: MetadataPath, all: Metadata): Promise<Metadata> {
+    const updatedMs = parseTime(all.lastUpdated) ?? this.#parts.store.nowMs()
+    if (!this.#isFresh(proxy, updatedMs)) return all
+    const descending = sortVersions(all.versions.filter((it) => !isSnapshot(it))).reverse()
+    const lines = Map.groupBy(descending, (version) => /^\d+(?:\.\d+)?/.exec(version)?.[0])
+    const fresh = new Set<string>()
+    await concurrently([...lines.values()].slice(0, LINES_MAX), FETCHES_AT_ONCE, async (line) => {
+      for (const version of line.slice(0, FRESH_MAX)) {
+        const sinceMs = await this.#publishedMs(proxy, home, version)
+        // A version of unknown age stays listed: its files are checked when a build wants them.
+        if (sinceMs === undefined || !this.#isFresh(proxy, sinceMs)) return
+        fresh.add(version)
+      }
+    })
+    return withoutVersions(all, (version) => fresh.has(version))
+  }
+
+  #isFresh(proxy: ProxyRepository, sinceMs: number): boolean {
+    return proxy.minAge !== undefined && this.#parts.store.nowMs() - sinceMs < minAgeMs(proxy)
+  }
+
+  /** Of the version's POM; undefined when that cannot be had. */
+  async #publishedMs(
+    proxy: ProxyRepository,
+    home: string,
+    version: string,
+  ): Promise<number | undefined> {
+    const { store, fetch } = this.#parts
+    const path = `${home}/${version}/${home.slice(home.lastIndexOf('/') + 1)}-${version}.pom`
+    // The version is the upstream's text.
+    const layout = checkPath(path).ok ? parseLayout(path) : undefined
+    if (layout?.kind !== 'artifact' || layout.home !== home) return undefined
+    if (!proxy.offline) await fetch(proxy, layout)
+    const found = await store.file({ partitionKey: `${proxy.name}/${home}`, path })
+    const record = found.ok ? found.value?.record : undefined
+    return record && publishedMs({ timeMs: record.timeMs, ...record.origin })
+  }
+}
+
+function minAgeMs({ minAge = '' }: ProxyRepository): number {
+  return parseDuration(minAge) ?? 0
+}
+
+/** Without a time from the upstream, a file counts as published when it was first fetched. */
+function publishedMs({ timeMs, lastModified = '' }: FileTimes): number {
+  return Math.min(timeMs, Date.parse(lastModified) || timeMs)
+}

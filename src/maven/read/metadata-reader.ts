@@ -1,0 +1,177 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import type { Blocks } from '../blocks/blocks.ts'
+import { Derived } from '../metadata/derived.ts'
+import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
+import {
+  artifactMetadata,
+  groupMetadata,
+  type Metadata,
+  mergeMetadata,
+  parseTime,
+} from '../metadata/metadata.ts'
+import { renderMetadata } from '../metadata/metadata-xml.ts'
+import type { LayoutPath, MetadataPath } from '../model/layout.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
+import type { ProxyCache } from '../proxy/index.ts'
+import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+
+export type ReaderParts = {
+  readonly store: ArtifactStore
+  readonly facts: FactSource
+  readonly tree: Tree
+  readonly blocks: Blocks
+  /** Absent where there are no `proxy` repositories. */
+  readonly proxies?: ProxyCache
+}
+
+/** Bytes that the server made from the records, and the time of the newest record in milliseconds since 1970. */
+export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: number | undefined }
+
+/** Derives `maven-metadata.xml` from the records of all members, without blocked versions. */
+export class MetadataReader {
+  readonly #parts: ReaderParts
+  readonly #rendered = new WeakMap<Metadata, Generated>()
+  readonly #artifacts = new Derived<Metadata | undefined>()
+  readonly #builds = new Derived<SnapshotBuilds>()
+
+  constructor(parts: ReaderParts) {
+    this.#parts = parts
+  }
+
+  /** A `maven-metadata.xml`, derived from the records: the same bytes for the same records. */
+  async read(repository: Repository, layout: MetadataPath): Promise<Result<Generated, Refusal>> {
+    const { level, home } = layout
+    const blocked = this.#parts.blocks.check(layout)
+    if (blocked !== undefined) return err(blocked)
+    if (level.kind === 'version') {
+      const others = (await this.#parts.proxies?.builds(repository, layout, level)) ?? ok([])
+      if (!others.ok) return others
+      const builds = await this.buildsOf(repository, home, level, others.value)
+      return builds.ok ? this.#render(repository, layout, builds.value.metadata) : builds
+    }
+    const merged = await this.#metadataOfMembers(repository, layout, level)
+    const allowed = merged.ok ? await this.#unblocked(repository, home, merged.value) : merged
+    return allowed.ok ? this.#render(repository, layout, allowed.value) : allowed
+  }
+
+  /** The listed versions of an artifact, ascending. */
+  async versions(
+    repository: Repository,
+    artifact: { readonly groupId: string; readonly artifactId: string },
+  ): Promise<Result<readonly string[], Refusal>> {
+    const directory = `${artifact.groupId.replaceAll('.', '/')}/${artifact.artifactId}`
+    const parts: Metadata[] = []
+    for (const member of hostedOf(repository)) {
+      const facts = await this.#parts.facts.of(member.name, directory)
+      if (!facts.ok) return facts
+      const metadata = artifactMetadata(artifact, facts.value.files, facts.value.marks)
+      if (metadata !== undefined) parts.push(metadata)
+    }
+    const allowed = await this.#unblocked(repository, directory, mergeMetadata(parts))
+    return allowed.ok ? ok(allowed.value?.versions ?? []) : allowed
+  }
+
+  /** A release is also left out if a file of it that is stored here has a blocked checksum. */
+  async #unblocked(
+    repository: Repository,
+    home: string,
+    metadata: Metadata | undefined,
+  ): Promise<Result<Metadata | undefined, Refusal>> {
+    const { blocks, facts } = this.#parts
+    if (metadata === undefined || blocks.all.length === 0) return ok(metadata)
+    const withBlockedFile = new Set<string>()
+    for (const { name } of blocks.hasChecksums ? membersOf(repository) : []) {
+      const known = await facts.of(name, home)
+      if (!known.ok) return known
+      for (const file of known.value.files) {
+        if (!file.snapshot && blocks.onChecksum(file)) withBlockedFile.add(file.baseVersion)
+      }
+    }
+    return ok(blocks.filter(home, metadata, withBlockedFile))
+  }
+
+  #render(
+    repository: Repository,
+    layout: MetadataPath,
+    metadata: Metadata | undefined,
+  ): Result<Generated, Refusal> {
+    if (metadata === undefined) return notFound(repository, layout)
+    let generated = this.#rendered.get(metadata)
+    if (generated === undefined) {
+      generated = { bytes: renderMetadata(metadata), modifiedMs: parseTime(metadata.lastUpdated) }
+      this.#rendered.set(metadata, generated)
+    }
+    return ok(generated)
+  }
+
+  /** The builds of a `-SNAPSHOT` version in all members, and `others`. Cached if only one of them has some, as usual. */
+  async buildsOf(
+    repository: Repository,
+    home: string,
+    version: SnapshotDirectory,
+    others: readonly ArtifactFacts[],
+  ): Promise<Result<SnapshotBuilds, Refusal>> {
+    const parts = [...others]
+    for (const member of hostedOf(repository)) {
+      const facts = await this.#parts.facts.of(member.name, home)
+      if (!facts.ok) return facts
+      const hasFiles = facts.value.files.some((file) => file.baseVersion === version.baseVersion)
+      if (hasFiles) parts.push(facts.value)
+    }
+    const [only] = parts
+    if (only !== undefined && parts.length === 1) {
+      const derive = () => new SnapshotBuilds(only, version)
+      return ok(this.#builds.of(only, version.baseVersion, derive))
+    }
+    const files = parts.flatMap((facts) => facts.files)
+    const marks = parts.flatMap((facts) => facts.marks)
+    return ok(new SnapshotBuilds({ files, marks }, version))
+  }
+
+  async #metadataOfMembers(
+    repository: Repository,
+    layout: MetadataPath,
+    { artifact }: Extract<MetadataPath['level'], { kind: 'group-or-artifact' }>,
+  ): Promise<Result<Metadata | undefined, Refusal>> {
+    const { home, directory } = layout
+    const parts: (Metadata | undefined)[] = []
+    for (const member of hostedOf(repository)) {
+      const facts = await this.#parts.facts.of(member.name, home)
+      if (!facts.ok) return facts
+      const { files, marks } = facts.value
+      if (artifact !== undefined && files.length > 0) {
+        const derive = () => artifactMetadata(artifact, files, marks)
+        parts.push(this.#artifacts.of(facts.value, directory, derive))
+      }
+      const plugins = await this.#parts.tree.plugins(member.name, directory)
+      if (!plugins.ok) return plugins
+      parts.push(groupMetadata(plugins.value))
+    }
+    const own = parts.filter((part) => part !== undefined)
+    const others = (await this.#parts.proxies?.metadata(repository, layout)) ?? ok([])
+    // Our own plugins are found by their prefixes while an upstream is down.
+    if (!others.ok && own.length === 0) return others
+    const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
+    return ok(found.length === 1 ? found[0] : mergeMetadata(found))
+  }
+}
+
+/** Other servers' metadata, in which no plugin has the prefix of one of ours: Maven runs the only one that it is told. */
+function withoutPrefixesOf(
+  own: readonly Metadata[],
+  others: readonly Metadata[],
+): readonly Metadata[] {
+  const taken = new Set(own.flatMap(({ plugins }) => plugins.map(({ prefix }) => prefix)))
+  if (taken.size === 0) return others
+  return others.map((each) => ({
+    ...each,
+    plugins: each.plugins.filter(({ prefix }) => !taken.has(prefix)),
+  }))
+}
+
+export function notFound(repository: Repository, layout: LayoutPath): Result<never, Refusal> {
+  return err(refusal('not-found', `'${repository.name}' has no ${layout.path}.`))
+}

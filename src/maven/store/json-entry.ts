@@ -1,0 +1,51 @@
+import { text, utf8 } from '../../base/bytes.ts'
+import type { MapSpace } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactStore } from './store.ts'
+
+/** Each round means that another node was first. */
+const ATTEMPTS_MAX = 64
+
+/** One entry of the map that holds JSON, and that several nodes change. */
+export class JsonEntry<T> {
+  readonly #store: ArtifactStore
+  readonly #space: MapSpace
+  readonly #partitionKey: string
+  readonly #sortKey: string
+
+  constructor(store: ArtifactStore, space: MapSpace, partitionKey: string, sortKey: string) {
+    this.#store = store
+    this.#space = space
+    this.#partitionKey = partitionKey
+    this.#sortKey = sortKey
+  }
+
+  read(): Promise<Result<T | undefined, Refusal>> {
+    return this.update(() => undefined)
+  }
+
+  /**
+   * Writes what `change` makes of the value, unless that is undefined, and resolves with the value
+   * afterwards. `change` is called again when another write came first.
+   */
+  async update(
+    change: (value: T | undefined) => T | undefined,
+  ): Promise<Result<T | undefined, Refusal>> {
+    const sortKey = this.#sortKey
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const found = await this.#space.get(this.#partitionKey, sortKey)
+      if (!found.ok) return err(storeRefusal(found.error))
+      const before = found.value && (JSON.parse(text(found.value.value)) as T)
+      const after = change(before)
+      if (after === undefined) return ok(before)
+      const condition = found.value?.version ?? 'absent'
+      const written = await this.#store.write(this.#space, this.#partitionKey, [
+        { kind: 'put', sortKey, value: utf8(JSON.stringify(after)), condition },
+      ])
+      if (written.ok) return ok(after)
+      if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
+    }
+    return err(refusal('unavailable', 'Many requests are changing this repository. Try again.'))
+  }
+}

@@ -1,0 +1,114 @@
+/** The writes that take the entries of one version out of a repository. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { checkPrecondition, type Precondition } from '../deploy/precondition.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { Member } from '../repositories/repository.ts'
+import {
+  type Amount,
+  addAmounts,
+  amountIn,
+  essentialsFirst,
+  MOVES_PER_WRITE,
+  moveEntries,
+  NOTHING,
+  recordIn,
+} from '../store/entry-move.ts'
+import type { ArtifactStore, Entry } from '../store/store.ts'
+import { putItem, type TrashItem, trashPrefix } from './trash-index.ts'
+
+export type DiscardParts = {
+  readonly store: ArtifactStore
+  /** Accounts for files that come, or go if the amount is negative. Refuses beyond a quota. */
+  readonly account: (repository: Member, change: Amount) => Promise<Result<void, Refusal>>
+}
+
+/** `purgedFiles` of the files are not in the trash. */
+export type Removed = Amount & { readonly purgedFiles: number }
+
+type Discarded = {
+  readonly repository: Member
+  readonly home: string
+  /** Records and marks as they were read. */
+  readonly entries: readonly Entry[]
+  /** Undefined deletes them for good. */
+  readonly trashAs?: Pick<TrashItem, 'deletion' | 'version' | 'path' | 'plugin'> | undefined
+  readonly precondition?: Precondition | undefined
+}
+
+/** Each round means that another request has changed a file. More mean that something is wrong. */
+const ATTEMPTS_MAX = 20
+
+/** Moves the entries to the trash. On a full disk they are deleted for good, which frees space. */
+export async function discard(
+  { store, account }: DiscardParts,
+  discarded: Discarded,
+): Promise<Result<Removed, Refusal>> {
+  const { repository, home, entries, trashAs } = discarded
+  let item = trashAs && { ...trashAs, ...amountIn(entries), repository: repository.name, home }
+  const listed = item && (await putItem(store, item))
+  if (listed?.ok === false) {
+    if (listed.error.kind !== 'no-space') return err(storeRefusal(listed.error))
+    item = undefined
+  }
+  let trashed = NOTHING
+  let purged = NOTHING
+  let failure: Refusal | undefined
+  for (const batch of essentialsFirst(entries, ({ sortKey }) => sortKey, MOVES_PER_WRITE)) {
+    const moved = await discardBatch(store, discarded, batch, item && trashPrefix(item))
+    if (!moved.ok) {
+      failure = moved.error
+      break
+    }
+    if (moved.value.isTrashed) trashed = addAmounts(trashed, moved.value.amount)
+    else purged = addAmounts(purged, moved.value.amount)
+  }
+  // A purge that came between the two writes has found no records and dropped the item.
+  if (item !== undefined && trashed.files > 0) await putItem(store, { ...item, ...trashed })
+  const { files, bytes } = addAmounts(trashed, purged)
+  if (files > 0) await account(repository, { files: -files, bytes: -bytes })
+  return failure === undefined ? ok({ files, bytes, purgedFiles: purged.files }) : err(failure)
+}
+
+async function discardBatch(
+  store: ArtifactStore,
+  { repository, home, precondition }: Discarded,
+  batch: readonly Entry[],
+  trashPrefix: string | undefined,
+): Promise<Result<{ amount: Amount; isTrashed: boolean }, Refusal>> {
+  const partitionKey = `${repository.name}/${home}`
+  let entries = batch
+  let prefix = trashPrefix
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const moves = entries.map((entry) => ({ entry, to: prefix && prefix + entry.sortKey }))
+    const moved = moves.length > 0 ? await moveEntries(store, partitionKey, moves) : ok(undefined)
+    if (moved.ok) return ok({ amount: amountIn(entries), isTrashed: prefix !== undefined })
+    if (moved.error.kind === 'no-space' && prefix !== undefined) {
+      prefix = undefined
+      continue
+    }
+    if (moved.error.kind !== 'conflict') return err(storeRefusal(moved.error))
+    const keys = entries.map(({ sortKey }) => sortKey)
+    const current = await readEntries(store, partitionKey, keys)
+    if (!current.ok) return current
+    entries = current.value
+    const record = entries.map(recordIn).find((each) => each !== undefined)
+    const allowed = precondition && checkPrecondition(precondition, record)
+    if (allowed?.ok === false) return allowed
+  }
+  return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+}
+
+/** Those of the keys that exist, with their values. */
+export async function readEntries(
+  store: ArtifactStore,
+  partitionKey: string,
+  sortKeys: readonly string[],
+): Promise<Result<readonly Entry[], Refusal>> {
+  const entries: Entry[] = []
+  for (const sortKey of sortKeys) {
+    const found = await store.artifacts.get(partitionKey, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value !== undefined) entries.push({ ...found.value, sortKey })
+  }
+  return ok(entries)
+}

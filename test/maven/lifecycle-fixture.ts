@@ -1,0 +1,137 @@
+import { hash } from 'node:crypto'
+import { onTestFinished } from 'vitest'
+import { Cleanup } from '../../src/maven/cleanup/cleanup.ts'
+import { lifecycleMethods } from '../../src/maven/lifecycle.ts'
+import { parseLayout } from '../../src/maven/model/layout.ts'
+import { bytesOf } from '../../src/maven/store/content.ts'
+import { newDeletion } from '../../src/maven/trash/trash-index.ts'
+import { createPrincipal } from '../../src/slice/index.ts'
+import { openRepository } from './fixture.ts'
+
+export const DAY_MINUTES = 24 * 60
+
+const ADMIN = [{ action: 'administer' }]
+
+/** The hosted repositories `r` and `staging` with their admin methods, closed after the test. */
+export async function openLifecycle(settings = {}) {
+  const opened = await openRepository('any', undefined, settings)
+  onTestFinished(() => opened.close())
+  const { lifecycle, deployer, reader, store } = opened
+  const staging = { type: 'hosted', versions: 'any', adminOnly: false }
+  lifecycle.repositories.use([{ name: 'staging', settings: staging, since: 1, revision: 1 }])
+  const repositoryOf = (name) => unwrap(lifecycle.repositories.find(name))
+  const methods = lifecycleMethods(() => lifecycle)
+  const audited = []
+
+  /** The outcome of an upload, or the kind of its refusal. */
+  async function put(path, body, to = 'r') {
+    const bytes = Buffer.from(body)
+    const request = { repository: repositoryOf(to), path, sizeBytes: bytes.length, publisher: 'ci' }
+    const upload = await deployer.begin(request)
+    const stored = upload.ok ? await upload.value.receive(once(bytes)) : upload
+    return stored.ok ? stored.value.outcome : stored.error.kind
+  }
+
+  /** Deploys `g:a:v` as Maven does: the jar, the POM, further files, and the metadata last. */
+  async function deploy(name, { to = 'r', jar = `jar of ${name}`, pom = '', more = [] } = {}) {
+    const { home, stem, version } = pathsOf(name)
+    const files = [
+      [`${stem}.jar`, jar],
+      [`${stem}.pom`, `<project>${pom}</project>`],
+      ...more.map((ending) => [stem + ending, `${ending} of ${name}`]),
+      [`${home}/maven-metadata.xml`, metadataNaming(version)],
+    ]
+    for (const [path, body] of files) {
+      const outcome = await put(path, body, to)
+      if (!/^(created|replaced|unchanged)$/.test(outcome)) throw new Error(`${path}: ${outcome}`)
+    }
+  }
+
+  /** The text of a file, or the kind of the refusal. */
+  async function get(path, from = 'r') {
+    const layout = parseLayout(path)
+    if (layout.kind === 'metadata') {
+      const made = await reader.metadata(repositoryOf(from), layout)
+      return made.ok ? Buffer.from(made.value.bytes).toString() : made.error.kind
+    }
+    const found = await reader.file(repositoryOf(from), layout)
+    if (!found.ok) return found.error.kind
+    const bytes = await bytesOf(store.blobs, unwrap(await reader.source(found.value)))
+    return Buffer.from(unwrap(bytes)).toString()
+  }
+
+  return {
+    ...opened,
+    put,
+    deploy,
+    get,
+    audited,
+    jar: (name, from = 'r') => get(`${pathsOf(name).stem}.jar`, from),
+    async versions(artifact, from = 'r') {
+      const [groupId, artifactId] = artifact.split(':')
+      return unwrap(await reader.versions(repositoryOf(from), { groupId, artifactId }))
+    },
+    /** The result of an admin method, or its refusal. */
+    async admin(name, input, permissions = ADMIN) {
+      const method = methods.find((each) => each.describe().name === name)
+      const done = await method.invoke(input, {
+        principal: createPrincipal({ name: 'alice', isAnonymous: false, permissions }),
+        signal: new AbortController().signal,
+        progress: () => {},
+        audit: async (subject) => void audited.push(`${name} ${subject}`),
+      })
+      return done.ok ? done.value : done.error
+    },
+    /** Applies rules to `r`, and gives the versions that were taken. */
+    async cleanUp(rules, { inUse = [], isScheduled = false, isDryRun = false } = {}) {
+      const artifactsInUse = async () => ({ ok: true, value: inUse })
+      await lifecycle.flushDownloads()
+      const cleanup = new Cleanup(
+        { ...lifecycle, artifactsInUse },
+        {
+          repository: { ...opened.repository, ...rules },
+          deletion: isDryRun ? undefined : newDeletion(store, 'alice', 'clean-up'),
+          isScheduled,
+          audit: async () => {},
+          isCancelled: () => false,
+        },
+      )
+      return unwrap(await cleanup.run()).listed.map(({ artifact }) => artifact.split(':')[2])
+    },
+    download(name, user = 'bob', ending = '.jar') {
+      const layout = parseLayout(pathsOf(name).stem + ending)
+      lifecycle.counter.count(`r/${layout.home}`, layout, user, true)
+    },
+    block(...targets) {
+      lifecycle.blocks.use(
+        targets.map((target) => ({ target, reason: 'CVE-1', by: '', timeMs: 0 })),
+      )
+    },
+    hasBlob: async (body) => (await store.blobs.stat(hash('sha256', body))).ok,
+  }
+}
+
+/** A body that is too large to be stored with its record. */
+export function large(letter) {
+  return letter.repeat(70_000)
+}
+
+export function pathsOf(name) {
+  const [groupId, artifactId, version] = name.split(':')
+  const home = `${groupId.replaceAll('.', '/')}/${artifactId}`
+  const directory = `${home}/${version}`
+  return { home, directory, stem: `${directory}/${artifactId}-${version}`, version }
+}
+
+export function unwrap(result) {
+  if (!result.ok) throw new Error(JSON.stringify(result.error))
+  return result.value
+}
+
+function metadataNaming(version) {
+  return `<metadata><versioning><versions><version>${version}</version></versions></versioning></metadata>`
+}
+
+async function* once(bytes) {
+  yield bytes
+}
