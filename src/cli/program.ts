@@ -11,6 +11,7 @@ import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
 import { defineCluster } from './commands/cluster/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
+import { defineLifecycle } from './commands/lifecycle/command.ts'
 import { defineLogin } from './commands/login/command.ts'
 import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
@@ -104,6 +105,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
     finish(await work({ surroundings, json: isJson() }))
   })
   defineArtifacts(program, run)
+  defineLifecycle(program, run)
   program
     .command('version')
     .description('print the version')

@@ -5,6 +5,7 @@ import { findCentral } from '../../local-tools/maven-central.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
+import { cleanup } from '../lifecycle/cleanup.ts'
 import { type RepoFlags, settingsOf } from './repo-settings.ts'
 
 /** `aether repo add central`: at the address that Maven on this machine uses, or at `--url`. */
@@ -38,6 +39,9 @@ export async function repoSet(
   if (!isName(name)) return err(notAName(name))
   const settings = await settingsOf(flags, name, surroundings)
   if (!settings.ok) return settings
+  if (flags.dryRun) {
+    return cleanup({ repository: name, dryRun: true, settings: settings.value }, session)
+  }
   if (Object.keys(settings.value).length === 0) {
     return err(badUsage('there is nothing to change', 'See aether repo set --help.'))
   }
@@ -47,8 +51,14 @@ export async function repoSet(
   const changes = { ...settings.value, ...overrides.value }
   const changed = await server.askFor('PATCH', path, isRepository, changes)
   if (!changed.ok) return changed
-  return ok({ data: changed.value, text: tableOf([changed.value]) })
+  const lines = [tableOf([changed.value])]
+  if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
+    lines.push(`The nodes clean it up once a day. To do that now: aether repo cleanup ${name}`)
+  }
+  return ok({ data: changed.value, text: lines.join('\n') })
 }
+
+const CLEANUP_RULES = ['keepVersions', 'keepAge', 'keepUsed', 'dropReleasedSnapshots']
 
 /** `aether repo list` */
 export async function repoList(session: Session): Outcome {
@@ -169,11 +179,25 @@ function notesOn(repository: Repository): string {
       metadataMaxAgeMinutes !== usualMinutes &&
       `metadata-max-age-minutes ${metadataMaxAgeMinutes}`,
     snapshotBuildsMax !== undefined && `snapshot-builds-max ${snapshotBuildsMax}`,
+    ...lifecycleNotes(repository),
     adminOnly && 'admin-only',
     isDeclared && 'in aether.toml',
   ]
     .filter((note) => typeof note === 'string')
     .join('; ')
+}
+
+function lifecycleNotes(repository: Repository): readonly (string | boolean | undefined)[] {
+  const { keepVersions, keepAge, keepUsed, quota = 0, usedBytes, minAge } = repository
+  const used = usedBytes === undefined ? '' : ` (${showBytes(usedBytes)} used)`
+  return [
+    keepVersions !== undefined && `keep-versions ${keepVersions}`,
+    keepAge && `keep-age ${keepAge}`,
+    keepUsed && `keep-used ${keepUsed}`,
+    repository.dropReleasedSnapshots && 'drop-released-snapshots',
+    quota > 0 && `quota ${showBytes(quota)}${used}`,
+    minAge && `min-age ${minAge}`,
+  ]
 }
 
 const REPOSITORIES = '/api/v1/repositories'
@@ -196,6 +220,13 @@ type Repository = Named & {
   readonly storageBytesMax?: number
   readonly metadataMaxAgeMinutes?: number
   readonly snapshotBuildsMax?: number
+  readonly keepVersions?: number
+  readonly keepAge?: string
+  readonly keepUsed?: string
+  readonly dropReleasedSnapshots?: boolean
+  readonly quota?: number
+  readonly usedBytes?: number
+  readonly minAge?: string
   readonly adminOnly?: boolean
   readonly isDeclared?: boolean
   /** What was deployed here before a remote repository was added. */

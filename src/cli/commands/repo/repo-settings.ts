@@ -8,6 +8,7 @@ import { readSecret } from '../blueprint/secret.ts'
 /** The flags of `aether repo add` and `set`: settings by their names, of which the server knows the types. */
 export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> & {
   readonly all?: true
+  readonly dryRun?: true
   readonly type?: string
   readonly url?: string
   readonly offline?: boolean
@@ -20,7 +21,7 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
 
 /** What the server is to set. An empty value is null, which restores the default. */
 export async function settingsOf(
-  { all: _, password, certificateAuthority, ...flags }: RepoFlags,
+  { all: _, dryRun: __, password, certificateAuthority, ...flags }: RepoFlags,
   name: string,
   surroundings: Surroundings,
 ): Promise<Result<Readonly<Record<string, unknown>>, Failure>> {

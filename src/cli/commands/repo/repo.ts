@@ -23,9 +23,19 @@ export function defineRepo(
     .command('set [name]')
     .description('change settings of a repository; an empty value restores the default')
     .option('--all', 'all remote repositories, with --offline or --no-offline')
+    .option('--dry-run', 'change nothing, and show what a clean-up with these rules would take')
   withSettings(set).action((name: string | undefined, flags: RepoFlags) =>
     run(async (session) => (await admin()).repoSet(name, flags, session)),
   )
+  repo
+    .command('cleanup <name>')
+    .description('apply its clean-up rules now; the nodes do that once a day')
+    .option('--dry-run', 'only show what would go to the trash')
+    .action((repository: string, { dryRun }: { dryRun?: true }) =>
+      run(async (session) =>
+        (await import('../lifecycle/cleanup.ts')).cleanup({ repository, dryRun }, session),
+      ),
+    )
   repo
     .command('list')
     .description('show all repositories')
@@ -71,10 +81,17 @@ function withSettings(command: Command): Command {
       '--checksum-overrides <path=sha256>',
       'accept this file with these bytes, whatever checksum is published; adds to earlier ones',
     )
+    .option('--min-age <time>', 'serve only releases that were published this long ago, such as 7d')
     .option('--members <names>', 'of a group, in the order in which they are asked')
     .option('--admin-only', 'only administrators may deploy')
     .option('--no-admin-only', 'whoever may deploy may do so here')
     .option('--snapshot-builds-max <number>', 'builds to keep of each SNAPSHOT version')
+    .option('--keep-versions <number>', 'clean-up: keep the newest versions of each artifact')
+    .option('--keep-age <time>', 'clean-up: keep versions deployed within this time, such as 30d')
+    .option('--keep-used <time>', 'clean-up: keep versions downloaded within this time')
+    .option('--drop-released-snapshots', 'clean-up: remove a SNAPSHOT once its release exists')
+    .option('--no-drop-released-snapshots', 'treat it like any other version')
+    .option('--quota <size>', 'of a hosted repository: refuse uploads beyond it, such as 50GB')
 }
 
 function admin(): Promise<typeof import('./repo-admin.ts')> {

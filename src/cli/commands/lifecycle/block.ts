@@ -1,0 +1,50 @@
+import { addBlock, listBlocks, removeBlock } from '../../../api-types/lifecycle.ts'
+import { err, ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { SERVICE, showTime } from './format.ts'
+
+/** `aether block 'g:a:[2.0,2.17.1)' --reason CVE-2021-44228` */
+export async function block(
+  target: string | undefined,
+  reason: string | undefined,
+  session: Session,
+): Outcome {
+  if (target === undefined && reason === undefined) return blockList(session)
+  if (target === undefined || !reason?.trim()) {
+    const example = 'aether block org.lib:lib:1.0 --reason CVE-2024-1234'
+    return err(badUsage('a block needs a target and a --reason, which builds are told', example))
+  }
+  if (session.repository !== undefined) {
+    return err(badUsage('a block holds in every repository', 'Leave out --repository.'))
+  }
+  const added = await callAdmin(session, SERVICE, addBlock, { target, reason })
+  if (!added.ok) return added
+  const lines = [`Blocked ${added.value.target} in every repository.`]
+  const [groupId = '', artifactId] = added.value.target.split(':')
+  if (!/^sha\d+$/.test(groupId)) {
+    lines.push(
+      `Machines that have it keep their copy. See who: aether usage ${groupId}:${artifactId}`,
+    )
+  }
+  return ok({ data: added.value, text: lines.map(plain).join('\n') })
+}
+
+/** `aether block list` */
+export async function blockList(session: Session): Outcome {
+  const listed = await callAdmin(session, SERVICE, listBlocks, {})
+  if (!listed.ok) return listed
+  const rows = listed.value.blocks.map((it) => [it.target, it.reason, showTime(it.timeMs), it.by])
+  const table = plainTable(['target', 'reason', 'since (UTC)', 'by'], rows)
+  return ok({ data: listed.value, text: rows.length === 0 ? 'Nothing is blocked.' : table })
+}
+
+/** `aether unblock 'g:a:[2.0,2.17.1)'` */
+export async function unblock(target: string, session: Session): Outcome {
+  const removed = await callAdmin(session, SERVICE, removeBlock, { target })
+  if (!removed.ok) return removed
+  return ok({ data: removed.value, text: plain(`Lifted the block on ${removed.value.target}.`) })
+}

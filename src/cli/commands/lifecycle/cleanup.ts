@@ -1,0 +1,39 @@
+import { cleanUp } from '../../../api-types/lifecycle.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+import { counted, SERVICE } from './format.ts'
+
+type CleanupRequest = {
+  readonly repository: string
+  readonly dryRun?: boolean | undefined
+  /** Changes of its settings, for a dry run. */
+  readonly settings?: Readonly<Record<string, unknown>>
+}
+
+/** A screen or two. `--json` has a thousand. */
+const ROWS_MAX = 50
+
+/** `aether repo cleanup snapshots`, and `aether repo set snapshots --keep-versions 5 --dry-run` */
+export async function cleanup(request: CleanupRequest, session: Session): Outcome {
+  const done = await callAdmin(session, SERVICE, cleanUp, request)
+  if (!done.ok) return done
+  const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } = done.value
+  const rows = listed.slice(0, ROWS_MAX).map((it) => [it.artifact, showBytes(it.bytes)])
+  const lines = rows.length === 0 ? [] : [plainTable(['version', 'size'], rows)]
+  if (versions > rows.length)
+    lines.push(`and ${(versions - rows.length).toLocaleString('en')} more`)
+  const taken = `${counted(versions, 'version')} (${counted(files, 'file')}, ${showBytes(bytes)})`
+  const kept = keptVersions.toLocaleString('en')
+  lines.push(
+    dryRun
+      ? `Would move ${taken} of ${repository} to the trash, and keep ${kept}. Nothing was changed.`
+      : `Moved ${taken} of ${repository} to the trash, and kept ${kept}.`,
+  )
+  if (deletion !== undefined) {
+    lines.push(`To undo it within 14 days: aether trash restore --deletion ${deletion}`)
+  }
+  return ok({ data: done.value, text: lines.join('\n') })
+}

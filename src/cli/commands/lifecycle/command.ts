@@ -1,0 +1,71 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+import { numberFlag } from '../../input/number-flag.ts'
+import type { PromoteFlags } from './promote.ts'
+import type { TrashFlags } from './trash.ts'
+
+type Run = (work: (session: Session) => Outcome) => Promise<void>
+
+/** Adds `aether delete`, `trash`, `block`, `unblock`, `promote` and `usage`. */
+export function defineLifecycle(program: Command, run: Run): void {
+  defineTrash(program, run)
+  const blocks = () => import('./block.ts')
+  const block = program
+    .command('block [target]')
+    .description("keep g:a, g:a:v, 'g:a:[1.0,1.5)' or a file's SHA-256 or SHA-1 from all builds")
+    .option('--reason <text>', 'what builds that fail are told, such as a CVE')
+    .action((target: string | undefined, { reason }: { reason?: string }) =>
+      run(async (session) => (await blocks()).block(target, reason, session)),
+    )
+  block
+    .command('list')
+    .description('show all blocks')
+    .action(() => run(async (session) => (await blocks()).blockList(session)))
+  program
+    .command('unblock <target>')
+    .description('lift a block')
+    .action((target: string) => run(async (session) => (await blocks()).unblock(target, session)))
+  program
+    .command('promote <group:artifact:version>')
+    .description('make a release of one hosted repository appear in another; artifact may end in *')
+    .requiredOption('--from <repository>')
+    .requiredOption('--to <repository>')
+    .option('--modules', 'with all modules that have it as their parent')
+    .option('--dry-run', 'only check, and say what would be promoted')
+    .action((artifact: string, flags: PromoteFlags) =>
+      run(async (session) => (await import('./promote.ts')).promoteBuild(artifact, flags, session)),
+    )
+  program
+    .command('usage [group:artifact[:version]]')
+    .description('show downloads, the last use and recent users; by default of all repositories')
+    .action((artifact: string | undefined) =>
+      run(async (session) => (await import('./usage.ts')).usage(artifact, session)),
+    )
+}
+
+function defineTrash(program: Command, run: Run): void {
+  const commands = () => import('./trash.ts')
+  program
+    .command('delete <target>')
+    .description('move g:a:v, g:a, a group or a path to the trash, where it stays for 14 days')
+    .option('--purge', 'delete it for good')
+    .action((target: string, { purge }: { purge?: true }) =>
+      run(async (session) => (await commands()).remove(target, purge, session)),
+    )
+  const trash = program.command('trash').description('show, restore or purge what was deleted')
+  const subcommand = (name: 'list' | 'restore' | 'purge', description: string) =>
+    trash
+      .command(`${name} [target]`, { isDefault: name === 'list' })
+      .description(description)
+      .option('--deletion <id>', 'what one delete or one run of a clean-up has taken')
+      .action((target: string | undefined, flags: TrashFlags) =>
+        run(async (session) => (await commands())[name](target, flags, session)),
+      )
+  subcommand('list', 'show what is in the trash, newest first').option(
+    '--limit <number>',
+    'how many to show (default: 100)',
+    numberFlag(1, 10_000),
+  )
+  subcommand('restore', 'undo the latest deletion of g:a:v, g:a, a group or a path')
+  subcommand('purge', 'delete it for good').option('--all', 'everything in the trash')
+}

@@ -1,0 +1,31 @@
+import { promote } from '../../../api-types/lifecycle.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { counted, SERVICE } from './format.ts'
+
+export type PromoteFlags = {
+  readonly from: string
+  readonly to: string
+  readonly modules?: true
+  readonly dryRun?: true
+}
+
+/** `aether promote com.acme:app:1.0 --from staging --to releases` */
+export async function promoteBuild(
+  artifact: string,
+  flags: PromoteFlags,
+  session: Session,
+): Outcome {
+  const promoted = await callAdmin(session, SERVICE, promote, { artifact, ...flags })
+  if (!promoted.ok) return promoted
+  const { from, to, dryRun, artifacts } = promoted.value
+  const lines = artifacts.map(({ artifact, files, bytes, isNew }) => {
+    const amount = `${counted(files, 'file')}, ${showBytes(bytes)}`
+    return `  ${artifact} (${amount})${isNew ? '' : ` is in ${to} already`}`
+  })
+  const head = `${dryRun ? 'Would promote' : 'Promoted'} from ${from} to ${to}:`
+  return ok({ data: promoted.value, text: [head, ...lines].map(plain).join('\n') })
+}

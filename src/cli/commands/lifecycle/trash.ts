@@ -1,0 +1,104 @@
+import {
+  deleteArtifacts,
+  listTrash,
+  purgeTrash,
+  restoreFromTrash,
+} from '../../../api-types/lifecycle.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { err, ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { counted, SERVICE, showTime } from './format.ts'
+
+export type TrashFlags = {
+  readonly deletion?: string
+  readonly limit?: number
+  readonly all?: true
+}
+
+/** `aether delete com.acme:app:1.0` */
+export async function remove(target: string, purge: true | undefined, session: Session): Outcome {
+  const input = { target, repository: session.repository, purge }
+  const deleted = await callAdmin(session, SERVICE, deleteArtifacts, input)
+  if (!deleted.ok) return deleted
+  const { repository, purgedFiles, deletion } = deleted.value
+  const lines = [`Deleted ${target} from ${repository}: ${showAmount(deleted.value)}.`]
+  if (!purge && purgedFiles > 0) {
+    lines.push(`The disk is full, so ${counted(purgedFiles, 'file')} did not go to the trash.`)
+  }
+  if (deletion !== undefined)
+    lines.push(`To undo it within 14 days: aether trash restore ${target}`)
+  return ok({ data: deleted.value, text: lines.map(plain).join('\n') })
+}
+
+/** `aether trash` */
+export async function list(
+  target: string | undefined,
+  flags: TrashFlags,
+  session: Session,
+): Outcome {
+  const input = { target, repository: session.repository, ...flags }
+  const listed = await callAdmin(session, SERVICE, listTrash, input)
+  if (!listed.ok) return listed
+  const { items, total } = listed.value
+  if (items.length === 0) {
+    const isAll = Object.values(input).every((value) => value === undefined)
+    return ok({ data: listed.value, text: `The trash ${isAll ? 'is empty' : 'has no such item'}.` })
+  }
+  const rows = items.map((item) => [
+    item.name,
+    item.repository,
+    showBytes(item.bytes),
+    showTime(item.deletedMs),
+    item.cause === 'delete' ? item.by : `${item.by} (clean-up)`,
+    item.deletion,
+  ])
+  const table = plainTable(['what', 'repository', 'size', 'deleted (UTC)', 'by', 'deletion'], rows)
+  const shown = items.length < total.items ? ` The latest ${items.length} are shown.` : ''
+  const summary = `${counted(total.items, 'item')}: ${showAmount(total)}.${shown}`
+  return ok({ data: listed.value, text: `${table}\n${summary}` })
+}
+
+/** `aether trash restore com.acme:app:1.0` */
+export async function restore(
+  target: string | undefined,
+  { deletion }: TrashFlags,
+  session: Session,
+): Outcome {
+  if ((target ?? deletion) === undefined) {
+    return err(badUsage('name what to restore, or a --deletion', 'See both with aether trash.'))
+  }
+  const input = { target, deletion, repository: session.repository }
+  const restored = await callAdmin(session, SERVICE, restoreFromTrash, input)
+  if (!restored.ok) return restored
+  const { items, skipped, skippedItems, hasEarlier } = restored.value
+  const lines = [`Restored ${counted(items, 'item')}: ${showAmount(restored.value)}.`]
+  if (skippedItems > 0) lines.push(`Still in the trash: ${counted(skippedItems, 'item')}.`)
+  lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))
+  if (hasEarlier) lines.push(`Earlier deletions have more of it: aether trash list ${target}`)
+  const text = lines.map(plain).join('\n')
+  return ok({ data: restored.value, text, exitCode: skippedItems > 0 ? 1 : 0 })
+}
+
+/** `aether trash purge com.acme:app:1.0`, or `--all` */
+export async function purge(
+  target: string | undefined,
+  flags: TrashFlags,
+  session: Session,
+): Outcome {
+  if (((target ?? flags.deletion) === undefined) !== (flags.all === true)) {
+    return err(badUsage('name either what to purge, or a --deletion, or --all'))
+  }
+  const input = { target, repository: session.repository, ...flags }
+  const purged = await callAdmin(session, SERVICE, purgeTrash, input)
+  if (!purged.ok) return purged
+  const text = `Purged ${counted(purged.value.items, 'item')}: ${showAmount(purged.value)}.`
+  return ok({ data: purged.value, text })
+}
+
+function showAmount({ files, bytes }: { readonly files: number; readonly bytes: number }): string {
+  return `${counted(files, 'file')}, ${showBytes(bytes)}`
+}

@@ -1,0 +1,56 @@
+import { getUsage } from '../../../api-types/lifecycle.ts'
+import { ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { SERVICE, showTime } from './format.ts'
+
+type User = { readonly name: string; readonly lastUsedMs: number }
+
+/** In a line of the table of all versions. */
+const USERS_MAX = 3
+
+/** `aether usage com.acme:app:1.0` */
+export async function usage(artifact: string | undefined, session: Session): Outcome {
+  const found = await callAdmin(session, SERVICE, getUsage, {
+    artifact,
+    repository: session.repository,
+  })
+  if (!found.ok) return found
+  const { entries, sinceMs } = found.value
+  const since = sinceMs === undefined ? '' : ` since ${showTime(sinceMs)} UTC`
+  if (entries.length === 0) {
+    return ok({
+      data: found.value,
+      text: plain(`No downloads${artifact ? ` of ${artifact}` : ''}${since}.`),
+    })
+  }
+  const isOneVersion = artifact?.split(':').length === 3
+  const headings = ['version', 'repository', 'downloads', 'POM', 'last use (UTC)', 'users']
+  const rows = entries.map((entry) => [
+    entry.version ?? '',
+    entry.repository,
+    String(entry.downloads),
+    String(entry.pomDownloads),
+    showTime(entry.lastUsedMs),
+    namesOf(entry.users ?? []),
+  ])
+  // Repositories have neither a version nor users, and those of one version get a table below.
+  const columns = (row: readonly string[]) =>
+    row.slice(artifact ? 0 : 1, artifact && !isOneVersion ? undefined : -1)
+  const blocks = [plainTable(columns(headings), rows.map(columns))]
+  const users = entries.flatMap(({ repository, users = [] }) =>
+    users.map(({ name, lastUsedMs }) => [name, repository, showTime(lastUsedMs)]),
+  )
+  if (isOneVersion && users.length > 0) {
+    blocks.push(plainTable(['user', 'repository', 'last use (UTC)'], users))
+  }
+  return ok({ data: found.value, text: `${blocks.join('\n\n')}\n\nCounted${since}.` })
+}
+
+function namesOf(users: readonly User[]): string {
+  const names = users.slice(0, USERS_MAX).map(({ name }) => name)
+  const more = users.length > USERS_MAX ? ` and ${users.length - USERS_MAX} more` : ''
+  return names.join(', ') + more
+}

@@ -1,0 +1,126 @@
+/** The commands as the manual shows them, against one real node. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { detailOf, metadataNaming } from '../../../http/client.ts'
+import { Publisher, Side } from '../mirror/sides.ts'
+
+let node: Side
+let central: Publisher
+
+beforeAll(async () => {
+  ;[node, central] = await Promise.all([Side.start(), Publisher.start()])
+  await node.json('repo', 'add', 'central', '--url', central.upstream.url)
+})
+
+afterAll(() => Promise.all([node.stop(), central.upstream.close()]))
+
+async function deploy(repository: string, name: string) {
+  const [group = '', artifact, version = ''] = name.split(':')
+  const home = `${group.replaceAll('.', '/')}/${artifact}`
+  const stem = `${home}/${version}/${artifact}-${version}`
+  await node.client.put(`${repository}/${stem}.jar`, name.padEnd(1_014))
+  await node.client.put(`${repository}/${stem}.pom`, '<project/>')
+  await node.client.put(`${repository}/${home}/maven-metadata.xml`, metadataNaming(version))
+  return `${stem}.jar`
+}
+
+async function output(...args: string[]) {
+  const { exitCode, stdout, stderr } = await node.run(args)
+  expect(exitCode, stderr).toBe(0)
+  return stdout
+}
+
+test('delete, trash and restore', async () => {
+  const jar = await deploy('releases', 'com.trash:app:1.0')
+  expect(await output('delete', 'com.trash:app:1.0')).toBe(
+    'Deleted com.trash:app:1.0 from releases: 2 files, 1.0 KB.\n' +
+      'To undo it within 14 days: aether trash restore com.trash:app:1.0\n',
+  )
+  expect(await node.get(jar)).toBe(404)
+  expect(await output('trash')).toMatch(/com.trash:app:1.0 +releases +1.0 KB .* admin /)
+  expect(await output('trash', 'restore', 'com.trash:app:1.0')).toContain('Restored 1 item')
+  expect(await node.get(jar)).toContain('com.trash:app:1.0')
+
+  expect((await node.client.delete('releases/com/trash/')).status).toBe(204)
+  expect((await node.json('trash', 'list', 'com.trash')).items).toMatchObject([{ by: 'anonymous' }])
+  await output('trash', 'purge', 'com.trash')
+  const refused = await node.run(['trash', 'restore', 'com.trash:app:1.0'])
+  expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('trash has no') })
+  const audit = await output('audit')
+  for (const action of ['delete', 'restore', 'purge']) {
+    expect(audit).toMatch(new RegExp(`admin .*${action} .*com[./]trash`))
+  }
+})
+
+test('a dry run of rules changes nothing, and a clean-up can be undone', async () => {
+  await node.json('repo', 'add', 'nightly', '--type', 'hosted')
+  for (const version of [1, 2, 3, 4]) await deploy('nightly', `com.clean:app:${version}`)
+  await node.get('com/clean/app/1/app-1.jar')
+  const rules = ['nightly', '--keep-versions', '2']
+  expect(await output('repo', 'set', ...rules, '--dry-run')).toMatch(
+    /com.clean:app:2 +1.0 KB\nWould move 2 versions \(4 files, 2.0 KB\) of nightly .* keep 2\./,
+  )
+  const used = await node.json('repo', 'set', ...rules, '--keep-used', '90d', '--dry-run')
+  expect(used).toMatchObject({ versions: 0, keptVersions: 4 })
+  expect((await node.run(['repo', 'cleanup', 'nightly'])).stderr).toContain('no clean-up rules')
+  const wrong = await node.run(['repo', 'set', 'nightly', '--keep-used', '90'])
+  expect(wrong.stderr).toContain('must be a time with its unit')
+
+  expect(await output('repo', 'set', ...rules)).toContain('keep-versions 2')
+  const { deletion } = await node.json('repo', 'cleanup', 'nightly')
+  expect(await node.versions('com/clean/app')).toEqual(['3', '4'])
+  await output('trash', 'restore', '--deletion', deletion)
+  expect(await node.versions('com/clean/app')).toHaveLength(4)
+})
+
+test('a quota counts what was there before, and refuses with 507', async () => {
+  await node.json('repo', 'add', 'small', '--type', 'hosted')
+  await deploy('small', 'com.quota:app:1')
+  expect(await output('repo', 'set', 'small', '--quota', '2KB')).toContain('2.0 KB (1.0 KB used)')
+  const path = 'small/com/quota/app/2/app-2.jar'
+  const refused = await node.client.put(path, 'x'.repeat(1_025))
+  expect([refused.status, detailOf(refused)]).toEqual([507, expect.stringContaining('--quota')])
+  await output('repo', 'set', 'small', '--quota', '')
+  expect((await node.client.put(path, 'x'.repeat(1_025))).status).toBe(201)
+})
+
+test('a block withdraws a file that was fetched, until it is lifted', async () => {
+  const { jar } = central.artifact('org.bad:lib:2.14.1')
+  central.listing('org/bad/lib', '2.14.1', '2.17.1')
+  expect(await node.get(jar)).toBe('org.bad:lib:2.14.1')
+  const range = 'org.bad:lib:[2.0,2.17.1)'
+  expect((await node.run(['block', range])).exitCode).toBe(2)
+  await output('block', range, '--reason', 'CVE-2021-44228\r\nX-Evil: 1')
+  for (const repository of ['public', 'central']) {
+    const { status, reason } = await node.client.get(`${repository}/${jar}`)
+    expect([status, reason]).toEqual([403, expect.stringContaining('CVE-2021-44228 X-Evil: 1')])
+  }
+  expect(await node.versions('org/bad/lib')).toEqual(['2.17.1'])
+  expect(await output('block', 'list')).toContain(range)
+  await output('unblock', range)
+  expect(await node.get(jar)).toBe('org.bad:lib:2.14.1')
+})
+
+test("a proxy repository's copy can be deleted, and is then fetched again", async () => {
+  const { jar } = central.artifact('org.copy:lib:1')
+  const fetches = () => central.upstream.requests.filter(({ path }) => path === jar).length
+  await node.get(jar)
+  await expect.poll(async () => (await node.client.delete(`central/${jar}`)).status).toBe(204)
+  expect([await node.get(jar), fetches()]).toEqual(['org.copy:lib:1', 2])
+})
+
+test('promote, and who uses the version', async () => {
+  await node.json('repo', 'add', 'staging', '--type', 'hosted')
+  const jar = await deploy('staging', 'com.promo:app:1.0')
+  expect(
+    await output('promote', 'com.promo:app:1.0', '--from', 'staging', '--to', 'releases'),
+  ).toBe('Promoted from staging to releases:\n  com.promo:app:1.0 (2 files, 1.0 KB)\n')
+  const Authorization = `Bearer ${node.server.token}`
+  await node.client.get(`public/${jar}`)
+  await node.client.get(`releases/${jar}`, { Authorization })
+  await node.client.head(`public/${jar}`)
+  await node.client.get(`public/${jar}.sha1`)
+  const text = await output('usage', 'com.promo:app:1.0')
+  expect(text).toMatch(/\n1\.0 +releases +2 +0 /)
+  expect(text).toMatch(/\nadmin +releases/)
+  expect(text).toMatch(/\nanonymous \(127\.0\.0\.1\) +releases/)
+})

@@ -1,0 +1,174 @@
+/** Blocks, quotas, trash and counts across backups, bundles, full disks and older versions. */
+
+import { chmodSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { Admin, bytesOf, jarPath, sha256, startNode } from '../../../backup/fixture.ts'
+import { LAUNCHER } from '../../../bench/aether.ts'
+import { ClusterFixture } from '../../../fixture/cluster.ts'
+import { freePort } from '../../../fixture/port.ts'
+import { unpackReleased020Program } from '../../../fixture/released.ts'
+import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
+import { SmallDisk } from '../../../nemesis/small-disk.ts'
+import { writeJar } from '../../fixture.ts'
+import { Publisher, Side } from '../mirror/sides.ts'
+
+test('everything survives a backup and a restore', { tags: ['ci'] }, async () => {
+  const old = await startNode()
+  const jars = ['1', '2', '3'].map((version) => bytesOf(version, 100_000))
+  await old.json('repo', 'add', 'staging', '--type', 'hosted')
+  for (const [index, bytes] of jars.entries()) {
+    const path = jarPath('app', `${index}`).replace('releases', 'staging')
+    await old.deploy(path, bytes)
+    await old.deploy(path.replace(/jar$/, 'pom'), Buffer.from('<project/>'))
+    await old.json('promote', `com.acme:app:${index}`, '--from', 'staging', '--to', 'releases')
+  }
+  await old.json('repo', 'set', 'releases', '--quota', '350KB', '--keep-versions', '5')
+  await old.json('delete', 'com.acme:app:0', '--repository', 'releases')
+  await old.json('block', 'com.acme:app:1', '--reason', 'CVE-1')
+  await old.digest(jarPath('app', '2'))
+  const queries = [['usage', 'com.acme:app'], ['trash'], ['block', 'list'], ['repo', 'list']]
+  const state = (admin: Admin) => Promise.all(queries.map((query) => admin.json(...query)))
+  const before = await state(old)
+  await old.json('backup', 'create', 'out')
+
+  const next = await startNode(old.home)
+  await next.json('backup', 'restore', 'out')
+  await expect.poll(() => state(next)).toEqual(before)
+  await expect.poll(() => next.digest(jarPath('app', '1'))).toBe(403)
+  await next.json('delete', 'com.acme', '--repository', 'staging', '--purge')
+  await next.json('trash', 'restore', 'com.acme:app:0')
+  expect(await next.digest(jarPath('app', '0'))).toBe(sha256(jars[0]!))
+  expect((await next.send('PUT', jarPath('app', '9'), bytesOf('9', 100_000))).status).toBe(507)
+})
+
+test('a node that stops writes its last counts', async () => {
+  const first = await startNode()
+  await first.deploy(jarPath('app'), Buffer.from('jar'))
+  await first.digest(jarPath('app'))
+  await first.server.stop()
+  const { url } = await startNode(first.home, { data: first.server.data })
+  const { entries } = await new Admin(url, first.token, '').json('usage', 'com.acme:app:1')
+  expect(entries).toMatchObject([{ downloads: 1 }])
+})
+
+test('a bundle withdraws what is blocked, and a site refuses what it has blocked', async () => {
+  const [central, outside, inside] = await Promise.all([
+    Publisher.start(),
+    Side.start(),
+    Side.start(),
+  ])
+  onTestFinished(() => Promise.all([central.upstream.close(), outside.stop(), inside.stop()]))
+  await outside.json('repo', 'add', 'central', '--url', central.upstream.url)
+  const [sent, unsent, theirs] = ['a', 'b', 'c'].map((name) => central.artifact(`org.x:${name}:1`))
+  await outside.record('site', sent!.jar)
+  await inside.import(await outside.export('site'))
+  expect(await inside.get(sent!.jar)).toBe('org.x:a:1')
+
+  await outside.record('site', unsent!.jar)
+  for (const name of ['a', 'b']) await outside.json('block', `org.x:${name}`, '--reason', 'CVE-1')
+  await inside.import(await outside.export('site'))
+  expect([await inside.get(sent!.jar), await inside.get(unsent!.jar)]).toEqual([403, 403])
+
+  await outside.record('site', theirs!.jar)
+  await inside.json('block', 'org.x:c', '--reason', 'CVE-2')
+  const parts = await outside.export('site')
+  const { stdout, stderr } = await inside.run(['mirror', 'import', '--allow-untrusted', ...parts])
+  expect(stdout + stderr).toContain('CVE-2')
+})
+
+test('a clean-up spares what a blueprint runs', async () => {
+  const cwd = temporaryDirectory()
+  // Slices have users of their own where those can reach the data directory.
+  chmodSync(cwd, 0o755)
+  writeFileSync(join(cwd, 'aether.toml'), `[routing]\nport = ${await freePort()}\n`)
+  const node = await startNode(cwd, { cwd, data: join(cwd, 'data') })
+  for (const version of ['1', '2', '3']) {
+    const manifest = `Slice-Artifact: com.acme:hello:${version}\nSlice-Main: main.mjs\n\n`
+    const main = 'export default { fetch: () => new Response("hello") }'
+    const entries = {
+      'META-INF/MANIFEST.MF': `Manifest-Version: 1.0\n${manifest}`,
+      'main.mjs': main,
+    }
+    await node.json('deploy', await writeJar(cwd, 'hello.jar', entries))
+  }
+  writeFileSync(
+    join(cwd, 'hello.toml'),
+    '[blueprint]\nname = "hello"\n[slices."com.acme:hello:1"]\n',
+  )
+  await node.json('blueprint', 'apply', 'hello.toml', '--no-wait')
+  const { listed } = await node.json('repo', 'set', 'releases', '--keep-versions', '1', '--dry-run')
+  expect(listed).toMatchObject([{ artifact: 'com.acme:hello:2' }])
+})
+
+test('blocks and quotas exclude an older artifact-repo, and the other way round', async () => {
+  const home = temporaryDirectory()
+  const infra = join(unpackReleased020Program(home), 'lib/infra')
+  const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
+  const node = await startNode(home)
+  const { version } = await node.json('infra', 'install', join(infra, old))
+  const change = (to: string) =>
+    node.send('PUT', '/api/v1/services/artifact-repo', JSON.stringify({ version: to }))
+  await node.json('block', 'g:a', '--reason', 'CVE-1')
+  await node.json('repo', 'set', 'releases', '--quota', '1GB')
+  for (const lift of [
+    ['unblock', 'g:a'],
+    ['repo', 'set', 'releases', '--quota', ''],
+  ]) {
+    expect(await (await change(version)).text()).toContain('older than 0.3.0')
+    await node.json(...lift)
+  }
+  expect((await change(version)).status).toBe(200)
+  for (const set of [
+    ['block', 'g:a', '--reason', 'CVE-1'],
+    ['repo', 'set', 'releases', '--quota', '1GB'],
+  ]) {
+    expect((await node.run(...set)).stderr).toContain('would ignore this')
+  }
+})
+
+test('nothing is blocked while a node of 0.2.0 runs', async () => {
+  const directory = temporaryDirectory()
+  const released = `${unpackReleased020Program(temporaryDirectory())}/bin/aether.mjs`
+  const launcher = (id: string) => (id === 'n3' ? released : LAUNCHER)
+  const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
+  onTestFinished(() => cluster.close())
+  await Promise.all(
+    [...cluster.nodes.values()].map((node) => node.start().then(() => node.ready())),
+  )
+  await cluster.authorize()
+  const token = cluster.credentials['Authorization']!.replace('Bearer ', '')
+  const [fresh, old] = ['n1', 'n3'].map((id) => new Admin(cluster.node(id).origin, token, ''))
+  expect((await fresh!.run('block', 'g:a', '--reason', 'CVE-1')).stderr).toContain('older Aether')
+
+  // The older node is not confused by the trash.
+  await old!.deploy(jarPath('app'), Buffer.from('jar'))
+  await fresh!.json('delete', 'com.acme:app:1')
+  await expect.poll(() => old!.digest(jarPath('app'))).toBe(404)
+  await fresh!.json('trash', 'restore', 'com.acme:app:1')
+  expect(await old!.digest(jarPath('app'))).toBe(sha256(Buffer.from('jar')))
+})
+
+test('the trash gives way when the disk runs short', async ({ skip }) => {
+  const data = join(temporaryDirectory(), 'data')
+  const disk = SmallDisk.mount(data)
+  if (disk === undefined) return skip('this user may not mount a file system')
+  const server = await startServer({ data })
+  onTestFinished(async () => {
+    await server.kill()
+    disk.unmount()
+  })
+  const admin = new Admin(server.url, server.token!, '')
+  // Together they are larger than the disk.
+  for (let version = 0; version < 24; version++) {
+    const put = () => admin.send('PUT', jarPath('big', `${version}`), bytesOf(`${version}`, 40e6))
+    await expect
+      .poll(() => put().then(({ status }) => status, String), { timeout: 60_000, interval: 1_000 })
+      .toBe(201)
+    await admin.json('delete', `com.acme:big:${version}`)
+  }
+  const names = (await admin.json('trash')).items.map(({ name }) => name)
+  expect(names).toContain('com.acme:big:23')
+  expect(names).not.toContain('com.acme:big:0')
+  expect((await admin.run('audit')).stdout).toContain('short of space')
+})
