@@ -119,10 +119,9 @@ function writeFrame(into: Buffer, at: number, frame: Written): number {
 export class FrameReader {
   readonly #take: (frame: Frame) => void
   readonly #frameBytesMax: number
-  /** The beginning of a frame, in the pieces in which it came. */
-  #pieces: Buffer[] = []
-  #bytes = 0
-  #needed = HEAD_BYTES
+  /** Room for the frame that has begun, or for its head while its length is unknown. */
+  #partial: Buffer | undefined
+  #filled = 0
   #name = ''
 
   constructor(take: (frame: Frame) => void, bodyBytesMax = CALL_BYTES_MAX) {
@@ -132,25 +131,31 @@ export class FrameReader {
 
   /** False when it is no frame, after which nothing of this connection can be read. */
   push(chunk: Buffer): boolean {
-    let whole = chunk
-    if (this.#bytes > 0) {
-      this.#pieces.push(chunk)
-      this.#bytes += chunk.length
-      if (this.#bytes < this.#needed) return true
-      // Joined once for each frame, however many pieces it came in.
-      whole = Buffer.concat(this.#pieces, this.#bytes)
-      this.#pieces = []
-      this.#bytes = 0
+    let rest = chunk
+    while (this.#partial !== undefined) {
+      const partial = this.#partial
+      const copied = rest.copy(partial, this.#filled)
+      this.#filled += copied
+      if (this.#filled < partial.length) return true
+      this.#partial = undefined
+      rest = rest.subarray(copied)
+      if (!this.#split(partial)) return false
     }
+    return this.#split(rest)
+  }
+
+  /** Passes the whole frames on, and keeps a copy of the one that has only begun. */
+  #split(whole: Buffer): boolean {
     let at = 0
+    let neededBytes: number
     for (;;) {
-      this.#needed = HEAD_BYTES
+      neededBytes = HEAD_BYTES
       if (whole.length - at < HEAD_BYTES) break
       const length = whole.readUInt32BE(at)
       const nameEnd = at + HEAD_BYTES + (whole[at + 5] as number)
       const end = at + LENGTH_BYTES + length
       if (length > this.#frameBytesMax || nameEnd > end) return false
-      this.#needed = end - at
+      neededBytes = end - at
       if (end > whole.length) break
       this.#take({
         kind: whole[at + 4] as number,
@@ -162,8 +167,8 @@ export class FrameReader {
       at = end
     }
     if (at < whole.length) {
-      this.#pieces.push(whole.subarray(at))
-      this.#bytes = whole.length - at
+      this.#partial = Buffer.allocUnsafe(neededBytes)
+      this.#filled = whole.copy(this.#partial, 0, at)
     }
     return true
   }

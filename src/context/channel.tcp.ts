@@ -47,6 +47,19 @@ export function encode({ json, bytes = [] }: Outgoing): Encoded {
   return { text, bytes, textBytes, sizeBytes }
 }
 
+/** No read from a socket is larger, so a larger message has its memory to itself. */
+const READ_BYTES_MAX = 64 * 1_024
+
+/** Frees the memory of a large message at once. Nothing may use its bytes afterwards. */
+export function discard(bytes: Uint8Array): void {
+  if (bytes.length > READ_BYTES_MAX) free(bytes)
+}
+
+/** Left to V8, every few megabytes of buffers would cost a full garbage collection. */
+function free({ buffer }: Uint8Array): void {
+  if (buffer instanceof ArrayBuffer) buffer.transfer(0)
+}
+
 export class Channel {
   readonly #socket: Socket
   readonly #events: ChannelEvents
@@ -58,7 +71,11 @@ export class Channel {
   constructor(socket: Socket, first: Uint8Array, events: ChannelEvents) {
     this.#socket = socket
     this.#events = events
-    const reader = new FrameReader((frame) => this.#receive(frame), MESSAGE_BYTES_MAX)
+    let viewed: ArrayBufferLike | undefined
+    const reader = new FrameReader((frame) => {
+      viewed = frame.body.buffer
+      this.#receive(frame)
+    }, MESSAGE_BYTES_MAX)
     socket.setTimeout(0)
     socket.setNoDelay(true)
     socket.on('error', () => {})
@@ -67,7 +84,10 @@ export class Channel {
     if (socket.destroyed) process.nextTick(() => this.#closed())
     if (first.length > 0) socket.unshift(first)
     socket.on('data', (chunk: Buffer) => {
+      viewed = undefined
       if (!reader.push(chunk)) socket.destroy()
+      // The reader has copied all of it into a large frame.
+      else if (viewed !== chunk.buffer && isWholeRead(chunk)) free(chunk)
     })
   }
 
@@ -145,6 +165,11 @@ export class Channel {
     for (const { resolve } of this.#waiting.values()) resolve(undefined)
     this.#waiting.clear()
   }
+}
+
+/** Shorter ones are not worth it, and may be parts of Node's shared pool. */
+function isWholeRead({ length, buffer }: Buffer): boolean {
+  return length >= READ_BYTES_MAX / 2 && length === buffer.byteLength
 }
 
 function decode({ detail, body }: Frame): Incoming | undefined {

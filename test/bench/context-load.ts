@@ -27,7 +27,8 @@ async function write(map, megabytes, atOnce) {
   let left = (megabytes * 1e6) / VALUE.length
   const writer = async () => {
     while (left-- > 0) {
-      const operation = { kind: 'put', sortKey: `${left % 64}`, value: VALUE }
+      // A new buffer each time: the map takes ownership of a value.
+      const operation = { kind: 'put', sortKey: `${left % 64}`, value: Buffer.from(VALUE) }
       unwrap(await space.write('log', [operation], { requestId: randomUUID() }))
     }
   }

@@ -9,7 +9,7 @@ import type {
   Unavailable,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { type Channel, encode } from '../channel.tcp.ts'
+import { type Channel, discard, encode } from '../channel.tcp.ts'
 import { PIECE_BYTES } from '../protocol.ts'
 import type { Replies } from '../replies.ts'
 import type { Request } from '../requests.ts'
@@ -116,11 +116,13 @@ export class BlobHandlers {
       // Nobody awaits it when the store refuses the piece before.
       pulled.catch(() => {})
       yield piece.bytes
+      discard(piece.bytes)
       const next = await pulled
       if (next === undefined) throw new Error('the connection to the service was lost')
       piece = next
     }
     yield piece.bytes
+    discard(piece.bytes)
   }
 
   async #retain({ digest, nonce }: Request<'blob.retain'>): Promise<Replies['blob.retain']> {
@@ -181,6 +183,8 @@ class Reading {
   #reader: BlobReader | undefined
   #position: number
   #rest: Uint8Array = new Uint8Array(0)
+  /** Reused, since the service has received a piece before it asks for the next. */
+  #piece = Buffer.alloc(0)
   #isBusy = true
   #isClosed = false
 
@@ -199,7 +203,7 @@ class Reading {
     else this.#reader = reader
   }
 
-  /** Empty at the end. A copy, since the store reuses its memory while a reply may still wait. */
+  /** Empty at the end. A copy, since a closed reader's memory serves others while a reply still waits. */
   async next() {
     if (this.#rest.length === 0 && this.#reader !== undefined) {
       this.#isBusy = true
@@ -209,7 +213,10 @@ class Reading {
       this.#rest = read.value ?? this.#rest
     }
     if (this.#isClosed) return unavailable('the reader was closed')
-    const piece = Buffer.from(this.#rest.subarray(0, PIECE_BYTES))
+    const sizeBytes = Math.min(this.#rest.length, PIECE_BYTES)
+    if (this.#piece.length < sizeBytes) this.#piece = Buffer.allocUnsafe(sizeBytes)
+    const piece = this.#piece.subarray(0, sizeBytes)
+    piece.set(this.#rest.subarray(0, sizeBytes))
     this.#rest = this.#rest.subarray(piece.length)
     this.#position += piece.length
     return ok(piece)
