@@ -1,4 +1,6 @@
 /** What a node and the process of a service tell each other while it runs. All of it is JSON. */
+import type { Principal } from './admin.js'
+import type { Result, Unavailable } from './ports.js'
 
 /** `context.feed`: the cluster as a service sees it, and what the service reports back. */
 export type Feed = {
@@ -15,10 +17,17 @@ export type Feed = {
    */
   identify(token: string): TokenOwner | undefined
   /**
+   * Asks the node about a token of any kind, those of users and CI jobs too, and gives its rights.
+   * Undefined for an unknown or expired one. Ask again after `validUntilMs`, since 1970.
+   */
+  verify(token: string): Promise<Result<Credential | undefined, Unavailable>>
+  /**
    * How long ago the node was lost; 0 while it is connected. Tokens may have been revoked since.
    */
   readonly disconnectedMs: number
 }
+
+export type Credential = { readonly principal: Principal; readonly validUntilMs: number }
 
 /** Administrators and release tokens are known only with `subscribe = ["tokens"]`. */
 export type TokenOwner =

@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import { assert } from '../base/assert.ts'
+import { giveBack } from '../base/transient.ts'
 import { FRAME, type Frame, FrameReader, frameStart } from '../calls/frames.driver.ts'
 import { MESSAGE_BYTES_MAX } from './protocol.ts'
 
@@ -50,14 +51,12 @@ export function encode({ json, bytes = [] }: Outgoing): Encoded {
 /** No read from a socket is larger, so a larger message has its memory to itself. */
 const READ_BYTES_MAX = 64 * 1_024
 
-/** Frees the memory of a large message at once. Nothing may use its bytes afterwards. */
-export function discard(bytes: Uint8Array): void {
-  if (bytes.length > READ_BYTES_MAX) free(bytes)
-}
-
-/** Left to V8, every few megabytes of buffers would cost a full garbage collection. */
-function free({ buffer }: Uint8Array): void {
-  if (buffer instanceof ArrayBuffer) buffer.transfer(0)
+/**
+ * Frees the memory of a large message, whose bytes nothing may use afterwards. Left to V8, every
+ * few megabytes of them would cost a full garbage collection.
+ */
+export function discard({ length, buffer }: Uint8Array): void {
+  if (length > READ_BYTES_MAX) giveBack(new Uint8Array(buffer))
 }
 
 export class Channel {
@@ -87,7 +86,7 @@ export class Channel {
       viewed = undefined
       if (!reader.push(chunk)) socket.destroy()
       // The reader has copied all of it into a large frame.
-      else if (viewed !== chunk.buffer && isWholeRead(chunk)) free(chunk)
+      else if (viewed !== chunk.buffer && chunk.length > READ_BYTES_MAX / 8) giveBack(chunk)
     })
   }
 
@@ -165,11 +164,6 @@ export class Channel {
     for (const { resolve } of this.#waiting.values()) resolve(undefined)
     this.#waiting.clear()
   }
-}
-
-/** Shorter ones are not worth it, and may be parts of Node's shared pool. */
-function isWholeRead({ length, buffer }: Buffer): boolean {
-  return length >= READ_BYTES_MAX / 2 && length === buffer.byteLength
 }
 
 function decode({ detail, body }: Frame): Incoming | undefined {

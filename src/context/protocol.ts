@@ -27,6 +27,9 @@ export const CONTROL_BYTES_MAX = 1_024 ** 2
 /** The node sends a view, perhaps without changes, at least this often. */
 export const HEARTBEAT_MS = 5_000
 
+/** No longer token fits into the head of an HTTP request. */
+export const TOKEN_LENGTH_MAX = 16 * 1_024
+
 /** The least cost of a call, which limits a window to 1,024 of them. */
 const CALL_BYTES_MIN = 64 * 1_024
 
@@ -62,6 +65,7 @@ export const METHODS = {
   'control.write': { isWrite: true, isSentOnce: true },
   'control.revision': {},
   'control.changes': { isLongLived: true },
+  'token.verify': {},
   'admin.audit': { isWrite: true, isSentOnce: true },
 } as const satisfies Record<string, MethodTraits>
 

@@ -26,6 +26,9 @@ type Page = {
 /** All changes up to `revision`, which moves on with writes of other keys too. */
 type Changes = { readonly changes: readonly ControlChange[]; readonly revision: Revision }
 
+/** `createPrincipal` restores its `may`. */
+export type SentPrincipal = Omit<Principal, 'may'>
+
 export type Replies = {
   'map.get': Result<Entry | undefined, Unavailable>
   'map.scan': Result<Page, Unavailable>
@@ -44,6 +47,10 @@ export type Replies = {
   'control.write': Of<ControlStore['write']>
   'control.revision': Result<Revision, never>
   'control.changes': Result<Changes, Unavailable>
+  'token.verify': Result<
+    { principal: SentPrincipal; validUntilMs: number } | undefined,
+    Unavailable
+  >
   'admin.audit': Result<void, never>
 }
 
@@ -61,5 +68,5 @@ export type AdminRequest = {
   readonly call: number
   readonly method: string
   readonly input: unknown
-  readonly principal: Omit<Principal, 'may'>
+  readonly principal: SentPrincipal
 }

@@ -1,7 +1,7 @@
 /** What a service sends to its node. The node checks it; the client imports only the types. */
 import * as z from 'zod/mini'
 import type { BlobReference, Digest, RequestId } from '../base/ids.ts'
-import { PARTIAL_BYTES_MAX } from './protocol.ts'
+import { PARTIAL_BYTES_MAX, TOKEN_LENGTH_MAX } from './protocol.ts'
 
 /** Prometheus keeps each series for months. */
 const FIGURES_MAX = 1_000
@@ -87,6 +87,7 @@ export const REQUESTS = {
 
   'feed.subscribe': z.object({}),
   'feed.report': z.looseObject({}),
+  'token.verify': z.object({ token: z.string().check(z.maxLength(TOKEN_LENGTH_MAX)) }),
   'load.report': z.object({
     figures: z.readonly(
       z

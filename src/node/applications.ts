@@ -5,6 +5,7 @@ import type { RequestId } from '../base/ids.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import type { PlatformCalls } from '../platform/calls/calls.driver.ts'
 import { Platform } from '../platform/platform.driver.ts'
+import type { Authenticator } from './access/authenticator.ts'
 import type { TokenStore } from './access/token-store.ts'
 import type { AdminService } from './api/admin/admin-routes.ts'
 import { artifactsOf, remotesOf } from './artifacts.ts'
@@ -31,6 +32,7 @@ type Opened = {
 
 type RunningNode = {
   readonly http: HttpServer
+  readonly authenticator: Authenticator
   readonly tokens: () => TokenStore
   /** Of the node, once it listens. */
   readonly url: () => string
@@ -51,7 +53,7 @@ export type Applications = {
 export function createApplications(
   { cluster, loaded, services, metrics: { registry }, auditor }: Opened,
   { config, logger }: { readonly config: Config; readonly logger: Logger },
-  { http, tokens, url, newRequestId }: RunningNode,
+  { http, authenticator, tokens, url, newRequestId }: RunningNode,
 ): Applications {
   const { repository, bundled } = loaded
   services.useHttp({ port: () => Number(new URL(url()).port), tls: http.tls })
@@ -85,7 +87,14 @@ export function createApplications(
   })
   cluster.members.data.holdDrain((node) => platform.remainingOn(node))
   const calls = callsOf(cluster, platform, repository)
-  const connections = serveContexts({ cluster, feed: platform.feed, http, registry, log: logger })
+  const connections = serveContexts({
+    cluster,
+    feed: platform.feed,
+    authenticator,
+    http,
+    registry,
+    log: logger,
+  })
   const admin = new ServiceAdmin({ platform, calls, connections, bundled })
   return {
     platform,

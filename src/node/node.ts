@@ -144,7 +144,13 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const notReady = (): string | undefined => reasonNotReady(http, parts)
   const isReady = () => notReady() === undefined
   const vitals = vitalSigns(cluster, config, isReady)
-  const node = { http, tokens: () => bringUp.access.tokens, url: () => url, newRequestId }
+  const node = {
+    http,
+    authenticator,
+    tokens: () => bringUp.access.tokens,
+    url: () => url,
+    newRequestId,
+  }
   const { platform, calls, adminServices, disconnect } = createApplications(parts, options, node)
   authenticator.useInstances(platform)
   const bringUp = new BringUp({

@@ -4,11 +4,13 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
 import { CONTEXT_MOUNT } from '../context/index.ts'
 import { ServiceConnections } from '../context/server/connections.http.ts'
 import type { FeedSource } from '../context/server/feed.driver.ts'
+import type { Authenticator } from './access/authenticator.ts'
 import type { HttpServer } from './http/server.ts'
 
 export type ServiceContextParts = {
   readonly cluster: Cluster
   readonly feed: FeedSource
+  readonly authenticator: Authenticator
   readonly http: HttpServer
   readonly registry: Registry
   readonly log: Logger
@@ -16,7 +18,7 @@ export type ServiceContextParts = {
 
 /** Serves the contexts of services in their own processes, and shows their load in `/metrics`. */
 export function serveContexts(parts: ServiceContextParts): ServiceConnections {
-  const { cluster, feed, http, registry, log } = parts
+  const { cluster, feed, authenticator, http, registry, log } = parts
   const connections = new ServiceConnections({
     map: cluster.map,
     blobs: cluster.blobs,
@@ -24,6 +26,7 @@ export function serveContexts(parts: ServiceContextParts): ServiceConnections {
     control: cluster.control,
     isKnownByAll: cluster.isKnownByAll,
     feed,
+    verifyToken: (token) => authenticator.verify(token),
     log,
   })
   http.mount(CONTEXT_MOUNT, (exchange) => connections.serve(exchange))

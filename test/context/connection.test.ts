@@ -60,11 +60,12 @@ describe('when the node restarts', () => {
     const { bytes, digest } = blobOf(1, 4 * MIB)
     await blobs.put(inPieces(bytes, MIB))
     const reader = (await blobs.get(digest, { start: 7, end: 4 * MIB - 7 })).value
-    const pieces = [(await reader.next()).value]
-    await node.restart()
-    while (pieces.at(-1) !== undefined) pieces.push((await reader.next()).value)
+    const pieces = []
+    for (let piece = await reader.next(); piece.value; piece = await reader.next()) {
+      if (pieces.push(Buffer.from(piece.value)) === 1) await node.restart()
+    }
     reader.close()
-    expect(Buffer.concat(pieces.slice(0, -1)).equals(bytes.subarray(7, -7))).toBe(true)
+    expect(Buffer.concat(pieces).equals(bytes.subarray(7, -7))).toBe(true)
   })
 
   test('an upload in progress is finished first', async () => {

@@ -60,6 +60,20 @@ describe('the feed', () => {
     expect(feed.disconnectedMs).toBe(0)
   })
 
+  test('asks the node for the rights of any other token', async () => {
+    const { feed } = node.client()
+    const { principal, validUntilMs } = (await feed.verify('of reader')).value
+    expect([principal.name, principal.may('read'), principal.may('deploy')]).toEqual([
+      'reader',
+      true,
+      false,
+    ])
+    expect(validUntilMs).toBeLessThanOrEqual(Date.now() + 60_000)
+    for (const token of ['of nobody', 'x'.repeat(100_000)]) {
+      expect(await feed.verify(token)).toEqual({ ok: true, value: undefined })
+    }
+  })
+
   test('gives a node that has restarted the latest reports and figures', async () => {
     const client = node.client()
     const figure = { blueprint: 'shop', name: 'lag_messages', value: 7 }

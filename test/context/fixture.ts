@@ -1,4 +1,5 @@
 /** A node's stores and HTTP server with the contexts of services, on a disk twin. */
+import { hash } from 'node:crypto'
 import { pino } from 'pino'
 import { createBlobStore } from '../../src/cluster/blob/blob-store.driver.ts'
 import { openReplicatedMap } from '../../src/cluster/map/map.driver.ts'
@@ -18,7 +19,13 @@ const SILENT = pino({ level: 'silent' })
 const METRICS = new NodeMetrics('0')
 
 /** The token of an instance is its owner here: `service.flags`, or the name of a blueprint. */
-const INSTANCES = { ownerOf: (token) => token, mayOwnLater: () => false, isInstance: () => false }
+const INSTANCES = {
+  ownerOf: (token) => (token.includes(' ') ? undefined : token),
+  mayOwnLater: () => false,
+  isInstance: () => false,
+}
+
+const READER = { name: 'reader', role: 'read', sha256: hash('sha256', 'of reader') }
 
 async function openStores({ engine, highWater, chunks }) {
   const map = await openReplicatedMap({ engine, highWater, self: 'node-1' })
@@ -85,7 +92,7 @@ export class ContextNode {
       pathPrefix: '',
       fallback: (_request, response) => response.end(),
     })
-    this.#http.useTokens([])
+    this.#http.useAccess({ tokens: [READER] })
     const connections = new ServiceConnections({
       map,
       blobs,
@@ -95,6 +102,7 @@ export class ContextNode {
         watch: (_service, listener) => this.#watch(listener),
         report: (service, report) => this.reports.push({ service, ...report }),
       },
+      verifyToken: (token) => authenticator.verify(token),
       isKnownByAll: () => this.isKnownByAll,
       log: { warn: (fields, message) => this.warnings.push({ ...fields, message }) },
     })

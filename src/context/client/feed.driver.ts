@@ -1,6 +1,8 @@
 import { hash } from 'node:crypto'
 import type { Feed, Log, ServiceReport, ServiceView, TokenOwner } from 'aether/slice'
-import { HEARTBEAT_MS } from '../protocol.ts'
+import { ok } from '../../base/result.ts'
+import { createPrincipal } from '../../slice/principal.ts'
+import { HEARTBEAT_MS, TOKEN_LENGTH_MAX } from '../protocol.ts'
 import type { FeedUpdate } from '../replies.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 
@@ -52,6 +54,13 @@ export class RemoteFeed implements Feed {
     this.#owners ??= ownersIn(this.#view)
     // By digest, so that the time of the look-up reveals nothing about the tokens.
     return this.#owners.get(hash('sha256', token, 'hex'))
+  }
+
+  async verify(token: string): ReturnType<Feed['verify']> {
+    if (token.length > TOKEN_LENGTH_MAX) return ok(undefined)
+    const { json } = await this.#connection.call('token.verify', { token })
+    if (!json.ok) return json
+    return ok(json.value && { ...json.value, principal: createPrincipal(json.value.principal) })
   }
 
   #update({ fields, changed }: FeedUpdate): void {

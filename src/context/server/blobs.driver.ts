@@ -203,7 +203,10 @@ class Reading {
     else this.#reader = reader
   }
 
-  /** Empty at the end. A copy, since a closed reader's memory serves others while a reply still waits. */
+  /**
+   * Empty at the end. A copy, since a closed reader's memory serves others while a reply still
+   * waits.
+   */
   async next() {
     if (this.#rest.length === 0 && this.#reader !== undefined) {
       this.#isBusy = true

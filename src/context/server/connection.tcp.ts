@@ -3,10 +3,10 @@ import type { LoadFigure } from 'aether/slice'
 import { AssertionError, assert } from '../../base/assert.ts'
 import type { BlobStore, DistributedMap } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { ACTIONS, type AdminCall, type AdminRefusal, type Log } from '../../slice/index.ts'
+import type { AdminCall, AdminRefusal, Log, Principal, Problem } from '../../slice/index.ts'
 import { Channel, encode, type Incoming, type Outgoing } from '../channel.tcp.ts'
 import { costOf, METHODS, type Method, type MethodTraits, WINDOW_BYTES } from '../protocol.ts'
-import type { AdminRequest } from '../replies.ts'
+import type { AdminRequest, Replies } from '../replies.ts'
 import { REQUESTS, type RequestName } from '../requests.ts'
 import { BlobHandlers, type BlobReferences } from './blobs.driver.ts'
 import { ControlHandlers, type ControlHistory } from './control.driver.ts'
@@ -22,9 +22,15 @@ export type ContextParts = {
   readonly references: BlobReferences
   readonly control: ControlHistory
   readonly feed: FeedSource
+  readonly verifyToken: (token: string) => Promise<Result<Verified | undefined, Problem>>
   readonly isKnownByAll: (feature: 'service-data') => boolean
   readonly log: Log
 }
+
+type Verified = { readonly principal: Principal; readonly validUntilMs: number }
+
+/** A service learns of a revoked token within this time. */
+const VERIFIED_MS = 60_000
 
 /** Twice the window: the replies to long-lived calls and the feed are outside of it. */
 const UNSENT_BYTES_MAX = 2 * WINDOW_BYTES
@@ -73,10 +79,7 @@ export class ServiceConnection {
     call: AdminCall,
   ): Promise<Result<unknown, AdminRefusal>> {
     const id = ++this.#lastAdminCall
-    const { may, ...data } = call.principal
-    const everywhere = ACTIONS.filter((action) => may(action)).map((action) => ({ action }))
-    const principal = { ...data, permissions: data.permissions ?? everywhere }
-    const json: AdminRequest = { call: id, method, input, principal }
+    const json: AdminRequest = { call: id, method, input, principal: call.principal }
     const cancel = () => this.#channel.notify('admin.cancel', { call: id })
     this.#adminCalls.set(id, call)
     call.signal.addEventListener('abort', cancel)
@@ -103,13 +106,14 @@ export class ServiceConnection {
     this.#channel.close()
   }
 
-  #ownHandlers(): Handlers<'feed.' | 'load.' | 'admin.'> {
+  #ownHandlers(): Handlers<'feed.' | 'token.' | 'load.' | 'admin.'> {
     const { feed } = this.#parts
     return {
       'feed.subscribe': async () => {
         this.#feed ??= new FeedSender(this.#channel, feed, this.service)
       },
       'feed.report': async (report) => void feed.report(this.service, report),
+      'token.verify': async ({ token }) => ({ json: await this.#verify(token) }),
       'load.report': async ({ figures }) => {
         this.load = figures
       },
@@ -122,6 +126,17 @@ export class ServiceConnection {
         return { json: ok(undefined) }
       },
     }
+  }
+
+  async #verify(token: string): Promise<Replies['token.verify']> {
+    const verified = await this.#parts.verifyToken(token)
+    if (!verified.ok) {
+      const { status, detail } = verified.error
+      return status >= 500 ? unavailable(detail) : ok(undefined)
+    }
+    if (verified.value === undefined) return ok(undefined)
+    const { principal, validUntilMs } = verified.value
+    return ok({ principal, validUntilMs: Math.min(validUntilMs, Date.now() + VERIFIED_MS) })
   }
 
   async #serve(method: string, message: Incoming, sizeBytes: number) {

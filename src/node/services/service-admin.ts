@@ -4,7 +4,7 @@ import type { ServiceConnections } from '../../context/server/connections.http.t
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'
-import type { AdminCall } from '../../slice/index.ts'
+import { type AdminCall, createPrincipal } from '../../slice/index.ts'
 import type { AdminService } from '../api/admin/admin-routes.ts'
 import { describedMethods } from '../api/admin/described-methods.ts'
 
@@ -73,7 +73,11 @@ export class ServiceAdmin {
 /** A call that the platform makes itself, which is not audited. */
 export function platformCall(): AdminCall {
   return {
-    principal: { name: 'aether', isAnonymous: false, may: () => true },
+    principal: createPrincipal({
+      name: 'aether',
+      isAnonymous: false,
+      permissions: [{ action: 'administer' }],
+    }),
     signal: AbortSignal.timeout(PLATFORM_CALL_MS),
     progress: () => {},
     audit: async () => {},
