@@ -31,6 +31,7 @@ export class Site {
   async start(
     nodes: readonly string[] = NODES,
     launcher?: ArenaOptions['launcher'],
+    settingsOf = async (_id: string) => '',
   ): Promise<void> {
     this.arena = await Arena.open({ seed: 1, founders: nodes, launcher })
     try {
@@ -39,7 +40,10 @@ export class Site {
       for (const id of nodes) {
         const port = await freePort()
         this.#ports.set(id, port)
-        appendFileSync(this.arena.node(id).config, `[routing]\nport = ${port}\n`)
+        appendFileSync(
+          this.arena.node(id).config,
+          `[routing]\nport = ${port}\n${await settingsOf(id)}`,
+        )
       }
       await this.arena.start()
     } catch (cause) {
