@@ -3,12 +3,14 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { BLOB_MUTANTS, REMOVAL_MUTANTS, ROUTING_MUTANTS } from './cluster-list.ts'
 import { MUTANTS } from './list.ts'
+import { MOVE_MUTANTS } from './move-list.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 
 const ALL = [
   ...MUTANTS,
   ...REPLICATION_MUTANTS,
+  ...MOVE_MUTANTS,
   ...ROUTING_MUTANTS,
   ...BLOB_MUTANTS,
   ...REMOVAL_MUTANTS,

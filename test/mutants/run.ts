@@ -19,6 +19,7 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { BLOB_MUTANTS, REMOVAL_MUTANTS, ROUTING_MUTANTS } from './cluster-list.ts'
 import { MUTANTS } from './list.ts'
+import { MOVE_MUTANTS } from './move-list.ts'
 import type { Mutant } from './mutant.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
@@ -29,13 +30,20 @@ const COPIED = [
   ...['src', 'lib/slice', 'test', 'types'],
   ...['package.json', 'tsconfig.json', 'vitest.config.ts'],
 ]
-const TYPE_CHECKED = ['rabia', 'control', 'membership', 'partition', 'map', 'blob'].map(
-  (name) => `src/cluster/${name}`,
-)
+const TYPE_CHECKED = [
+  'rabia',
+  'control',
+  'membership',
+  'partition',
+  'rebalance',
+  'map',
+  'blob',
+].map((name) => `src/cluster/${name}`)
 
-/** The properties of consensus, and those of replicated partitions. */
+/** The properties of consensus, of replicated partitions, and of their moves. */
 const CONSENSUS = 'test/mutants/properties.ts'
 const REPLICATION = 'test/mutants/replication-properties.ts'
+const MOVES = 'test/mutants/move-properties.ts'
 
 /** The tests that state a property of the protocol, for what the models, the soak and the simulation cannot see; cheap ones first. */
 const SCENARIOS = [
@@ -62,6 +70,16 @@ const REASON_LENGTH_MAX = 110
 /** What is tried on the mutants that are not of consensus; the programs come first. */
 const OTHERS = [
   { mutants: REPLICATION_MUTANTS, program: REPLICATION, tests: ['map/replication', 'map/log'] },
+  {
+    mutants: MOVE_MUTANTS,
+    program: MOVES,
+    tests: [
+      'rebalance/move-step',
+      'rebalance/planner',
+      'rebalance/rebalancer',
+      'map/partition-remover',
+    ],
+  },
   { mutants: ROUTING_MUTANTS, program: undefined, tests: ['map/map-routing', 'map/map-cluster'] },
   {
     mutants: BLOB_MUTANTS,
@@ -100,7 +118,7 @@ for (const { name, edits } of ALL) {
   }
 }
 const withoutMutant = await Promise.all(
-  [REPLICATION, CONSENSUS].map((program) => tryProperties(ROOT, [program])),
+  [REPLICATION, MOVES, CONSENSUS].map((program) => tryProperties(ROOT, [program])),
 )
 for (const found of withoutMutant) {
   // It would count as the death of every mutant.

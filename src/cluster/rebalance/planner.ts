@@ -148,27 +148,29 @@ class Draft {
   level(): void {
     if (this.#members.length === this.#replicaCount) return
     const mean = meanOf([...this.loads.values()])
-    this.#sweep((from, to, weight) => from - weight / 2 > mean && to + weight / 2 < mean)
+    this.#moveWhile((from, to, weight) => from - weight / 2 > mean && to + weight / 2 < mean)
     const tolerance = LEVEL_TOLERANCE * mean
-    let hasMoved = true
-    // Ends, since every move lowers the sum of the squared loads.
-    while (hasMoved) {
-      hasMoved = this.#sweep((from, to, weight) => from - to > Math.max(weight, tolerance))
-    }
+    this.#moveWhile((from, to, weight) => from - to > Math.max(weight, tolerance))
   }
 
-  /** Makes the moves that `isGain` accepts by the loads of both nodes; false if there were none. */
-  #sweep(isGain: (fromLoad: number, toLoad: number, weight: number) => boolean): boolean {
-    let hasMoved = false
-    for (const partition of this.#partitions) {
+  /**
+   * Makes the moves that `isGain` accepts by the loads of both nodes; each has to bring them closer.
+   * Partitions of all sizes take turns, so that the nodes also get similar numbers of them.
+   */
+  #moveWhile(isGain: (fromLoad: number, toLoad: number, weight: number) => boolean): void {
+    const moveOne = (partition: number) => {
       const weight = this.#size(partition) + BASE_WEIGHT_BYTES
-      for (const from of this.#heaviestFirst(partition)) {
+      const zones = this.#zoneCount(this.#set(partition))
+      return this.#heaviestFirst(partition).some((from) => {
         const accepts = (to: NodeId) => isGain(this.#load(from), this.#load(to), weight)
-        const zones = this.#zoneCount(this.#set(partition))
-        if (this.#moveOut(partition, from, zones, accepts)) hasMoved = true
-      }
+        return this.#moveOut(partition, from, zones, accepts)
+      })
     }
-    return hasMoved
+    let hasMoved = true
+    while (hasMoved) {
+      hasMoved = false
+      for (const partition of this.sets.keys()) hasMoved = moveOne(partition) || hasMoved
+    }
   }
 
   /** Moves a replica to the lightest accepted node with room that leaves `zonesMin` zones. */

@@ -180,6 +180,11 @@ export class HostWorld {
     this.#set(partition, { ...row, replicas: [this.idOf(1)], primary: this.idOf(1) })
   }
 
+  /** The table changes these parts of a row. */
+  change(partition: number, parts: Partial<PartitionRow>): void {
+    this.#set(partition, { ...(this.#rows[partition] as PartitionRow), ...parts })
+  }
+
   #set(number: number, row: PartitionRow, unaware: readonly number[] = []): void {
     this.#rows[number] = row
     for (const [id, listeners] of this.#listeners) {

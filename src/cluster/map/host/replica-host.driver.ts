@@ -56,8 +56,6 @@ export class ReplicaHost {
   readonly #applied: AppliedListener[] = []
   readonly #stored: AppliedListener[] = []
   readonly #counts = new HealthCounts()
-  /** Questions are numbered from a random value, far from those before a restart. */
-  readonly #turnFirst = randomInt(2 ** 47) * 8
   #refusal: Unavailable | undefined
 
   constructor(options: ReplicaHostOptions) {
@@ -197,7 +195,8 @@ export class ReplicaHost {
     const history = await openHistory(this.#options, partition, this.#marks.get(partition))
     const view = (key: Uint8Array) => engine.get(key)
     const consistency = consistencyOf(partition)
-    const turnFirst = this.#turnFirst
+    // Questions are numbered from a random value, far from those of an earlier opening.
+    const turnFirst = randomInt(2 ** 47) * 8
     const isFirstDisk = cluster?.isFirstDisk ?? true
     const canCompare = () => cluster?.isKnownByAll('range-hashes') ?? false
     const options = { partition, self, view, consistency, isFirstDisk, turnFirst, canCompare }
