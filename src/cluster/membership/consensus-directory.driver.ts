@@ -161,6 +161,8 @@ async function settleIdentity(
     const roster = founding.kind === 'form' ? found : undefined
     await file.make({ cluster, node: self, incarnation, roster })
   }
+  const isWithoutPeering = founding.kind === 'form' && founding.roster.get(self) === ''
+  if (isWithoutPeering && members.length === 1 && hadOthers(consensus, self)) throw wasClustered()
   const founded = file.identity?.roster
   const own = machine.membership.find(self)
   if (founded === undefined || own === undefined) return
@@ -176,6 +178,15 @@ async function settleIdentity(
     'data-directory-foreign',
     `this node has begun to form a cluster with other peers than [cluster.peers] names now: ${peers.join(', ')}`,
     'Name these peers, without join. If that cluster was never formed, remove the directory `consensus` from the data directory of each of its nodes instead.',
+  )
+}
+
+/** A node without `[cluster]` ignores the table, and its replicas have promised later epochs. */
+function wasClustered(): AetherError {
+  return new AetherError(
+    'data-directory-foreign',
+    'this node is the last one of a cluster, and its settings have no [cluster] section',
+    'Start it with the section that it had; `peers` needs to name only the node itself.',
   )
 }
 

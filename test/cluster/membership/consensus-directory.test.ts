@@ -4,6 +4,7 @@ import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { Founding } from '../../../src/cluster/membership/consensus-directory.driver.ts'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
 import type { ClusterMember } from '../../../src/cluster/membership/member.driver.ts'
+import { encodeTable, formTable, TABLE_KEY } from '../../../src/cluster/partition/index.ts'
 import { DiskTwin, type DiskTwinOptions } from '../../twin/disk.ts'
 import { encodeTransition } from '../control/engine-state.ts'
 import { openTwinStorage } from '../fixture.ts'
@@ -185,4 +186,15 @@ test('a single node is refused among others that do not know it', async () => {
     })
   }
   await withMember(disk.kill(), boundStatus)
+})
+
+test('the last node of a cluster that has shrunk does not start without its [cluster] section', async () => {
+  const disk = new DiskTwin()
+  const table = formTable(3, Array(1_024).fill([n1]))
+  const value = encodeTable({ ...table, rows: table.rows.map((row) => ({ ...row, epoch: 4 })) })
+  await withMember(disk, async (member) => {
+    await member.control.write([{ kind: 'put', key: TABLE_KEY, value }], { requestId: 'shrunk' })
+    await write(member, 'later', 'later')
+  })
+  await expect(withMember(disk, async () => {})).rejects.toThrow('no [cluster] section')
 })
