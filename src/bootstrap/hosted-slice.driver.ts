@@ -4,6 +4,7 @@ import { AetherError } from '../base/fault.ts'
 import { err } from '../base/result.ts'
 import {
   type AdminMethod,
+  type AdminMethodInfo,
   type HttpMounts,
   type InlineContext,
   type LifecycleInput,
@@ -23,6 +24,8 @@ export type SliceSources = {
   /** Where modules are written before they are imported. */
   readonly modules: string
   readonly log: Log
+  /** Adds to a loaded slice what its release did not have yet. */
+  readonly adapt?: (slice: Slice) => Promise<Slice>
 }
 
 export type SlicePlatform = {
@@ -82,8 +85,10 @@ export class HostedSlice {
     await this.#perform(async () => {
       const path = file ?? (await this.#newestBundled())
       const jar = await this.#readJar(path)
-      this.#loaded = { file: path, jar, slice: await loadSlice(jar, this.#sources.modules) }
-      this.#adminMethods = (this.#loaded.slice.admin ?? []).map((it) => this.#whileActive(it))
+      const found = await loadSlice(jar, this.#sources.modules)
+      const slice = (await this.#sources.adapt?.(found)) ?? found
+      this.#loaded = { file: path, jar, slice }
+      this.#adminMethods = (slice.admin ?? []).map((method) => this.#whileActive(method))
     })
   }
 
@@ -126,8 +131,9 @@ export class HostedSlice {
 
   #whileActive(method: AdminMethod): AdminMethod {
     const inactive = err({ kind: 'unavailable', detail: `${this.name} is not active.` })
+    let info: AdminMethodInfo | undefined
     return {
-      describe: () => method.describe(),
+      describe: () => (info ??= method.describe()),
       invoke: async (input, call) =>
         this.#state === 'ACTIVE' ? method.invoke(input, call) : inactive,
     }

@@ -1,2 +1,3 @@
+export { FEATURES, type Feature } from './feature.ts'
 export type * from './replication-health.ts'
 export type { Report } from './report.ts'

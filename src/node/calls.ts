@@ -1,4 +1,3 @@
-import type { Result } from '../base/result.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { CallFailure } from '../calls/index.ts'
 import { type Outcome, unsent } from '../calls/link.driver.ts'
@@ -6,6 +5,7 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
 import { PlatformCalls } from '../platform/calls/calls.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import type { Principal } from '../slice/index.ts'
+import { repositoryMethods } from './artifacts.ts'
 
 /** The calls of this node's instances and administrators: to each other, and to the repository inside the node. */
 export function callsOf(
@@ -37,8 +37,7 @@ async function ask(
 ): Promise<Outcome> {
   try {
     const input = JSON.parse(body || '{}')
-    const call = { method, input, caller }
-    const answered = (await repository.call('answer', call)) as Result<unknown, Refused>
+    const answered = await repositoryMethods(repository).answer({ method, input, caller })
     if (answered.ok) return { ok: true, value: JSON.stringify(answered.value), mayRepeat: true }
     const { kind, detail } = answered.error
     const error = { kind: KINDS[kind] ?? 'refused-input', detail }
@@ -48,8 +47,6 @@ async function ask(
     return unsent('no-instance', (cause as Error).message)
   }
 }
-
-type Refused = { readonly kind: string; readonly detail: string }
 
 /** What a refusal of the repository means for a caller, unless its input was at fault. */
 const KINDS: Readonly<Record<string, CallFailure['kind']>> = {

@@ -1,4 +1,3 @@
 export type { RecoveryPlan } from '../cluster/recovery.driver.ts'
 export type { ListedRoute, RouteTest } from '../platform/index.ts'
-export type { RemoteSummaries, RemoteSummary } from './api/remote-summary.ts'
 export { type StartOptions, startNode } from './start.ts'

@@ -10,18 +10,15 @@ import { type Cluster, openCluster } from '../cluster/cluster.driver.ts'
 import type { Report } from '../cluster/index.ts'
 import { VitalSigns } from '../cluster/vital-signs.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
-import type { Principal, Remotes } from '../slice/index.ts'
+import type { Principal, Remotes, RepositoryHost } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { Authenticator } from './access/authenticator.ts'
 import { Guard, isWildcard } from './access/guard.ts'
 import { accessFromElsewhere, accessSettingsOf, anonymousAccess } from './access-options.ts'
-import { API_MOUNT, apiHandler } from './api/api.ts'
+import { API_MOUNT, apiHandler, pageHandler } from './api/api.ts'
 import { type OperationParts, operationListener } from './api/operation.ts'
-import { pageHandler } from './api/page.ts'
-import { remotesIn } from './api/remote-summary.ts'
 import type { PublicAddress } from './api/shown-url.ts'
 import { createApplications } from './applications.ts'
-import { clientsOf, remotesOf } from './artifacts.ts'
 import { type Auditor, auditorOf } from './audit/auditor.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
@@ -32,11 +29,11 @@ import { TlsIdentity } from './http/tls.ts'
 import { consensusMeter, showCluster } from './metrics/cluster-metrics.ts'
 import { showInstances } from './metrics/instance-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
-import { showRemotes } from './metrics/remote-metrics.ts'
 import { showReplication } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
 import { VERSION } from './program-version.ts'
+import { repositoryHost } from './repository-host.ts'
 import { NodeServices } from './services/node-services.ts'
 import { LoadedSlices } from './slices.ts'
 import { isForThisMachine, stopDelaySeconds } from './stop-delay.ts'
@@ -117,7 +114,6 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
       partitions: cluster.partitions,
     })
     showReplication(metrics.registry, () => cluster.health())
-    showRemotes(metrics.registry, async () => remotesIn(await remotesOf(loaded.repository)))
     const auditor = auditorOf(cluster, newRequestId, logger)
     return await openOn({ cluster, metrics, loaded, services, auditor }, options)
   } catch (cause) {
@@ -153,13 +149,15 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   }
   const { platform, calls, adminServices, disconnect } = createApplications(parts, options, node)
   authenticator.useInstances(platform)
+  const host = (): RepositoryHost =>
+    repositoryHost({ cluster, platform, tokens: bringUp.access.tokens, bundleKeys: config.mirror })
   const bringUp = new BringUp({
     ...{ cluster, loaded, platform, http, newRequestId, boot: vitals.boot, log: logger },
     isAlone: config.cluster === undefined,
     accessSettings: accessSettingsOf(config),
     audit: parts.auditor,
     backups: backupsOf(parts, options),
-    slicePlatform: slicePlatform(parts, http, options),
+    slicePlatform: slicePlatform(parts, http, options, host),
   })
   const shown = {
     version: VERSION,
@@ -175,7 +173,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     platform,
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
-    ...clientsOf(loaded.repository, cluster.isKnownByAll, config.mirror),
+    repository: loaded.repository,
     newRequestId,
   }
   http.mount(API_MOUNT, apiHandler(shown))
@@ -295,6 +293,7 @@ function slicePlatform(
   { cluster, metrics, loaded: { configurations }, auditor }: NodeParts,
   server: HttpServer,
   { config: { data }, logger }: NodeOptions,
+  host: () => RepositoryHost,
 ): SlicePlatform {
   return {
     mountsOf: (name) => server.mountsOf(name),
@@ -311,6 +310,7 @@ function slicePlatform(
       remotes: REMOTES,
       audit: auditor,
       hosting: hostingFor(identity.name, { cluster, data, newRequestId }),
+      ...host(),
       newRequestId,
     }),
   }

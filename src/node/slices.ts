@@ -7,6 +7,7 @@ import { HostedSlice, type SliceSources } from '../bootstrap/hosted-slice.driver
 import { HostedSlices } from '../bootstrap/hosted-slices.driver.ts'
 import { REPOSITORY_SERVICE } from '../bootstrap/index.ts'
 import type { Bundled } from '../platform/services/catalog.driver.ts'
+import type { Slice } from '../slice/index.ts'
 import { type Config, configureSlices } from './config/config.ts'
 import { bundledServices } from './services/bundled.ts'
 
@@ -47,7 +48,7 @@ export class LoadedSlices {
   private constructor(config: Config, log: Logger, bundled: string, services: readonly Bundled[]) {
     this.bundled = services
     this.#config = config
-    this.#sources = { bundled, modules: join(config.data, 'slices'), log }
+    this.#sources = { bundled, modules: join(config.data, 'slices'), log, adapt }
     this.isPinned = bundled !== BUNDLED_SLICES
     this.slices = new HostedSlices(this.#sources, INLINE_SLICES)
   }
@@ -104,4 +105,10 @@ export class LoadedSlices {
     await slice.load(join(this.#config.data, 'jars', `${good}.jar`)).catch(() => {})
     if (slice.digest !== good) await slice.load()
   }
+}
+
+async function adapt(slice: Slice): Promise<Slice> {
+  if (slice.admin !== undefined) return slice
+  const { withAdminMethods } = await import('../compat/released-repository.driver.ts')
+  return withAdminMethods(slice)
 }

@@ -53,6 +53,10 @@ export const AdminMethodInfo = z.object({
   audit: z.optional(Audit),
   /** It changes nothing, and so takes GET as well as POST. */
   readOnly: z.optional(z.boolean()),
+  /** Its request or response is a stream of bytes. Only for a service inside the node. */
+  streams: z.optional(z.enum(['request', 'response'])),
+  /** Explains valid input when it is not; by default its issues are listed. */
+  usage: z.optional(z.string()),
   input: JsonSchema,
   output: JsonSchema,
   aliases: z.optional(z.readonly(z.array(AdminAlias))),
@@ -81,7 +85,12 @@ export type AdminCall = {
   /** Cheap, and may be called for every item: the node sends only the latest event. */
   readonly progress: (event: AdminProgress) => void
   readonly audit: WriteAudit
+  /** For a method that streams its request. The client sends the bytes once this is called. */
+  readonly body?: () => AsyncIterable<Uint8Array>
 }
+
+/** The result of a method that streams its response. */
+export type Download = { readonly sizeBytes: number; readonly bytes: AsyncIterable<Uint8Array> }
 
 /** Writes an audit entry, by default with the declared action and the caller as its author. */
 export type WriteAudit = (
@@ -119,7 +128,7 @@ export function defineAdminMethod<Input extends z.ZodMiniType, Output extends z.
   handler: (
     input: z.output<Input>,
     call: AdminCall,
-  ) => Promise<Result<Immutable<z.input<Output>>, AdminRefusal>>,
+  ) => Promise<Result<Immutable<z.input<Output>> | Download, AdminRefusal>>,
 ): AdminMethod {
   return {
     describe: () => ({
@@ -130,7 +139,7 @@ export function defineAdminMethod<Input extends z.ZodMiniType, Output extends z.
     async invoke(input, call) {
       const parsed = spec.input.safeParse(input)
       if (parsed.success) return handler(parsed.data, call)
-      return err({ kind: 'invalid', detail: describeIssues(parsed.error) })
+      return err({ kind: 'invalid', detail: spec.usage ?? describeIssues(parsed.error) })
     },
   }
 }

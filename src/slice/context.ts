@@ -5,6 +5,7 @@ import type { Hosting } from './hosting.ts'
 import type { Principal } from './principal.ts'
 import type { Problem } from './problem.ts'
 import type { Remotes } from './remotes.ts'
+import type { RepositoryHost } from './repository.ts'
 
 /**
  * The `SliceContext` of the service that runs inside the node. It has the same ports, without a
@@ -13,18 +14,19 @@ import type { Remotes } from './remotes.ts'
 export type InlineContext = Pick<
   SliceContext,
   'identity' | 'clock' | 'newRequestId' | 'control' | 'blobs'
-> & {
-  /** The slice's settings, as checked by its own `settings`; empty when it has none. */
-  readonly configuration: unknown
-  readonly log: Log
-  readonly metrics: Metrics
-  readonly map: DistributedMap
-  readonly http: HttpMounts
-  readonly remotes: Remotes
-  readonly audit: AuditRecorder
-  /** Absent on nodes of 0.2.0. */
-  readonly hosting?: Hosting
-}
+> &
+  RepositoryHost & {
+    /** The slice's settings, as checked by its own `settings`; empty when it has none. */
+    readonly configuration: unknown
+    readonly log: Log
+    readonly metrics: Metrics
+    readonly map: DistributedMap
+    readonly http: HttpMounts
+    readonly remotes: Remotes
+    readonly audit: AuditRecorder
+    /** Absent on nodes of 0.2.0. */
+    readonly hosting?: Hosting
+  }
 
 /** Structured logging; fields are logged as they are, so never pass a secret. */
 export type Log = {
@@ -35,13 +37,20 @@ export type Log = {
 
 export type LogFields = Readonly<Record<string, unknown>>
 
-/** Counters by their Prometheus name; a name belongs to one slice. */
+/** Metrics by their Prometheus name; a name belongs to one slice. */
 export type Metrics = {
   counter<Label extends string>(
     name: string,
     help: string,
     labels: readonly Label[],
   ): (labels: Readonly<Record<Label, string>>, by?: number) => void
+  /** `collect` is called for each scrape. Nodes of release 0.2.0 have no gauges. */
+  gauge?<Label extends string>(
+    name: string,
+    help: string,
+    labels: readonly Label[],
+    collect: () => Promise<readonly { labels: Record<Label, string>; value: number }[]>,
+  ): void
 }
 
 export type HttpMounts = {

@@ -1,3 +1,4 @@
+import { err } from '../base/result.ts'
 import type { AdminMethod } from './admin-method.ts'
 import type { InlineContext } from './context.ts'
 
@@ -32,9 +33,32 @@ export type SliceSettings<T = unknown> = {
 }
 
 /** A method that other slices call by name. */
-export type Method = {
+export type Method<Out = unknown> = {
   /** Checks what arrives, since types are gone at run time, and runs the method. Rejects on input that does not fit. */
-  invoke(input: unknown): Promise<unknown>
+  invoke(input: unknown): Promise<Out>
+}
+
+/** The methods of a slice that fulfil a contract, which is an object of functions. */
+export type MethodsFor<Contract> = Slice['methods'] & {
+  readonly [Name in keyof Contract]: Contract[Name] extends (input: never) => Promise<infer Out>
+    ? Method<Out>
+    : never
+}
+
+/**
+ * The caller's side of a contract whose functions resolve with results. A rejection, such as that
+ * of a slice that is not active, becomes the refusal `unavailable`.
+ */
+export function methodClient<Contract extends object>(
+  call: (method: string, input: unknown) => Promise<unknown>,
+): Contract {
+  const unavailable = ({ message }: Error) => err({ kind: 'unavailable', detail: message })
+  return new Proxy({} as Contract, {
+    get:
+      (_, name) =>
+      (input = {}) =>
+        call(String(name), input).catch(unavailable),
+  })
 }
 
 /** What the module named by `Slice-Main` exports as `slice`. */
@@ -59,7 +83,7 @@ export function defineSlice(slice: Slice): Slice {
 export function defineMethod<In, Out>(
   schema: Schema<In>,
   call: (input: In) => Promise<Out>,
-): Method {
+): Method<Out> {
   return {
     async invoke(input) {
       const checked = await schema['~standard'].validate(input)

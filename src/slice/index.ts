@@ -8,6 +8,7 @@ export {
   type AdminSpec,
   type Audit,
   adminSpec,
+  type Download,
   defineAdminMethod,
   describeIssues,
   HttpMethod,
@@ -28,6 +29,8 @@ export type {
 export {
   defineMethod,
   defineSlice,
+  type MethodsFor,
+  methodClient,
   type SchemaIssue,
   type Slice,
   type SliceSettings,
@@ -57,6 +60,7 @@ export {
 } from './principal.ts'
 export type { Problem } from './problem.ts'
 export type { Remote, RemoteAnswer, RemoteFailure, Remotes } from './remotes.ts'
+export type { RepositoryHost, RepositoryMethods, UpstreamReports } from './repository.ts'
 export { boolean, integer } from './setting-types.ts'
 export {
   isSameName,

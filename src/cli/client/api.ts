@@ -1,4 +1,5 @@
 /** Typed calls of the management API, from the declarations that the server uses too. */
+
 import type * as z from 'zod/mini'
 import { adminMethodPath } from '../../api-types/admin.ts'
 import {
@@ -12,6 +13,7 @@ import {
   parameterNamesOf,
   type Sent,
 } from '../../api-types/endpoint.ts'
+import { ARTIFACT_REPO } from '../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { AdminAlias, AdminSpec, Immutable } from '../../slice/index.ts'
 import { type Failure, refused } from '../output/failure.ts'
@@ -47,33 +49,52 @@ export function urlOf<E extends Endpoint>(server: Server, endpoint: E, args: Arg
   return server.url + targetOf(endpoint, args)
 }
 
-/**
- * Calls an admin method of a service, and shows its progress. A method with an alias is called by
- * that, since older servers have only the alias.
- */
+type Callable<Input extends z.ZodMiniType, Output extends z.ZodMiniType> = Pick<
+  AdminSpec<Input, Output>,
+  'name' | 'aliases' | 'input' | 'output'
+>
+
+/** Calls an admin method of a service, and shows its progress. */
 export async function callAdmin<Input extends z.ZodMiniType, Output extends z.ZodMiniType>(
   session: Session,
   service: string,
-  spec: Pick<AdminSpec<Input, Output>, 'name' | 'readOnly' | 'aliases' | 'input' | 'output'>,
+  spec: Callable<Input, Output>,
   input: Immutable<z.input<Input>>,
 ): Promise<Result<Immutable<z.output<Output>>, Failure>> {
-  const { method, path, bodyField }: AdminAlias = spec.aliases?.[0] ?? {
-    method: 'POST',
-    path: adminMethodPath(service, spec.name),
-  }
-  const fields = input as Fields
-  const inPath = parameterNamesOf(path)
-  const rest = Object.fromEntries(Object.entries(fields).filter(([name]) => !inPath.includes(name)))
-  const hasBody = method !== 'GET' && method !== 'DELETE'
-  const body = bodyField === undefined ? rest : (fields[bodyField] as object)
+  const { method, path, body } = requestOf(service, spec, input as Fields)
   using progress = new TaskProgress(session)
-  const answer = await session.server.askWithProgress(
-    method,
-    target(path, fields, hasBody ? {} : rest),
-    hasBody ? body : undefined,
-    (event) => progress.show(event),
+  const answer = await session.server.askWithProgress(method, path, body, (event) =>
+    progress.show(event),
   )
   return answer.ok ? checked(session.server, spec.output, answer.value) : answer
+}
+
+/** Calls a short admin method of the artifact repository. `bytes` is a streamed request. */
+export async function callRepository<Input extends z.ZodMiniType, Output extends z.ZodMiniType>(
+  server: Server,
+  spec: Callable<Input, Output>,
+  input: Immutable<z.input<Input>>,
+  bytes?: Uint8Array,
+): Promise<Result<Immutable<z.output<Output>>, Failure>> {
+  const { method, path, body } = requestOf(ARTIFACT_REPO, spec, input as Fields)
+  const answer = await server.ask(method, path, bytes ?? body)
+  return answer.ok ? checked(server, spec.output, answer.value) : answer
+}
+
+/** For the methods of the artifact repository that stream large bodies. */
+export function repositoryUrl(server: Server, spec: AdminSpec, input: Fields = {}): string {
+  return server.url + requestOf(ARTIFACT_REPO, spec, input).path
+}
+
+/** A method with an alias is called by that, since older servers have only the alias. */
+function requestOf(service: string, spec: Pick<AdminSpec, 'name' | 'aliases'>, input: Fields) {
+  const own: AdminAlias = { method: 'POST', path: adminMethodPath(service, spec.name) }
+  const { method, path, bodyField } = spec.aliases?.[0] ?? own
+  const inPath = parameterNamesOf(path)
+  const rest = Object.fromEntries(Object.entries(input).filter(([name]) => !inPath.includes(name)))
+  if (method === 'GET' || method === 'DELETE') return { method, path: target(path, input, rest) }
+  const body = bodyField === undefined ? rest : (input[bodyField] as object)
+  return { method, path: target(path, input, {}), body }
 }
 
 function target(path: string, params: Fields, query: Fields): string {

@@ -1,7 +1,6 @@
-import * as z from 'zod/mini'
 import { ok, type Result } from '../../base/result.ts'
-import { type Frame, type Listed, type Manifest, nameOf } from '../../bundle-format/index.ts'
-import { defineMethod, type InlineContext, type Slice } from '../../slice/index.ts'
+import { type Listed, nameOf } from '../../bundle-format/index.ts'
+import type { InlineContext } from '../../slice/index.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import type { Deployer } from '../deploy/deployer.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
@@ -118,34 +117,5 @@ export class Mirror {
       found.push({ site, files: files.length, missing })
     }
     return ok(found)
-  }
-}
-
-const Site = z.object({ site: z.string() })
-const File = z.object({ repository: z.string(), path: z.string() })
-/** Checked by whoever has checked its signature. */
-const Checked = z.object({ manifest: z.custom<Manifest>((value) => typeof value === 'object') })
-const Arriving = z.extend(Checked, {
-  frame: z.custom<Frame>((value) => value instanceof Object),
-  files: z.readonly(z.array(z.number())),
-  hasSet: z.boolean(),
-})
-
-/** What the node calls for `/api/v1/mirror`. */
-export function mirrorMethods(mirror: () => Mirror): Slice['methods'] {
-  return {
-    mirrorSites: defineMethod(z.object({}), () => mirror().list()),
-    mirrorOpen: defineMethod(Site, ({ site }) => mirror().sites.open(site)),
-    mirrorNext: defineMethod(Site, ({ site }) => mirror().export.next(site)),
-    mirrorAgain: defineMethod(Site, ({ site }) => mirror().sites.sendAgain(site)),
-    mirrorSent: defineMethod(Checked, ({ manifest }) => mirror().export.confirm(manifest)),
-    mirrorExamine: defineMethod(Checked, ({ manifest }) => mirror().import.examine(manifest)),
-    mirrorTake: defineMethod(Arriving, ({ manifest, frame, ...sent }) =>
-      mirror().import.take(manifest, sent, frame),
-    ),
-    mirrorChecksum: defineMethod(File, ({ repository, path }) =>
-      mirror().checksum(repository, path),
-    ),
-    mirrorMissing: defineMethod(z.object({}), () => mirror().missing()),
   }
 }

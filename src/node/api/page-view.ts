@@ -1,18 +1,16 @@
 import { html, raw } from 'hono/html'
+import type {
+  Repository,
+  SearchResult,
+  UpstreamSummaries,
+  UpstreamSummary,
+} from '../../api-types/repositories.ts'
 import { showBytes } from '../../base/quantity.ts'
 import type { ClusterStatus } from '../../cluster/membership/index.ts'
 import type { BlueprintStatus } from '../../platform/index.ts'
 import type { Principal } from '../../slice/index.ts'
 import { SCRIPT, STYLE } from './page-style.ts'
-import type { RemoteSummaries, RemoteSummary } from './remote-summary.ts'
 import type { Snippet } from './welcome.ts'
-
-/** A repository as readers may know it. */
-export type Shown = {
-  readonly name: string
-  readonly type: string
-  readonly members?: readonly string[] | undefined
-}
 
 /** Everything on the start page. What the reader may not see is undefined. */
 export type Start = {
@@ -22,8 +20,8 @@ export type Start = {
   readonly needsToken: boolean
   /** Why the node cannot serve now. */
   readonly obstacle: string | undefined
-  readonly repositories: readonly Shown[]
-  readonly remotes: RemoteSummaries
+  readonly repositories: readonly Repository[]
+  readonly remotes: UpstreamSummaries
   readonly cluster: ClusterStatus
   readonly applications: readonly BlueprintStatus[] | undefined
   readonly nowMs: number
@@ -116,7 +114,7 @@ function remotesOf({ remotes: { remotes, silent }, nowMs }: Start): Html {
 /** As many as one reads; the others are in `aether mirror status --json`. */
 const ERRORS_SHOWN = 3
 
-function remoteOf(remote: RemoteSummary, nowMs: number): Html {
+function remoteOf(remote: UpstreamSummary, nowMs: number): Html {
   const { name, url, state, waitMs, on, hitRatio, stored, errors, advice } = remote
   const pause = waitMs === undefined ? '' : ` for ${durationOf(waitMs)}`
   const where = on === undefined || state === 'ok' ? '' : ` on ${on.join(', ')}`
@@ -196,19 +194,8 @@ const UNITS = [
   { name: 'min', size: 60 },
 ]
 
-/** Artifacts that were found; undefined when the search failed. */
-export type Findings = {
-  readonly artifacts: readonly {
-    readonly groupId: string
-    readonly artifactId: string
-    readonly version: string
-    readonly versions: number
-    readonly repositories: readonly string[]
-  }[]
-  readonly isComplete: boolean
-}
-
-export function searchPage(query: string, findings: Findings | undefined): Promise<string> {
+/** `findings` is undefined when the search has failed. */
+export function searchPage(query: string, findings: SearchResult | undefined): Promise<string> {
   const { artifacts = [], isComplete = true } = findings ?? {}
   const items = artifacts.map(({ groupId, artifactId, version, versions, repositories }) => {
     const path = `${[...groupId.split('.'), artifactId].map(encodeURIComponent).join('/')}/`

@@ -1,15 +1,18 @@
-import * as z from 'zod'
-import type { Result } from '../../base/result.ts'
+import {
+  listRepositories,
+  listUpstreams,
+  type Repository,
+  searchArtifacts,
+} from '../../api-types/repositories.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { BlueprintStatus } from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange, HttpHandler, Principal } from '../../slice/index.ts'
 import type { Authenticator } from '../access/authenticator.ts'
+import { type InlineService, readMethod } from './admin/read-method.ts'
 import { POLICY } from './page-style.ts'
-import { deniedPage, type Shown, type Start, searchPage, startPage } from './page-view.ts'
-import { summarise } from './remote-summary.ts'
-import type { RepositoryRefusal } from './repository-api.ts'
+import { deniedPage, type Start, searchPage, startPage } from './page-view.ts'
 import { type PublicAddress, shownUrl } from './shown-url.ts'
 import { snippetsOf } from './welcome.ts'
 
@@ -18,17 +21,12 @@ export type PageParts = PublicAddress & {
   /** Why the node cannot serve now; undefined when it can. */
   readonly notReady: () => string | undefined
   readonly members: Pick<ClusterAdmin, 'status'>
-  readonly platform: Pick<Platform, 'remotes' | 'statuses'>
-  readonly repositories: SearchClient & { readonly list: () => Promise<Result<unknown, unknown>> }
-}
-
-/** What the repository's slice finds. */
-export type SearchClient = {
-  readonly search: (text: string) => Promise<Result<unknown, RepositoryRefusal>>
+  readonly platform: Pick<Platform, 'statuses'>
+  readonly repository: InlineService
 }
 
 /** Serves the start page to browsers: rendered here, for what the reader's role may see. */
-export function pageHandler(parts: PageParts): HttpHandler {
+export function createPage(parts: PageParts): HttpHandler {
   return async (exchange) => {
     const { request, response, principal } = exchange
     // Browsers ask for credentials only when they are refused something.
@@ -41,8 +39,8 @@ export function pageHandler(parts: PageParts): HttpHandler {
     } else if (isSignIn) {
       response.writeHead(303, { Location: './', 'Cache-Control': 'no-store' }).end()
     } else if (query !== undefined && query !== '') {
-      const found = await parts.repositories.search(query)
-      send(exchange, 200, await searchPage(query, Found.safeParse(found.ok && found.value).data))
+      const found = await readMethod(parts.repository, searchArtifacts, { text: query }, principal)
+      send(exchange, 200, await searchPage(query, found))
     } else {
       send(exchange, 200, await startPage(await startOf(exchange, parts)))
     }
@@ -73,14 +71,17 @@ async function startOf({ request, principal }: Exchange, parts: PageParts): Prom
   const baseUrl = shownUrl({ url: urlOf(request), headers }, parts)
   const anonymous = parts.authenticator.anonymous(headers)
   const nowMs = Date.now()
-  const [listed, reports] = await Promise.all([parts.repositories.list(), parts.platform.remotes()])
+  const [listed, remotes = { remotes: [], silent: [] }] = await Promise.all([
+    readMethod(parts.repository, listRepositories, {}, principal),
+    readMethod(parts.repository, listUpstreams, {}, principal),
+  ])
   return {
     principal,
     snippets: snippetsOf({ baseUrl, anonymous }),
     needsToken: !anonymous.may('deploy'),
     obstacle: parts.notReady(),
-    repositories: shownTo(principal, listed),
-    remotes: summarise(reports, nowMs),
+    repositories: shownTo(principal, listed?.repositories ?? []),
+    remotes,
     cluster: parts.members.status(),
     applications: applicationsFor(principal, parts.platform),
     nowMs,
@@ -93,34 +94,10 @@ function urlOf({ headers, socket, url = '/' }: Exchange['request']): string {
   return url.startsWith('/') ? `${origin}${url}` : url
 }
 
-const Found = z.object({
-  artifacts: z.array(
-    z.object({
-      groupId: z.string(),
-      artifactId: z.string(),
-      version: z.string(),
-      versions: z.number(),
-      repositories: z.array(z.string()),
-    }),
-  ),
-  isComplete: z.boolean(),
-})
-
-const Repositories = z.array(
-  z.object({
-    name: z.string(),
-    type: z.string(),
-    members: z.array(z.string()).optional(),
-    adminOnly: z.boolean().optional(),
-  }),
-)
-
-function shownTo(principal: Principal, listed: Result<unknown, unknown>): readonly Shown[] {
-  const all = Repositories.safeParse(listed.ok ? listed.value : []).data ?? []
+function shownTo(principal: Principal, all: readonly Repository[]): readonly Repository[] {
   const shown = all.filter(({ adminOnly }) => !adminOnly || principal.may('administer'))
   // Builds resolve from groups, and nobody looks for artifacts in those for administrators.
-  const rankOf = ({ type, adminOnly }: (typeof all)[number]) =>
-    type === 'group' ? 0 : adminOnly ? 2 : 1
+  const rankOf = ({ type, adminOnly }: Repository) => (type === 'group' ? 0 : adminOnly ? 2 : 1)
   return shown.sort((a, b) => rankOf(a) - rankOf(b))
 }
 

@@ -80,8 +80,14 @@ export async function readBytes(
   return err(body.error.kind === 'cut' ? CUT_OFF : tooLarge(bytesMax))
 }
 
+/** Asks for the body. A reader that stops half-way leaves the connection open for the refusal. */
+export function acceptStream(exchange: Exchange): AsyncIterable<Uint8Array> {
+  exchange.acceptBody()
+  return exchange.request.iterator({ destroyOnReturn: false })
+}
+
 /** Nobody reads this refusal: the client has disconnected. */
-export const CUT_OFF = badRequest('The body was cut off.')
+const CUT_OFF = badRequest('The body was cut off.')
 
 function bodyTooLarge(bytesMax: number): ApiRefusal {
   return badRequest(`This takes at most ${bytesMax / 1_024} KiB.`)

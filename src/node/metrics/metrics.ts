@@ -78,6 +78,20 @@ export class NodeMetrics {
         this.#sliceCounters.set(`${slice} ${name}`, counter)
         return (labels, by = 1) => counter.inc({ ...labels }, by)
       },
+      gauge: (name, help, labelNames, collect) => {
+        this.#registry.removeSingleMetric(name)
+        new Gauge<string>({
+          name,
+          help,
+          labelNames,
+          registers: [this.#registry],
+          async collect() {
+            const samples = await collect()
+            this.reset()
+            for (const { labels, value } of samples) this.set(labels, value)
+          },
+        })
+      },
     }
   }
 

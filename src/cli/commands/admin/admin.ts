@@ -26,10 +26,12 @@ type MethodCall = {
 export async function listMethods(service: string, { server }: Session): Outcome {
   const listed = await callApi(server, listAdminMethods, { params: { name: service } })
   if (!listed.ok) return listed
-  const lines = listed.value.methods.flatMap(({ name, input, description, right }) => [
-    [name, ...usageOf(input)].join(' '),
-    `    ${description} (needs ${right})`,
-  ])
+  const lines = listed.value.methods
+    .filter(({ streams }) => streams === undefined)
+    .flatMap(({ name, input, description, right }) => [
+      [name, ...usageOf(input)].join(' '),
+      `    ${description} (needs ${right})`,
+    ])
   return ok({ data: listed.value, text: lines.map(plain).join('\n') || `${service} has none.` })
 }
 
@@ -46,6 +48,9 @@ export async function callMethod(call: MethodCall, session: Session): Outcome {
     const meant = nearest(method, names)
     const next = meant ? `Did you mean ${meant}?` : `List them: aether admin ${service}`
     return err(badUsage(`${service} has no admin method "${method}"`, next))
+  }
+  if (info.streams !== undefined) {
+    return err(badUsage(`${method} transfers a file, which this command cannot`))
   }
   const usage = plain(['Usage: aether admin', service, method, ...usageOf(info.input)].join(' '))
   const malformed = fields.find((field) => !field.includes('='))

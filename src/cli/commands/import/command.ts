@@ -1,7 +1,9 @@
 import { stat } from 'node:fs/promises'
 import { basename, resolve, sep } from 'node:path'
+import { listRepositories } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { METADATA_FILE } from '../../../maven/index.ts'
+import { callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { upstreamsOf } from '../mirror/status.ts'
@@ -126,7 +128,7 @@ async function* filesOf<At>(
 
 /** Those of the server. Only an administrator may see them, and bring copies of other servers. */
 async function repositoriesOf({ server }: Session): Promise<Result<readonly Known[], Failure>> {
-  const listed = await server.askFor('GET', '/api/v1/repositories', isRepositoryList)
+  const listed = await callRepository(server, listRepositories, {})
   if (listed.ok) return ok(listed.value.repositories)
   const { statusCode } = listed.error
   return statusCode === 401 || statusCode === 403 ? ok(USUAL) : listed
@@ -137,10 +139,6 @@ async function proxiesOf(known: readonly Known[], { server }: Session): Promise<
   const listed = known === USUAL ? await upstreamsOf(server) : ok(known)
   const names = (listed.ok ? listed.value : []).filter(({ url }) => url).map(({ name }) => name)
   return names.toSorted((a, b) => Number(b === 'central') - Number(a === 'central'))
-}
-
-function isRepositoryList(value: unknown): value is { readonly repositories: readonly Known[] } {
-  return typeof value === 'object' && value !== null && 'repositories' in value
 }
 
 function planOf(file: SourceFile, targets: Targets): Taken {

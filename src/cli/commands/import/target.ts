@@ -1,13 +1,9 @@
+import type { Repository } from '../../../api-types/repositories.ts'
 import { isSnapshot, parseLayout } from '../../../maven/index.ts'
 import type { Remote, SourceFile } from './source.ts'
 
 /** A repository of the server, as it lists them. */
-export type Known = {
-  readonly name: string
-  readonly type: string
-  readonly versions?: string
-  readonly url?: string
-}
+export type Known = Pick<Repository, 'name' | 'type' | 'versions' | 'url'>
 
 /** Where a file goes; `origin` is the address of the server from which it is a copy. Or why nothing takes it. */
 export type Target =

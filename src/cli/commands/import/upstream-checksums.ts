@@ -1,6 +1,7 @@
+import { getUpstreamChecksum } from '../../../api-types/repositories.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
+import { callRepository } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
-import { MIRROR } from '../mirror/export.ts'
 
 /** Enough to hide the delay of an upstream; more would look like an attack to it. */
 const REQUESTS_MAX = 8
@@ -26,14 +27,10 @@ export class UpstreamChecksums {
       const failures = () => this.#failures.get(repository) ?? 0
       if (failures() >= FAILURES_MAX) return undefined
       const file = { repository, path }
-      const answer = await this.#server.askFor('POST', `${MIRROR}/checksums`, isChecksum, file)
+      const answer = await callRepository(this.#server, getUpstreamChecksum, file)
       this.#failures.set(repository, answer.ok ? 0 : failures() + 1)
       if (!answer.ok) this.unanswered.add(repository)
       return (answer.ok && answer.value.sha1) || undefined
     })
   }
-}
-
-function isChecksum(value: unknown): value is { readonly sha1: string | null } {
-  return typeof value === 'object' && value !== null && 'sha1' in value
 }

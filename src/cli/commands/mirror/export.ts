@@ -1,5 +1,12 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import {
+  confirmPart,
+  listSites,
+  nextPart,
+  resetSite,
+  type Site,
+} from '../../../api-types/mirror.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
@@ -13,6 +20,7 @@ import {
   SET,
   SIGNATURE,
 } from '../../../bundle-format/index.ts'
+import { callRepository, repositoryUrl } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { Progress } from '../../output/progress.ts'
@@ -27,7 +35,7 @@ export async function exportParts(flags: ExportFlags, session: Session): Outcome
   const site = await knownSite(flags.for, session)
   if (!site.ok) return site
   if (flags.again) {
-    const again = await server.ask('POST', `${MIRROR}/sites/${site.value}/again`)
+    const again = await callRepository(server, resetSite, { site: site.value })
     if (!again.ok) return again
   }
   const parts: Written[] = []
@@ -61,8 +69,6 @@ export async function list(session: Session): Outcome {
   return ok({ data: { sites }, text: plainTable(['site', 'files', 'sent'], rows) })
 }
 
-export const MIRROR = '/api/v1/mirror'
-
 type Written = {
   readonly path: string
   readonly files: number
@@ -92,7 +98,7 @@ async function writeNext(
   session: Session,
 ): Promise<Result<Written | undefined, Failure>> {
   const { server } = session
-  const opened = await server.open(`${server.url}${MIRROR}/sites/${site}/next`)
+  const opened = await server.open(repositoryUrl(server, nextPart, { site }))
   if (!opened.ok) return opened
   if (opened.value === undefined) return err(refused(`${server.url} does not know ${site}`))
   const frame = new Frame(opened.value.stream as AsyncIterable<Uint8Array>)
@@ -113,7 +119,7 @@ async function writeNext(
     await writer.finish()
     const { files, withdrawn } = manifest.value
     const body = frameHead({ manifest: head.manifest })
-    const noted = await server.ask('PUT', `${MIRROR}/sent`, body)
+    const noted = await callRepository(server, confirmPart, {}, body)
     if (!noted.ok) return noted
     const { sizeBytes, gone, signature, signer } = head
     const counts = { files: files.length, withdrawn: withdrawn.length, sizeBytes }
@@ -151,7 +157,7 @@ async function fill(
 }
 
 export async function sitesOf({ server }: Session): Promise<Result<readonly Site[], Failure>> {
-  const listed = await server.askFor('GET', `${MIRROR}/sites`, isSiteList)
+  const listed = await callRepository(server, listSites, {})
   return listed.ok ? ok(listed.value.sites) : listed
 }
 
@@ -223,12 +229,4 @@ function mediumFailure(path: string, cause: unknown): Failure {
 /** `20240102-030405.678`, UTC. */
 function stampOf(timeMs: number): string {
   return new Date(timeMs).toISOString().replace(/[-:Z]/g, '').replace('T', '-')
-}
-
-type Site = { readonly name: string; readonly files: number; readonly sent: number }
-
-function isSiteList(value: unknown): value is { readonly sites: readonly Site[] } {
-  return (
-    typeof value === 'object' && value !== null && 'sites' in value && Array.isArray(value.sites)
-  )
 }

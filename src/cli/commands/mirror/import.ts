@@ -1,25 +1,18 @@
+import {
+  type Examined,
+  examinePart,
+  importPart as importMethod,
+  listMissing,
+} from '../../../api-types/mirror.ts'
+import { addRepository, changeRepository } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { frameHead, inBlocks, type Listed, nameOf, SET } from '../../../bundle-format/index.ts'
+import { frameHead, inBlocks, nameOf, SET } from '../../../bundle-format/index.ts'
+import { callRepository, repositoryUrl } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { Progress } from '../../output/progress.ts'
-import { MIRROR } from './export.ts'
 import { type Part, withPart } from './part.ts'
-
-/** What the server says of a part. */
-type Examined = {
-  /** Places of files in the manifest. */
-  readonly lacking: readonly number[]
-  readonly wantsSet: boolean
-  readonly refused: readonly { readonly name: string; readonly why: string }[]
-  readonly withdrawn: readonly string[]
-  readonly repositories: readonly { readonly name: string; readonly url: string }[]
-  /** Older servers name none of the following. */
-  readonly hosted?: readonly string[]
-  readonly forSnapshots?: readonly string[]
-  readonly online?: readonly string[]
-}
 
 type Imported = {
   readonly path: string
@@ -77,7 +70,7 @@ export async function importParts(
 
 /** `aether mirror missing` */
 export async function missing(session: Session): Outcome {
-  const read = await session.server.askFor('GET', `${MIRROR}/missing`, isMissingList)
+  const read = await callRepository(session.server, listMissing, {})
   if (!read.ok) return read
   const lines = read.value.sites.flatMap(({ site, files, missing }) => [
     `${site}: ${missing.length} of ${files} files are missing`,
@@ -95,7 +88,7 @@ async function importPart(
   const { server } = session
   const { path, manifest, texts } = part
   const head = { ...texts, allowUntrusted: flags.allowUntrusted === true }
-  const examine = () => server.askFor('POST', `${MIRROR}/parts`, isExamined, frameHead(head))
+  const examine = () => callRepository(server, examinePart, {}, frameHead(head))
   const before = await examine()
   if (!before.ok) return err({ ...before.error, message: `${path}: ${before.error.message}` })
   const { lacking, wantsSet, online = [] } = before.value
@@ -126,17 +119,18 @@ async function prepareRepositories(
     ...repositories.map(({ name, url }) => ({ name, url, offline: true })),
   ]
   for (const settings of additions) {
-    const added = await server.ask('POST', REPOSITORIES, settings)
+    const added = await callRepository(server, addRepository, settings)
     if (!added.ok) return added
   }
   for (const name of forSnapshots) {
-    const changed = await server.ask('PATCH', `${REPOSITORIES}/${name}`, { versions: 'any' })
+    const changed = await callRepository(server, changeRepository, {
+      name,
+      settings: { versions: 'any' },
+    })
     if (!changed.ok) return changed
   }
   return ok(undefined)
 }
-
-const REPOSITORIES = '/api/v1/repositories'
 
 type Sending = { readonly files: readonly number[]; readonly hasSet: boolean }
 
@@ -153,8 +147,9 @@ async function send(part: Part, head: Sending, session: Session): Promise<Result
     for (const name of names) yield* zip.bytesOf(name)
   }
   const progress = new Progress(session, path, sizeBytes)
-  const uploaded = await session.server.upload(`${session.server.url}${MIRROR}/parts`, {
-    ...{ file: path, sizeBytes },
+  const uploaded = await session.server.upload(repositoryUrl(session.server, importMethod), {
+    file: path,
+    sizeBytes,
     open: () => inBlocks(pieces(), BLOCK_BYTES),
     onProgress: (doneBytes) => progress.show(doneBytes),
   })
@@ -166,24 +161,8 @@ const BLOCK_BYTES = 256 * 1_024
 
 /** What of the whole set has not arrived; undefined when nothing is missing. */
 async function stillMissing({ server }: Session): Promise<string | undefined> {
-  const read = await server.askFor('GET', `${MIRROR}/missing`, isMissingList)
+  const read = await callRepository(server, listMissing, {})
   const count = read.ok ? read.value.sites.reduce((sum, { missing }) => sum + missing.length, 0) : 0
   if (count === 0) return undefined
   return `${count} files of other parts are still missing: aether mirror missing`
-}
-
-function isExamined(value: unknown): value is Examined {
-  return typeof value === 'object' && value !== null && 'lacking' in value && 'refused' in value
-}
-
-type Missing = {
-  readonly site: string
-  readonly files: number
-  readonly missing: readonly Listed[]
-}
-
-function isMissingList(value: unknown): value is { readonly sites: readonly Missing[] } {
-  return (
-    typeof value === 'object' && value !== null && 'sites' in value && Array.isArray(value.sites)
-  )
 }

@@ -2,14 +2,16 @@ import { type StdioOptions, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { endRecording, startRecording } from '../../../api-types/mirror.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { callRepository } from '../../client/api.ts'
 import { Server } from '../../client/server.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { type Command, redirected } from './build.ts'
 import { recordBypassed } from './bypassed.ts'
-import { MIRROR, sitesOf } from './export.ts'
+import { sitesOf } from './export.ts'
 import { recordWrappers } from './wrappers.ts'
 
 /** `aether mirror record site-a -- mvn verify`: exits like the build. */
@@ -107,13 +109,13 @@ export async function recording<T>(
     return err(badUsage(`"${site}" is not a valid name of a site`, next))
   }
   const { server } = session
-  const begun = await server.askFor('POST', `${MIRROR}/recordings`, isRecording, { site })
+  const begun = await callRepository(server, startRecording, { site })
   if (!begun.ok) return begun
   const { name, token } = begun.value
   try {
     return await work(token)
   } finally {
-    await server.ask('DELETE', `${MIRROR}/recordings/${name}`)
+    await callRepository(server, endRecording, { name })
   }
 }
 
@@ -136,8 +138,4 @@ async function run(
   } finally {
     process.off('SIGINT', wait)
   }
-}
-
-function isRecording(value: unknown): value is { readonly name: string; readonly token: string } {
-  return typeof value === 'object' && value !== null && 'name' in value && 'token' in value
 }

@@ -1,16 +1,16 @@
+import { listUpstreams, type UpstreamSummary } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok, type Result } from '../../../base/result.ts'
-import type { RemoteSummaries, RemoteSummary } from '../../../node/index.ts'
+import { callRepository } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import type { Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { MIRROR } from './export.ts'
 
 /** `aether mirror status`: a line for each repository of another server; below them what is wrong, and what mends it. */
 export async function status({ server }: Session): Outcome {
-  const read = await server.askFor('GET', `${MIRROR}/remotes`, isSummaries)
+  const read = await callRepository(server, listUpstreams, {})
   if (!read.ok) return read
   const { remotes, silent } = read.value
   const lines =
@@ -27,14 +27,14 @@ export async function status({ server }: Session): Outcome {
 /** The `proxy` repositories, which anyone who may read is told. */
 export async function upstreamsOf(
   server: Server,
-): Promise<Result<readonly RemoteSummary[], Failure>> {
-  const read = await server.askFor('GET', `${MIRROR}/remotes`, isSummaries)
+): Promise<Result<readonly UpstreamSummary[], Failure>> {
+  const read = await callRepository(server, listUpstreams, {})
   return read.ok ? ok(read.value.remotes) : read
 }
 
 const HEADINGS = ['repository', 'state', 'hit ratio', 'files', 'size', 'requests', 'url']
 
-function rowOf(remote: RemoteSummary): readonly string[] {
+function rowOf(remote: UpstreamSummary): readonly string[] {
   const { name, url, hitRatio, stored, requests } = remote
   return [
     name,
@@ -47,7 +47,7 @@ function rowOf(remote: RemoteSummary): readonly string[] {
   ]
 }
 
-function stateOf({ state, waitMs, on }: RemoteSummary): string {
+function stateOf({ state, waitMs, on }: UpstreamSummary): string {
   const pause = waitMs === undefined ? '' : ` for ${Math.ceil(waitMs / 1_000)} s`
   const where = on === undefined || state === 'ok' ? '' : ` on ${on.join(', ')}`
   return `${state === 'blocked' ? 'BLOCKED' : state}${pause}${where}`
@@ -56,21 +56,11 @@ function stateOf({ state, waitMs, on }: RemoteSummary): string {
 /** Older errors are in `--json`. */
 const ERRORS_SHOWN = 3
 
-function troubleOf({ name, state, errors, advice }: RemoteSummary): readonly string[] {
+function troubleOf({ name, state, errors, advice }: UpstreamSummary): readonly string[] {
   if (state === 'ok' && advice === undefined) return []
   const shown = state === 'offline' ? [] : errors.slice(0, ERRORS_SHOWN)
   const last = shown.map(({ timeMs, node, reason }) => {
     return `  ${new Date(timeMs).toISOString().slice(0, 19)}Z  ${node}  ${reason}`
   })
   return ['', `${name}:`, ...last, ...(advice === undefined ? [] : [`  ${advice}`])].map(plain)
-}
-
-function isSummaries(value: unknown): value is RemoteSummaries {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    'silent' in value &&
-    'remotes' in value &&
-    Array.isArray(value.remotes)
-  )
 }

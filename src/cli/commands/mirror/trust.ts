@@ -1,15 +1,16 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { getSigningKey, listTrustedKeys, trustKey } from '../../../api-types/mirror.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { readPublicKey } from '../../../bundle-format/index.ts'
+import { callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { decodeUserText } from '../../input/user-text.ts'
 import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
-import { MIRROR } from './export.ts'
 
 /** `aether mirror key`: prints the public key with which the server signs parts. */
 export async function serverKey({ server, json, surroundings }: Session): Outcome {
-  const read = await server.askFor('GET', `${MIRROR}/key`, isKey)
+  const read = await callRepository(server, getSigningKey, {})
   if (!read.ok) return read
   const { publicKey } = read.value
   if (!json) {
@@ -28,7 +29,7 @@ export async function trust(
   const { server } = session
   if (given === undefined) {
     if (remove) return err(badUsage('--remove needs a key', 'List them: aether mirror trust'))
-    const listed = await server.askFor('GET', TRUSTED, isKeyList)
+    const listed = await callRepository(server, listTrustedKeys, {})
     if (!listed.ok) return listed
     const none = 'No key is trusted yet: aether mirror trust <key>'
     return ok({ data: listed.value, text: listed.value.keys.join('\n') || none })
@@ -36,7 +37,7 @@ export async function trust(
   const key = await publicKeyIn(given, session)
   if (!key.ok) return key
   const change = { key: key.value, isTrusted: !remove }
-  const changed = await server.askFor('PATCH', TRUSTED, isKeyList, change)
+  const changed = await callRepository(server, trustKey, change)
   if (!changed.ok) return changed
   const text = remove
     ? `${key.value} is no longer trusted. What was taken in stays.`
@@ -58,14 +59,4 @@ export async function publicKeyIn(
   return key === undefined ? err(badUsage(`${given} has no public key`, next)) : ok(key)
 }
 
-const TRUSTED = `${MIRROR}/trusted`
-
 const COMPARE = 'If the key came with the parts, compare it with aether mirror key outside.'
-
-function isKey(value: unknown): value is { readonly publicKey: string } {
-  return typeof value === 'object' && value !== null && 'publicKey' in value
-}
-
-function isKeyList(value: unknown): value is { readonly keys: readonly string[] } {
-  return typeof value === 'object' && value !== null && 'keys' in value && Array.isArray(value.keys)
-}

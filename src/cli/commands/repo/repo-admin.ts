@@ -1,5 +1,15 @@
+import {
+  addRepository,
+  changeRepository,
+  type Deployed,
+  listRepositories,
+  type Repository,
+  removeRepository,
+  setOffline,
+} from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { findCentral } from '../../local-tools/maven-central.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
@@ -20,7 +30,7 @@ export async function repoAdd(name: string, flags: RepoFlags, session: Session):
   const given = Object.entries(settings.value).filter(([, value]) => value !== null)
   const kind = type === 'proxy' ? {} : { type }
   const body = { name, ...Object.fromEntries(given), ...kind }
-  const added = await server.askFor('POST', REPOSITORIES, isRepository, body)
+  const added = await callRepository(server, addRepository, body)
   if (!added.ok) return added
   return ok({ data: added.value, text: textOfAdded(added.value, server.url) })
 }
@@ -47,9 +57,8 @@ export async function repoSet(
   }
   const overrides = await withEarlierOverrides(name, flags, session)
   if (!overrides.ok) return overrides
-  const path = `${REPOSITORIES}/${name}`
   const changes = { ...settings.value, ...overrides.value }
-  const changed = await server.askFor('PATCH', path, isRepository, changes)
+  const changed = await callRepository(server, changeRepository, { name, settings: changes })
   if (!changed.ok) return changed
   const lines = [tableOf([changed.value])]
   if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
@@ -62,7 +71,7 @@ const CLEANUP_RULES = ['keepVersions', 'keepAge', 'keepUsed', 'dropReleasedSnaps
 
 /** `aether repo list` */
 export async function repoList(session: Session): Outcome {
-  const listed = await session.server.askFor('GET', REPOSITORIES, isRepositoryList)
+  const listed = await callRepository(session.server, listRepositories, {})
   if (!listed.ok) return listed
   return ok({ data: listed.value, text: tableOf(listed.value.repositories) })
 }
@@ -70,7 +79,7 @@ export async function repoList(session: Session): Outcome {
 /** `aether repo remove central` */
 export async function repoRemove(name: string, session: Session): Outcome {
   if (!isName(name)) return err(notAName(name))
-  const removed = await session.server.askFor('DELETE', `${REPOSITORIES}/${name}`, isNamed)
+  const removed = await callRepository(session.server, removeRepository, { name })
   if (!removed.ok) return removed
   const kept =
     'If it fetched files from another server, they are served again when you add it again.'
@@ -84,7 +93,7 @@ async function withEarlierOverrides(
   { server }: Session,
 ): Promise<Result<Pick<Repository, 'checksumOverrides'>, Failure>> {
   if (!added) return ok({})
-  const listed = await server.askFor('GET', REPOSITORIES, isRepositoryList)
+  const listed = await callRepository(server, listRepositories, {})
   if (!listed.ok) return listed
   const earlier = listed.value.repositories.find((each) => each.name === name)?.checksumOverrides
   const pathOf = (override: string) => override.slice(0, override.lastIndexOf('='))
@@ -100,7 +109,7 @@ async function switchAll(
   if (name !== undefined || offline === undefined || Object.keys(others).length > 0) {
     return err(badUsage('--all goes with --offline or --no-offline only'))
   }
-  const switched = await server.askFor('PATCH', REPOSITORIES, isObject, { offline })
+  const switched = await callRepository(server, setOffline, { offline })
   if (!switched.ok) return switched
   const text = offline
     ? 'All remote repositories are offline: what was fetched before is served, and nobody is asked.'
@@ -123,7 +132,10 @@ async function addressOf(
   return found.ok ? ok({ url: found.value }) : found
 }
 
-function textOfAdded({ name, type, url = '', deployed }: Repository, server: string): string {
+function textOfAdded(
+  { name, type, url = '', deployed }: Repository & { deployed?: Deployed | undefined },
+  server: string,
+): string {
   const builds = `${server}/repository`
   if (type === 'group') return `Added ${name}. Builds resolve from ${builds}/${name}.`
   if (type === 'proxy') {
@@ -198,67 +210,6 @@ function lifecycleNotes(repository: Repository): readonly (string | boolean | un
     quota > 0 && `quota ${showBytes(quota)}${used}`,
     minAge && `min-age ${minAge}`,
   ]
-}
-
-const REPOSITORIES = '/api/v1/repositories'
-
-type Named = { readonly name: string }
-
-type Repository = Named & {
-  readonly type: string
-  readonly url?: string
-  readonly members?: readonly string[]
-  readonly versions?: string
-  readonly offline?: boolean
-  readonly allow?: readonly string[]
-  readonly deny?: readonly string[]
-  readonly username?: string
-  readonly bearer?: boolean
-  readonly header?: string
-  readonly notFoundStatuses?: readonly number[]
-  readonly checksumOverrides?: readonly string[]
-  readonly storageBytesMax?: number
-  readonly metadataMaxAgeMinutes?: number
-  readonly snapshotBuildsMax?: number
-  readonly keepVersions?: number
-  readonly keepAge?: string
-  readonly keepUsed?: string
-  readonly dropReleasedSnapshots?: boolean
-  readonly quota?: number
-  readonly usedBytes?: number
-  readonly minAge?: string
-  readonly adminOnly?: boolean
-  readonly isDeclared?: boolean
-  /** What was deployed here before a remote repository was added. */
-  readonly deployed?: Deployed
-}
-
-type Deployed = { readonly artifacts: readonly string[]; readonly isComplete: boolean }
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
-}
-
-function isNamed(value: unknown): value is Named {
-  return isObject(value) && 'name' in value && isText(value.name)
-}
-
-function isRepository(value: unknown): value is Repository {
-  if (!isNamed(value)) return false
-  const { type, url = '', members = [], allow = [], deny = [] } = value as Partial<Repository>
-  const lists = [members, allow, deny]
-  return isText(type) && isText(url) && lists.every((it) => Array.isArray(it) && it.every(isText))
-}
-
-function isRepositoryList(
-  value: unknown,
-): value is { readonly repositories: readonly Repository[] } {
-  if (!isObject(value) || !('repositories' in value)) return false
-  return Array.isArray(value.repositories) && value.repositories.every(isRepository)
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === 'string'
 }
 
 function isName(name: string): boolean {

@@ -1,34 +1,20 @@
+import {
+  type ArtifactSource,
+  explainArtifact,
+  refreshArtifact,
+} from '../../../api-types/repositories.ts'
 import { err, ok } from '../../../base/result.ts'
+import { callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
-
-type Source = {
-  readonly artifact: string
-  readonly through: string
-  readonly found?: {
-    readonly repository: string
-    readonly publisher: string
-    readonly timeMs: number
-    readonly url?: string
-  }
-  readonly asked: readonly string[]
-  readonly spared: readonly {
-    readonly repository: string
-    readonly reason: string
-    readonly remedy?: string
-  }[]
-}
-
-const ARTIFACTS = '/api/v1/artifacts'
 
 /** `aether why com.acme:app:1.0` */
 export async function why(artifact: string, { server, repository = 'public' }: Session): Outcome {
   if (!/^[^:]+:[^:]+:[^:]+$/.test(artifact)) {
     return err(badUsage(`"${artifact}" is not group:artifact:version`))
   }
-  const path = `${ARTIFACTS}/${encodeURIComponent(artifact)}/source?repository=${repository}`
-  const source = await server.askFor('GET', path, isSource)
+  const source = await callRepository(server, explainArtifact, { artifact, repository })
   if (!source.ok) return source
   return ok({ data: source.value, text: textOf(source.value).map(plain).join('\n') })
 }
@@ -38,14 +24,13 @@ export async function refresh(artifact: string, { server }: Session): Outcome {
   if (!/^[^:]+:[^:]+$/.test(artifact)) {
     return err(badUsage(`"${artifact}" is not group:artifact`))
   }
-  const path = `${ARTIFACTS}/${encodeURIComponent(artifact)}/refresh`
-  const done = await server.askFor('POST', path, isObject)
+  const done = await callRepository(server, refreshArtifact, { artifact })
   if (!done.ok) return done
   const text = `The next build asks other servers again for ${artifact}. Maven itself remembers what was missing: run it with -U.`
   return ok({ data: done.value, text })
 }
 
-function textOf({ artifact, through, found, asked, spared }: Source): readonly string[] {
+function textOf({ artifact, through, found, asked, spared }: ArtifactSource): readonly string[] {
   const lines = spared.map(({ repository, reason, remedy = '' }) =>
     `${repository} is not asked, since ${reason}. ${found === undefined ? remedy : ''}`.trim(),
   )
@@ -60,12 +45,4 @@ function textOf({ artifact, through, found, asked, spared }: Source): readonly s
   const time = new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')
   const how = url === undefined ? `deployed by ${publisher}` : `fetched from ${url}`
   return [`${artifact} comes from ${repository}: ${how} on ${time} UTC.`, ...lines]
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
-}
-
-function isSource(value: unknown): value is Source {
-  return isObject(value) && 'artifact' in value && 'asked' in value && 'spared' in value
 }

@@ -10,6 +10,7 @@ const STATUS: Readonly<Record<string, readonly [number, string]>> = {
   invalid: [400, 'Bad request'],
   forbidden: [403, 'Forbidden'],
   'not-found': [404, 'Not found'],
+  blocked: CONFLICT,
   conflict: CONFLICT,
   exists: CONFLICT,
   policy: CONFLICT,
@@ -17,6 +18,7 @@ const STATUS: Readonly<Record<string, readonly [number, string]>> = {
   'too-large': [413, 'Too large'],
   unavailable: [503, 'Unavailable'],
   'outcome-unknown': [504, 'Outcome unknown'],
+  quota: [507, 'Quota exceeded'],
   'no-space': [507, 'Disk full'],
 }
 

@@ -1,5 +1,7 @@
-import { JSON_LINES } from '../../../api-types/endpoint.ts'
-import type { AdminProgress, Exchange } from '../../../slice/index.ts'
+import { Readable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { BYTES, JSON_LINES } from '../../../api-types/endpoint.ts'
+import type { AdminProgress, Download, Exchange } from '../../../slice/index.ts'
 import { HEARTBEAT_MS, jsonLine, sendJson } from '../../http/json.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
 
@@ -43,6 +45,15 @@ export class AdminResponse implements Disposable {
     else sendJson(response, status, result)
   }
 
+  /** A failure half-way closes the connection: the client must notice that bytes are missing. */
+  async download({ sizeBytes, bytes }: Download): Promise<undefined> {
+    const { response } = this.#exchange
+    clearInterval(this.#timer)
+    response.writeHead(200, { 'Content-Type': BYTES.mediaType, 'Content-Length': sizeBytes })
+    const source = Readable.from(bytes, { objectMode: false })
+    await pipeline(source, response).catch(() => response.destroy())
+  }
+
   /** Returns the refusal if it can still be sent with its own status. */
   refuse(refusal: ApiRefusal): ApiRefusal | undefined {
     const { response, requestId } = this.#exchange
@@ -69,4 +80,8 @@ export class AdminResponse implements Disposable {
     this.#unsent = undefined
     this.#lastWriteMs = performance.now()
   }
+}
+
+export function isDownload(result: unknown): result is Download {
+  return Symbol.asyncIterator in Object(Object(result).bytes)
 }

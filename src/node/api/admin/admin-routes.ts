@@ -5,14 +5,14 @@ import {
   listAdminMethods,
   propertiesOf,
 } from '../../../api-types/admin.ts'
-import { type Endpoint, parameterNamesOf } from '../../../api-types/endpoint.ts'
+import { BYTES, type Endpoint, parameterNamesOf } from '../../../api-types/endpoint.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { AdminAlias, AdminMethod, AdminMethodInfo, JsonSchema } from '../../../slice/index.ts'
 import { type ApiRefusal, badRequest, notFound } from '../api-refusal.ts'
-import { queryOf, readJson } from '../request.ts'
+import { acceptStream, queryOf, readJson } from '../request.ts'
 import { type ApiRequest, auditDeclared, type Route, rawRoute, route } from '../route.ts'
 import { adminRefusal } from './admin-refusal.ts'
-import { AdminResponse } from './admin-response.ts'
+import { AdminResponse, isDownload } from './admin-response.ts'
 
 /** A service with its admin methods. `methods` is the same array until the service changes. */
 export type AdminService = { readonly name: string; readonly methods: readonly AdminMethod[] }
@@ -54,9 +54,12 @@ function adminRoute(
     if (!input.ok) return input.error
     using response = new AdminResponse(exchange, stopping)
     const { signal, progress } = response
-    const result = await method.invoke(input.value, { principal, signal, progress, audit })
+    const body = () => acceptStream(exchange)
+    const call = { principal, signal, progress, audit, ...(info.streams === 'request' && { body }) }
+    const result = await method.invoke(input.value, call)
     if (!result.ok) return response.refuse(adminRefusal(result.error, principal))
     await auditDeclared(endpoint, request, input.value)
+    if (isDownload(result.value)) return await response.download(result.value)
     return response.send(alias.status ?? 200, result.value ?? {})
   })
 }
@@ -66,15 +69,18 @@ function endpointOf(info: AdminMethodInfo, alias: AdminAlias): Endpoint {
   const json = (schema: JsonSchema) => ({ mediaType: 'application/json', schema })
   const rest = withoutFields(info.input, parameterNamesOf(path))
   const body = bodyField === undefined ? rest : (propertiesOf(rest)[bodyField] ?? {})
+  const hasJsonBody = method !== 'GET' && method !== 'DELETE' && info.streams !== 'request'
   return {
     method,
     path,
     summary: info.description,
     right: info.right,
     audit: info.audit ?? false,
-    ...(method === 'GET' || method === 'DELETE' ? { query: json(rest) } : { body: json(body) }),
+    ...(hasJsonBody ? { body: json(body) } : { query: json(rest) }),
+    ...(info.streams === 'request' && { body: BYTES }),
+    ...(info.usage !== undefined && { usage: info.usage }),
     status,
-    response: json(info.output),
+    response: info.streams === 'response' ? BYTES : json(info.output),
   }
 }
 
@@ -91,12 +97,17 @@ async function inputOf(
   schema: JsonSchema,
   { bodyField }: AdminAlias,
 ): Promise<Result<Record<string, unknown>, ApiRefusal>> {
-  const read = endpoint.body === undefined ? ok(undefined) : await readJson(exchange, endpoint)
+  const read = endpoint.query === undefined ? await readJson(exchange, endpoint) : ok(undefined)
   if (!read.ok) return read
   const body = bodyField === undefined ? (read.value ?? {}) : { [bodyField]: read.value }
   if (typeof body !== 'object' || Array.isArray(body)) {
-    return err(badRequest('The body is a JSON object.'))
+    return err(badRequest(endpoint.usage ?? 'The body is a JSON object.'))
   }
-  const query = inputFromText(schema, queryOf(exchange))
+  // Beside a body, unknown parameters are ignored: an open schema would take them for input.
+  const isTaken = (name: string) => endpoint.query || Object.hasOwn(propertiesOf(schema), name)
+  const query = inputFromText(
+    schema,
+    [...queryOf(exchange)].filter(([name]) => isTaken(name)),
+  )
   return ok({ ...query, ...body, ...inputFromText(schema, Object.entries(params)) })
 }

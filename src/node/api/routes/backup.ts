@@ -12,7 +12,7 @@ import { ClusterSource } from '../../backup/cluster-source.ts'
 import { ClusterTarget } from '../../backup/cluster-target.ts'
 import { RETRY_SOON } from '../../http/refusal.ts'
 import { type ApiRefusal, badRequest } from '../api-refusal.ts'
-import { readBytes } from '../request.ts'
+import { acceptStream, readBytes } from '../request.ts'
 import { type Route, rawRoute, route } from '../route.ts'
 
 /** The largest write of the map, in a page. */
@@ -100,11 +100,7 @@ function targetRoutes(target: ClusterTarget): Route[] {
     ),
 
     route(backup.restoreBlob, async ({ query, exchange }) => {
-      const open = () => {
-        exchange.acceptBody()
-        // A refusal half-way must leave the connection open for the answer.
-        return exchange.request.iterator({ destroyOnReturn: false })
-      }
+      const open = () => acceptStream(exchange)
       await target.putBlob(query.backup, { digest: query.digest, reference: query.reference, open })
       return ok({})
     }),

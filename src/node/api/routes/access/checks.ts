@@ -1,14 +1,15 @@
 /** What the routes for rights check before they change something. */
-import * as z from 'zod/mini'
+import { listRepositories } from '../../../../api-types/repositories.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import { waitForFeature } from '../../../../platform/state/wait-for-feature.driver.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
+import { type InlineService, readMethod } from '../../admin/read-method.ts'
 import { type ApiRefusal, badRequest, notFound, unanswered } from '../../api-refusal.ts'
 
 export type AccessRouteParts = {
   readonly access: AccessControl
-  readonly repositories: { readonly list: () => Promise<Result<unknown, unknown>> }
+  readonly repository: InlineService
 }
 
 /** Older nodes would refuse what is created, so that builds fail now and then. */
@@ -49,22 +50,17 @@ export async function checkRepositories(
   return undefined
 }
 
-const Repositories = z.array(
-  z.object({ name: z.string(), members: z.optional(z.array(z.string())) }),
-)
-
 /** The hosted and proxy repositories behind a name: itself, unless it is a group. */
 export async function membersOf(
-  { repositories }: AccessRouteParts,
+  { repository }: AccessRouteParts,
   name: string,
 ): Promise<Result<readonly string[], ApiRefusal>> {
-  const listed = await repositories.list()
-  const all = listed.ok ? Repositories.safeParse(listed.value).data : undefined
+  const all = (await readMethod(repository, listRepositories, {}))?.repositories
   if (all === undefined) {
     const reason = 'The repositories cannot be listed now'
     return err(unanswered({ kind: 'unavailable', reason }, 'Try again.'))
   }
-  const members = new Map(all.map((repository) => [repository.name, repository.members]))
+  const members = new Map(all.map((each) => [each.name, each.members]))
   if (!members.has(name)) {
     const known = [...members.keys()].join(', ')
     return err(notFound(`There is no repository '${name}'. There are ${known}.`))

@@ -1,69 +1,24 @@
-import * as z from 'zod'
+import * as z from 'zod/mini'
+import {
+  UpstreamStatus,
+  type UpstreamSummaries,
+  type UpstreamSummary,
+} from '../../api-types/repositories.ts'
+import type { UpstreamReports } from '../../slice/index.ts'
 
-/** What the artifact service of one node tells of a repository of another server. */
-const Told = z.object({
-  name: z.string(),
-  url: z.string(),
-  state: z.enum(['ok', 'blocked', 'resting', 'offline']),
-  waitMs: z.number().optional(),
-  requests: z.record(z.string(), z.number()),
-  hits: z.number(),
-  misses: z.number(),
-  stored: z.object({ files: z.number(), bytes: z.number() }),
-  errors: z.array(z.object({ timeMs: z.number(), reason: z.string() })),
-})
-export type RemoteOnNode = z.output<typeof Told>
-
-const AllTold = z.array(Told)
-
-/** Undefined when the service does not run, or tells something else. */
-export function remotesIn(told: unknown): readonly RemoteOnNode[] | undefined {
-  return AllTold.safeParse(told).data
-}
-
-type Reports = {
-  readonly told: readonly { readonly node: string; readonly remotes: unknown }[]
-  readonly silent: readonly string[]
-}
-
-/** A repository of another server as the whole cluster sees it. Counts are since the start of each node. */
-export type RemoteSummary = Pick<RemoteOnNode, 'name' | 'url' | 'state' | 'requests' | 'stored'> & {
-  /** The nodes that are in this state, if not all are. */
-  readonly on?: readonly string[]
-  /** How long they send no requests. */
-  readonly waitMs?: number
-  /** Files that clients got from here, and those that had to be fetched for them. */
-  readonly hits: number
-  readonly misses: number
-  /** From 0 to 1, once a client has asked for a file. */
-  readonly hitRatio?: number
-  /** The newest first. */
-  readonly errors: readonly {
-    readonly timeMs: number
-    readonly node: string
-    readonly reason: string
-  }[]
-  /** What mends it, while something is wrong. */
-  readonly advice?: string
-}
-
-export type RemoteSummaries = {
-  readonly remotes: readonly RemoteSummary[]
-  /** Nodes whose part is missing. */
-  readonly silent: readonly string[]
-}
+const Report = z.array(UpstreamStatus)
 
 /** The worst state last. */
-const STATES: readonly RemoteOnNode['state'][] = ['ok', 'resting', 'blocked', 'offline']
+const STATES: readonly UpstreamStatus['state'][] = ['ok', 'resting', 'blocked', 'offline']
 
 const ERRORS_MAX = 10
 
-/** A refused password leaves the state as it is; who has just corrected it need not be told again. */
+/** A refused password leaves the state `ok`, so its advice has to end by age. */
 const RECENT_MS = 10 * 60_000
 
-/** Merges what the nodes have told, ascending by name. */
-export function summarise({ told, silent }: Reports, nowMs: number): RemoteSummaries {
-  const known = told.map(({ node, remotes }) => ({ node, remotes: remotesIn(remotes) }))
+/** Merges the reports of the nodes, ascending by name. */
+export function summarise({ told, silent }: UpstreamReports, nowMs: number): UpstreamSummaries {
+  const known = told.map(({ node, remotes }) => ({ node, remotes: Report.safeParse(remotes).data }))
   const each = known.flatMap(({ node, remotes }) =>
     (remotes ?? []).map((remote) => ({ ...remote, node })),
   )
@@ -75,9 +30,9 @@ export function summarise({ told, silent }: Reports, nowMs: number): RemoteSumma
   }
 }
 
-type Part = RemoteOnNode & { readonly node: string }
+type Part = UpstreamStatus & { readonly node: string }
 
-function merge(parts: readonly Part[], nowMs: number): RemoteSummary {
+function merge(parts: readonly Part[], nowMs: number): UpstreamSummary {
   const [first] = parts as readonly [Part]
   const state = STATES.findLast((each) => parts.some((part) => part.state === each)) ?? 'ok'
   const inState = parts.filter((part) => part.state === state)
@@ -96,12 +51,13 @@ function merge(parts: readonly Part[], nowMs: number): RemoteSummary {
     state,
     ...(inState.length < parts.length && { on: inState.map(({ node }) => node) }),
     ...(waitMs > 0 && { waitMs }),
-    ...{ hits, misses },
+    hits,
+    misses,
     ...(hits + misses > 0 && { hitRatio: hits / (hits + misses) }),
     requests: Object.fromEntries(
       [...outcomes].map((key) => [key, sum(parts.map(({ requests }) => requests[key] ?? 0))]),
     ),
-    // Each node tells what all have stored together.
+    // Each node reports what all have stored together.
     stored: first.stored,
     errors,
     ...(advice !== undefined && { advice }),
@@ -110,8 +66,8 @@ function merge(parts: readonly Part[], nowMs: number): RemoteSummary {
 
 function adviceOn(
   name: string,
-  state: RemoteOnNode['state'],
-  [newest]: RemoteSummary['errors'],
+  state: UpstreamStatus['state'],
+  [newest]: UpstreamSummary['errors'],
   nowMs: number,
 ): string | undefined {
   const set = `aether repo set ${name}`

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { summarise } from '../../../src/node/api/remote-summary.ts'
+import { summarise } from '../../../src/maven/admin/upstream-summary.ts'
 
 const NOW_MS = 1_800_000_000_000
 

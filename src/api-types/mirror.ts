@@ -1,0 +1,169 @@
+/** Admin methods of the artifact repository for closed networks: recordings, parts and keys. */
+import * as z from 'zod/mini'
+import { SITE_NAME } from '../bundle-format/index.ts'
+import { adminSpec } from '../slice/index.ts'
+import type { Infer } from './endpoint.ts'
+
+const Texts = z.array(z.string())
+const Nothing = z.object({})
+
+export const Site = z.object({
+  name: z.string(),
+  /** Files that recorded builds have asked for, and how many of them were exported. */
+  files: z.number(),
+  sent: z.number(),
+})
+export type Site = Infer<typeof Site>
+
+export const listSites = adminSpec({
+  name: 'list-sites',
+  description: 'List the closed sites for which builds were recorded',
+  right: 'deploy',
+  readOnly: true,
+  input: Nothing,
+  output: z.object({ sites: z.array(Site) }),
+  aliases: [{ method: 'GET', path: '/mirror/sites' }],
+})
+
+export const startRecording = adminSpec({
+  name: 'start-recording',
+  description: 'Create a read token whose downloads are recorded for a site',
+  right: 'deploy',
+  audit: { action: 'record', subject: 'site {site}' },
+  input: z.strictObject({ site: z.string().check(z.regex(SITE_NAME)) }),
+  usage:
+    'The body names a site: {"site":"site-a"}, with at most 40 lowercase letters, digits, - and _.',
+  output: z.object({ name: z.string(), site: z.string(), token: z.string() }),
+  aliases: [{ method: 'POST', path: '/mirror/recordings', status: 201 }],
+})
+
+export const endRecording = adminSpec({
+  name: 'end-recording',
+  description: 'Revoke the token of a recording',
+  right: 'deploy',
+  audit: { action: 'revoke', subject: 'token {name}' },
+  input: z.object({ name: z.string() }),
+  output: z.object({ name: z.string(), site: z.string() }),
+  aliases: [{ method: 'DELETE', path: '/mirror/recordings/{name}' }],
+})
+
+export const nextPart = adminSpec({
+  name: 'next-part',
+  description: 'Get the next part for a site: a line of JSON, then the bytes of its files',
+  right: 'administer',
+  streams: 'response',
+  input: z.object({ site: z.string() }),
+  output: z.object({ isComplete: z.literal(true) }),
+  aliases: [{ method: 'GET', path: '/mirror/sites/{site}/next' }],
+})
+
+export const confirmPart = adminSpec({
+  name: 'confirm-part',
+  description: 'Confirm that a part was exported; the body is a line of JSON with its manifest',
+  right: 'administer',
+  audit: { action: 'export' },
+  streams: 'request',
+  input: Nothing,
+  output: Nothing,
+  aliases: [{ method: 'PUT', path: '/mirror/sent' }],
+})
+
+export const resetSite = adminSpec({
+  name: 'reset-site',
+  description: 'Export all files of a site again with the next parts',
+  right: 'administer',
+  audit: { action: 'reset', subject: 'site {site}' },
+  input: z.object({ site: z.string() }),
+  output: Nothing,
+  aliases: [{ method: 'POST', path: '/mirror/sites/{site}/again' }],
+})
+
+/** What a part would change here. */
+export const Examined = z.object({
+  /** The files to send, by their position in the manifest. */
+  lacking: z.array(z.number()),
+  /** The list of the whole set is wanted too. */
+  wantsSet: z.boolean(),
+  refused: z.array(z.object({ name: z.string(), why: z.string() })),
+  /** Files that a later part has withdrawn. */
+  withdrawn: Texts,
+  /** Proxy and hosted repositories to add. */
+  repositories: z.array(z.object({ name: z.string(), url: z.string() })),
+  hosted: z.optional(Texts),
+  /** Proxy repositories that get SNAPSHOT versions, and so far list only releases. */
+  forSnapshots: z.optional(Texts),
+  /** Proxy repositories that are not offline. */
+  online: z.optional(Texts),
+  signers: z.optional(Texts),
+})
+export type Examined = Infer<typeof Examined>
+
+export const examinePart = adminSpec({
+  name: 'examine-part',
+  description: 'Say what a part would change; the body is a line of JSON with its manifest',
+  right: 'administer',
+  streams: 'request',
+  input: Nothing,
+  output: Examined,
+  aliases: [{ method: 'POST', path: '/mirror/parts' }],
+})
+
+export const importPart = adminSpec({
+  name: 'import-part',
+  description: 'Import a part: a line of JSON with its manifest, then the bytes of its files',
+  right: 'administer',
+  audit: { action: 'import' },
+  streams: 'request',
+  input: Nothing,
+  output: Nothing,
+  aliases: [{ method: 'PUT', path: '/mirror/parts' }],
+})
+
+const MissingFile = z.object({ repository: z.string(), path: z.string(), sha256: z.string() })
+
+export const listMissing = adminSpec({
+  name: 'list-missing',
+  description: 'List the files that imported parts have announced and this server lacks',
+  right: 'read',
+  readOnly: true,
+  input: Nothing,
+  output: z.object({
+    sites: z.array(
+      z.object({ site: z.string(), files: z.number(), missing: z.array(MissingFile) }),
+    ),
+  }),
+  aliases: [{ method: 'GET', path: '/mirror/missing' }],
+})
+
+export const getSigningKey = adminSpec({
+  name: 'signing-key',
+  description: 'Get the public key with which parts are signed',
+  right: 'administer',
+  readOnly: true,
+  input: Nothing,
+  output: z.object({ publicKey: z.string() }),
+  aliases: [{ method: 'GET', path: '/mirror/key' }],
+})
+
+export const listTrustedKeys = adminSpec({
+  name: 'list-trusted-keys',
+  description: 'List the keys whose parts are imported',
+  right: 'administer',
+  readOnly: true,
+  input: Nothing,
+  output: z.object({ keys: Texts }),
+  aliases: [{ method: 'GET', path: '/mirror/trusted' }],
+})
+
+export const KEY_USAGE = 'The body has a public Ed25519 key: {"key":"MCow…","isTrusted":true}.'
+
+export const trustKey = adminSpec({
+  name: 'trust-key',
+  description: 'Trust a public key, or no longer',
+  right: 'administer',
+  audit: { action: 'trust' },
+  input: z.strictObject({ key: z.string(), isTrusted: z.boolean() }),
+  usage: KEY_USAGE,
+  output: listTrustedKeys.output,
+  aliases: [{ method: 'PATCH', path: '/mirror/trusted' }],
+})

@@ -1,0 +1,231 @@
+/** Admin methods of the artifact repository: its repositories, and where artifacts come from. */
+import * as z from 'zod/mini'
+import { utf8 } from '../base/bytes.ts'
+import { adminSpec } from '../slice/index.ts'
+import type { Infer } from './endpoint.ts'
+
+/** The service that has these methods. */
+export const ARTIFACT_REPO = 'artifact-repo'
+
+const Texts = z.array(z.string())
+
+/** A repository with its settings in camelCase, without secrets. Each type has further ones. */
+export const Repository = z.looseObject({
+  name: z.string(),
+  type: z.enum(['hosted', 'proxy', 'group']),
+  /** It was added by command, for the whole cluster, and can be removed by command. */
+  isAdded: z.optional(z.boolean()),
+  /** It is in aether.toml, where alone it can be changed. */
+  isDeclared: z.optional(z.boolean()),
+  url: z.optional(z.string()),
+  members: z.optional(Texts),
+  versions: z.optional(z.string()),
+  offline: z.optional(z.boolean()),
+  allow: z.optional(Texts),
+  deny: z.optional(Texts),
+  username: z.optional(z.string()),
+  bearer: z.optional(z.boolean()),
+  header: z.optional(z.string()),
+  notFoundStatuses: z.optional(z.array(z.number())),
+  checksumOverrides: z.optional(Texts),
+  storageBytesMax: z.optional(z.number()),
+  metadataMaxAgeMinutes: z.optional(z.number()),
+  snapshotBuildsMax: z.optional(z.number()),
+  keepVersions: z.optional(z.number()),
+  keepAge: z.optional(z.string()),
+  keepUsed: z.optional(z.string()),
+  dropReleasedSnapshots: z.optional(z.boolean()),
+  quota: z.optional(z.number()),
+  usedBytes: z.optional(z.number()),
+  minAge: z.optional(z.string()),
+  adminOnly: z.optional(z.boolean()),
+})
+export type Repository = Infer<typeof Repository>
+
+/** Artifacts that were deployed here, as `groupId:artifactId`: no upstream is asked for them. */
+export const Deployed = z.object({ artifacts: Texts, isComplete: z.boolean() })
+export type Deployed = Infer<typeof Deployed>
+
+/** Certificates of an authority are among the settings. The control state takes 64 KiB. */
+const SETTINGS_BYTES_MAX = 48 * 1_024
+
+const fitsControlState = z.refine<object>(
+  (settings) => utf8(JSON.stringify(settings)).length <= SETTINGS_BYTES_MAX,
+)
+
+export const listRepositories = adminSpec({
+  name: 'list-repositories',
+  description: 'List all repositories with their settings, without passwords',
+  right: 'administer',
+  readOnly: true,
+  input: z.object({}),
+  output: z.object({ repositories: z.array(Repository) }),
+  aliases: [{ method: 'GET', path: '/repositories' }],
+})
+
+export const addRepository = adminSpec({
+  name: 'add-repository',
+  description: 'Add a repository; further fields are its settings',
+  right: 'administer',
+  audit: { action: 'add', subject: 'repository {name}' },
+  input: z.looseObject({ name: z.string() }).check(fitsControlState),
+  usage: 'The body names the repository and its settings: {"name":"central","url":"https://…"}.',
+  output: z.extend(Repository, { deployed: z.optional(Deployed) }),
+  aliases: [{ method: 'POST', path: '/repositories', status: 201 }],
+})
+
+export const changeRepository = adminSpec({
+  name: 'change-repository',
+  description: 'Change settings of a repository; null restores a default',
+  right: 'administer',
+  audit: { action: 'set', subject: 'repository {name}' },
+  input: z
+    .strictObject({ name: z.string(), settings: z.record(z.string(), z.unknown()) })
+    .check(fitsControlState),
+  usage: 'The body has the settings to change: {"offline":true}.',
+  output: Repository,
+  aliases: [{ method: 'PATCH', path: '/repositories/{name}', bodyField: 'settings' }],
+})
+
+export const removeRepository = adminSpec({
+  name: 'remove-repository',
+  description: 'Remove a repository that has no artifacts of your own',
+  right: 'administer',
+  audit: { action: 'remove', subject: 'repository {name}' },
+  input: z.object({ name: z.string() }),
+  output: z.object({ name: z.string() }),
+  aliases: [{ method: 'DELETE', path: '/repositories/{name}' }],
+})
+
+export const setOffline = adminSpec({
+  name: 'set-offline',
+  description: 'Stop or resume the requests to all upstreams',
+  right: 'administer',
+  audit: { action: 'disconnect' },
+  input: z.strictObject({ offline: z.boolean() }),
+  usage: 'The body says whether all remotes are offline: {"offline":true}.',
+  output: z.object({ offline: z.boolean() }),
+  aliases: [{ method: 'PATCH', path: '/repositories' }],
+})
+
+export const ArtifactSource = z.object({
+  artifact: z.string(),
+  /** The repository from which it is resolved. */
+  through: z.string(),
+  /** The member that has it. `url` is that of the upstream from which it was fetched. */
+  found: z.optional(
+    z.object({
+      repository: z.string(),
+      publisher: z.string(),
+      timeMs: z.number(),
+      url: z.optional(z.string()),
+    }),
+  ),
+  /** The proxy repositories that are asked for its missing files, and those that are not. */
+  asked: Texts,
+  spared: z.array(
+    z.object({ repository: z.string(), reason: z.string(), remedy: z.optional(z.string()) }),
+  ),
+})
+export type ArtifactSource = Infer<typeof ArtifactSource>
+
+export const explainArtifact = adminSpec({
+  name: 'explain',
+  description: 'Say where group:artifact:version comes from, and who is not asked for it',
+  right: 'read',
+  readOnly: true,
+  input: z.object({ artifact: z.string(), repository: z._default(z.string(), 'public') }),
+  output: ArtifactSource,
+  aliases: [{ method: 'GET', path: '/artifacts/{artifact}/source' }],
+})
+
+export const refreshArtifact = adminSpec({
+  name: 'refresh',
+  description: 'Ask the upstreams again for group:artifact with the next build',
+  right: 'deploy',
+  audit: { action: 'refresh', subject: 'artifact {artifact}' },
+  input: z.object({ artifact: z.string() }),
+  output: z.object({ artifact: z.string() }),
+  aliases: [{ method: 'POST', path: '/artifacts/{artifact}/refresh' }],
+})
+
+export const SearchResult = z.object({
+  artifacts: z.array(
+    z.object({
+      groupId: z.string(),
+      artifactId: z.string(),
+      /** The highest version that is here, and how many there are. */
+      version: z.string(),
+      versions: z.number(),
+      repositories: Texts,
+    }),
+  ),
+  /** False when there is more, or the search ran out of time. */
+  isComplete: z.boolean(),
+})
+export type SearchResult = Infer<typeof SearchResult>
+
+export const searchArtifacts = adminSpec({
+  name: 'search',
+  description: 'Find artifacts with these words in their names',
+  right: 'read',
+  readOnly: true,
+  input: z.strictObject({ text: z.string() }),
+  output: SearchResult,
+})
+
+/** The upstream of a proxy repository as one node has seen it since its start. */
+export const UpstreamStatus = z.object({
+  name: z.string(),
+  url: z.string(),
+  /** `resting`: it has asked for a back-off. `blocked`: it kept failing. */
+  state: z.enum(['ok', 'blocked', 'resting', 'offline']),
+  /** How long it gets no requests. */
+  waitMs: z.optional(z.number()),
+  /** By outcome. */
+  requests: z.record(z.string(), z.number()),
+  /** Files that clients got from here, and those that had to be fetched for them. */
+  hits: z.number(),
+  misses: z.number(),
+  /** Of all nodes together. */
+  stored: z.object({ files: z.number(), bytes: z.number() }),
+  errors: z.array(z.object({ timeMs: z.number(), reason: z.string() })),
+})
+export type UpstreamStatus = Infer<typeof UpstreamStatus>
+
+/** The same for the whole cluster, with the worst state of any node. */
+export const UpstreamSummary = z.extend(UpstreamStatus, {
+  /** The nodes that are in this state, if not all are. */
+  on: z.optional(Texts),
+  /** From 0 to 1, once a client has asked for a file. */
+  hitRatio: z.optional(z.number()),
+  /** The newest first. */
+  errors: z.array(z.object({ timeMs: z.number(), node: z.string(), reason: z.string() })),
+  /** What mends it, while something is wrong. */
+  advice: z.optional(z.string()),
+})
+export type UpstreamSummary = Infer<typeof UpstreamSummary>
+
+/** `silent`: the nodes whose figures are missing. */
+export const UpstreamSummaries = z.object({ remotes: z.array(UpstreamSummary), silent: Texts })
+export type UpstreamSummaries = Infer<typeof UpstreamSummaries>
+
+export const listUpstreams = adminSpec({
+  name: 'list-upstreams',
+  description: 'Show how the upstreams answer all nodes: state, hits, files, last errors',
+  right: 'read',
+  readOnly: true,
+  input: z.object({}),
+  output: UpstreamSummaries,
+  aliases: [{ method: 'GET', path: '/mirror/remotes' }],
+})
+
+export const getUpstreamChecksum = adminSpec({
+  name: 'upstream-checksum',
+  description: 'Get the SHA-1 that the upstream of a proxy repository has for a file',
+  right: 'deploy',
+  input: z.strictObject({ repository: z.string(), path: z.string() }),
+  usage: 'The body names a repository and a path.',
+  output: z.object({ sha1: z.nullable(z.string()) }),
+  aliases: [{ method: 'POST', path: '/mirror/checksums' }],
+})

@@ -1,0 +1,53 @@
+import { generateKeyPairSync } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { assert } from '../../base/assert.ts'
+import type { AdminMethod, InlineContext } from '../../slice/index.ts'
+import type { Backend } from './backend.ts'
+import { BundleKeys } from './bundle-keys.ts'
+import { keyMethods, siteMethods } from './mirror-methods.ts'
+import { partMethods } from './part-methods.ts'
+import type { AdminParts } from './parts.ts'
+import { artifactMethods, repositoryMethods } from './repository-methods.ts'
+import { showUpstreams } from './upstream-metrics.ts'
+
+/** The admin methods for repositories, upstreams and bundles. They work from `open` to `close`. */
+export class RepositoryAdmin {
+  #parts: AdminParts | undefined
+
+  readonly methods: readonly AdminMethod[] = [
+    repositoryMethods,
+    artifactMethods,
+    siteMethods,
+    partMethods,
+    keyMethods,
+  ].flatMap((define) => define(() => this.#opened()))
+
+  get backend(): Backend {
+    return this.#opened().backend
+  }
+
+  open(context: InlineContext, backend: Backend): void {
+    const keys = new BundleKeys({
+      context,
+      readFile: (path) => readFile(path, 'utf8'),
+      generateKey: () =>
+        generateKeyPairSync('ed25519')
+          .privateKey.export({ type: 'pkcs8', format: 'pem' })
+          .toString(),
+    })
+    this.#parts = { context, backend, keys }
+    showUpstreams(context.metrics, async () => {
+      const upstreams = await this.#parts?.backend.remotes()
+      return upstreams?.ok ? upstreams.value : []
+    })
+  }
+
+  close(): void {
+    this.#parts = undefined
+  }
+
+  #opened(): AdminParts {
+    assert(this.#parts !== undefined, 'artifact-repo is called outside of its ACTIVE state')
+    return this.#parts
+  }
+}

@@ -1,0 +1,87 @@
+import { ok } from '../../base/result.ts'
+import type { Frame, Manifest } from '../../bundle-format/index.ts'
+import type { Principal, Slice } from '../../slice/index.ts'
+import type { Mirror } from '../bundles/index.ts'
+import type { ArtifactSources, ProxyCache } from '../proxy/index.ts'
+import type { ArtifactSearch } from '../read/artifact-search.ts'
+import type { RepositoryRegistry } from '../repositories/repository-registry.ts'
+
+type BackendParts = {
+  readonly registry: RepositoryRegistry
+  readonly sources: ArtifactSources
+  readonly search: ArtifactSearch
+  readonly proxies: ProxyCache
+  readonly mirror: Mirror
+}
+
+type Change = { name: string; settings: Readonly<Record<string, unknown>> }
+type ForSite = { site: string }
+type ForPart = { manifest: Manifest }
+type Arriving = ForPart & { files: readonly number[]; hasSet: boolean; frame: Frame }
+
+/**
+ * The operations behind the admin methods. Their names and inputs are those of the slice methods
+ * of release 0.2.0, so that the same admin code serves a jar of that release.
+ */
+export function createBackend({ registry, sources, search, proxies, mirror }: BackendParts) {
+  return {
+    repositories: () => registry.list(),
+    async addRepository({ name, settings }: Change) {
+      const added = await registry.add(name, settings)
+      if (!added.ok || added.value.type !== 'proxy') return added
+      const deployed = await sources.deployed()
+      return deployed.ok ? ok({ ...added.value, deployed: deployed.value }) : added
+    },
+    changeRepository: ({ name, settings }: Change) => registry.change(name, settings),
+    removeRepository: ({ name }: { name: string }) => registry.remove(name),
+    switchRemotes: ({ offline }: { offline: boolean }) => registry.switchRemotes(offline),
+    remotes: () => proxies.status(),
+    search: ({ text, caller }: { text: string; caller?: Principal }) => search.search(text, caller),
+    explain: ({ repository, artifact }: { repository: string; artifact: string }) =>
+      sources.explain(repository, artifact),
+    async refresh({ artifact }: { artifact: string }) {
+      const home = await sources.outdate(artifact)
+      return home.ok ? registry.refresh(home.value) : home
+    },
+    mirrorSites: () => mirror.list(),
+    mirrorOpen: ({ site }: ForSite) => mirror.sites.open(site),
+    mirrorNext: ({ site }: ForSite) => mirror.export.next(site),
+    mirrorAgain: ({ site }: ForSite) => mirror.sites.sendAgain(site),
+    mirrorSent: ({ manifest }: ForPart) => mirror.export.confirm(manifest),
+    mirrorExamine: ({ manifest }: ForPart) => mirror.import.examine(manifest),
+    mirrorTake: ({ manifest, frame, ...sent }: Arriving) =>
+      mirror.import.take(manifest, sent, frame),
+    mirrorMissing: () => mirror.missing(),
+    mirrorChecksum: ({ repository, path }: { repository: string; path: string }) =>
+      mirror.checksum(repository, path),
+  }
+}
+
+export type Backend = ReturnType<typeof createBackend>
+
+const CALLED_BY_OLDER_NODES = [
+  'repositories',
+  'addRepository',
+  'changeRepository',
+  'removeRepository',
+  'switchRemotes',
+  'search',
+  'explain',
+  'refresh',
+  'mirrorSites',
+  'mirrorOpen',
+  'mirrorNext',
+  'mirrorAgain',
+  'mirrorSent',
+  'mirrorExamine',
+  'mirrorTake',
+  'mirrorMissing',
+] as const satisfies (keyof Backend)[]
+
+/** A node of release 0.2.0 that runs this jar has the routes itself, and calls these methods. */
+export function methodsForOlderNodes(backend: () => Backend): Slice['methods'] {
+  const methods = CALLED_BY_OLDER_NODES.map((name) => {
+    return [name, { invoke: async (input: never) => backend()[name](input) }]
+  })
+  return Object.fromEntries(methods)
+}

@@ -1,0 +1,69 @@
+import * as api from '../../api-types/mirror.ts'
+import { err, ok } from '../../base/result.ts'
+import { readPublicKey } from '../../bundle-format/index.ts'
+import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
+import { NO_CLUSTER_KEYS } from './bundle-keys.ts'
+import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
+
+/** Closed sites, and the recording of what their builds need. */
+export function siteMethods(parts: () => AdminParts): AdminMethod[] {
+  return [
+    defineAdminMethod(api.listSites, async () => {
+      const sites = await parts().backend.mirrorSites()
+      return sites.ok ? ok({ sites: sites.value }) : explained(sites)
+    }),
+
+    defineAdminMethod(api.startRecording, async ({ site }) => {
+      const { backend, context } = parts()
+      // An older node would serve the build without recording its files.
+      if (!(await context.cluster.supports('mirrors'))) return MIXED_CLUSTER
+      const opened = await backend.mirrorOpen({ site })
+      if (!opened.ok) return explained(opened)
+      const name = `record-${site}-${context.clock.nowMs().toString(36)}`
+      const token = await context.recordings.createToken(name, site)
+      return token.ok ? ok({ name, site, token: token.value }) : token
+    }),
+
+    defineAdminMethod(api.endRecording, async ({ name }) => {
+      const site = await parts().context.recordings.revokeToken(name)
+      return site.ok ? ok({ name, site: site.value }) : site
+    }),
+
+    defineAdminMethod(api.resetSite, async (input) => {
+      const reset = await parts().backend.mirrorAgain(input)
+      return reset.ok ? ok({}) : explained(reset)
+    }),
+
+    defineAdminMethod(api.listMissing, async () => {
+      const sites = await parts().backend.mirrorMissing()
+      return sites.ok ? ok({ sites: sites.value }) : explained(sites)
+    }),
+  ]
+}
+
+/** The key that signs parts here, and the keys whose parts are imported. */
+export function keyMethods(parts: () => AdminParts): AdminMethod[] {
+  const listTrusted = async () => {
+    const keys = await parts().keys.trusted()
+    return keys.ok ? ok({ keys: keys.value }) : keys
+  }
+  return [
+    defineAdminMethod(api.getSigningKey, async () => {
+      const key = await parts().keys.signingKey()
+      if (!key.ok) return key
+      return key.value ? ok({ publicKey: key.value.publicKey }) : err(NO_CLUSTER_KEYS)
+    }),
+
+    defineAdminMethod(api.listTrustedKeys, listTrusted),
+
+    defineAdminMethod(api.trustKey, async ({ key: text, isTrusted }, { audit }) => {
+      const { keys } = parts()
+      const key = readPublicKey(text)
+      if (key === undefined) return err({ kind: 'invalid', detail: api.KEY_USAGE })
+      const changed = await (isTrusted ? keys.trust(key) : keys.distrust(key))
+      if (!changed.ok) return changed
+      await audit(`mirror key ${key}`, { action: isTrusted ? 'trust' : 'distrust' })
+      return listTrusted()
+    }),
+  ]
+}

@@ -1,0 +1,130 @@
+import * as z from 'zod/mini'
+import * as api from '../../api-types/mirror.ts'
+import { utf8 } from '../../base/bytes.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import {
+  Frame,
+  frameHead,
+  inBlocks,
+  parseManifest,
+  signersOf,
+  signManifest,
+} from '../../bundle-format/index.ts'
+import {
+  type AdminCall,
+  type AdminMethod,
+  type AdminRefusal,
+  defineAdminMethod,
+} from '../../slice/index.ts'
+import type { BundleKeys } from './bundle-keys.ts'
+import { type AdminParts, explained } from './parts.ts'
+
+/** The first line of a request with a part. `allowUntrusted` imports it whoever has signed it. */
+const Head = z.object({
+  manifest: z.string(),
+  signature: z.optional(z.string()),
+  allowUntrusted: z._default(z.boolean(), false),
+  files: z._default(z.array(z.int().check(z.gte(0))), []),
+  hasSet: z._default(z.boolean(), false),
+})
+type Head = z.output<typeof Head>
+
+/** Large enough that a block costs more than its event. */
+const BLOCK_BYTES = 256 * 1_024
+
+/** The export of parts for closed sites, and their import there. */
+export function partMethods(parts: () => AdminParts): AdminMethod[] {
+  return [
+    defineAdminMethod(api.nextPart, async (input) => {
+      const key = await parts().keys.signingKey()
+      if (!key.ok) return key
+      const next = await parts().backend.mirrorNext(input)
+      if (!next.ok) return explained(next)
+      if (next.value === undefined) return ok({ isComplete: true } as const)
+      const { bytes, sizeBytes, ...documents } = next.value
+      const signature = key.value && signManifest(utf8(documents.manifest), key.value)
+      const head = frameHead({ ...documents, sizeBytes, signature, signer: key.value?.publicKey })
+      return ok({ sizeBytes: head.length + sizeBytes, bytes: withHead(head, bytes) })
+    }),
+
+    defineAdminMethod(api.confirmPart, async (_, call) => {
+      const part = await receive(call, async () => ok([]))
+      if (!part.ok) return part
+      const { manifest } = part.value
+      const confirmed = await parts().backend.mirrorSent({ manifest })
+      if (!confirmed.ok) return explained(confirmed)
+      await call.audit(`part for site ${manifest.site}`)
+      return ok({})
+    }),
+
+    defineAdminMethod(api.examinePart, async (_, call) => {
+      const part = await receive(call, (head) => verify(head, parts().keys))
+      if (!part.ok) return part
+      const { manifest, signers } = part.value
+      const examined = await parts().backend.mirrorExamine({ manifest })
+      return examined.ok ? ok({ ...examined.value, signers }) : explained(examined)
+    }),
+
+    defineAdminMethod(api.importPart, async (_, call) => {
+      const part = await receive(call, (head) => verify(head, parts().keys))
+      if (!part.ok) return part
+      const { manifest, files, hasSet, frame } = part.value
+      const imported = await parts().backend.mirrorTake({ manifest, files, hasSet, frame })
+      await frame.close()
+      if (!imported.ok) return explained(imported)
+      await call.audit(`part for site ${manifest.site}`)
+      return ok({})
+    }),
+  ]
+}
+
+async function* withHead(head: Uint8Array, bytes: AsyncIterable<Uint8Array>) {
+  yield head
+  yield* inBlocks(bytes, BLOCK_BYTES)
+}
+
+type Signers = Result<readonly string[], AdminRefusal>
+
+/** Reads the first line of the body. The manifest is parsed only after `check` has passed. */
+async function receive(call: AdminCall, check: (head: Head) => Promise<Signers>) {
+  const frame = call.body && new Frame(call.body())
+  const line = await frame?.head().catch(() => undefined)
+  const head = line?.ok ? Head.safeParse(line.value).data : undefined
+  if (frame === undefined || head === undefined) {
+    return invalid('The body begins with a line of JSON that has a part’s manifest.')
+  }
+  const signers = await check(head)
+  if (!signers.ok) return signers
+  const manifest = parseManifest(utf8(head.manifest))
+  if (!manifest.ok) return invalid(`This is no part: ${manifest.error.detail}.`)
+  return ok({ ...head, manifest: manifest.value, signers: signers.value, frame })
+}
+
+/** The keys that have signed the part, if one of them is trusted. */
+async function verify(head: Head, keys: BundleKeys): Promise<Signers> {
+  const { manifest, signature, allowUntrusted } = head
+  const signed = signature === undefined ? ok([]) : signersOf(utf8(signature), utf8(manifest))
+  if (!signed.ok) return invalid(`This part cannot be trusted: ${signed.error.detail}.`)
+  const signers: readonly string[] = signed.value
+  if (allowUntrusted) return ok(signers)
+  const trusted = await keys.trusted()
+  if (!trusted.ok) return trusted
+  const isTrusted = signers.some((key) => trusted.value.includes(key))
+  return isTrusted ? ok(signers) : err(untrusted(signers, trusted.value))
+}
+
+function untrusted(signers: readonly string[], trusted: readonly string[]): AdminRefusal {
+  const [signer] = signers
+  const by = signer === undefined ? 'not signed' : `signed by ${signers.join(' and ')}`
+  const detail = `The part is ${by}; this server trusts ${trusted.join(', ') || 'no key yet'}.`
+  const remedy =
+    signer === undefined
+      ? 'Write it anew outside: aether mirror export --for <site> --again -o <directory>'
+      : `If aether mirror key prints this key outside: aether mirror trust ${signer}`
+  const next = `${remedy} (or take this part in as it is, with --allow-untrusted)`
+  return { status: 403, title: 'Not signed by a trusted key', kind: 'untrusted', detail, next }
+}
+
+function invalid(detail: string): Result<never, AdminRefusal> {
+  return err({ kind: 'invalid', detail })
+}

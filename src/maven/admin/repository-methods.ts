@@ -1,0 +1,80 @@
+import * as api from '../../api-types/repositories.ts'
+import { ok } from '../../base/result.ts'
+import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
+import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
+import { summarise } from './upstream-summary.ts'
+
+/** All repositories are listed; those that no node declares can be changed. */
+export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
+  const supports = (feature: string) => parts().context.cluster.supports(feature)
+  return [
+    defineAdminMethod(api.listRepositories, async () => {
+      const listed = await parts().backend.repositories()
+      return listed.ok ? ok({ repositories: listed.value }) : explained(listed)
+    }),
+
+    defineAdminMethod(api.addRepository, async ({ name, ...settings }) => {
+      const isPlain = Object.keys(settings).every((key) => key === 'url')
+      if (!(await supports(isPlain ? 'repositories' : featureOf(settings)))) return MIXED_CLUSTER
+      return explained(await parts().backend.addRepository({ name, settings }))
+    }),
+
+    defineAdminMethod(api.changeRepository, async (change) => {
+      if (!(await supports(featureOf(change.settings)))) return MIXED_CLUSTER
+      return explained(await parts().backend.changeRepository(change))
+    }),
+
+    defineAdminMethod(api.removeRepository, async (input) => {
+      const removed = await parts().backend.removeRepository(input)
+      return removed.ok ? ok(input) : explained(removed)
+    }),
+
+    defineAdminMethod(api.setOffline, async (input, { audit }) => {
+      if (!(await supports('repository-settings'))) return MIXED_CLUSTER
+      const switched = await parts().backend.switchRemotes(input)
+      if (!switched.ok) return explained(switched)
+      await audit('repository *', { action: input.offline ? 'disconnect' : 'connect' })
+      return ok(input)
+    }),
+  ]
+}
+
+/** Finding artifacts, and what the upstreams say. */
+export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
+  return [
+    defineAdminMethod(api.searchArtifacts, async ({ text }, { principal }) =>
+      explained(await parts().backend.search({ text, caller: principal })),
+    ),
+
+    defineAdminMethod(api.explainArtifact, async (input) =>
+      explained(await parts().backend.explain(input)),
+    ),
+
+    defineAdminMethod(api.refreshArtifact, async (input) => {
+      const { backend, context } = parts()
+      if (!(await context.cluster.supports('repository-settings'))) return MIXED_CLUSTER
+      const refreshed = await backend.refresh(input)
+      return refreshed.ok ? ok(input) : explained(refreshed)
+    }),
+
+    defineAdminMethod(api.listUpstreams, async () => {
+      const { cluster, clock } = parts().context
+      return ok(summarise(await cluster.upstreamReports(), clock.nowMs()))
+    }),
+
+    defineAdminMethod(api.getUpstreamChecksum, async (file) => {
+      const found = await parts().backend.mirrorChecksum(file)
+      return found.ok ? ok({ sha1: found.value ?? null }) : explained(found)
+    }),
+  ]
+}
+
+/** An older node would ignore these: it would ask without the token, and be told "not found". */
+const UPSTREAM_SETTINGS = ['bearer', 'header', 'notFoundStatuses', 'checksumOverrides']
+
+function featureOf(settings: object): string {
+  const isNew = Object.entries(settings).some(
+    ([key, value]) => value !== null && UPSTREAM_SETTINGS.some((name) => isSameName(name, key)),
+  )
+  return isNew ? 'upstream-settings' : 'repository-settings'
+}

@@ -1,0 +1,43 @@
+import type { UpstreamStatus } from '../../api-types/repositories.ts'
+import type { Metrics } from '../../slice/index.ts'
+
+type Gauge = {
+  readonly name: string
+  readonly help: string
+  readonly measure: (upstream: UpstreamStatus) => number
+}
+
+const GAUGES: readonly Gauge[] = [
+  {
+    name: 'aether_remote_up',
+    help: 'Whether a server is asked for files: 0 while it is blocked, rests or is offline.',
+    measure: ({ state }) => (state === 'ok' ? 1 : 0),
+  },
+  {
+    name: 'aether_remote_hits',
+    help: 'Files of a server that clients got from this node without a request to the server, since its start.',
+    measure: ({ hits }) => hits,
+  },
+  {
+    name: 'aether_remote_misses',
+    help: 'Files that this node had to fetch for clients, since its start.',
+    measure: ({ misses }) => misses,
+  },
+  {
+    name: 'aether_remote_stored_bytes',
+    help: 'What the files of a server take up, counted once for all nodes.',
+    measure: ({ stored }) => stored.bytes,
+  },
+]
+
+/** Registers the metrics of the upstreams, as this node sees them. */
+export function showUpstreams(
+  metrics: Metrics,
+  upstreams: () => Promise<readonly UpstreamStatus[]>,
+): void {
+  for (const { name, help, measure } of GAUGES) {
+    metrics.gauge?.(name, help, ['repository'], async () =>
+      (await upstreams()).map((it) => ({ labels: { repository: it.name }, value: measure(it) })),
+    )
+  }
+}

@@ -1,0 +1,63 @@
+import { err, ok } from '../base/result.ts'
+import type { Cluster } from '../cluster/cluster.driver.ts'
+import { FEATURES, type Feature } from '../cluster/index.ts'
+import type { Platform } from '../platform/platform.driver.ts'
+import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
+import type { RepositoryHost } from '../slice/index.ts'
+import type { TokenStore } from './access/token-store.ts'
+import { unanswered } from './api/api-refusal.ts'
+
+type HostParts = {
+  readonly cluster: Pick<Cluster, 'isKnownByAll'>
+  readonly platform: Pick<Platform, 'remotes'>
+  readonly tokens: TokenStore
+  readonly bundleKeys: RepositoryHost['bundleKeys']
+}
+
+/** What the admin methods of the repository get from the node. */
+export function repositoryHost({
+  cluster,
+  platform,
+  tokens,
+  bundleKeys,
+}: HostParts): RepositoryHost {
+  return {
+    cluster: {
+      supports: async (name) => isFeature(name) && waitForFeature(() => cluster.isKnownByAll(name)),
+      upstreamReports: () => platform.remotes(),
+    },
+    recordings: recordingsIn(tokens),
+    bundleKeys,
+  }
+}
+
+/** A newer jar may ask for a feature that this node does not know itself. */
+function isFeature(name: string): name is Feature {
+  return Object.hasOwn(FEATURES, name)
+}
+
+function recordingsIn(tokens: TokenStore): RepositoryHost['recordings'] {
+  const retry = (error: Parameters<typeof unanswered>[0]) =>
+    err(unanswered(error, 'Try again.').problem)
+  return {
+    async createToken(name, site) {
+      const created = await tokens.create({ name, role: 'read', records: site })
+      if (created.ok) return ok(created.value.token)
+      if (created.error.kind !== 'name-taken') return retry(created.error)
+      return retry({ kind: 'unavailable', reason: 'Others record too' })
+    },
+    async revokeToken(name) {
+      const known = await tokens.list()
+      if (!known.ok) return retry(known.error)
+      const site = known.value.find((token) => token.name === name)?.records
+      if (site === undefined)
+        return err({ kind: 'not-found', detail: 'There is no such recording.' })
+      const revoked = await tokens.revoke(name)
+      if (revoked.ok || revoked.error.kind === 'unknown-token') return ok(site)
+      return retry({
+        kind: 'unavailable',
+        reason: 'The token of this recording cannot be revoked now',
+      })
+    },
+  }
+}

@@ -1,0 +1,61 @@
+/** What the node and the artifact repository inside it need of each other beyond the ports. */
+import type { Digest } from '../base/ids.ts'
+import type { Result } from '../base/result.ts'
+import type { AdminRefusal } from './admin-method.ts'
+import type { Principal } from './principal.ts'
+
+type Outcome<T> = Promise<Result<T, { readonly kind: string; readonly detail: string }>>
+
+type Bytes = AsyncIterable<Uint8Array>
+
+/** The methods that the node calls. `artifact` is coordinates such as `g:a:v`. */
+export type RepositoryMethods = {
+  /** Without a repository: from any hosted one. */
+  resolve(input: {
+    repository: string | undefined
+    artifact: string
+  }): Outcome<{ readonly bytes: Bytes; readonly sha256: Digest }>
+  deploy(input: {
+    repository: string
+    artifact: string
+    content: Bytes
+    publisher: string
+  }): Outcome<unknown>
+  artifacts(input: { repository: string; groupId: string }): Outcome<readonly string[]>
+  versions(input: {
+    repository: string
+    groupId: string
+    artifactId: string
+  }): Outcome<readonly string[]>
+  /** A call of an application, with JSON in and out. */
+  answer(input: { method: string; input: unknown; caller: Principal }): Outcome<unknown>
+  /** This node's part of `upstreamReports`. */
+  remotes(): Outcome<unknown>
+}
+
+/** The answers of all nodes to `remotes`. `silent` are down, too slow or too old. */
+export type UpstreamReports = {
+  readonly told: readonly { readonly node: string; readonly remotes: unknown }[]
+  readonly silent: readonly string[]
+}
+
+/** The part of the context for admin methods. Nodes of release 0.2.0 have neither. */
+export type RepositoryHost = {
+  readonly cluster: {
+    /** Whether all nodes know a feature of `cluster/feature.ts`; waits a moment for that. */
+    supports(feature: string): Promise<boolean>
+    upstreamReports(): Promise<UpstreamReports>
+  }
+  /** Tokens that read, and whose principal has `records`. No other token is reachable here. */
+  readonly recordings: {
+    /** Resolves with the token's text. */
+    createToken(name: string, site: string): Promise<Result<string, AdminRefusal>>
+    /** Resolves with its site. */
+    revokeToken(name: string): Promise<Result<string, AdminRefusal>>
+  }
+  /** `[mirror]` of aether.toml: the file of the key that signs parts, and trusted public keys. */
+  readonly bundleKeys: {
+    readonly signingKey?: string | undefined
+    readonly trustedKeys: readonly string[]
+  }
+}
