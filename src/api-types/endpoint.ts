@@ -7,6 +7,8 @@ import type { AdminMethodInfo, Audit, HttpMethod, Immutable, JsonSchema } from '
 
 export const API_ROOT = '/api/v1'
 
+export type Schema = z.core.$ZodType
+
 /** Who may use a route. */
 export type Right =
   | AdminMethodInfo['right']
@@ -22,7 +24,7 @@ export type Right =
   | 'anyone'
 
 /** A body that the handler reads or writes itself. `schema` only documents it. */
-export type Payload = { readonly mediaType: string; readonly schema?: JsonSchema | z.ZodMiniType }
+export type Payload = { readonly mediaType: string; readonly schema?: JsonSchema | Schema }
 
 export const BYTES = { mediaType: 'application/octet-stream' } as const
 
@@ -36,8 +38,8 @@ export type Endpoint = {
   /** With a list, any of them. */
   readonly right: Right | readonly Right[]
   /** Its values arrive as strings. A `Payload` is left to the handler. */
-  readonly query?: z.ZodMiniType | Payload
-  readonly body?: z.ZodMiniType | Payload
+  readonly query?: Schema | Payload
+  readonly body?: Schema | Payload
   readonly bodyBytesMax?: number
   /** Explains a valid request when query or body are not; by default their issues are listed. */
   readonly usage?: string
@@ -45,7 +47,7 @@ export type Endpoint = {
   readonly status?: number
   /** Further statuses that are no refusals, with their meanings. */
   readonly otherStatuses?: Readonly<Record<number, string>>
-  readonly response?: z.ZodMiniType | Payload
+  readonly response?: Schema | Payload
   /** Only for Aether's own processes, and left out of the OpenAPI document. */
   readonly isInternal?: boolean
 } & (
@@ -58,7 +60,7 @@ export function endpoint<const E extends Endpoint>(declaration: E): E {
   return declaration
 }
 
-export function isPayload(content: z.ZodMiniType | Payload): content is Payload {
+export function isPayload(content: Schema | Payload): content is Payload {
   return 'mediaType' in content
 }
 
@@ -87,16 +89,14 @@ export type PathParams<Path extends string> = string extends Path
 
 /** A part of a request or response after validation; undefined if it has no schema. */
 export type Parsed<E, Part extends string> =
-  E extends Record<Part, infer Schema extends z.ZodMiniType> ? z.output<Schema> : undefined
+  E extends Record<Part, infer Of extends Schema> ? z.output<Of> : undefined
 
 /** A part of a request or response as its sender has it; undefined if it has no schema. */
 export type Sent<E, Part extends string> =
-  E extends Record<Part, infer Schema extends z.ZodMiniType>
-    ? Immutable<z.input<Schema>>
-    : undefined
+  E extends Record<Part, infer Of extends Schema> ? Immutable<z.input<Of>> : undefined
 
-/** The type of a value that was validated with `Schema`. */
-export type Infer<Schema extends z.ZodMiniType> = Immutable<z.output<Schema>>
+/** The type of a value that was validated with a schema. */
+export type Infer<Of extends Schema> = Immutable<z.output<Of>>
 
 /** A name or token: visible ASCII, so that the command line can print it as it is. */
 export const Word = z.string().check(z.regex(/^[\x21-\x7e]+$/))

@@ -1,6 +1,6 @@
 /** Typed calls of the management API, from the declarations that the server uses too. */
 
-import type * as z from 'zod/mini'
+import * as z from 'zod/mini'
 import { adminMethodPath } from '../../api-types/admin.ts'
 import {
   API_ROOT,
@@ -11,6 +11,7 @@ import {
   type PathParams,
   type Payload,
   parameterNamesOf,
+  type Schema,
   type Sent,
 } from '../../api-types/endpoint.ts'
 import { ARTIFACT_REPO } from '../../api-types/repositories.ts'
@@ -111,10 +112,11 @@ function target(path: string, params: Fields, query: Fields): string {
 /** Returns the answer as it came, since `--json` shows the fields of newer servers too. */
 function checked<T>(
   server: Server,
-  schema: z.ZodMiniType | Payload | undefined,
+  schema: Schema | Payload | undefined,
   answer: unknown,
 ): Result<T, Failure> {
-  const issues = schema && !isPayload(schema) ? schema.safeParse(answer).error?.issues : undefined
+  const issues =
+    schema && !isPayload(schema) ? z.safeParse(schema, answer).error?.issues : undefined
   if ((issues ?? []).every((issue) => isOtherVersion(issue, answer))) return ok(answer as T)
   return err(refused(`${server.url} is not an Aether server`, 'Name one with --server <url>.'))
 }

@@ -6,7 +6,6 @@ import { openApiDocument } from './openapi.ts'
 import { type Route, route } from './route.ts'
 import { type ApiParts, routeTable } from './route-table.ts'
 import { type AuditLog, createExplainer, createRouter } from './router.ts'
-import { unconvertedRoutes } from './unconverted.ts'
 
 /**
  * The management API. The node's own routes are fixed and come first; those of the services are
@@ -22,9 +21,8 @@ export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void
   const build = (services: readonly AdminService[]) => {
     const routes = adminRoutes(services, parts.platform.stopping)
     const endpoints = [...own, ...routes.map(({ endpoint }) => endpoint)]
-    const explain = createExplainer(endpoints)
-    const unconverted = unconvertedRoutes(parts, explain)
-    return { services, endpoints, serve: createRouter({ routes, audit, otherwise: unconverted }) }
+    const otherwise = createExplainer(endpoints)
+    return { services, endpoints, serve: createRouter({ routes, audit, otherwise }) }
   }
   let built: ReturnType<typeof build> | undefined
   const serviceApi = () => {

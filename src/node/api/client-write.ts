@@ -1,11 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { RequestId } from '../../base/ids.ts'
-import {
-  KEY_BYTES_MAX,
-  type NoSpace,
-  type OutcomeUnknown,
-  type Unavailable,
-} from '../../base/port.ts'
+import type { NoSpace, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 import { type ApiRefusal, badRequest } from './api-refusal.ts'
@@ -87,21 +82,5 @@ export function unavailable({ kind, reason }: Unavailable): ApiRefusal {
   return { problem, headers: RETRY_SOON }
 }
 
-/** A key, or a part of one, as it stands in the URL: decoded once and never interpreted, so that `..` means nothing. */
-export function decodedKey(encoded: string): Result<string, ApiRefusal> {
-  const key = encoded.includes('%') ? percentDecoded(encoded) : encoded
-  if (key === undefined) return err(badRequest('The key is not percent-encoded UTF-8.'))
-  if (Buffer.byteLength(key) <= KEY_BYTES_MAX) return ok(key)
-  return err(badRequest(`A key has at most ${KEY_BYTES_MAX} bytes in UTF-8.`))
-}
-
 /** Visible ASCII, which every client can put into a header; long enough for any UUID or digest, and within a request id of the map. */
 const IDEMPOTENCY_KEY = /^[\x21-\x7e]{1,120}$/
-
-function percentDecoded(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return undefined
-  }
-}

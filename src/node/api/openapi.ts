@@ -9,11 +9,12 @@ import {
   ProblemBody,
   parameterNamesOf,
   rightsOf,
+  type Schema,
   successStatusOf,
 } from '../../api-types/endpoint.ts'
 import { type JsonSchema, jsonSchemaOf } from '../../slice/index.ts'
 
-type Content = z.ZodMiniType | Payload
+type Content = Schema | Payload
 
 /** The schemas of a document by name. */
 type Components = Record<string, JsonSchema>
@@ -107,5 +108,5 @@ function contentOf(content: Content, name: string, schemas: Components): object 
 
 function schemaOf(content: Content): JsonSchema | undefined {
   const schema = isPayload(content) ? content.schema : content
-  return schema instanceof z.ZodMiniType ? jsonSchemaOf(schema) : schema
+  return schema instanceof z.core.$ZodType ? jsonSchemaOf(schema) : schema
 }

@@ -1,5 +1,5 @@
-import type * as z from 'zod/mini'
-import { type Endpoint, isPayload } from '../../api-types/endpoint.ts'
+import * as z from 'zod/mini'
+import { type Endpoint, isPayload, type Schema } from '../../api-types/endpoint.ts'
 import { KEY_BYTES_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { describeIssues, type Exchange } from '../../slice/index.ts'
@@ -47,7 +47,7 @@ export function parseQuery(exchange: Exchange, endpoint: Endpoint): Result<unkno
 export async function parseBody(
   exchange: Exchange,
   endpoint: Endpoint,
-  schema: z.ZodMiniType,
+  schema: Schema,
 ): Promise<Result<unknown, ApiRefusal>> {
   const json = await readJson(exchange, endpoint)
   return json.ok ? validate(schema, json.value, endpoint) : json
@@ -94,10 +94,10 @@ function bodyTooLarge(bytesMax: number): ApiRefusal {
 }
 
 function validate(
-  schema: z.ZodMiniType,
+  schema: Schema,
   value: unknown,
   { usage }: Endpoint,
 ): Result<unknown, ApiRefusal> {
-  const parsed = schema.safeParse(value)
+  const parsed = z.safeParse(schema, value)
   return parsed.success ? ok(parsed.data) : err(badRequest(usage ?? describeIssues(parsed.error)))
 }

@@ -1,5 +1,6 @@
 import type { DistributedMap } from '../../base/port.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import type { BackupParts } from '../backup/cluster-access.ts'
 import type { AdminService } from './admin/admin-routes.ts'
@@ -21,13 +22,12 @@ import { type SelfParts, selfRoutes } from './routes/self.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { sliceMapRoutes } from './routes/slice-maps.ts'
 import { webhookRoutes } from './routes/webhooks.ts'
-import type { UnconvertedParts } from './unconverted.ts'
 
 export type ApiParts = NodeRouteParts &
   AccessRouteParts &
   BackupParts &
-  SelfParts &
-  UnconvertedParts & {
+  SelfParts & {
+    readonly calls: PlatformCalls
     readonly auditor: Auditor
     readonly map: DistributedMap
     /** Whether a service runs inside the node. */
@@ -51,8 +51,8 @@ export function routeTable(parts: ApiParts): Route[] {
     ...logRoutes(parts.platform),
     ...serviceRoutes(parts.platform),
     ...routeRoutes(parts.platform),
-    ...selfRoutes(parts),
     ...secretRoutes(parts.platform),
+    ...selfRoutes(parts),
     ...callRoutes(parts.calls, parts.isInline),
     ...controlRoutes(parts.control, parts.newRequestId),
     ...mapRoutes(parts.map, parts.newRequestId),

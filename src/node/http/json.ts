@@ -1,12 +1,7 @@
 import type { ServerResponse } from 'node:http'
 
 /** Answers with the value as a JSON document. Node leaves out the body for HEAD. */
-export function sendJson(
-  response: ServerResponse,
-  status: number,
-  value: object,
-  _method?: string,
-): void {
+export function sendJson(response: ServerResponse, status: number, value: object): void {
   sendJsonText(response, status, JSON.stringify(value))
 }
 

@@ -1,7 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import type * as z from 'zod'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Exchange } from '../../slice/index.ts'
 
 /** The body was too large for memory, or was cut off, in which case nobody waits for an answer. */
 export type BodyRefusal = { readonly kind: 'too-large' } | { readonly kind: 'cut' }
@@ -37,25 +35,4 @@ export function readBody(
 /** Whether the headers announce a larger body, which is refused before it is sent. */
 export function announcesMore({ headers }: IncomingMessage, sizeBytesMax: number): boolean {
   return Number(headers['content-length'] ?? 0) > sizeBytesMax
-}
-
-/** Most JSON bodies contain only names of at most 63 letters. */
-const JSON_BYTES_MAX = 1_024
-
-/** Reads a small JSON document of this form. Undefined for any other body, `cut` when the client has disconnected. */
-export async function readJson<T>(
-  exchange: Exchange,
-  schema: z.ZodType<T>,
-  bytesMax = JSON_BYTES_MAX,
-): Promise<T | 'cut' | undefined> {
-  const { request } = exchange
-  if (announcesMore(request, bytesMax)) return undefined
-  exchange.acceptBody()
-  const body = await readBody(request, bytesMax)
-  if (!body.ok) return body.error.kind === 'cut' ? 'cut' : undefined
-  try {
-    return schema.safeParse(JSON.parse(body.value.toString())).data
-  } catch {
-    return undefined
-  }
 }
