@@ -1,7 +1,8 @@
 /**
- * Bundles what is run, since a start has no time to look for hundreds of modules. `dist` gets the program with the packages
- * that it uses, but for those with native code. Each infrastructure service gets `lib/infra/<artifact>-<version>.jar`: a
- * manifest that makes it a slice, its descriptor, and one module without imports other than Node's own. Equal sources give equal bytes.
+ * Bundles what is run, since a start has no time to look for hundreds of modules. `dist` gets the
+ * program with the packages that it uses, but for those with native code. Each infrastructure
+ * service gets `lib/infra/<artifact>-<version>.jar`: a manifest that makes it a slice, its
+ * descriptor, and one module without imports other than Node's own. Equal sources give equal bytes.
  *
  *     node scripts/build.ts [--quiet] [--release] [directory that gets dist and lib, instead of the checkout]
  */
@@ -24,7 +25,10 @@ import { DESCRIPTOR_PATH, parseDescriptor } from '../src/slice/service/index.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const quiet = process.argv.includes('--quiet')
-/** What is packed for others has the version of the package; two other builds of that version are told apart by a digest. */
+/**
+ * What is packed for others has the version of the package; two other builds of that version are
+ * told apart by a digest.
+ */
 const isRelease = process.argv.includes('--release')
 const home = resolve(process.argv.slice(2).find((arg) => !arg.startsWith('--')) ?? root)
 
@@ -56,8 +60,9 @@ await fill('dist/runner', (await bundle('src/runner/main.driver.ts')).slice(-1))
 // What only requests need is a part of its own here as well: most instances wait most of the time.
 await fill('dist/launch', await bundle('src/launch/module-host.driver.ts', { splitting: true }))
 
-// As deep below the root as the sources, which find package.json and lib/infra from where they are. What only some commands
-// need is a part of its own: a node does not carry the client about with it.
+// As deep below the root as the sources, which find package.json and lib/infra from where they are.
+// What only some commands need is a part of its own: a node does not carry the client about with
+// it.
 const program = await bundle('src/cli/main.ts', { splitting: true, external: [...UNBUNDLED] })
 await fill('dist/cli', program)
 
@@ -72,7 +77,8 @@ async function bundle(entry: string, options: BuildOptions = {}): Promise<File[]
     format: 'esm',
     platform: 'node',
     target: 'node26',
-    // CommonJS packages ask for Node's modules through require, which an ES module has to make for itself.
+    // CommonJS packages ask for Node's modules through require, which an ES module has to make for
+    // itself.
     banner: {
       js: "import { createRequire as makeRequire } from 'node:module'; const require = makeRequire(import.meta.url);",
     },
@@ -91,7 +97,8 @@ async function bundle(entry: string, options: BuildOptions = {}): Promise<File[]
 
 /** Packages may be passed on as parts of a bundle if their licences are passed on too. */
 async function licencesOf(inputs: readonly string[]): Promise<File> {
-  // esbuild puts a word and a colon before some paths. Where this program is installed, packages lie beside it.
+  // esbuild puts a word and a colon before some paths. Where this program is installed, packages
+  // lie beside it.
   const paths = inputs.map((path) => resolve(root, path.replace(/^.*:/, '')))
   const directories = paths
     .flatMap((path) => PACKAGE.exec(path) ?? [])
@@ -139,8 +146,8 @@ async function jarOf({ name: artifactId, entry, isolation }: Service): Promise<F
 }
 
 /**
- * Makes `files` all that is in `directory`, in their order. Each is renamed into its place, since several processes may build at
- * once, and others run what is there.
+ * Makes `files` all that is in `directory`, in their order. Each is renamed into its place, since
+ * several processes may build at once, and others run what is there.
  */
 async function fill(directory: string, files: readonly File[]): Promise<void> {
   const target = `${home}/${directory}`

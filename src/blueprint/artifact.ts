@@ -8,7 +8,8 @@ export type SliceArtifact = {
 
 /**
  * Reads `group:artifact:version`, Gradle's `group:artifact:version[:classifier][@extension]` and
- * Maven's `group:artifact:extension[:classifier]:version`. Without an extension it is a jar or a war.
+ * Maven's `group:artifact:extension[:classifier]:version`. Without an extension it is a jar or a
+ * war.
  */
 export function parseSliceArtifact(text: string): SliceArtifact | undefined {
   const [notation = '', given, ...more] = text.split('@')

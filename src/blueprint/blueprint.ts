@@ -1,10 +1,12 @@
 import * as z from 'zod'
 import { sliceNameOf } from './artifact.ts'
 import { type CacheConfigs, readCaches } from './caches.ts'
+import type { Fault } from './fault.ts'
 import { DurationOrZero } from './quantities.ts'
 import { type Route, RouteSettings, routeOf } from './route.ts'
 import { routeKey } from './route-pattern.ts'
 import { contradictionsIn, SliceSettings, sliceOf } from './slice.ts'
+import type { SliceSpec } from './slice-spec.ts'
 
 /** The applications that a TOML file describes. */
 export type Blueprint = {
@@ -33,45 +35,12 @@ export function minHealthyMsOf({ minHealthyMs }: Pick<Blueprint, 'minHealthyMs'>
 
 export type Requirement = {
   readonly service: string
-  /** A range of versions in npm's syntax. The running service has to match it, and is never replaced for it. */
+  /**
+   * A range of versions in npm's syntax. The running service has to match it, and is never replaced
+   * for it.
+   */
   readonly range?: string | undefined
 }
-
-export type SliceSpec = {
-  /** From the artifactId; by it routes and other slices name it. */
-  readonly name: string
-  /** Its coordinates as they were written; see `parseSliceArtifact`. */
-  readonly artifact: string
-  readonly instances: number
-  /** The memory limit of one instance with all its child processes. */
-  readonly memoryBytes: number
-  /** A path that answers with 2xx or 3xx when the instance can take requests; undefined: when it accepts connections. */
-  readonly health?: string | undefined
-  readonly startTimeoutMs: number
-  /** The version of Java to run it on; the newest if undefined. */
-  readonly java?: number | undefined
-  /** A value `secret:<name>` is replaced by the secret of that name. */
-  readonly env: Readonly<Record<string, string>>
-  readonly args: readonly string[]
-  /** The configuration that a JavaScript slice gets. */
-  readonly config: Readonly<Record<string, unknown>>
-  /** By path below the working directory, the text of a file or `secret:<name>`. */
-  readonly files?: Readonly<Record<string, string>> | undefined
-  /** The names of further ports that each instance gets. */
-  readonly ports?: readonly string[] | undefined
-  /** The one of `ports` on which `health` is asked. */
-  readonly healthPort?: string | undefined
-  /** It does not listen on PORT, and is healthy while it runs. */
-  readonly isWorker?: true | undefined
-  readonly isSingleton: boolean
-  /** Each instance gets a directory on its node that outlives it. */
-  readonly hasData: boolean
-  /** Sticky sessions: the router keeps each client on one instance. Not part of the build. */
-  readonly isSticky?: true | undefined
-}
-
-/** A fault at `path` in the file, in a sentence that says what is allowed. */
-export type Fault = { readonly path: readonly string[]; readonly detail: string }
 
 /** Names end up in URLs, file names and environment variables. */
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/

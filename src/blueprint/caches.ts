@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { parseBytes, parseDuration } from '../base/quantity.ts'
 import { readSettings } from '../slice/index.ts'
-import type { Fault } from './blueprint.ts'
+import type { Fault } from './fault.ts'
 
 /** The settings of a cache that a blueprint gives; the others are absent. */
 export type CacheConfig = {

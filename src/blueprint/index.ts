@@ -1,5 +1,6 @@
 export { parseSliceArtifact, sliceNameOf } from './artifact.ts'
 export * from './blueprint.ts'
+export type { Fault } from './fault.ts'
 export type * from './instance.ts'
 export {
   examineBlueprint,
@@ -14,4 +15,5 @@ export { type RegisteredRoute, registeredRoutes } from './registered-route.ts'
 export * from './rollout.ts'
 export type { Route, RoutedCall } from './route.ts'
 export { type RoutePattern, routeKey, routeText } from './route-pattern.ts'
+export type { SliceSpec } from './slice-spec.ts'
 export { tablesOf } from './understood.ts'

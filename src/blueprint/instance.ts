@@ -2,7 +2,10 @@ import type { NodeId } from '../base/ids.ts'
 
 /** One instance of a slice, as assigned to a node. */
 export type Instance = {
-  /** `<blueprint>.<slice>.<number>`; never reused, except for a replacement that takes over its place and data. */
+  /**
+   * `<blueprint>.<slice>.<number>`; never reused, except for a replacement that takes over its
+   * place and data.
+   */
   readonly id: string
   readonly slice: string
   /** Instances of one build are interchangeable. */
@@ -44,7 +47,7 @@ export type Wanted = {
   readonly isNew?: boolean
 }
 
-/** A node as the coordinator knows it. */
+/** A node as the reconciler knows it. */
 export type Host = {
   readonly id: NodeId
   /** Without one a node is a zone of its own. */

@@ -2,7 +2,8 @@ import { utf8 } from '../base/bytes.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { TomlFile, type TomlRefusal } from '../base/toml.ts'
 import { readSettings } from '../slice/index.ts'
-import { type Blueprint, BlueprintFile, type Fault, readBlueprint } from './blueprint.ts'
+import { type Blueprint, BlueprintFile, readBlueprint } from './blueprint.ts'
+import type { Fault } from './fault.ts'
 import { readLeniently, withDecimalsAsText } from './file-text.ts'
 
 /** A parsed blueprint with its text, and the lines of its keys. */
@@ -88,8 +89,8 @@ function remove(table: Table, [key = '', ...rest]: readonly string[], orTable: b
 }
 
 /**
- * The tables of a blueprint's file, not checked yet. Routes may also be written without quotes and with an arrow,
- * `POST:/api/orders => place-order:placeOrder(body)`, though that is not TOML.
+ * The tables of a blueprint's file, not checked yet. Routes may also be written without quotes and
+ * with an arrow, `POST:/api/orders => place-order:placeOrder(body)`, though that is not TOML.
  */
 export function readBlueprintTable(file: Uint8Array): Result<TomlFile, TomlRefusal> {
   const read = TomlFile.read(file)

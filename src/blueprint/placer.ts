@@ -15,8 +15,9 @@ export class Placer {
   }
 
   /**
-   * Reserves a place for one more instance: in the zone with the fewest of its slice, there on the node with the fewest, and of
-   * those on the one with the most memory left. Undefined when no node has room.
+   * Reserves a place for one more instance: in the zone with the fewest of its slice, there on the
+   * node with the fewest, and of those on the one with the most memory left. Undefined when no node
+   * has room.
    */
   take(wanted: Wanted): NodeId | undefined {
     const [best] = this.#hosts

@@ -3,7 +3,10 @@ import { utf8 } from '../base/bytes.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { patternOf, type RoutePattern, routeKey, routeText } from './route-pattern.ts'
 
-/** A route that the instances of a slice have registered: they get its requests as clients have sent them. */
+/**
+ * A route that the instances of a slice have registered: they get its requests as clients have sent
+ * them.
+ */
 export type RegisteredRoute = RoutePattern & {
   /** For how long a request may take. */
   readonly timeoutMs?: number | undefined
@@ -34,7 +37,10 @@ const Registered = z.strictObject({
     .max(ROUTES_MAX),
 })
 
-/** The routes in what an instance has sent, in an order that does not depend on its own; or what is wrong. */
+/**
+ * The routes in what an instance has sent, in an order that does not depend on its own; or what is
+ * wrong.
+ */
 export function registeredRoutes(given: unknown): Result<readonly RegisteredRoute[], string> {
   const list = Registered.safeParse(given)
   if (!list.success) {

@@ -12,7 +12,10 @@ export type Situation = {
   /** Whether its node is about to leave the cluster. */
   readonly isDraining: (instance: Instance) => boolean
   readonly placer: Placer
-  /** Whether it could start again. Nothing is left of versions that were replaced before all their instances were. */
+  /**
+   * Whether it could start again. Nothing is left of versions that were replaced before all their
+   * instances were.
+   */
   readonly hasVersion: (instance: Instance) => boolean
   readonly newId: () => string
 }
@@ -83,7 +86,8 @@ function replaceBeside(
   const missing = wanted.instances - renewed.length
   const atOnce = Math.ceil(wanted.instances / STEPS) - (renewed.length - healthy)
   const started = start(wanted, old.length === 0 ? missing : Math.min(missing, atOnce), situation)
-  // Without room beside the old ones, one of several old instances leaves first, and the next one after that.
+  // Without room beside the old ones, one of several old instances leaves first, and the next one
+  // after that.
   const isStuck = started.length === 0 && missing > 0 && atOnce > 0
   const isMissed = old.length + healthy === 1
   const makesRoom = isStuck && occupying.length > 0 && !isMissed && kept.length === staying.length
@@ -161,7 +165,10 @@ export type Progress =
   | { readonly kind: 'under-way' }
   | { readonly kind: 'failed'; readonly instance: string | undefined; readonly reason: string }
 
-/** Whether the slice has reached the `wanted` state, or why it cannot. `current` is what `nextInstances` gave. */
+/**
+ * Whether the slice has reached the `wanted` state, or why it cannot. `current` is what
+ * `nextInstances` gave.
+ */
 export function progressOf(
   wanted: Wanted,
   current: readonly Instance[],

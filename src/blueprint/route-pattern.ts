@@ -4,10 +4,14 @@ import { err, ok, type Result } from '../base/result.ts'
 export type RoutePattern = {
   /** Undefined: any. */
   readonly method?: string | undefined
-  /** A name in lower case; `*.shop.example` is every name that ends in `.shop.example`. Undefined: any. */
+  /**
+   * A name in lower case; `*.shop.example` is every name that ends in `.shop.example`. Undefined:
+   * any.
+   */
   readonly host?: string | undefined
   /**
-   * `/shop/*` is everything below `/shop`; without the star it is this path alone, in which `{orderId}` stands for any one part.
+   * `/shop/*` is everything below `/shop`; without the star it is this path alone, in which
+   * `{orderId}` stands for any one part.
    */
   readonly path: string
 }
@@ -38,7 +42,10 @@ export function patternOf({ method, host, path }: RoutePattern): Result<RoutePat
   return ok({ method: method?.toUpperCase(), host: name, path })
 }
 
-/** As clients send it: names with other letters than those of ASCII have an encoding of their own (RFC 5891). */
+/**
+ * As clients send it: names with other letters than those of ASCII have an encoding of their own
+ * (RFC 5891).
+ */
 function hostOf(host: string): string {
   const name = host.toLowerCase().replace(/\.$/, '')
   const [, star = '', rest = ''] = /^(\*\.)?(.*)$/s.exec(name) ?? []

@@ -1,8 +1,10 @@
 import * as z from 'zod'
-import type { Fault } from './blueprint.ts'
+import type { Fault } from './fault.ts'
 import { NAME, parametersIn, patternOf, type RoutePattern } from './route-pattern.ts'
 
-/** What `[routing]` sends where: requests to a slice as they are, or calls of one of its methods. */
+/**
+ * What `[routing]` sends where: requests to a slice as they are, or calls of one of its methods.
+ */
 export type Route = RoutePattern & {
   /** The name of a slice of the blueprint. */
   readonly slice: string
@@ -14,7 +16,10 @@ export type Route = RoutePattern & {
   readonly skipsRewrite?: true | undefined
 }
 
-/** `placeOrder(body)`. The parameters are parts of the path, then of the query; `body` is the JSON that the client sends. */
+/**
+ * `placeOrder(body)`. The parameters are parts of the path, then of the query; `body` is the JSON
+ * that the client sends.
+ */
 export type RoutedCall = { readonly method: string; readonly parameters: readonly string[] }
 
 /** The value of a line of `[routing]`. `"shop"` is short for `{ slice = "shop" }`. */
@@ -32,7 +37,9 @@ export const RouteSettings = z.preprocess(
 
 const WITHOUT_BODY = new Set(['GET', 'HEAD', 'OPTIONS'])
 
-/** Reads a line such as `"GET:/api/orders/{orderId}" = "get-order-status:getOrderStatus(orderId)"`. */
+/**
+ * Reads a line such as `"GET:/api/orders/{orderId}" = "get-order-status:getOrderStatus(orderId)"`.
+ */
 export function routeOf(
   key: string,
   { slice: target, keepPrefix, rewrite }: z.output<typeof RouteSettings>,

@@ -1,7 +1,8 @@
 import * as z from 'zod'
 import { parseSliceArtifact, sliceNameOf } from './artifact.ts'
-import type { Fault, SliceSpec } from './blueprint.ts'
+import type { Fault } from './fault.ts'
 import { Bytes, Duration } from './quantities.ts'
+import type { SliceSpec } from './slice-spec.ts'
 
 /** Far more than a machine runs, so that typing errors are refused. */
 const INSTANCES_MAX = 100
@@ -74,7 +75,8 @@ export function sliceOf(key: string, settings: z.output<typeof Settings>): Slice
     return { path: ['slices', key], detail }
   }
   const [, healthPort, health] = HEALTH.exec(settings.health ?? '') ?? []
-  // The build is a digest of this as JSON: keys keep their order, and new ones are absent if unused.
+  // The build is a digest of this as JSON: keys keep their order, and new ones are absent if
+  // unused.
   return {
     name,
     artifact: key,

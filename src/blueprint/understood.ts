@@ -1,7 +1,8 @@
-import { type Blueprint, minHealthyMsOf, type SliceSpec } from './blueprint.ts'
+import { type Blueprint, minHealthyMsOf } from './blueprint.ts'
 import type { CacheConfig, CacheConfigs } from './caches.ts'
 import type { Route } from './route.ts'
 import { routeText } from './route-pattern.ts'
+import type { SliceSpec } from './slice-spec.ts'
 
 /** The tables of a file that means the same as the blueprint, with all defaults written out. */
 export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>> {

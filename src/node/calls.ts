@@ -14,7 +14,8 @@ export function callsOf(
   repository: HostedSlice,
 ): PlatformCalls {
   return new PlatformCalls({
-    ...cluster,
+    network: cluster.network,
+    isKnownByAll: cluster.isKnownByAll,
     self: cluster.members.status().self,
     isKnown: () => platform.isKnown,
     view: () => ({ records: platform.state.records, reports: platform.statusReports.reports }),

@@ -21,8 +21,9 @@ export type SliceVersionsParts = {
 }
 
 /**
- * The versions of the slices inside this node. Each starts in the version that the cluster runs, whatever this node ran before. Only a
- * requested restart takes the next version; where that does not start, the node returns to the current one at once.
+ * The versions of the slices inside this node. Each starts in the version that the cluster runs,
+ * whatever this node ran before. Only a requested restart takes the next version; where that does
+ * not start, the node returns to the current one at once.
  */
 export class SliceVersions {
   readonly #parts: SliceVersionsParts
@@ -50,7 +51,9 @@ export class SliceVersions {
     await this.#run(slice, current.jar.digest, platform)
   }
 
-  /** Stores the services of the cold start in the repository, as soon as all members know of them. */
+  /**
+   * Stores the services of the cold start in the repository, as soon as all members know of them.
+   */
   async settle(slice: HostedSlice): Promise<void> {
     const { platform, isKnownByAll, log } = this.#parts
     let said = ''
@@ -133,7 +136,10 @@ export class SliceVersions {
     return undefined
   }
 
-  /** Writes it down before anything else happens: otherwise the same would happen again after a crash. */
+  /**
+   * Writes it down before anything else happens: otherwise the same would happen again after a
+   * crash.
+   */
   async #note(name: string, change: (record: ServiceRecord) => ServiceRecord): Promise<void> {
     while (!this.#closing.signal.aborted) {
       const written = await this.#parts.platform.services.store.change(

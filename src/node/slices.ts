@@ -25,7 +25,9 @@ export type SliceMemory = {
   readonly trial?: { readonly digest: string; readonly count: number } | undefined
 }
 
-/** The slices inside this node, each loaded in the version that ran last, with its settings checked. */
+/**
+ * The slices inside this node, each loaded in the version that ran last, with its settings checked.
+ */
 export class LoadedSlices {
   readonly slices: HostedSlices
   /** The checked settings of each slice, by its name. */
@@ -66,7 +68,8 @@ export class LoadedSlices {
   async configure(loaded: readonly HostedSlice[]): Promise<void> {
     const configurable = loaded.map(async (slice) => {
       if (slice.settings !== undefined) return slice
-      // One from before slices had settings of their own expects those of the one that came with this program.
+      // One from before slices had settings of their own expects those of the one that came with
+      // this program.
       const own = new HostedSlice({ ...this.#sources, bundled: BUNDLED_SLICES }, slice.name)
       await own.load().catch(() => {})
       return own

@@ -58,8 +58,9 @@ export type PlatformOptions = ServiceOptions & {
 }
 
 /**
- * The applications of this node and its cluster. Until there is a blueprint it only follows the control state. Then it starts the
- * runner, reports its instances to the other nodes, and takes part in placing them.
+ * The applications of this node and its cluster. Until there is a blueprint it only follows the
+ * control state. Then it starts the runner, reports its instances to the other nodes, and takes
+ * part in placing them.
  */
 export class Platform {
   readonly deployments: Deployments
@@ -208,10 +209,14 @@ export class Platform {
     })
   }
 
-  /** Resolves when this node knows its instances. `worthAsking` resolves when the control state may answer. */
+  /**
+   * Resolves when this node knows its instances. `worthAsking` resolves when the control state may
+   * answer.
+   */
   async open(worthAsking: () => Promise<void>): Promise<void> {
     await this.state.open(worthAsking)
-    // Instances from before a restart of this node keep running, and have to be known before anything is decided.
+    // Instances from before a restart of this node keep running, and have to be known before
+    // anything is decided.
     await this.#connection.resume()
     this.#agent.update()
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
@@ -229,7 +234,7 @@ export class Platform {
     return instancesOf(this.#view())
   }
 
-  /** What the nodes tell of the servers of other repositories. */
+  /** What the nodes report about the servers of other repositories. */
   remotes(): Promise<RemoteReports> {
     const { members, isKnownByAll, remotes } = this.#options
     return remoteReports({ members, isKnownByAll, remotes, peers: this.#peers })
@@ -262,8 +267,9 @@ export class Platform {
   }
 
   /**
-   * Whether a connection comes from an instance on this machine, judged by the user of its process. Always false when slices have
-   * no users of their own: then instances have the rights of every local program.
+   * Whether a connection comes from an instance on this machine, judged by the user of its process.
+   * Always false when slices have no users of their own: then instances have the rights of every
+   * local program.
    */
   isInstance(socket: Socket): boolean {
     if (this.#connection.runner === undefined || this.#withoutUsers !== undefined) return false

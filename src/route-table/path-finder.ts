@@ -9,9 +9,9 @@ type Branch = {
 }
 
 /**
- * Finds the route of a path among those of one host: an exact path before one with parameters, and that before a prefix; of two with
- * parameters the one whose first different part is no parameter; a longer prefix before a shorter one; and of equal ones that with the
- * method.
+ * Finds the route of a path among those of one host: an exact path before one with parameters, and
+ * that before a prefix; of two with parameters the one whose first different part is no parameter;
+ * a longer prefix before a shorter one; and of equal ones that with the method.
  */
 export class PathFinder {
   readonly #exact = new Map<string, Route[]>()

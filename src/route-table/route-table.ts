@@ -1,6 +1,3 @@
-import { PathFinder } from './path-finder.ts'
-import { withMergedSlashes } from './request-target.ts'
-
 /** The routing table that the router gets from its node. */
 export type RouteTable = {
   readonly version: string
@@ -12,15 +9,24 @@ export type RouteTable = {
 export type Route = {
   /** Undefined: any. */
   readonly method?: string | undefined
-  /** A name in lower case; `*.shop.example` is every name that ends in `.shop.example`. Undefined: any. */
+  /**
+   * A name in lower case; `*.shop.example` is every name that ends in `.shop.example`. Undefined:
+   * any.
+   */
   readonly host?: string | undefined
-  /** `/shop/*` is `/shop` and everything below it; without the star it is this path alone, with any part for `{name}`. */
+  /**
+   * `/shop/*` is `/shop` and everything below it; without the star it is this path alone, with any
+   * part for `{name}`.
+   */
   readonly path: string
   readonly blueprint: string
   readonly slice: string
   /** Undefined: requests are passed on as they are. */
   readonly call?: RoutedCall | undefined
-  /** `registered`: instances have asked for these requests, and get their paths whole. A node of version 0.2.0 does not say it. */
+  /**
+   * `registered`: instances have asked for these requests, and get their paths whole. A node of
+   * version 0.2.0 does not say it.
+   */
   readonly source?: 'blueprint' | 'registered' | undefined
   /** The program gets the whole path, with the part before `/*`. */
   readonly keepsPrefix?: true | undefined
@@ -33,11 +39,17 @@ export type Route = {
   /** The largest body that is passed on. */
   readonly bodyBytesMax?: number | undefined
   readonly targets: readonly Target[]
-  /** Another version that gets a share of the requests, in percent. A router that does not know it leaves it out. */
+  /**
+   * Another version that gets a share of the requests, in percent. A router that does not know it
+   * leaves it out.
+   */
   readonly canary?: { readonly percent: number; readonly targets: readonly Target[] }
 }
 
-/** The method that is called, with parameters from the path and the query; `body` is what the client sends. */
+/**
+ * The method that is called, with parameters from the path and the query; `body` is what the client
+ * sends.
+ */
 export type RoutedCall = { readonly method: string; readonly parameters: readonly string[] }
 
 export type Target =
@@ -48,52 +60,3 @@ export type Target =
 
 /** The route of a request, with the prefix that is removed from the path. */
 export type Match = { readonly route: Route; readonly prefix: string }
-
-/**
- * Finds the route of a request. The most specific one wins, whatever the order: one with the host before one with a wildcard, a longer
- * wildcard before a shorter one, and both before those for any host. Among them `PathFinder` decides.
- */
-export class RouteFinder {
-  /** By name; those with a wildcard by what follows the star. */
-  readonly #hosts = new Map<string, PathFinder>()
-  readonly #anyHost: PathFinder
-
-  constructor(routes: readonly Route[]) {
-    const byHost = Map.groupBy(routes, ({ host }) => host?.replace(/^\*/, ''))
-    for (const [host, own] of byHost) {
-      if (host !== undefined) this.#hosts.set(host, new PathFinder(own))
-    }
-    this.#anyHost = new PathFinder(byHost.get(undefined) ?? [])
-  }
-
-  /** `requested` is a path without query; `host` is the header, or the authority of the target. */
-  find(method: string, requested: string, host = ''): Match | undefined {
-    const path = withMergedSlashes(requested)
-    if (this.#hosts.size > 0) {
-      const name = nameIn(host)
-      for (let from = 0; from >= 0; from = name.indexOf('.', from + 1)) {
-        const found = this.#hosts.get(name.slice(from))?.find(method, path)
-        if (found !== undefined) return found
-      }
-    }
-    return this.#anyHost.find(method, path)
-  }
-
-  /** The methods that have a route for the path. */
-  methodsOf(path: string, host?: string): readonly string[] {
-    return METHODS.filter((method) => this.find(method, path, host) !== undefined)
-  }
-}
-
-const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
-
-/** Without the port and the dot at the end, in lower case (RFC 9110 §4.2.3, RFC 3986 §3.2.2). Empty for what no route names. */
-function nameIn(host: string): string {
-  const colon = host.indexOf(':')
-  const end = colon < 0 ? host.length : colon
-  if (end > HOST_MAX) return ''
-  return host.slice(0, host[end - 1] === '.' ? end - 1 : end).toLowerCase()
-}
-
-/** RFC 1035 §2.3.4, and the dot at the end. */
-const HOST_MAX = 254

@@ -6,7 +6,10 @@ export type RouteTraffic = {
   readonly slice: string
   /** Answers by the first digit of their status. */
   readonly requests: number[]
-  /** Answers by the first of `DURATIONS_S` that they did not exceed, and one more for all longer ones. */
+  /**
+   * Answers by the first of `DURATIONS_S` that they did not exceed, and one more for all longer
+   * ones.
+   */
   readonly durations: number[]
   seconds: number
   receivedBytes: number
@@ -25,7 +28,7 @@ export type Answered = {
   readonly failures: number
 }
 
-/** What a router tells its node now and then. */
+/** What a router reports to its node. */
 export type TrafficReport = {
   /** Another one after each start, when all counts begin anew. */
   readonly run: string
@@ -42,8 +45,14 @@ export const DURATIONS_S = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5,
 
 export function newTraffic(route: string, blueprint = '', slice = ''): RouteTraffic {
   return {
-    ...{ route, blueprint, slice, seconds: 0, receivedBytes: 0, sentBytes: 0 },
-    ...{ retries: 0, underWay: 0 },
+    route,
+    blueprint,
+    slice,
+    seconds: 0,
+    receivedBytes: 0,
+    sentBytes: 0,
+    retries: 0,
+    underWay: 0,
     requests: Array(6).fill(0),
     durations: Array(DURATIONS_S.length + 1).fill(0),
   }

@@ -13,13 +13,16 @@ export type RunnerOptions = NodeLease & {
   readonly directory: string
   /** Called with all instances, after each change and once a second while they use anything. */
   readonly onState: (instances: readonly InstanceStatus[]) => void
-  /** Called with what is wrong with the runner, when it does not start or does not answer. It is tried again until it does. */
+  /**
+   * Called with what is wrong with the runner, when it does not start or does not answer. It is
+   * tried again until it does.
+   */
   readonly onFailure: (reason: string) => void
 }
 
 /**
- * A node's connection to its runner. Finds a running one, or starts one as soon as there is something to run. If it dies, a new
- * one runs the same instances.
+ * A node's connection to its runner. Finds a running one, or starts one as soon as there is
+ * something to run. If it dies, a new one runs the same instances.
  */
 export class Runner {
   readonly #options: RunnerOptions
@@ -34,7 +37,10 @@ export class Runner {
   #silentMs = 0
   #isClosed = false
 
-  /** Resolves when a runner that is there has said how its instances fare, or when there is none. */
+  /**
+   * Resolves when a runner that is there has reported the status of its instances, or when there is
+   * none.
+   */
   static async connect(options: RunnerOptions): Promise<Runner> {
     const runner = new Runner(options)
     const late = new AbortController()
@@ -134,7 +140,9 @@ export class Runner {
     })
   }
 
-  /** Called regularly. The time is counted in calls, since a node that was stopped has heard nobody. */
+  /**
+   * Called regularly. The time is counted in calls, since a node that was stopped has heard nobody.
+   */
   #replaceIfSilent(): void {
     this.#silentMs = this.#hasWork ? this.#silentMs + ALIVE_MS : 0
     if (this.#silentMs < SILENCE_MS) return
@@ -168,7 +176,10 @@ const RETRY_MS = 20
 /** From the start of one to that of the next, if the first one fails. */
 const PAUSE_MS = 1_000
 
-/** Several times what a runner lets pass between two messages; less, and a busy machine would cost all instances. */
+/**
+ * Several times what a runner lets pass between two messages; less, and a busy machine would cost
+ * all instances.
+ */
 const SILENCE_MS = 30_000
 
 /** Instances have 10 s to end. A runner that takes much longer is frozen, and is killed. */

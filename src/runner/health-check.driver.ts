@@ -2,7 +2,7 @@ import type { Ports } from './placeholders.ts'
 import { PortDiagnosis } from './port-diagnosis.ts'
 import { probe } from './probe.tcp.ts'
 import type { InstanceSpec } from './protocol.ts'
-import type { Health } from './supervisor.ts'
+import type { Health } from './supervisor-messages.ts'
 import { listeningPorts } from './system/listening-ports.disk.ts'
 
 /** The processes of an instance now, and the processor time that they have used. */
@@ -54,5 +54,7 @@ export class HealthCheck {
   }
 }
 
-/** Reading the sockets of a machine takes milliseconds, and a start is probed many times a second. */
+/**
+ * Reading the sockets of a machine takes milliseconds, and a start is probed many times a second.
+ */
 const DIAGNOSIS_MS = 1_000

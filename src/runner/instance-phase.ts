@@ -1,8 +1,8 @@
-import type { Unhealthy } from './supervisor.ts'
+import type { Unhealthy } from './supervisor-messages.ts'
 
 /** The states of an `Instance`, each with its deadlines. */
 export type Phase =
-  /** From the wish for a process until it is healthy. `complaint`: what the last probe found. */
+  /** From the start of a process until it is healthy. `complaint`: what the last probe found. */
   | {
       readonly kind: 'starting'
       readonly untilMs: number

@@ -9,7 +9,7 @@ import { environmentOf, type Ports, withPorts } from './placeholders.ts'
 import { portsFor } from './port-choice.ts'
 import { freePort } from './probe.tcp.ts'
 import type { InstanceSpec } from './protocol.ts'
-import type { Health, Usage } from './supervisor.ts'
+import type { Health, Usage } from './supervisor-messages.ts'
 import { Cgroup } from './system/cgroup.disk.ts'
 import type { CgroupTree } from './system/cgroup-tree.process.ts'
 import { familyOf, type Identity, type ProcessEntry } from './system/family.ts'
@@ -49,8 +49,8 @@ export class InstanceProcess {
   }
 
   /**
-   * Starts it on `before` if that is free, else on another port that is not in `taken`. Calls `started`, and resolves with
-   * the reason when it has ended and nothing is left of it.
+   * Starts it on `before` if that is free, else on another port that is not in `taken`. Calls
+   * `started`, and resolves with the reason when it has ended and nothing is left of it.
    */
   async run(
     before: number,
@@ -157,7 +157,10 @@ export class InstanceProcess {
     return !this.#cgroup?.countsAllMemory && memoryOf(this.#family) > this.spec.memoryBytes
   }
 
-  /** Gives the node priority for processor time, or ends that. To be repeated, since the system may put a change off. */
+  /**
+   * Gives the node priority for processor time, or ends that. To be repeated, since the system may
+   * put a change off.
+   */
   yield(isYielding: boolean): void {
     const pid = this.#pid
     // The number of a process that has ended may be another one's.
@@ -180,25 +183,31 @@ export class InstanceProcess {
     this.yield(true)
   }
 
-  /** Signals all its current processes: after the program has ended, children in other sessions could not be found. */
+  /**
+   * Signals all its current processes: after the program has ended, children in other sessions
+   * could not be found.
+   */
   async #signal(name: NodeJS.Signals): Promise<void> {
     const pid = this.#pid
     if (pid === undefined) return
-    const family = await this.#look()
+    const family = await this.#listProcesses()
     signal(-pid, name)
     for (const entry of family) if (entry.group !== pid) signal(entry.pid, name)
   }
 
-  async #look(): Promise<readonly ProcessEntry[]> {
+  async #listProcesses(): Promise<readonly ProcessEntry[]> {
     return this.see(await listProcesses().catch(() => []))
   }
 
-  /** Waits for processes that the program has left. After a request to stop they may finish until `kill`. */
+  /**
+   * Waits for processes that the program has left. After a request to stop they may finish until
+   * `kill`.
+   */
   async #endRest(): Promise<void> {
     const pid = this.#pid
     if (pid === undefined) return
     if (!this.#isUnwanted) this.kill()
-    while ((await this.#look()).length > 0 || this.#cgroup?.isPopulated) {
+    while ((await this.#listProcesses()).length > 0 || this.#cgroup?.isPopulated) {
       if (this.#isKilled) this.kill()
       await sleep(REST_MS)
     }

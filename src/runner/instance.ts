@@ -1,8 +1,11 @@
 import type { After, Phase } from './instance-phase.ts'
 import type { InstanceSpec, InstanceState, InstanceStatus } from './protocol.ts'
-import type { Health, InstanceInput, RunnerEffect, Usage } from './supervisor.ts'
+import type { Health, InstanceInput, RunnerEffect, Usage } from './supervisor-messages.ts'
 
-/** One input to the supervisor: its time, the last time a node has confirmed the list, and the resulting effects. */
+/**
+ * One input to the supervisor: its time, the last time a node has confirmed the list, and the
+ * resulting effects.
+ */
 export type Turn = {
   readonly nowMs: number
   readonly aliveMs: number
@@ -249,7 +252,10 @@ export class Instance {
     turn.effects.push({ kind: 'terminate', id: this.#spec.id }, { kind: 'report' })
   }
 
-  /** Kills it for its own fault, without SIGTERM: a program that hangs or is out of memory could not react. */
+  /**
+   * Kills it for its own fault, without SIGTERM: a program that hangs or is out of memory could not
+   * react.
+   */
   #fail(reason: string, turn: Turn): void {
     this.#countCrash(turn)
     this.#reason = reason
@@ -342,13 +348,19 @@ const NO_USAGE: Usage = { memoryBytes: 0, cpuMs: 0 }
 const PAUSE_MIN_MS = 1_000
 const PAUSE_MAX_MS = 60_000
 
-/** The first restarts take 15 s plus the time of the starts; a program that still crashes will hardly recover by itself. */
+/**
+ * The first restarts take 15 s plus the time of the starts; a program that still crashes will
+ * hardly recover by itself.
+ */
 const CRASHES_MAX = 5
 
 /** After this time the next crash counts as the first one. */
 const CALM_MS = 5 * 60_000
 
-/** A small module listens after 60 ms; finding a closed port costs nothing. Later probes wait a tenth of the time passed. */
+/**
+ * A small module listens after 60 ms; finding a closed port costs nothing. Later probes wait a
+ * tenth of the time passed.
+ */
 const PROBE_FIRST_MS = 5
 const PROBE_AGAIN_MS = 1_000
 const PROBE_MS = 5_000
@@ -363,8 +375,8 @@ const MISSES_MAX = 3
 const SILENCE_MS = 30_000
 
 /**
- * Without its node, an instance has so long to end: another node may start it 2 s after the time is up, and killing takes a
- * moment too.
+ * Without its node, an instance has so long to end: another node may start it 2 s after the time is
+ * up, and killing takes a moment too.
  */
 const AWAY_GRACE_MS = 1_500
 

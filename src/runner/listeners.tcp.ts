@@ -7,13 +7,17 @@ import type { ListenSpec } from './protocol.ts'
 type Listener = { readonly socket: BoundSocket; users: number }
 
 /**
- * The sockets on which programs take connections from outside. Programs that wish for the same address get the same socket, so that one
- * can replace the other: there is no moment in which nobody listens, and connections wait until somebody takes them.
+ * The sockets on which programs take connections from outside. Programs that ask for the same
+ * address get the same socket, so that one can replace the other: there is no moment in which
+ * nobody listens, and connections wait until somebody takes them.
  */
 export class Listeners {
   readonly #open = new Map<string, Promise<Listener>>()
 
-  /** Opens the sockets, or gives those that are open; rejects when one has no free port. Call `leave` once for each success. */
+  /**
+   * Opens the sockets, or gives those that are open; rejects when one has no free port. Call
+   * `leave` once for each success.
+   */
   async join(spec: ListenSpec): Promise<readonly number[]> {
     const joined: ListenAddress[] = []
     const files: number[] = []
@@ -92,8 +96,8 @@ const NEEDS_ROOT =
   'is for root alone: start the node as root, or give it the capability CAP_NET_BIND_SERVICE'
 
 /**
- * Several processes may bind a port until one listens, and a process that listens also takes connections. So another one begins to, and
- * ends before any can come.
+ * Several processes may bind a port until one listens, and a process that listens also takes
+ * connections. So another one begins to, and ends before any can come.
  */
 async function listens(socket: BoundSocket): Promise<boolean> {
   const helper = spawn(process.execPath, ['--eval', LISTEN], {

@@ -1,6 +1,6 @@
 /**
- * The runner's process: `main.driver.ts <data directory>`. It is started by a node and goes on without it. One at a time works for a
- * data directory; another one ends at once.
+ * The runner's process: `main.driver.ts <data directory>`. It is started by a node and goes on
+ * without it. One at a time works for a data directory; another one ends at once.
  */
 import {
   chmodSync,
@@ -66,9 +66,9 @@ const server = createServer((node) => {
     host.step({ kind: 'connected', hasNode: nodes.size > 0 })
   })
   node.on('error', () => node.destroy())
-  node.on('drain', () => tell(node))
+  node.on('drain', () => sendState(node))
   receiveMessages(node, (message) => take(message as NodeMessage))
-  tell(node)
+  sendState(node)
 })
 const path = socketPath(data)
 rmSync(path, { force: true })
@@ -94,7 +94,10 @@ function take(message: NodeMessage): void {
   }
 }
 
-/** Once its data directory was removed, no node will find this runner again, and nobody could end what it runs. */
+/**
+ * Once its data directory was removed, no node will find this runner again, and nobody could end
+ * what it runs.
+ */
 function isReachable(): boolean {
   try {
     return statSync(lockPath, { throwIfNoEntry: false })?.ino === lockNumber
@@ -110,18 +113,19 @@ function record(instances: readonly ProcessEntry[]): void {
 }
 
 function report(): void {
-  for (const node of nodes) tell(node)
+  for (const node of nodes) sendState(node)
 }
 
 /** A node that does not read gets the newest state when it does. */
-function tell(node: Socket): void {
+function sendState(node: Socket): void {
   if (node.writableNeedDrain) return
   sendMessage(node, { kind: 'state', instances: host.statuses })
 }
 
 /**
- * Child processes inherit files that the node inherited or that its native code opened, such as LevelDB's files and the pipe of a
- * build. If the runner kept them open, deleted files would still take disk space, and the pipe would never end.
+ * Child processes inherit files that the node inherited or that its native code opened, such as
+ * LevelDB's files and the pipe of a build. If the runner kept them open, deleted files would still
+ * take disk space, and the pipe would never end.
  */
 function closeInheritedFiles(): void {
   for (const name of readdirSync(process.platform === 'linux' ? '/proc/self/fd' : '/dev/fd')) {
@@ -134,14 +138,20 @@ function closeInheritedFiles(): void {
   }
 }
 
-/** All that Node opens itself is closed when a program starts (O_CLOEXEC); only Linux tells. Elsewhere it has no regular file open. */
+/**
+ * All that Node opens itself is closed when a program starts (O_CLOEXEC); only Linux tells.
+ * Elsewhere it has no regular file open.
+ */
 function isInherited(file: number): boolean {
   if (process.platform !== 'linux') return fstatSync(file).isFile()
   const flags = /^flags:\s+([0-7]+)$/m.exec(readFileSync(`/proc/self/fdinfo/${file}`, 'utf8'))?.[1]
   return flags !== undefined && (Number.parseInt(flags, 8) & CLOSE_ON_EXEC) === 0
 }
 
-/** SQLite's lock on a file of its own: the system frees it when this process is gone, however that came about. */
+/**
+ * SQLite's lock on a file of its own: the system frees it when this process is gone, however that
+ * came about.
+ */
 function claim(file: string): DatabaseSync | undefined {
   const database = new DatabaseSync(file)
   try {

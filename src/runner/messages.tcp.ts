@@ -1,7 +1,10 @@
 import type { Socket } from 'node:net'
 import { MESSAGE_BYTES_MAX } from './protocol.ts'
 
-/** Calls `take` with each message that comes in. Disconnects a peer that sends invalid JSON or a message without an end. */
+/**
+ * Calls `take` with each message that comes in. Disconnects a peer that sends invalid JSON or a
+ * message without an end.
+ */
 export function receiveMessages(socket: Socket, take: (message: unknown) => void): void {
   let parts: string[] = []
   let length = 0

@@ -14,8 +14,8 @@ export function logDirectory(data: string, id: string): string {
 }
 
 /**
- * The address of the runner's socket. The system takes 107 bytes at most; where a path is longer, Linux finds the directory by a
- * descriptor, which stays open as long as this process.
+ * The address of the runner's socket. The system takes 107 bytes at most; where a path is longer,
+ * Linux finds the directory by a descriptor, which stays open as long as this process.
  */
 export function socketPath(data: string): string {
   const directory = runnerDirectory(data)

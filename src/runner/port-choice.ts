@@ -1,6 +1,7 @@
 /**
- * The ports that an instance may get, the best first. The order depends on its name, so that it has the same one again after its runner
- * was replaced. With a name that is unique on the machine, two runners rarely want the same. `before` is the one it had, or 0; `taken` are those of others.
+ * The ports that an instance may get, the best first. The order depends on its name, so that it has
+ * the same one again after its runner was replaced. With a name that is unique on the machine, two
+ * runners rarely want the same. `before` is the one it had, or 0; `taken` are those of others.
  */
 export function* portsFor(
   name: string,
@@ -18,6 +19,9 @@ export function* portsFor(
   }
 }
 
-/** Below those that systems give to outgoing connections, of which one could take the port while its instance restarts. */
+/**
+ * Below those that systems give to outgoing connections, of which one could take the port while its
+ * instance restarts.
+ */
 const PORT_MIN = 20_000
 const PORT_COUNT = 10_000

@@ -1,6 +1,6 @@
 import type { Ports } from './placeholders.ts'
 import type { InstanceSpec } from './protocol.ts'
-import type { Health } from './supervisor.ts'
+import type { Health } from './supervisor-messages.ts'
 
 /** What a process does that has not opened the port on which it is expected. */
 export type Observation = {
@@ -22,7 +22,9 @@ export class PortDiagnosis {
     this.#ports = ports
   }
 
-  /** `name` is that of the closed port, if it is a further one. Undefined: it may just be starting. */
+  /**
+   * `name` is that of the closed port, if it is a further one. Undefined: it may just be starting.
+   */
   judge({ ageMs, cpuMs, listening }: Observation, name?: string): Health | undefined {
     const { startTimeoutMs, mayBeWorker } = this.#spec
     const { port, named } = this.#ports

@@ -1,9 +1,9 @@
 import { connect, createServer } from 'node:net'
-import type { Health } from './supervisor.ts'
+import type { Health } from './supervisor-messages.ts'
 
 /**
- * Asks the program on `port` of this machine how it is. By hand, since Node's client for HTTP takes 15 MB, and a status is all that
- * counts.
+ * Asks the program on `port` of this machine how it is. By hand, since Node's client for HTTP takes
+ * 15 MB, and a status is all that counts.
  */
 export function probe(port: number, path: string | undefined): Promise<Health> {
   return new Promise((resolve) => {
@@ -61,7 +61,10 @@ function isFree(port: number): Promise<boolean> {
 
 const LOCAL = '127.0.0.1'
 
-/** A health check that asks a database may take its time; beyond this, requests would wait too long as well. */
+/**
+ * A health check that asks a database may take its time; beyond this, requests would wait too long
+ * as well.
+ */
 const ANSWER_MS = 5_000
 
 /** `HTTP/1.1 200` has 12. */

@@ -1,14 +1,21 @@
 /**
- * What a node and its runner say to each other: JSON, one message a line, over a Unix socket. The two may be of different
- * releases, since a runner goes on while its node is updated. So a message carries all that it needs, unknown fields and kinds are
- * ignored, and a field that is added later has a meaning when it is missing.
+ * What a node and its runner say to each other: JSON, one message a line, over a Unix socket. The
+ * two may be of different releases, since a runner goes on while its node is updated. So a message
+ * carries all that it needs, unknown fields and kinds are ignored, and a field that is added later
+ * has a meaning when it is missing.
  */
 
 /** One program to keep running. Equal specs are the same instance. */
 export type InstanceSpec = {
-  /** Parts of `[a-z0-9-]{1,63}` joined by dots, such as `shop.web.3`. Never given to anything else later. */
+  /**
+   * Parts of `[a-z0-9-]{1,63}` joined by dots, such as `shop.web.3`. Never given to anything else
+   * later.
+   */
   readonly id: string
-  /** A digest of all that matters to the program. Another one under the same id replaces the instance: the old one ends first. */
+  /**
+   * A digest of all that matters to the program. Another one under the same id replaces the
+   * instance: the old one ends first.
+   */
   readonly revision: string
   /** An absolute path. */
   readonly command: string
@@ -29,11 +36,17 @@ export type InstanceSpec = {
   readonly mayBeWorker?: boolean | undefined
   /** The user to run as, only for a runner that is root; the runner's own user if absent. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined
-  /** Where it takes connections from outside, if it does: on sockets that it finds as its files from 3 on; `LISTEN_FDS` is their number. */
+  /**
+   * Where it takes connections from outside, if it does: on sockets that it finds as its files from
+   * 3 on; `LISTEN_FDS` is their number.
+   */
   readonly listen?: ListenSpec | undefined
   /** Of the program with all that it starts. Beyond it, it is killed. */
   readonly memoryBytes: number
-  /** A path for which it answers GET with 2xx or 3xx while it is well. Without one it is enough that its port accepts connections. */
+  /**
+   * A path for which it answers GET with 2xx or 3xx while it is well. Without one it is enough that
+   * its port accepts connections.
+   */
   readonly health?: string | undefined
   /** The one of `ports` on which `health` is asked. */
   readonly healthPort?: string | undefined
@@ -42,8 +55,9 @@ export type InstanceSpec = {
   /** From SIGTERM to SIGKILL. */
   readonly graceMs: number
   /**
-   * Ends when no node has said `alive` for so long, or `late` for it, 2 s later at the latest; without this it never does. The last
-   * list counts, whatever the revision; for older runners, the one with which the program was started.
+   * Ends when no node has said `alive` for so long, or `late` for it, 2 s later at the latest;
+   * without this it never does. The last list counts, whatever the revision; for older runners, the
+   * one with which the program was started.
    */
   readonly outlivesNodeMs?: number | undefined
 }
@@ -69,8 +83,8 @@ export type InstanceState =
   /** Not running: it has crashed and starts again after a pause, or its node is away. */
   | 'waiting'
   /**
-   * Crashes again and again. It is still tried every minute, and stays `failed` until it is healthy.
-   * Also one that has settled on another port than its own.
+   * Crashes again and again. It is still tried every minute, and stays `failed` until it is
+   * healthy. Also one that has settled on another port than its own.
    */
   | 'failed'
 
@@ -107,8 +121,9 @@ export type NodeMessage =
   | { readonly kind: 'quit' }
 
 /**
- * Instead of `alive` while the others answer the node late or not at all. A majority has heard it `agoMs` ago, which counts as an `alive`
- * of that time for the instances `ids`. Older runners ignore it.
+ * Instead of `alive` while the others answer the node late or not at all. A majority has heard it
+ * `agoMs` ago, which counts as an `alive` of that time for the instances `ids`. Older runners
+ * ignore it.
  */
 export type Late = {
   readonly kind: 'late'
@@ -116,13 +131,19 @@ export type Late = {
   readonly ids: readonly string[]
 }
 
-/** Sent on each connection, after each change, once a second while anything runs, and every few seconds in any case. */
+/**
+ * Sent on each connection, after each change, once a second while anything runs, and every few
+ * seconds in any case.
+ */
 export type RunnerMessage = {
   readonly kind: 'state'
   readonly instances: readonly InstanceStatus[]
 }
 
-/** How often a node says that it is alive: several times within the shortest `outlivesNodeMs`, which is 3 s. */
+/**
+ * How often a node says that it is alive: several times within the shortest `outlivesNodeMs`, which
+ * is 3 s.
+ */
 export const ALIVE_MS = 500
 
 /** More than any list of specs: a longer line is no message of ours. */

@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { runnerDirectory } from './paths.disk.ts'
 import type { Identity } from './system/family.ts'
 
-/** Who belongs to a data directory: its runner, and all that its instances have started. Outlives them, so that nothing is lost. */
+/**
+ * Who belongs to a data directory: its runner, and all that its instances have started. Outlives
+ * them, so that nothing is lost.
+ */
 export type ProcessRecord = {
   readonly runner: Identity | undefined
   readonly instances: readonly Identity[]

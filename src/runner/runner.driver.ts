@@ -6,7 +6,8 @@ import { LogWriter } from './logs/log-writer.disk.ts'
 import { logDirectory } from './paths.disk.ts'
 import type { Ports } from './placeholders.ts'
 import type { InstanceSpec, InstanceStatus } from './protocol.ts'
-import { type RunnerEffect, type RunnerInput, Supervisor } from './supervisor.ts'
+import { type RunnerInput, Supervisor } from './supervisor.ts'
+import type { RunnerEffect } from './supervisor-messages.ts'
 import type { CgroupTree } from './system/cgroup-tree.process.ts'
 import type { ProcessEntry } from './system/family.ts'
 import { Watch } from './watch.driver.ts'
@@ -49,7 +50,8 @@ export class InstanceHost {
   #schedule(): void {
     clearTimeout(this.#timer)
     const waitMs = Math.min(Math.max(this.#supervisor.dueMs - nowMs(), 0), WAIT_MAX_MS)
-    // After what has come in meanwhile: a runner that was stopped for a while must not take its node for silent.
+    // After what has come in meanwhile: a runner that was stopped for a while must not take its
+    // node for silent.
     this.#timer = setTimeout(() => setImmediate(() => this.step({ kind: 'tick' })), waitMs)
   }
 
@@ -123,7 +125,7 @@ export class InstanceHost {
 export type HostEvents = {
   /** All processes of all instances, once a second. */
   readonly found: (family: readonly ProcessEntry[]) => void
-  /** How the instances fare has changed. */
+  /** The status of an instance has changed. */
   readonly changed: () => void
   /** Nothing runs any more, and nothing is to. */
   readonly ended: () => void

@@ -8,8 +8,9 @@ import { runnerDirectory } from './paths.disk.ts'
 import { readRecord } from './record.disk.ts'
 
 /**
- * Starts a runner in a session of its own and with nothing of this process: neither its terminal nor its end is the runner's. Calls
- * `ended` when it is gone, with what it said if it failed; it ends at once when there is another one. Throws when it cannot.
+ * Starts a runner in a session of its own and with nothing of this process: neither its terminal
+ * nor its end is the runner's. Calls `ended` when it is gone, with what it said if it failed; it
+ * ends at once when there is another one. Throws when it cannot.
  */
 export function startRunner(data: string, ended: (failure: string | undefined) => void): void {
   const directory = runnerDirectory(data)

@@ -1,6 +1,6 @@
 /**
- * Decides which instances to start and stop, and when. Sans-IO: `step(input) → effects`; time is what the inputs say, in
- * milliseconds that never go back.
+ * Decides which instances to start and stop, and when. Sans-IO: `step(input) → effects`; time is
+ * what the inputs say, in milliseconds that never go back.
  *
  * 1. The running instances follow the last list. One id never has two processes: a new revision starts when the old one has
  *    ended.
@@ -10,8 +10,10 @@
  *    another list starts it: by now the node may know that it runs elsewhere.
  * 4. Time in which the runner itself did not run is no silence of an instance; of the node it is, to be on the safe side.
  */
+
 import { Instance, type Turn } from './instance.ts'
 import type { InstanceSpec, InstanceStatus, Late } from './protocol.ts'
+import type { InstanceInput, RunnerEffect, Usage } from './supervisor-messages.ts'
 
 export class Supervisor {
   readonly #instances = new Map<string, Instance>()
@@ -114,51 +116,6 @@ export type RunnerInput =
   | { readonly kind: 'measured'; readonly usages: readonly ({ readonly id: string } & Usage)[] }
   | { readonly kind: 'tick' }
   | InstanceInput
-
-/** Inputs about one instance; they are about the process of its last `start`. */
-export type InstanceInput =
-  | {
-      readonly kind: 'started'
-      readonly id: string
-      readonly pid: number
-      readonly port: number
-      readonly ports?: InstanceStatus['ports']
-    }
-  /** Its process is gone, or never was. */
-  | { readonly kind: 'ended'; readonly id: string; readonly reason: string }
-  | { readonly kind: 'probed'; readonly id: string; readonly health: Health }
-  | { readonly kind: 'overran'; readonly id: string }
-
-/** The result of a health check. */
-export type Health = { readonly isHealthy: true; readonly isWorker?: boolean } | Unhealthy
-
-export type Unhealthy = {
-  readonly isHealthy: false
-  /** It does not answer at all, and not just that it is unwell. */
-  readonly isSilent: boolean
-  /** The port refuses connections. */
-  readonly isClosed?: boolean
-  readonly reason: string
-  /** What its owner can do. With this, the reason is shown while it is still starting. */
-  readonly advice?: string
-  /** Waiting for `startTimeoutMs` would not help. */
-  readonly isHopeless?: boolean
-}
-
-export type Usage = { readonly memoryBytes: number; readonly cpuMs: number }
-
-export type RunnerEffect =
-  /** On `port` if that is free. Answered by `started` or `ended`. */
-  | { readonly kind: 'start'; readonly spec: InstanceSpec; readonly port: number }
-  /** Both are answered by `ended`, also when the process does not exist yet. */
-  | { readonly kind: 'terminate'; readonly id: string }
-  | { readonly kind: 'kill'; readonly id: string }
-  /** Answered by `probed`. */
-  | { readonly kind: 'probe'; readonly spec: InstanceSpec }
-  /** Tell the node how all fare. */
-  | { readonly kind: 'report' }
-  /** Nothing is left to run: the runner ends. */
-  | { readonly kind: 'end' }
 
 /** Somebody waits in a terminal, or for a machine to shut down. */
 const QUIT_GRACE_MS = 10_000

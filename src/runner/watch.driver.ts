@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import type { InstanceProcess } from './instance.process.ts'
-import type { Usage } from './supervisor.ts'
+import type { Usage } from './supervisor-messages.ts'
 import type { ProcessEntry } from './system/family.ts'
 import { Pressure } from './system/pressure.ts'
 import { listProcesses } from './system/process-table.process.ts'
@@ -12,7 +12,10 @@ export type WatchEvents = {
   readonly overran: (id: string) => void
 }
 
-/** Watches which processes there are in `running`, and what they take. Has them yield to the node while that is much. */
+/**
+ * Watches which processes there are in `running`, and what they take. Has them yield to the node
+ * while that is much.
+ */
 export class Watch {
   readonly #running: ReadonlyMap<string, InstanceProcess>
   readonly #events: WatchEvents
@@ -26,7 +29,10 @@ export class Watch {
     this.#events = events
   }
 
-  /** To be called when a process has started or ended. The next look is a thorough one; until then the program starts undisturbed. */
+  /**
+   * To be called when a process has started or ended. The next poll is a thorough one; until then
+   * the program starts undisturbed.
+   */
   changed(): void {
     this.#rounds = ROUNDS_A_LIST - 1
     this.#pressure.rise()
@@ -67,7 +73,7 @@ export class Watch {
   }
 }
 
-/** A program that takes memory as fast as it can gets some hundred MB between two looks. */
+/** A program that takes memory as fast as it can gets some hundred MB between two polls. */
 const POLL_INTERVAL_MS = 100
 
 /** Listing all processes of a machine takes milliseconds. */

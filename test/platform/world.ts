@@ -1,16 +1,12 @@
 import type { BlobReference, Digest, NodeId } from '../../src/base/ids.ts'
 import type { Instance, InstanceHealth } from '../../src/blueprint/index.ts'
 import { withoutCanary, withVersion } from '../../src/platform/deployments/canary.ts'
-import {
-  decide,
-  nextRecord,
-  type Read,
-  type World,
-} from '../../src/platform/scheduler/scheduler.ts'
+import { decide, nextRecord, type World } from '../../src/platform/scheduler/scheduler.ts'
 import {
   type Assignment,
   type BlueprintRecord,
   type DeployedSlice,
+  type Read,
   versionsIn,
 } from '../../src/platform/state/records.ts'
 

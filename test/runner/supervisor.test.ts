@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { InstanceSpec, InstanceState } from '../../src/runner/index.ts'
-import { type Health, type RunnerInput, Supervisor } from '../../src/runner/supervisor.ts'
+import { type RunnerInput, Supervisor } from '../../src/runner/supervisor.ts'
+import type { Health } from '../../src/runner/supervisor-messages.ts'
 
 test('starts what is in the list, and ends what is not', () => {
   const { step, state } = supervised()

@@ -44,7 +44,9 @@ export const ClusterSection = z.strictObject({
   peers: z.record(Name, Address),
 })
 
-/** More than five voters make every decision slower and none safer; further nodes join as learners. */
+/**
+ * More than five voters make every decision slower and none safer; further nodes join as learners.
+ */
 const FOUNDERS_MAX = 5
 
 const LISTEN_DEFAULT = '127.0.0.1:8090'
@@ -122,7 +124,10 @@ function readSecret(path: string): Result<Uint8Array, string> {
   )
 }
 
-/** A file owned by root may be readable for this user's group, as in PostgreSQL; Kubernetes makes such files. */
+/**
+ * A file owned by root may be readable for this user's group, as in PostgreSQL; Kubernetes makes
+ * such files.
+ */
 function isOpenToOthers(path: string): boolean {
   const { mode, uid } = statSync(path)
   return (mode & (uid === 0 ? 0o004 : 0o044)) !== 0
@@ -151,8 +156,8 @@ function readTls(
 }
 
 /**
- * TLS checks the extended key usage if there is one; `anyExtendedKeyUsage` is not enough. A file without a certificate is refused
- * later.
+ * TLS checks the extended key usage if there is one; `anyExtendedKeyUsage` is not enough. A file
+ * without a certificate is refused later.
  */
 function isForBothSides(pem: Buffer): boolean {
   try {

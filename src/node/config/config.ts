@@ -10,8 +10,9 @@ import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables }
 import { PathPrefix } from './path-prefix.ts'
 
 /**
- * Every setting of a node. Defaults, `aether.toml`, `AETHER_*` variables and flags set the same keys, each overriding the one
- * before. Unknown keys are errors, so that a misspelt one is never silently without effect.
+ * Every setting of a node. Defaults, `aether.toml`, `AETHER_*` variables and flags set the same
+ * keys, each overriding the one before. Unknown keys are errors, so that a misspelt one is never
+ * silently without effect.
  */
 export type Config = Omit<z.output<typeof Settings>, 'cluster'> & {
   /** Undefined for a single node. */
@@ -49,7 +50,10 @@ const Settings = z.strictObject({
     .min(1)
     .default('data')
     .transform((path) => resolve(path)),
-  /** The address to listen on. Anything but loopback without `hosts` needs a token for every request. */
+  /**
+   * The address to listen on. Anything but loopback without `hosts` needs a token for every
+   * request.
+   */
   host: z.string().min(1).default('127.0.0.1'),
   /** The HTTP port; 0 takes a free one, which the log names. */
   port: z._default(integer(0, 65_535), 8080),
@@ -60,8 +64,9 @@ const Settings = z.strictObject({
   /** Where a token is needed, let anyone read without one. */
   anonymousRead: z._default(boolean(), false),
   /**
-   * How long a connection is kept between two requests. Must be longer than a load balancer keeps it (Google's 600 s, Oracle's
-   * 300 s, most others 60 s), or some requests are sent into a connection that is just being closed.
+   * How long a connection is kept between two requests. Must be longer than a load balancer keeps
+   * it (Google's 600 s, Oracle's 300 s, most others 60 s), or some requests are sent into a
+   * connection that is just being closed.
    */
   idleSeconds: z._default(integer(120, 86_400), 620),
   /** How long a stopping node still serves, so that load balancers notice that it is not ready. */
@@ -96,7 +101,10 @@ export const SETTING_NAMES = Object.keys(Settings.shape).map((name) =>
   name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
 )
 
-/** Reads all four sources. A refusal names the source, the key, the given value and what is expected. */
+/**
+ * Reads all four sources. A refusal names the source, the key, the given value and what is
+ * expected.
+ */
 export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigRefusal> {
   const sources = GivenSettings.read(flags, env)
   if (!sources.ok) return sources
@@ -122,8 +130,9 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
 type Configurable = { readonly name: string; readonly settings: SliceSettings | undefined }
 
 /**
- * Has each slice check its settings, and returns the results by the names of the slices. Settings of no slice are refused, unless
- * some slices could not be loaded. `sections` are those of services, which are checked elsewhere.
+ * Has each slice check its settings, and returns the results by the names of the slices. Settings
+ * of no slice are refused, unless some slices could not be loaded. `sections` are those of
+ * services, which are checked elsewhere.
  */
 export async function configureSlices(
   given: GivenSettings,

@@ -27,7 +27,9 @@ type Given = {
 /** Read when no `--config` is given and the file exists in the working directory. */
 const CONFIG_FILE = 'aether.toml'
 
-/** The settings from file, variables and flags, each overriding the one before; not interpreted yet. */
+/**
+ * The settings from file, variables and flags, each overriding the one before; not interpreted yet.
+ */
 export class GivenSettings {
   /** The path of the file, whether or not it exists. */
   readonly path: string
@@ -75,7 +77,8 @@ export class GivenSettings {
     const [first] = path
     const given = this.#all.find(({ key }) => key === first)
     const last = `${String(path.at(-1))}`
-    // In TOML a section header applies to everything after it, which surprises users who add a line at the end.
+    // In TOML a section header applies to everything after it, which surprises users who add a line
+    // at the end.
     const isMisplaced =
       path.length > 1 && names.includes(last) && sentence.startsWith('unknown key')
     const advice = isMisplaced ? `; the setting ${last} belongs above the first [section]` : ''
@@ -137,13 +140,17 @@ const FOREIGN_VARIABLES = new Set([
 ])
 
 /**
- * Kubernetes sets such variables in every pod for each Service, and those of a Service called `aether` or `aether-n1` look like
- * ours (https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables).
+ * Kubernetes sets such variables in every pod for each Service, and those of a Service called
+ * `aether` or `aether-n1` look like ours
+ * (https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables).
  */
 const SERVICE_VARIABLE =
   /^AETHER(_\w+)?_(SERVICE_(HOST|PORT(_\w+)?)|PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$/
 
-/** Variables of Kubernetes that may have the name of a setting, so that only the value tells: `AETHER_PORT=tcp://10.0.0.1:8080`. */
+/**
+ * Variables of Kubernetes that may have the name of a setting, so that only the value tells:
+ * `AETHER_PORT=tcp://10.0.0.1:8080`.
+ */
 const SERVICE_PORT = /^AETHER(_\w+)?_PORT=(tcp|udp|sctp):\/\//
 
 function isForeign(name: string, value: string): boolean {

@@ -18,8 +18,8 @@ export type FoundCertificates = {
 export type PemFile = { readonly path: string; readonly isNamed: boolean; readonly version: string }
 
 /**
- * The files of `place`, which is one or a folder of them, with those in its folders. Beside a single file there may be its key. Rejects
- * when it cannot be read.
+ * The files of `place`, which is one or a folder of them, with those in its folders. Beside a
+ * single file there may be its key. Rejects when it cannot be read.
  */
 export async function pemFilesIn(place: string): Promise<readonly PemFile[]> {
   if ((await stat(place)).isDirectory()) {
@@ -33,8 +33,8 @@ export async function pemFilesIn(place: string): Promise<readonly PemFile[]> {
 }
 
 /**
- * Finds the key of each certificate by their contents, since every program gives these files other names: `fullchain.pem` and
- * `privkey.pem`, `shop.crt` and `shop.key`, or one file with both.
+ * Finds the key of each certificate by their contents, since every program gives these files other
+ * names: `fullchain.pem` and `privkey.pem`, `shop.crt` and `shop.key`, or one file with both.
  */
 export async function readCertificates(files: readonly PemFile[]): Promise<FoundCertificates> {
   const faults = new Map<string, string>()

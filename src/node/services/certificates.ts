@@ -9,12 +9,18 @@ import {
   readCertificates,
 } from './certificate-files.ts'
 
-/** New files are in use when they were the same at two looks, since those of one certificate are replaced one after the other. */
+/**
+ * New files are in use when they were the same at two polls, since those of one certificate are
+ * replaced one after the other.
+ */
 const POLL_INTERVAL_MS = 5_000
 
-/** The certificates of a service, which follow their files. One that becomes unusable is replaced only by one that is not. */
+/**
+ * The certificates of a service, which follow their files. One that becomes unusable is replaced
+ * only by one that is not.
+ */
 export class Certificates {
-  readonly #places: readonly string[]
+  readonly #paths: readonly string[]
   readonly #report: Report
   readonly #timer: NodeJS.Timeout | undefined
   /** Of the files that are in use, and of those that were seen last. */
@@ -23,40 +29,43 @@ export class Certificates {
   #current: readonly FoundCertificate[]
   #faults: ReadonlyMap<string, string> = new Map()
 
-  /** `places` are files and folders. Rejects with `tls-refused` when one of them has no usable certificate. */
+  /**
+   * `paths` are files and folders. Rejects with `tls-refused` when one of them has no usable
+   * certificate.
+   */
   static async open(
-    places: readonly string[],
+    paths: readonly string[],
     report: Report,
-    lookMs = POLL_INTERVAL_MS,
+    pollMs = POLL_INTERVAL_MS,
   ): Promise<Certificates> {
     const files: PemFile[] = []
-    for (const place of places) files.push(...(await filesOf(place)))
+    for (const path of paths) files.push(...(await filesOf(path)))
     const { certificates, faults } = await readCertificates(files)
-    for (const place of places) {
-      const isThere = (path: string) => path === place || path.startsWith(place + sep)
+    for (const given of paths) {
+      const isThere = (path: string) => path === given || path.startsWith(given + sep)
       if (certificates.some((it) => isThere(it.path) || isThere(it.keyPath))) continue
       const [reason = 'there is no certificate with its key'] = faults.values()
-      throw refusal(place, reason, PEM_NEEDED)
+      throw refusal(given, reason, PEM_NEEDED)
     }
-    const opened = new Certificates(places, report, lookMs, versionOf(files), certificates)
-    opened.#tell(faults)
+    const opened = new Certificates(paths, report, pollMs, versionOf(files), certificates)
+    opened.#warnOnce(faults)
     return opened
   }
 
   private constructor(
-    places: readonly string[],
+    paths: readonly string[],
     report: Report,
-    lookMs: number,
+    pollMs: number,
     version: string,
     current: readonly FoundCertificate[],
   ) {
-    this.#places = places
+    this.#paths = paths
     this.#report = report
     this.#version = version
     this.#seenVersion = version
     this.#current = current
-    if (places.length === 0) return
-    this.#timer = setInterval(() => void this.#poll(), lookMs).unref()
+    if (paths.length === 0) return
+    this.#timer = setInterval(() => void this.#poll(), pollMs).unref()
   }
 
   get current(): readonly Certificate[] {
@@ -69,14 +78,14 @@ export class Certificates {
 
   async #poll(): Promise<void> {
     try {
-      const files = (await Promise.all(this.#places.map(pemFilesIn))).flat()
+      const files = (await Promise.all(this.#paths.map(pemFilesIn))).flat()
       const version = versionOf(files)
       const isSettled = version === this.#seenVersion
       this.#seenVersion = version
-      if (version === this.#version) this.#tell(this.#faults)
+      if (version === this.#version) this.#warnOnce(this.#faults)
       else if (isSettled) await this.#renew(files, version)
     } catch (cause) {
-      this.#tell(new Map([[this.#places.join(), (cause as Error).message]]))
+      this.#warnOnce(new Map([[this.#paths.join(), (cause as Error).message]]))
     }
   }
 
@@ -92,14 +101,14 @@ export class Certificates {
     }
     this.#current = files.flatMap(({ path }) => usable.get(path) ?? [])
     this.#version = version
-    this.#tell(faults)
+    this.#warnOnce(faults)
     this.#report('info', 'changed certificates are in use', {
       names: [...new Set(this.#current.flatMap(({ names }) => names))],
     })
   }
 
   /** Says what is wrong, once. */
-  #tell(found: ReadonlyMap<string, string>): void {
+  #warnOnce(found: ReadonlyMap<string, string>): void {
     const expired = this.#current.filter(hasExpired).map(({ path }) => [path, EXPIRED] as const)
     const faults = new Map([...found, ...expired])
     for (const [file, reason] of faults) {
@@ -109,17 +118,17 @@ export class Certificates {
   }
 }
 
-async function filesOf(place: string): Promise<readonly PemFile[]> {
+async function filesOf(path: string): Promise<readonly PemFile[]> {
   try {
-    return await pemFilesIn(place)
+    return await pemFilesIn(path)
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
-    throw refusal(place, message, code === 'EACCES' ? RIGHTS_NEEDED : PEM_NEEDED)
+    throw refusal(path, message, code === 'EACCES' ? RIGHTS_NEEDED : PEM_NEEDED)
   }
 }
 
-function refusal(place: string, reason: string, next: string): AetherError {
-  return new AetherError('tls-refused', `certificates ${place} cannot be used: ${reason}`, next)
+function refusal(path: string, reason: string, next: string): AetherError {
+  return new AetherError('tls-refused', `certificates ${path} cannot be used: ${reason}`, next)
 }
 
 function versionOf(files: readonly PemFile[]): string {

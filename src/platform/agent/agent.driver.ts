@@ -31,8 +31,8 @@ export type AgentOptions = {
 }
 
 /**
- * Runs the instances that are assigned to this node: prepares them, and keeps the runner's list up to date. An instance that
- * leaves or is replaced first answers its requests.
+ * Runs the instances that are assigned to this node: prepares them, and keeps the runner's list up
+ * to date. An instance that leaves or is replaced first answers its requests.
  */
 export class Agent {
   readonly #options: AgentOptions
@@ -233,7 +233,10 @@ function reportOf(status: InstanceStatus, blueprint: string, slice: string): Ins
   return { ...rest, blueprint, slice, build: buildIn(revision) }
 }
 
-/** The runner also replaces an instance when its user changes, and a service when its settings or its node's address change. */
+/**
+ * The runner also replaces an instance when its user changes, and a service when its settings or
+ * its node's address change.
+ */
 function revisionOf({ blueprint, slice }: Task, { user, env }: Launch): string {
   const settings = ['AETHER_SLICE', 'AETHER_URL', 'AETHER_SERVICE'].flatMap((it) => env[it] ?? [])
   const isService = blueprint === SERVICE_OWNER
@@ -249,7 +252,9 @@ function buildIn(revision: string): string {
 
 const PREPARING = 'its jar is being fetched and made ready'
 
-/** From SIGTERM on. The requests of an instance have ended before; those of a service end only then. */
+/**
+ * From SIGTERM on. The requests of an instance have ended before; those of a service end only then.
+ */
 const GRACE_MS = 10_000
 
 /** By then every router has heard that it gets no more requests. */

@@ -4,8 +4,8 @@ import { dirname } from 'node:path'
 import { cgroupMemoryLimitBytes } from '../../runner/system/cgroup-tree.process.ts'
 
 /**
- * The memory for all instances on this machine. The node keeps its share: its cache, its uploads and the page cache that makes it
- * fast.
+ * The memory for all instances on this machine. The node keeps its share: its cache, its uploads
+ * and the page cache that makes it fast.
  */
 export function memoryForInstances(): number {
   // Node reads the limit of this process's own group alone, and that of a unit is one level up.
@@ -18,8 +18,9 @@ const OWN_BYTES_MIN = 768 * 1_024 * 1_024
 const OWN_PART = 0.25
 
 /**
- * Why instances cannot run as users of their own on this node, in words; undefined when they can. Only root may start a program as
- * another user, and that user has to reach the program: `paths` are what it needs.
+ * Why instances cannot run as users of their own on this node, in words; undefined when they can.
+ * Only root may start a program as another user, and that user has to reach the program: `paths`
+ * are what it needs.
  */
 export function reasonForNoUsers(paths: readonly string[]): string | undefined {
   if (process.platform !== 'linux') return 'only Linux supports separate users'

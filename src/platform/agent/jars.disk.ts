@@ -8,13 +8,19 @@ import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 
-/** The jars that this node runs, as files named by their digests; each comes from the blob store once. */
+/**
+ * The jars that this node runs, as files named by their digests; each comes from the blob store
+ * once.
+ */
 export class JarFiles {
   readonly #blobs: BlobStore
   readonly #directory: string
   readonly #fetches = new SingleFlight<Result<string, { readonly detail: string }>>()
 
-  /** By digest, when each was needed last; of those before this process nothing is known but that they may still end. */
+  /**
+   * By digest, when each was needed last; of those before this process nothing is known but that
+   * they may still end.
+   */
   readonly #neededMs = new Map<string, number>()
 
   constructor(blobs: BlobStore, directory: string) {
@@ -31,8 +37,9 @@ export class JarFiles {
   }
 
   /**
-   * Removes all other jars and what was made of them, some time after they were needed last: a version that is on its way out may still
-   * load classes, and one that is being applied is not in the records yet.
+   * Removes all other jars and what was made of them, some time after they were needed last: a
+   * version that is on its way out may still load classes, and one that is being applied is not in
+   * the records yet.
    */
   async keep(digests: ReadonlySet<Digest>): Promise<void> {
     const now = performance.now()

@@ -18,7 +18,10 @@ export type LogsOptions = {
   readonly others: () => readonly NodeId[]
 }
 
-/** What instances have written, wherever they run or ran. `owner` is a blueprint, `<blueprint>.<slice>`, or an instance. */
+/**
+ * What instances have written, wherever they run or ran. `owner` is a blueprint,
+ * `<blueprint>.<slice>`, or an instance.
+ */
 export class InstanceLogs {
   readonly #options: LogsOptions
 
@@ -27,8 +30,8 @@ export class InstanceLogs {
   }
 
   /**
-   * The last lines of this node's instances, the oldest first, and no more than fit into a message. With `afterMs` only those that came
-   * later, and none that another may still come before.
+   * The last lines of this node's instances, the oldest first, and no more than fit into a message.
+   * With `afterMs` only those that came later, and none that another may still come before.
    */
   async here(owner: string, count: number, afterMs?: number): Promise<readonly InstanceLine[]> {
     const { directory } = this.#options
@@ -52,8 +55,8 @@ export class InstanceLogs {
   }
 
   /**
-   * The last lines of an instance before it ended for this reason, short enough to be kept with its blueprint. It may have been started
-   * again since; that start tells nothing of the reason.
+   * The last lines of an instance before it ended for this reason, short enough to be kept with its
+   * blueprint. It may have been started again since; that start tells nothing of the reason.
    */
   async excerpt(instance: string, count: number, reason?: string): Promise<readonly string[]> {
     const lines = await this.last(instance, count + LINES_SINCE_MAX)

@@ -8,7 +8,10 @@ export type NodeLeaseOptions = {
   /** No other node ever takes over what this one runs. */
   readonly isAlone: boolean
   readonly members: Pick<ClusterAdmin, 'status'>
-  /** Tells a member that this node is there; `isBack`: after a break. Resolves with whether it has answered. */
+  /**
+   * Sends a heartbeat to a member; `isBack`: after an interruption. Resolves with whether it has
+   * answered.
+   */
   readonly sendHeartbeat: (member: NodeId, isBack: boolean) => Promise<boolean>
   /** Reads what this node is to run; resolves with whether that worked. */
   readonly read: () => Promise<boolean>
@@ -18,10 +21,11 @@ export type NodeLeaseOptions = {
 }
 
 /**
- * Whether this node may still run the instances assigned to it. Other nodes take them over some time after they last heard of
- * this node, so a majority of the voters must have answered it recently. The clock decides, not the failure detector, which
- * excuses stalls of this node. After an interruption nothing starts until the coordinator knows that this node is back and the
- * records have been read again.
+ * Whether this node may still run the instances assigned to it. Other nodes take them over some
+ * time after they last heard of this node, so a majority of the voters must have answered it
+ * recently. The clock decides, not the failure detector, which excuses stalls of this node. After
+ * an interruption nothing starts until the reconciler knows that this node is back and the records
+ * have been read again.
  */
 export class NodeLease {
   readonly #options: NodeLeaseOptions
@@ -49,7 +53,10 @@ export class NodeLease {
     return this.#options.isAlone || (this.#isKnown && this.#isHeard())
   }
 
-  /** How long ago a majority of the voters has surely heard this node: they have answered what it sent then. Infinite until they do. */
+  /**
+   * How long ago a majority of the voters has surely heard this node: they have answered what it
+   * sent then. Infinite until they do.
+   */
   get heardAgoMs(): number {
     const { self, members } = this.#options.members.status()
     const nowMs = this.#clock.nowMs()
@@ -109,5 +116,8 @@ export class NodeLease {
 const HEARTBEAT_MS = 500
 const NEVER = Number.NEGATIVE_INFINITY
 
-/** A heartbeat may take half a second. What may exist only once depends on this: see `SINGLETON_LEASE_MS`. */
+/**
+ * A heartbeat may take half a second. What may exist only once depends on this: see
+ * `SINGLETON_LEASE_MS`.
+ */
 const FRESH_MS = 1_000

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
 
 /**
- * The user whose process has the other end of a connection from this machine, as Linux tells; undefined for others. Read once for each
- * connection: the list has all connections of the machine.
+ * The user whose process has the other end of a connection from this machine, as Linux tells;
+ * undefined for others. Read once for each connection: the list has all connections of the machine.
  */
 export function ownerOfSocket(socket: Socket): number | undefined {
   if (known.has(socket)) return known.get(socket)
@@ -17,7 +17,8 @@ const known = new WeakMap<Socket, number | undefined>()
 function readOwner({ remotePort = 0, localPort = 0 }: Socket): number | undefined {
   for (const file of ['/proc/net/tcp', '/proc/net/tcp6']) {
     for (const line of linesOf(file)) {
-      // sl local_address rem_address st tx:rx tr:when retrnsmt uid …, with ports in hex behind the addresses.
+      // sl local_address rem_address st tx:rx tr:when retrnsmt uid …, with ports in hex behind the
+      // addresses.
       const [, local = '', remote = '', , , , , uid] = line.trim().split(/\s+/)
       if (portOf(local) === remotePort && portOf(remote) === localPort) return Number(uid)
     }

@@ -15,7 +15,9 @@ export type StatusReportsOptions = {
   readonly isKnownByAll: (feature: 'instances') => boolean
   /** This node's own. */
   readonly report: () => NodeReport
-  /** Resolves when this node knows which versions of Java it has, which is checked only when needed. */
+  /**
+   * Resolves when this node knows which versions of Java it has, which is checked only when needed.
+   */
   readonly findJavas: () => Promise<void>
   /** Called after each new report. */
   readonly changed: () => void
@@ -73,7 +75,10 @@ export class StatusReports {
     }
   }
 
-  /** The latest report of each node: another array whenever one has come, and whether the node is up or not. */
+  /**
+   * The latest report of each node: another array whenever one has come, and whether the node is up
+   * or not.
+   */
   get reports(): readonly NodeReport[] {
     this.#latest ??= [...this.#reports.values()]
     return this.#latest
@@ -110,8 +115,8 @@ export class StatusReports {
   }
 
   /**
-   * All members as hosts, and those that were removed a moment ago: they may still run something. A host without a report has no
-   * room.
+   * All members as hosts, and those that were removed a moment ago: they may still run something. A
+   * host without a report has no room.
    */
   hosts(): readonly Host[] {
     const now = this.#clock.nowMs()

@@ -26,14 +26,18 @@ export type Task = {
 export type Plan = {
   readonly tasks: readonly Task[]
   /**
-   * Instances of versions that no record describes any more: the blueprint was deleted, or changed again before all were replaced. Nothing
-   * can start them, and those that run go on until they are to leave.
+   * Instances of versions that no record describes any more: the blueprint was deleted, or changed
+   * again before all were replaced. Nothing can start them, and those that run go on until they are
+   * to leave.
    */
   readonly remnants: readonly Pick<Task, 'id' | 'isLeaving'>[]
   readonly seen: Readonly<Record<string, Revision>>
 }
 
-/** The tasks of `node`: the instances that are assigned to it, and the services that every node runs. */
+/**
+ * The tasks of `node`: the instances that are assigned to it, and the services that every node
+ * runs.
+ */
 export function tasksOf(node: NodeId, records: Records): Plan {
   const tasks: Task[] = []
   const remnants: Instance[] = []
@@ -127,12 +131,16 @@ export function leaseMsOf({ service, slice }: Task): number | undefined {
 }
 
 /**
- * What may exist only once has ended 8 s after a majority has last heard this node: 1 s until the node falls silent (`FRESH_MS`), this
- * long until its runner acts, and 2 s for the end itself. Others start it after 8.7 s at the earliest: 0.7 s until they find this node
- * down, and `TAKEOVER_MS`. Less would end it when its node restarts.
+ * What may exist only once has ended 8 s after a majority has last heard this node: 1 s until the
+ * node falls silent (`FRESH_MS`), this long until its runner acts, and 2 s for the end itself.
+ * Others start it after 8.7 s at the earliest: 0.7 s until they find this node down, and
+ * `TAKEOVER_MS`. Less would end it when its node restarts.
  */
 const SINGLETON_LEASE_MS = 5_000
-/** Of all others. It counts from when a majority has last heard this node, however late that answers. */
+/**
+ * Of all others. It counts from when a majority has last heard this node, however late that
+ * answers.
+ */
 export const LEASE_MS = 20_000
 
 /** Whether two of the instance may run for a moment. */

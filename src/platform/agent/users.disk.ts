@@ -4,8 +4,9 @@ import { dirname, join } from 'node:path'
 export type User = { readonly uid: number; readonly gid: number }
 
 /**
- * The system users of slices, one for each slice of a blueprint, so that none can read the files of another. They have only
- * numbers and cannot log in. A number is never reused, since files may be left that belong to it.
+ * The system users of slices, one for each slice of a blueprint, so that none can read the files of
+ * another. They have only numbers and cannot log in. A number is never reused, since files may be
+ * left that belong to it.
  */
 export class SliceUsers {
   readonly #file: string

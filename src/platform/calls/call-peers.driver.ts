@@ -1,20 +1,21 @@
 import type { NodeId } from '../../base/ids.ts'
 import { CallLink, type OutcomeCallback, type Serve, unsent } from '../../calls/link.driver.ts'
 import { CALL_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
-import type { CallsOptions } from './calls.driver.ts'
+
+export type CallPeersOptions = {
+  readonly network: PeerNetwork
+  readonly isKnownByAll: (feature: 'calls') => boolean
+}
 
 /** Calls between the nodes for their instances: the frames of local connections over a channel. */
 export class CallPeers {
   readonly #network: PeerNetwork
-  readonly #isKnownByAll: CallsOptions['isKnownByAll']
+  readonly #isKnownByAll: CallPeersOptions['isKnownByAll']
   readonly #serve: Serve
   readonly #peers = new Map<NodeId, Peer>()
 
   /** `serve` answers calls to the instances of this node; their names begin with the instance. */
-  constructor(
-    { network, isKnownByAll }: Pick<CallsOptions, 'network' | 'isKnownByAll'>,
-    serve: Serve,
-  ) {
+  constructor({ network, isKnownByAll }: CallPeersOptions, serve: Serve) {
     this.#network = network
     this.#isKnownByAll = isKnownByAll
     this.#serve = serve

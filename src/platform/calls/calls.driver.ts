@@ -39,7 +39,10 @@ type Groups = readonly (readonly Target[])[]
 /** Who may answer instead, in so many percent of the calls. */
 type Share = { readonly percent: number; readonly groups: Groups }
 
-/** Brings the calls of instances and administrators to an instance: on this node if there is one, else on another. */
+/**
+ * Brings the calls of instances and administrators to an instance: on this node if there is one,
+ * else on another.
+ */
 export class PlatformCalls {
   readonly #options: CallsOptions
   readonly #peers: CallPeers
@@ -54,12 +57,13 @@ export class PlatformCalls {
   #names = new CallNames(this.#view)
   /** By the owner of the caller, then by the name that it has used. */
   #routes = new Map<string, Map<string, Route>>()
-  #telling: NodeJS.Timeout | undefined
+  #announcing: NodeJS.Timeout | undefined
   #isLeaving = false
 
   constructor(options: CallsOptions) {
     this.#options = options
-    this.#peers = new CallPeers(options, (...call) => this.#serveHere(...call))
+    const { network, isKnownByAll } = options
+    this.#peers = new CallPeers({ network, isKnownByAll }, (...call) => this.#serveHere(...call))
   }
 
   /** Whether new connections of instances are taken. */
@@ -67,7 +71,10 @@ export class PlatformCalls {
     return !this.#isLeaving && this.#options.isKnown()
   }
 
-  /** Calls a method for `principal`. `name` is `<service>/<method>`, perhaps with a blueprint in front. */
+  /**
+   * Calls a method for `principal`. `name` is `<service>/<method>`, perhaps with a blueprint in
+   * front.
+   */
   call(
     principal: Principal,
     name: string,
@@ -98,7 +105,10 @@ export class PlatformCalls {
     return new Promise((answer) => this.call(principal, name, body, waitMs, answer))
   }
 
-  /** Takes the calls of an instance over a connection of its own, and tells it which others are on this machine. */
+  /**
+   * Takes the calls of an instance over a connection of its own, and tells it which others are on
+   * this machine.
+   */
   accept(socket: Socket, principal: Principal): void {
     const link = acceptLink(socket, Buffer.alloc(0), {
       serve: (name, body, waitMs, answer) => this.call(principal, name, body, waitMs, answer),
@@ -107,17 +117,17 @@ export class PlatformCalls {
     this.#links.set(link, {
       socket,
       blueprint: principal.instanceOf,
-      told: undefined,
+      announced: undefined,
       text: '',
     })
-    this.#tell()
-    this.#telling ??= setInterval(() => this.#tell(), REPORT_INTERVAL_MS)
+    this.#announce()
+    this.#announcing ??= setInterval(() => this.#announce(), REPORT_INTERVAL_MS)
   }
 
   /** Takes no more calls; resolves when those under way were answered, or after a while. */
   async close(): Promise<void> {
     this.#isLeaving = true
-    clearInterval(this.#telling)
+    clearInterval(this.#announcing)
     this.#peers.leave()
     for (const link of this.#links.keys()) link.leave()
     const endMs = performance.now() + ANSWER_MS
@@ -154,7 +164,8 @@ export class PlatformCalls {
     const tried = this.#groupsOf(canary?.instances ?? [])
     // Each version takes over from the other.
     const route: Route = {
-      ...{ method, groups: [...groups, ...tried] },
+      method,
+      groups: [...groups, ...tried],
       ...(canary && { canary: { percent: canary.percent, groups: [...tried, ...groups] } }),
     }
     const routes = this.#routes.get(instanceOf) ?? new Map()
@@ -221,17 +232,17 @@ export class PlatformCalls {
     return instance
   }
 
-  /** Tells instances where others are, when that has changed. */
-  #tell(): void {
+  /** Announces to instances where others are, when that has changed. */
+  #announce(): void {
     if (this.#links.size === 0) {
-      clearInterval(this.#telling)
-      this.#telling = undefined
+      clearInterval(this.#announcing)
+      this.#announcing = undefined
       return
     }
     const names = this.#currentNames()
     for (const [link, caller] of this.#links) {
-      if (caller.told === names) continue
-      caller.told = names
+      if (caller.announced === names) continue
+      caller.announced = names
       const places = placesOf(names, caller.blueprint, this.#options.self)
       const text = JSON.stringify(places)
       if (text !== caller.text) link.tell(places)
@@ -243,7 +254,7 @@ export class PlatformCalls {
 type Caller = {
   readonly socket: Socket
   readonly blueprint: string | undefined
-  told: CallNames | undefined
+  announced: CallNames | undefined
   text: string
 }
 

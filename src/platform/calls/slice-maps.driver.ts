@@ -25,8 +25,9 @@ type Write = {
 }
 
 /**
- * The durable maps of slices. All those of one blueprint are entries of one partition key, so one scan finds what it has: to limit it,
- * and to delete it with the blueprint's data. Sort keys are `<map>/<key>`.
+ * The durable maps of slices. All those of one blueprint are entries of one partition key, so one
+ * scan finds what it has: to limit it, and to delete it with the blueprint's data. Sort keys are
+ * `<map>/<key>`.
  */
 export class SliceMaps {
   readonly #space: MapSpace
@@ -84,8 +85,8 @@ export class SliceMaps {
   }
 
   /**
-   * Counts what there is only after this node has written a lot, so that small maps cost nothing. Other nodes write meanwhile: the
-   * limit may be exceeded by some times `UNCOUNTED_BYTES`.
+   * Counts what there is only after this node has written a lot, so that small maps cost nothing.
+   * Other nodes write meanwhile: the limit may be exceeded by some times `UNCOUNTED_BYTES`.
    */
   async #hasRoom(owner: string, bytes: number): Promise<boolean> {
     const usage = this.#usages.get(owner) ?? { bytes: 0, uncounted: 0, countedMs: 0 }
@@ -121,7 +122,10 @@ type Usage = { bytes: number; uncounted: number; countedMs: number }
 
 const MB = 1_000_000
 
-/** Of one blueprint: a million small records. They are kept on several nodes, and are copied when one was away. */
+/**
+ * Of one blueprint: a million small records. They are kept on several nodes, and are copied when
+ * one was away.
+ */
 const BYTES_MAX = 256 * MB
 const UNCOUNTED_BYTES = 16 * MB
 const RECOUNT_MS = 5_000

@@ -22,7 +22,9 @@ export type BlueprintStoreOptions = {
   readonly newRequestId: () => RequestId
 }
 
-/** Changes the records of blueprints, of which the coordinator may take its next step at any time. */
+/**
+ * Changes the records of blueprints, of which the reconciler may take its next step at any time.
+ */
 export class BlueprintStore {
   readonly #options: BlueprintStoreOptions
 
@@ -31,8 +33,9 @@ export class BlueprintStore {
   }
 
   /**
-   * Writes what `change` makes of the record as it is, or deletes it where that is nothing. Asked again when the record has changed
-   * meanwhile. Refused when others have one of its routes. `cleanup` is written with a deletion.
+   * Writes what `change` makes of the record as it is, or deletes it where that is nothing. Asked
+   * again when the record has changed meanwhile. Refused when others have one of its routes.
+   * `cleanup` is written with a deletion.
    */
   async change(
     name: string,
@@ -95,7 +98,10 @@ function routesIn(record: BlueprintRecord | undefined): string {
   return JSON.stringify(record?.desired.routes ?? [])
 }
 
-/** The coordinator changes a record a few times in the course of a change, and slices that start register routes. */
+/**
+ * The reconciler changes a record a few times in the course of a change, and slices that start
+ * register routes.
+ */
 const ATTEMPTS_MAX = 10
 
 function refusalOf(

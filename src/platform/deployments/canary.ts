@@ -3,8 +3,8 @@ import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 
 /**
- * The slices of a canary that differ from those beside it, each with so many instances as its share of the requests needs. All others
- * run as the wish has them.
+ * The slices of a canary that differ from those beside it, each with so many instances as its share
+ * of the requests needs. All others run as the desired version has them.
  */
 export function canarySlices(record: BlueprintRecord | undefined): readonly DeployedSlice[] {
   if (record?.canary === undefined) return []
@@ -14,7 +14,10 @@ export function canarySlices(record: BlueprintRecord | undefined): readonly Depl
   })
 }
 
-/** The record with `version` as its wish or, with a share in percent, beside it as its canary. */
+/**
+ * The record with `version` as its desired version or, with a share in percent, beside it as its
+ * canary.
+ */
 export function withVersion(
   record: BlueprintRecord | undefined,
   version: Deployment,
@@ -49,7 +52,10 @@ export function withVersion(
   })
 }
 
-/** The record when its canary ends. Nobody goes back to that version later, unless it is the `next` one. */
+/**
+ * The record when its canary ends. Nobody goes back to that version later, unless it is the `next`
+ * one.
+ */
 export function withoutCanary(record: BlueprintRecord, next?: Deployment): BlueprintRecord {
   const { canary, ...rest } = record
   if (canary === undefined || (next !== undefined && isSame(canary.version, next))) return rest

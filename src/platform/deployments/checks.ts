@@ -94,7 +94,8 @@ export function overreachOf(
     .flatMap(({ env }) => Object.values(env))
     .find((value) => secretOf(value) !== undefined && !values.has(value))
   const stranger = slices.find(({ artifact }) => !known.has(withoutVersion(artifact)))
-  // Both reach beyond the blueprint: a service runs on every node, and a route may lie within another's.
+  // Both reach beyond the blueprint: a service runs on every node, and a route may lie within
+  // another's.
   const service = requires.find((it) => !current.requires.some((old) => old.service === it.service))
   const places = new Set(current.routes.map(placeOf))
   const place = routes.map(placeOf).find((it) => !places.has(it))
@@ -128,8 +129,9 @@ function withoutVersion(artifact: string): string {
 }
 
 /**
- * Why the records of a blueprint with the slices `running` would be larger than a value of the control state; undefined when they fit. Two
- * versions are kept, with some lines of log, and during a change there are a third more instances.
+ * Why the records of a blueprint with the slices `running` would be larger than a value of the
+ * control state; undefined when they fit. Two versions are kept, with some lines of log, and during
+ * a change there are a third more instances.
  */
 export function oversizeOf(
   desired: Pick<Deployment, 'name' | 'slices'>,

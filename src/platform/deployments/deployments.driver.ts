@@ -58,7 +58,9 @@ export type DeploymentsOptions = {
   readonly artifacts: Artifacts
   readonly newRequestId: () => RequestId
   readonly isKnownByAll: (feature: PlatformFeature) => boolean
-  /** Deletes the data directories of a blueprint's instances on all nodes, once these have ended. */
+  /**
+   * Deletes the data directories of a blueprint's instances on all nodes, once these have ended.
+   */
   readonly deleteData: (blueprint: string) => void
   readonly report: Report
 }
@@ -66,8 +68,8 @@ export type DeploymentsOptions = {
 export type Applied = Deployment & DeploymentPlan
 
 /**
- * Applies, rolls back and deletes blueprints. Everything is checked before anything is written, and all faults are reported
- * together. The coordinator does the rest.
+ * Applies, rolls back and deletes blueprints. Everything is checked before anything is written, and
+ * all faults are reported together. The reconciler does the rest.
  */
 export class Deployments {
   readonly #options: DeploymentsOptions
@@ -82,8 +84,8 @@ export class Deployments {
   }
 
   /**
-   * Applies the blueprint in `file`, or only checks it; resolves when that is committed. With `percent` it becomes a canary, which gets
-   * this share of the requests.
+   * Applies the blueprint in `file`, or only checks it; resolves when that is committed. With
+   * `percent` it becomes a canary, which gets this share of the requests.
    */
   async apply(
     file: Uint8Array,
@@ -107,22 +109,23 @@ export class Deployments {
     const { deployment, records } = checked.value
     const { slices } = deployment
     const release = () => this.#kept.release(slices.map(({ jar }) => jar))
-    const told = await planDeployment(admitted.value, deployment, records, this.#options.jars)
+    const plan = await planDeployment(admitted.value, deployment, records, this.#options.jars)
     if (isDryRun) {
       await release()
-      return ok({ ...deployment, ...told })
+      return ok({ ...deployment, ...plan })
     }
     const written = await this.#commit(deployment, text, author, percent)
     if (written.ok) {
       const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
       await this.#audit(action, written.value, author)
     }
-    // What may have been written needs its jars. Where only the share of a canary changes, it has its own.
+    // What may have been written needs its jars. Where only the share of a canary changes, it has
+    // its own.
     const isKept = written.ok
       ? written.value.slices === slices
       : written.error.kind === 'outcome-unknown'
     if (!isKept) await release()
-    return written.ok ? ok({ ...written.value, ...told }) : written
+    return written.ok ? ok({ ...written.value, ...plan }) : written
   }
 
   /** Refuses what the author or an older node may not get. Returns the current version. */
@@ -144,7 +147,9 @@ export class Deployments {
     return overreach === undefined ? ok(current) : err({ kind: 'forbidden', detail: overreach })
   }
 
-  /** Keeps the jars of a blueprint that can run. Else returns all faults, with those of its file. */
+  /**
+   * Keeps the jars of a blueprint that can run. Else returns all faults, with those of its file.
+   */
   async #check(
     { blueprint, lineOf }: Written,
     fileFaults: readonly FaultAt[],
@@ -215,8 +220,8 @@ export class Deployments {
   }
 
   /**
-   * Ends the canary if there is one and no `revision` is given. Otherwise applies an earlier version again: the last different one that did
-   * not fail, or `revision`.
+   * Ends the canary if there is one and no `revision` is given. Otherwise applies an earlier
+   * version again: the last different one that did not fail, or `revision`.
    */
   async rollback(
     name: string,
@@ -270,14 +275,17 @@ export class Deployments {
     return written
   }
 
-  /** Stops all instances of a blueprint and deletes it; their data directories only with `withData`. */
+  /**
+   * Stops all instances of a blueprint and deletes it; their data directories only with `withData`.
+   */
   async delete(
     name: string,
     author: Author,
     withData: boolean,
   ): Promise<Result<Deployment, PlatformRefusal>> {
     const { history, services, deleteData, report } = this.#options
-    // Read before the deletion: a blueprint that is applied again right after it has versions of its own.
+    // Read before the deletion: a blueprint that is applied again right after it has versions of
+    // its own.
     const kept = await history.versions(name)
     const cleanup = withData ? services.cleanupFor(name, kept.ok ? kept.value : []) : undefined
     const remove = (found: BlueprintRecord | undefined): Result<undefined, PlatformRefusal> => {
@@ -292,7 +300,7 @@ export class Deployments {
     if (!written.ok) return written
     const { desired } = written.value.before as BlueprintRecord
     await this.#audit('delete', desired, author)
-    // What overloads the nodes has to go even if they cannot tell all its versions.
+    // What overloads the nodes has to go even if they cannot list its versions.
     if (kept.ok) this.#later(this.#forget(kept.value))
     else report('warn', NOT_FORGOTTEN, { blueprint: name, reason: kept.error.reason })
     if (withData) deleteData(name)
@@ -320,7 +328,9 @@ export class Deployments {
     return ok(desired)
   }
 
-  /** Writes the wish or the canary as the next revision, with its text into the history. */
+  /**
+   * Writes the desired version or the canary as the next revision, with its text into the history.
+   */
   async #commit(
     deployment: Omit<Deployment, 'revision'>,
     text: string,

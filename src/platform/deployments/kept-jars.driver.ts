@@ -5,8 +5,8 @@ import type { Artifacts } from '../services/catalog.driver.ts'
 import type { Jar } from '../state/records.ts'
 
 /**
- * The jars of blueprints in the blob store. Each kept version has references of its own, so that later deploys and deletes in the
- * repository cannot remove its jars.
+ * The jars of blueprints in the blob store. Each kept version has references of its own, so that
+ * later deploys and deletes in the repository cannot remove its jars.
  */
 export class KeptJars {
   readonly #blobs: BlobStore
@@ -17,7 +17,9 @@ export class KeptJars {
     this.#artifacts = artifacts
   }
 
-  /** Keeps the jar that the repository has for `artifact` now; refused with what speaks against it. */
+  /**
+   * Keeps the jar that the repository has for `artifact` now; refused with what speaks against it.
+   */
   async keep(artifact: string): Promise<Result<Jar, string>> {
     const found = await this.#open(artifact)
     if (!found.ok) return err(found.error.detail)

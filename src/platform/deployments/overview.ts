@@ -76,7 +76,7 @@ export type InstanceView = Omit<InstanceReport, 'build' | 'state'> & {
   readonly isCanary?: boolean
   /** The end of what it has written, while something is wrong with it. */
   readonly log?: readonly string[]
-  /** `leaving`: it gets no further requests. `lost`: the node that tells of it does not reach its own. */
+  /** `leaving`: it gets no further requests. `lost`: the answering node does not reach its node. */
   readonly state: InstanceReport['state'] | 'leaving' | 'lost'
   /** The same in the words that all slices have, services included. */
   readonly lifecycle: SliceState
@@ -94,7 +94,10 @@ export type Service = {
   readonly isInside: boolean
   /** The version that `aether infra upgrade` takes. */
   readonly newer?: string | undefined
-  /** The version that a rolling restart takes: it was deployed to the repository `infra`, and has not failed. */
+  /**
+   * The version that a rolling restart takes: it was deployed to the repository `infra`, and has
+   * not failed.
+   */
   readonly deployed?: string | undefined
   /** The change that is under way, with the nodes that have made it. */
   readonly next?: { readonly version: string; readonly nodes: readonly string[] } | undefined
@@ -112,24 +115,26 @@ export type View = {
   })[]
   readonly isActive: (service: string) => boolean
   readonly hasFailed: (service: string) => boolean
-  /** Also of a node that has told nothing since this one has started. */
+  /** Also of a node that has reported nothing since this one has started. */
   readonly isLost: (node: NodeId) => boolean
   /** The address of this node's HTTP router; undefined while it runs none. */
   readonly router: string | undefined
 }
 
-/** Every assigned instance with its latest report, and those that still run without being assigned. */
+/**
+ * Every assigned instance with its latest report, and those that still run without being assigned.
+ */
 export function instancesOf(view: View): readonly InstanceView[] {
   const assigned = [...view.assignments].flatMap(([blueprint, { record }]) =>
     record.instances.map((instance) => ({ ...instance, blueprint })),
   )
   const reports = new Map(view.reports.map((report) => [`${report.node} ${report.id}`, report]))
   const places = new Set(assigned.map(({ node, id }) => `${node} ${id}`))
-  const given = assigned.map(({ id, node, blueprint, slice, build, isLeaving }): Told => {
-    const { build: _, ...told } = reports.get(`${node} ${id}`) ?? UNREPORTED
-    const state = view.isLost(node) ? 'lost' : isLeaving ? 'leaving' : told.state
+  const given = assigned.map(({ id, node, blueprint, slice, build, isLeaving }): Reported => {
+    const { build: _, ...reported } = reports.get(`${node} ${id}`) ?? UNREPORTED
+    const state = view.isLost(node) ? 'lost' : isLeaving ? 'leaving' : reported.state
     return {
-      ...told,
+      ...reported,
       id,
       node,
       blueprint,
@@ -140,25 +145,28 @@ export function instancesOf(view: View): readonly InstanceView[] {
   })
   const others = view.reports
     .filter(({ node, id, isNodeUp }) => isNodeUp && !places.has(`${node} ${id}`))
-    .map(({ build, ...told }) => ({
-      ...told,
-      ...versionOf(view, told.blueprint, build),
+    .map(({ build, ...reported }) => ({
+      ...reported,
+      ...versionOf(view, reported.blueprint, build),
     }))
-  return [...given, ...others].map(({ isNodeUp: _, ...it }: Told & { isNodeUp?: boolean }) => {
+  return [...given, ...others].map(({ isNodeUp: _, ...it }: Reported & { isNodeUp?: boolean }) => {
     return { ...it, lifecycle: lifecycleOf(it) }
   })
 }
 
-type Told = Omit<InstanceView, 'lifecycle'>
+type Reported = Omit<InstanceView, 'lifecycle'>
 
 /** An instance is ACTIVE while it takes requests. */
-export function lifecycleOf({ state, startedMs }: Pick<Told, 'state' | 'startedMs'>): SliceState {
+export function lifecycleOf({
+  state,
+  startedMs,
+}: Pick<Reported, 'state' | 'startedMs'>): SliceState {
   // Its jar is being made ready.
   if (state === 'starting' && startedMs === 0) return 'LOADING'
   return LIFECYCLE[state]
 }
 
-const LIFECYCLE: Readonly<Record<Told['state'], SliceState>> = {
+const LIFECYCLE: Readonly<Record<Reported['state'], SliceState>> = {
   starting: 'ACTIVATING',
   waiting: 'ACTIVATING',
   healthy: 'ACTIVE',
@@ -211,7 +219,15 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
     return {
       urls: view.router === undefined ? [] : urlsOf(name, owned, view.router),
       superfluous: superfluousRoutes(desired, owned),
-      ...{ name, revision, appliedMs, by, requires, routes, slices, failure, waitingFor },
+      name,
+      revision,
+      appliedMs,
+      by,
+      requires,
+      routes,
+      slices,
+      failure,
+      waitingFor,
       failedServices: waitingFor.filter(view.hasFailed),
       instances: own,
       minHealthyMs: minHealthyMsOf(latest),

@@ -50,7 +50,9 @@ export function ownedRoutes(records: RouteRecords): readonly OwnedRoute[] {
   return [...written, ...registered(records)]
 }
 
-/** The routes of several builds of a slice are one, with the settings of the version that is to run. */
+/**
+ * The routes of several builds of a slice are one, with the settings of the version that is to run.
+ */
 function registered(records: RouteRecords): Iterable<OwnedRoute> {
   const found = new Map<string, OwnedRoute>()
   for (const [name, { record }] of records.routes) {
@@ -82,8 +84,8 @@ export function mayRun(
 }
 
 /**
- * Who else has a route for the same requests. Within a blueprint a route can move from one slice to another: there only the version
- * that is to run counts.
+ * Who else has a route for the same requests. Within a blueprint a route can move from one slice to
+ * another: there only the version that is to run counts.
  */
 export function rivalOf(
   route: RoutePattern,
@@ -103,7 +105,10 @@ export function rivalText({ blueprint, slice, ...route }: OwnedRoute): string {
   return `${routeText(route)} belongs to the slice "${slice}" of the blueprint "${blueprint}"`
 }
 
-/** The lines of `[routing]` that slices of the blueprint have made superfluous: they register the same routes. */
+/**
+ * The lines of `[routing]` that slices of the blueprint have made superfluous: they register the
+ * same routes.
+ */
 export function superfluousRoutes(
   { name, routes }: Pick<Deployment, 'name' | 'routes'>,
   owned: readonly OwnedRoute[],

@@ -34,8 +34,8 @@ export class RouteRegistry {
   }
 
   /**
-   * Replaces the routes of a build by those in `given`, unless it is no list of routes, or somebody else has one of them. Resolves when
-   * that is committed.
+   * Replaces the routes of a build by those in `given`, unless it is no list of routes, or somebody
+   * else has one of them. Resolves when that is committed.
    */
   async register(registrar: Registrar, given: unknown): Promise<Result<void, PlatformRefusal>> {
     const routes = registeredRoutes(given)
@@ -55,7 +55,8 @@ export class RouteRegistry {
       const key = ROUTES + name
       const preconditions = [
         { key, revision },
-        // The build may be applied again at this moment, and then its instances find their routes registered.
+        // The build may be applied again at this moment, and then its instances find their routes
+        // registered.
         ...[
           { key: BLUEPRINTS + blueprint, read: records.blueprints.get(blueprint) },
           { key: ASSIGNMENTS + blueprint, read: records.assignments.get(blueprint) },

@@ -2,7 +2,10 @@ import type { Route, Target } from '../../route-table/index.ts'
 import { canarySlices } from '../deployments/canary.ts'
 import type { BlueprintRecord } from '../state/records.ts'
 
-/** Splits the targets of a route between the version and its canary. One of them alone gets all requests. */
+/**
+ * Splits the targets of a route between the version and its canary. One of them alone gets all
+ * requests.
+ */
 export function sharesOf(
   given: readonly { readonly build: string; readonly target: Target }[],
   record: BlueprintRecord | undefined,

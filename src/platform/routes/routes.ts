@@ -5,9 +5,14 @@ import type { InstanceReport } from '../state/report.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import { sharesOf } from './route-shares.ts'
 
-/** What a router can carry out, since it may be older than its node: it gets no route that it would misread. */
+/**
+ * What a router can carry out, since it may be older than its node: it gets no route that it would
+ * misread.
+ */
 export type RouterSkills = {
-  /** It calls methods, and knows `{name}` in paths. Others would pass on the requests as they are. */
+  /**
+   * It calls methods, and knows `{name}` in paths. Others would pass on the requests as they are.
+   */
   readonly calls: boolean
   /** It tells hosts apart, and leaves the paths of registered routes as they are. */
   readonly hosts: boolean
@@ -35,8 +40,8 @@ export function routesOf(view: RoutingView): readonly Route[] {
 }
 
 /**
- * The routes of all blueprints, with the healthy instances behind each. A route without any stays: it is answered with 503. What is about
- * to be replaced in its place is leaving too.
+ * The routes of all blueprints, with the healthy instances behind each. A route without any stays:
+ * it is answered with 503. What is about to be replaced in its place is leaving too.
  */
 export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
   const targets = targetsOf(view)
@@ -61,8 +66,8 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
 }
 
 /**
- * Several slices have the same route only while it moves from one to the other, or from `[routing]` to what instances register. Then
- * the later one has it as soon as it has an instance.
+ * Several slices have the same route only while it moves from one to the other, or from `[routing]`
+ * to what instances register. Then the later one has it as soon as it has an instance.
  */
 function rankOf({ source, isWanted }: OwnedRoute, targets: readonly Target[]): number {
   const isServed = targets.some((target) => !('isLeaving' in target && target.isLeaving))

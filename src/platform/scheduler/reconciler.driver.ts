@@ -25,8 +25,9 @@ export type ReconcilerOptions = {
 }
 
 /**
- * Turns blueprints into instances on nodes, step by step. Every voter would decide the same; by convention the lowest one that is
- * up writes. A write fails if the records have changed since the decision.
+ * Turns blueprints into instances on nodes, step by step. Every voter would decide the same; by
+ * convention the lowest one that is up writes. A write fails if the records have changed since the
+ * decision.
  */
 export class Reconciler {
   readonly #options: ReconcilerOptions
@@ -35,7 +36,9 @@ export class Reconciler {
   #stepped = Promise.resolve()
   #isDue = false
   #isClosed = false
-  /** Since when the change of a blueprint seems to have failed; a node's report may just be late. */
+  /**
+   * Since when the change of a blueprint seems to have failed; a node's report may just be late.
+   */
   readonly #failingSince = new Map<string, number>()
   #firstLookMs: number | undefined
   #isAsking = false
@@ -78,7 +81,10 @@ export class Reconciler {
     this.#isWorking = false
   }
 
-  /** What is wrong with one blueprint holds back no other, and never ends the node: the next one would do the same. */
+  /**
+   * What is wrong with one blueprint holds back no other, and never ends the node: the next one
+   * would do the same.
+   */
   async #step(): Promise<void> {
     const world = this.#world()
     for (const decision of decide(world)) {
@@ -97,7 +103,10 @@ export class Reconciler {
     await this.#options.tidy()
   }
 
-  /** After a full restart it takes a while until all nodes have reported their instances; until then nothing is moved. */
+  /**
+   * After a full restart it takes a while until all nodes have reported their instances; until then
+   * nothing is moved.
+   */
   #mayDecide(): boolean {
     const { blueprints, assignments } = this.#options.state.records
     if (blueprints.size === 0 && assignments.size === 0) return false

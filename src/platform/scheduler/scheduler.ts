@@ -52,10 +52,16 @@ export type Decision = {
   readonly progress: Progress & { readonly slice?: string }
 }
 
-/** When a node has been down for this long, others take over its instances. A restarting node is back by then and keeps them. */
+/**
+ * When a node has been down for this long, others take over its instances. A restarting node is
+ * back by then and keeps them.
+ */
 export const TAKEOVER_MS = 8_000
 
-/** The next step for every blueprint, including deleted ones with running instances. Pure: equal worlds give equal decisions. */
+/**
+ * The next step for every blueprint, including deleted ones with running instances. Pure: equal
+ * worlds give equal decisions.
+ */
 export function decide(world: World): readonly Decision[] {
   const names = new Set([...world.blueprints.keys(), ...world.assignments.keys()])
   const placer = new Placer(world.hosts, occupants(world))

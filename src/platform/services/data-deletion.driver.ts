@@ -33,7 +33,9 @@ export type DataDeletionOptions = {
   readonly report: Report
 }
 
-/** Deletes the data of a blueprint that was deleted with `--data`, once its instances have ended. */
+/**
+ * Deletes the data of a blueprint that was deleted with `--data`, once its instances have ended.
+ */
 export class DataDeletion {
   readonly #options: DataDeletionOptions
   /** Those that this node has deleted, and whose instances may still run. */

@@ -1,13 +1,17 @@
 /**
- * How an infrastructure service changes its version: the next one is taken by one node after the other, and becomes the current one
- * when all have it. A node where it does not start returns to the current one, and the change stops there until somebody asks again.
- * Pure: every step is one write to the record, so that a change goes on wherever it was interrupted.
+ * How an infrastructure service changes its version: the next one is taken by one node after the
+ * other, and becomes the current one when all have it. A node where it does not start returns to
+ * the current one, and the change stops there until somebody asks again. Pure: every step is one
+ * write to the record, so that a change goes on wherever it was interrupted.
  */
 import type { Digest, NodeId } from '../../base/ids.ts'
 import { hasStayedHealthy, type InstanceHealth } from '../../blueprint/index.ts'
 import type { Jar, ServiceRecord, ServiceVersion } from '../state/records.ts'
 
-/** The record after somebody has asked for `version`: again after a failure, or to return to the current one. */
+/**
+ * The record after somebody has asked for `version`: again after a failure, or to return to the
+ * current one.
+ */
 export function withNext(record: ServiceRecord, version: ServiceVersion): ServiceRecord {
   const { failure: _, next, ...rest } = record
   if (record.current.jar.digest === version.jar.digest) return rest
@@ -39,7 +43,10 @@ export function takenBack(record: ServiceRecord, node: NodeId, reason: string): 
   return { ...stopped, next: { ...next, nodes, trying: undefined } }
 }
 
-/** The record after another build of the same version has taken its place, which is no upgrade; the record itself where that is another version. */
+/**
+ * The record after another build of the same version has taken its place, which is no upgrade; the
+ * record itself where that is another version.
+ */
 export function rebuilt(record: ServiceRecord, build: ServiceVersion): ServiceRecord {
   const [version, digest] = build.version.split('+')
   const isBuild = digest !== undefined && record.current.version.startsWith(`${version}+`)
@@ -51,7 +58,7 @@ export type Surroundings = {
   readonly members: readonly { readonly id: NodeId; readonly isUp: boolean }[]
   /** Whether a blueprint needs it. */
   readonly isRequired: boolean
-  /** How its process fares on a node; undefined while that is unknown. */
+  /** The health of its process on a node; undefined while that is unknown. */
   readonly healthOf: (node: NodeId, digest: Digest) => InstanceHealth | undefined
 }
 
@@ -64,7 +71,8 @@ export function advanced(
   // With no node up, none would be waited for, and a version that never ran would become current.
   if (next === undefined || !members.some(({ isUp }) => isUp)) return undefined
   const others = members.filter(({ id }) => !next.nodes.includes(id))
-  // A node that is down takes the current version when it is back. What runs inside is taken by restarts, and never without all nodes.
+  // A node that is down takes the current version when it is back. What runs inside is taken by
+  // restarts, and never without all nodes.
   const waiting = isInside ? others : others.filter(({ isUp }) => isUp && isRequired)
   if (waiting.length === 0) return completed(record)
   if (isInside || failure !== undefined) return undefined

@@ -38,8 +38,9 @@ export class ServiceStore {
   }
 
   /**
-   * Writes what `change` makes of the record, and resolves with it; nothing where that is undefined or the same object. Asked again when
-   * the record has changed meanwhile. Jars that are in no record any more are released.
+   * Writes what `change` makes of the record, and resolves with it; nothing where that is undefined
+   * or the same object. Asked again when the record has changed meanwhile. Jars that are in no
+   * record any more are released.
    */
   async change(
     name: string,

@@ -42,7 +42,10 @@ export class Services {
     this.store = options.store
   }
 
-  /** How the service fares; undefined when it does not run. It runs on every node, and is there as soon as one of them has it. */
+  /**
+   * The state of the service; undefined when it does not run. It runs on every node, and is there
+   * as soon as one of them has it.
+   */
   lifecycleOf(name: string): SliceState | undefined {
     if (name === this.#options.inside) return 'ACTIVE'
     const found = this.#options.statusReports
@@ -53,8 +56,9 @@ export class Services {
   }
 
   /**
-   * All services that a blueprint can require, ascending by name: those in the repository `infra`, and the bundled ones. Without the
-   * repository it has only what runs and what is bundled, so that the repository itself can be replaced.
+   * All services that a blueprint can require, ascending by name: those in the repository `infra`,
+   * and the bundled ones. Without the repository it has only what runs and what is bundled, so that
+   * the repository itself can be replaced.
    */
   async list(): Promise<Result<readonly Service[], PlatformRefusal>> {
     const { catalog, state } = this.#options
@@ -81,8 +85,9 @@ export class Services {
   }
 
   /**
-   * Has each required service run before what needs it: one that runs already is left as it is; others are loaded from the
-   * repository `infra`, or from what came with this node. Resolves with their descriptors. Refused when there is none of that name.
+   * Has each required service run before what needs it: one that runs already is left as it is;
+   * others are loaded from the repository `infra`, or from what came with this node. Resolves with
+   * their descriptors. Refused when there is none of that name.
    */
   async ensure(
     requires: readonly Requirement[],
@@ -121,7 +126,7 @@ export class Services {
     return record && versionsOn(this.#options.self, record).at(-1)
   }
 
-  /** The services that have to be told when the blueprint's data is deleted, if there are any. */
+  /** The services that have to be called when the blueprint's data is deleted, if there are any. */
   cleanupFor(blueprint: string, history: readonly Deployment[]): CleanupRecord | undefined {
     const { blueprints, services: records } = this.#options.state.records
     const record = blueprints.get(blueprint)?.record
@@ -133,7 +138,10 @@ export class Services {
     return services.length === 0 ? undefined : { services }
   }
 
-  /** Stores a service that came with this distribution in the repository `infra`, from where blueprints get it. */
+  /**
+   * Stores a service that came with this distribution in the repository `infra`, from where
+   * blueprints get it.
+   */
   async install(name: string): Promise<Result<Service, PlatformRefusal>> {
     const bundled = await this.#options.catalog.bundled()
     const jar = bundled.find((it) => it.name === name)
@@ -148,7 +156,10 @@ export class Services {
     return stored.ok ? this.#find(name) : stored
   }
 
-  /** Has all nodes run this version from now on, one after the other; resolves when that is committed. */
+  /**
+   * Has all nodes run this version from now on, one after the other; resolves when that is
+   * committed.
+   */
   async change(name: string, version: string): Promise<Result<Service, PlatformRefusal>> {
     const found = await this.#find(name)
     if (!found.ok) return found
@@ -157,8 +168,8 @@ export class Services {
   }
 
   /**
-   * Writes down what runs, if nobody has so far: the service inside this node. Then stores the services for the cold start in
-   * the repository `infra`, from where they are loaded from then on.
+   * Writes down what runs, if nobody has so far: the service inside this node. Then stores the
+   * services for the cold start in the repository `infra`, from where they are loaded from then on.
    */
   async settle(version: string, bytes: AsyncIterable<Uint8Array>): Promise<Result<void, string>> {
     const { catalog, inside } = this.#options
@@ -182,8 +193,9 @@ export class Services {
   }
 
   /**
-   * For a node that is alone: other builds of the versions that run, which nobody has released, are replaced by those of its program. So
-   * whoever changes a service sees the change with the next start.
+   * For a node that is alone: other builds of the versions that run, which nobody has released, are
+   * replaced by those of its program. So whoever changes a service sees the change with the next
+   * start.
    */
   async takeBuilds(): Promise<void> {
     const { catalog } = this.#options
@@ -225,7 +237,10 @@ export class Services {
     }
   }
 
-  /** What may follow the current version; `isAgain`: also one that was tried before, if it is really newer. */
+  /**
+   * What may follow the current version; `isAgain`: also one that was tried before, if it is really
+   * newer.
+   */
   #newest(
     { current, next, left = [] }: ServiceRecord,
     versions: readonly string[],

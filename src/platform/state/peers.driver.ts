@@ -5,19 +5,22 @@ import { type CallFailure, Calls } from '../../cluster/wire/calls.driver.ts'
 import { INSTANCE_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
 import type { NodeReport } from './report.ts'
 
-/** What the platform's part of a node asks of that of another. A node that does not know a question gives no answer. */
+/**
+ * What the platform's part of a node asks of that of another. A node that does not know a question
+ * gives no answer.
+ */
 export type Question =
-  /** Here is how my instances fare. */
+  /** The status of the sender's instances. */
   | { readonly kind: 'report'; readonly report: NodeReport }
-  /** I am there; `isBack`: after a break. */
+  /** A heartbeat for the sender's lease; `isBack`: its first after an interruption. */
   | { readonly kind: 'greeting'; readonly isBack: boolean }
-  /** How do yours? */
+  /** Asks for the receiver's report. */
   | { readonly kind: 'tell' }
-  /** How do the servers of other repositories answer you? */
+  /** Asks how upstream repositories answer the receiver. */
   | { readonly kind: 'remotes' }
-  /** The blueprint was deleted with its data: delete what you have of it. */
+  /** The blueprint was deleted with its data: the receiver removes its directories. */
   | { readonly kind: 'delete-data'; readonly blueprint: string }
-  /** What have your instances written? */
+  /** Asks for the output of the receiver's instances. */
   | {
       readonly kind: 'log'
       readonly owner: string
@@ -29,7 +32,10 @@ export type Question =
 export class PlatformPeers {
   readonly #calls: Calls
 
-  /** Answers what others ask with `serve`: a JSON value, or undefined for a question that it does not know. */
+  /**
+   * Answers what others ask with `serve`: a JSON value, or undefined for a question that it does
+   * not know.
+   */
   constructor(
     network: PeerNetwork,
     serve: (from: NodeId, question: Question) => Promise<unknown> | undefined,
@@ -53,7 +59,9 @@ export class PlatformPeers {
   }
 }
 
-/** An answer takes milliseconds; a node that does not give one by then is about to be found down. */
+/**
+ * An answer takes milliseconds; a node that does not give one by then is about to be found down.
+ */
 const ANSWER_MS = 2_000
 
 function toJson(value: unknown): Uint8Array {

@@ -1,6 +1,6 @@
 /**
- * The records of blueprints in the control state: small JSON texts with a format number. A node ignores formats that it does not
- * know.
+ * The records of blueprints in the control state: small JSON texts with a format number. A node
+ * ignores formats that it does not know.
  *
  *     platform/blueprint/<name>     the applied blueprint, with resolved artifacts
  *     platform/assignment/<name>    its instances and their nodes
@@ -18,7 +18,10 @@ import type { Blueprint, Instance, RegisteredRoute, SliceSpec } from '../../blue
 import { placementKeyOf } from '../../compat/index.ts'
 import type { Placement, ServiceDescriptor } from '../../slice/service/index.ts'
 
-/** A jar that is kept for as long as it may run, with its own reference, even if the artifact is deleted. */
+/**
+ * A jar that is kept for as long as it may run, with its own reference, even if the artifact is
+ * deleted.
+ */
 export type Jar = {
   /** `groupId:artifactId:version`; of a SNAPSHOT, the build. */
   readonly artifact: string
@@ -47,7 +50,7 @@ export type Deployment = Omit<Blueprint, 'slices'> & {
   readonly by: string
 }
 
-/** A version that runs beside the wish and gets a share of its requests. */
+/** A version that runs beside the desired one and gets a share of its requests. */
 export type Canary = {
   readonly version: Deployment
   /** A whole number from 1 to 100. */
@@ -58,16 +61,16 @@ export type Canary = {
 
 export type BlueprintRecord = {
   readonly desired: Deployment
-  /** Only while the wish is healthy. */
+  /** Only while the desired version is healthy. */
   readonly canary?: Canary | undefined
-  /** The last healthy version, which is restored when the wish does not become healthy. */
+  /** The last healthy version, which is restored when the desired one does not become healthy. */
   readonly good?: Deployment | undefined
   readonly state: 'changing' | 'healthy' | 'failed'
   /** Why the latest change has failed. */
   readonly failure?: Failure | undefined
   /**
-   * The revisions that did not become healthy, and canaries that were ended, of those that may still be kept: nobody wants to go back
-   * to one.
+   * The revisions that did not become healthy, and canaries that were ended, of those that may
+   * still be kept: nobody wants to go back to one.
    */
   readonly failed?: readonly number[] | undefined
 }
@@ -111,7 +114,10 @@ export type ServiceVersion = {
 
 /** An infrastructure service: the version that runs, and the one that is to run. */
 export type ServiceRecord = {
-  /** It runs inside each node and changes when that restarts. All others are processes, on each node while a blueprint requires them. */
+  /**
+   * It runs inside each node and changes when that restarts. All others are processes, on each node
+   * while a blueprint requires them.
+   */
   readonly isInside: boolean
   /** What nodes run, and where they return to when the next version does not start. */
   readonly current: ServiceVersion
@@ -183,7 +189,10 @@ export function placementKey(service: string): string {
   return placementKeyOf(service, `${PLATFORM}placement/${service}`)
 }
 
-/** Raised when a newer Aether writes something that this one would misread; then this one leaves it alone. */
+/**
+ * Raised when a newer Aether writes something that this one would misread; then this one leaves it
+ * alone.
+ */
 const FORMAT = 1
 
 export function encodeRecord(record: object): string {
@@ -202,7 +211,10 @@ export function decodeBlueprintRecord(value: string): BlueprintRecord | undefine
   return { desired, ...rest }
 }
 
-/** What `encodeRecord` wrote: nobody else writes below these keys. Undefined for what a newer Aether wrote in another form. */
+/**
+ * What `encodeRecord` wrote: nobody else writes below these keys. Undefined for what a newer Aether
+ * wrote in another form.
+ */
 export function decodeRecord<T extends object>(value: string): T | undefined {
   const { format, ...record } = JSON.parse(value) as { readonly format: number }
   return format === FORMAT ? (record as T) : undefined

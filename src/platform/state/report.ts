@@ -4,7 +4,9 @@ import type { ReleasedHostFields } from '../../compat/index.ts'
 import type { InstanceStatus } from '../../runner/index.ts'
 import type { ServiceStatus } from '../../slice/service/index.ts'
 
-/** A node's report about its instances, sent directly to the others, best effort, and never stored. */
+/**
+ * A node's report about its instances, sent directly to the others, best effort, and never stored.
+ */
 export type NodeReport = {
   readonly node: NodeId
   /** By blueprint, the revision of the assignment that it carries out. */
@@ -13,12 +15,18 @@ export type NodeReport = {
   readonly host: HostReport
 }
 
-/** As the runner tells it; or `starting` while the node prepares it, with what it waits for as the reason. */
+/**
+ * As the runner reports it; or `starting` while the node prepares it, with what it waits for as the
+ * reason.
+ */
 export type InstanceReport = Omit<InstanceStatus, 'revision'> & {
   readonly blueprint: string
   readonly slice: string
   readonly build: string
-  /** What has come to it through routes since the router of its node has started, and how much of it has failed. */
+  /**
+   * What has come to it through routes since the router of its node has started, and how much of it
+   * has failed.
+   */
   readonly requests?: number
   readonly failures?: number
 }
@@ -29,7 +37,10 @@ export type HostReport = ReleasedHostFields & {
   /** What all instances may take together. */
   readonly memoryBytes: number
   readonly javas: readonly number[]
-  /** Why slices have no users of their own there, so that each can read the data of the node and of the others. */
+  /**
+   * Why slices have no users of their own there, so that each can read the data of the node and of
+   * the others.
+   */
   readonly withoutUsers?: string | undefined
   /** Where other nodes reach its HTTP router, when it runs one. */
   readonly router?: string | undefined

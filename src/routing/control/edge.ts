@@ -9,7 +9,10 @@ export type Edge = {
   readonly certificates: readonly Certificate[]
   /** Whether requests without TLS are sent to the port with it, if their host has a certificate. */
   readonly redirects: boolean
-  /** Where the program listens that asks for certificates; undefined: its requests have routes like others. */
+  /**
+   * Where the program listens that asks for certificates; undefined: its requests have routes like
+   * others.
+   */
   readonly acmePort?: number | undefined
   /** Addresses and networks of proxies in front of the router that may say who the client is. */
   readonly trustedProxies: readonly string[]

@@ -1,4 +1,6 @@
-/** Cuts the output of a program into lines. What is longer than `LINE_BYTES_MAX` comes as several. */
+/**
+ * Cuts the output of a program into lines. What is longer than `LINE_BYTES_MAX` comes as several.
+ */
 export class LineSplitter {
   #rest: Uint8Array[] = []
   #restBytes = 0

@@ -21,7 +21,8 @@ async function readEnd(path: string, count: number): Promise<readonly LogLine[]>
     for (let wanted = READ_BYTES; ; wanted *= 2) {
       const position = Math.max(size - wanted, 0)
       const { buffer, bytesRead } = await file.read(Buffer.alloc(size - position), { position })
-      // The first line may be cut, unless it begins the file; behind the last end of line one is being written.
+      // The first line may be cut, unless it begins the file; behind the last end of line one is
+      // being written.
       const texts = buffer
         .toString('utf8', 0, bytesRead)
         .split('\n')

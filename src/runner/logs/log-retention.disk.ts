@@ -2,7 +2,10 @@ import { readdir, rm, rmdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { logDirectory } from '../paths.disk.ts'
 
-/** Removes the logs of deleted instances, except the latest ones, which may be needed to find out why they ended. */
+/**
+ * Removes the logs of deleted instances, except the latest ones, which may be needed to find out
+ * why they ended.
+ */
 export async function removeOldLogs(data: string, isThere: (id: string) => boolean): Promise<void> {
   const ids = await readdir(join(data, 'instances')).catch((): string[] => [])
   const gone = ids

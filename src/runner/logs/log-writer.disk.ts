@@ -6,8 +6,9 @@ import { LineSplitter } from './line-splitter.ts'
 import { formatLogHead, type LogStream } from './log-line.ts'
 
 /**
- * The output of one instance in files that are numbered upwards, each line with its time and stream. It never blocks, throws or
- * grows: output that comes too fast or cannot be written is dropped, and the log says how much.
+ * The output of one instance in files that are numbered upwards, each line with its time and
+ * stream. It never blocks, throws or grows: output that comes too fast or cannot be written is
+ * dropped, and the log says how much.
  */
 export class LogWriter {
   readonly #directory: string
@@ -99,7 +100,7 @@ export class LogWriter {
 
   async #drain(): Promise<void> {
     while (this.#queue.length > 0 || this.#dropped.bytes > 0) {
-      // What is dropped is told in sums, not chunk by chunk.
+      // What is dropped is reported in sums, not chunk by chunk.
       if (this.#queue.length === 0) await sleep(DROPPED_MS)
       const { dropped, confession } = this.#confess()
       const bytes = Buffer.concat([...this.#queue, ...confession])
@@ -117,7 +118,10 @@ export class LogWriter {
     }
   }
 
-  /** Takes what was dropped off the account, with the line that says so; nothing so soon after the last one. */
+  /**
+   * Takes what was dropped off the account, with the line that says so; nothing so soon after the
+   * last one.
+   */
   #confess(): { readonly dropped: number; readonly confession: readonly Uint8Array[] } {
     const { bytes, reason, toldMs } = this.#dropped
     const nowMs = performance.now()
@@ -187,7 +191,10 @@ function ignore(): void {}
 
 const NEWLINE = Buffer.from('\n')
 
-/** 20 MB an instance: some days of a service that logs each request, and bounded for a hundred of them. */
+/**
+ * 20 MB an instance: some days of a service that logs each request, and bounded for a hundred of
+ * them.
+ */
 const LOG_FILES = 5
 const LOG_FILE_BYTES = 4 * 1_024 * 1_024
 

@@ -13,8 +13,8 @@ export type ProcessEntry = {
 export type Identity = Pick<ProcessEntry, 'pid' | 'start'>
 
 /**
- * The processes of `known` that still live, with all in `table` that descend from them or share a group with them: an instance is
- * the first of a group of its own.
+ * The processes of `known` that still live, with all in `table` that descend from them or share a
+ * group with them: an instance is the first of a group of its own.
  */
 export function familyOf(
   known: readonly Identity[],

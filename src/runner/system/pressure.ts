@@ -1,6 +1,7 @@
 /**
- * Decides when instances yield processor time to their node. A program that yields is woken late while the node works, which costs
- * its requests milliseconds. So they yield only while they take enough to be in the node's way.
+ * Decides when instances yield processor time to their node. A program that yields is woken late
+ * while the node works, which costs its requests milliseconds. So they yield only while they take
+ * enough to be in the node's way.
  */
 export class Pressure {
   readonly #cores: number
@@ -16,7 +17,10 @@ export class Pressure {
     return this.#last === undefined || this.#last.atMs - this.#calmMs < CALM_MS
   }
 
-  /** Makes it high until the instances have been calm anew. A program that starts takes all that it can get. */
+  /**
+   * Makes it high until the instances have been calm anew. A program that starts takes all that it
+   * can get.
+   */
   rise(): void {
     this.#last = undefined
   }
@@ -37,8 +41,14 @@ export class Pressure {
 
 type Sample = { readonly cpuMs: ReadonlyMap<string, number>; readonly atMs: number }
 
-/** Of all cores, for all instances together. On two cores that leaves the node its event loop, and half a core for hashing. */
+/**
+ * Of all cores, for all instances together. On two cores that leaves the node its event loop, and
+ * half a core for hashing.
+ */
 const CALM_PART = 0.25
 
-/** A busy loop that a busy node leaves little time looks calm. It is found out in a second, and then yields for this long again. */
+/**
+ * A busy loop that a busy node leaves little time looks calm. It is found out in a second, and then
+ * yields for this long again.
+ */
 const CALM_MS = 5_000

@@ -1,10 +1,13 @@
-/** How an instance gives its node and the builds priority when memory or processor time is short. See sched(7). */
+/**
+ * How an instance gives its node and the builds priority when memory or processor time is short.
+ * See sched(7).
+ */
 import { writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
 /**
- * For good, since only root could undo it. The niceness counts where the kernel weighs neither sessions nor control groups, which
- * compete as a whole.
+ * For good, since only root could undo it. The niceness counts where the kernel weighs neither
+ * sessions nor control groups, which compete as a whole.
  */
 export function putLast(pid: number): void {
   attempt(() => setPriority(pid, NICENESS))
@@ -12,8 +15,8 @@ export function putLast(pid: number): void {
 }
 
 /**
- * Has the session of `pid` yield, or compete like any other. False when it has to be tried again: without root, Linux takes one such
- * change in 100 ms from all programs together.
+ * Has the session of `pid` yield, or compete like any other. False when it has to be tried again:
+ * without root, Linux takes one such change in 100 ms from all programs together.
  */
 export function weighSession(pid: number, isYielding: boolean): boolean {
   const niceness = isYielding ? NICENESS : 0

@@ -3,7 +3,10 @@ import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type { ProcessEntry } from './family.ts'
 
-/** All processes that this one can see, without those that have ended and wait for their parents to notice. */
+/**
+ * All processes that this one can see, without those that have ended and wait for their parents to
+ * notice.
+ */
 export async function listProcesses(): Promise<readonly ProcessEntry[]> {
   if (!HAS_PROC) return listByCommand()
   return readdirSync('/proc').flatMap((name) => {
@@ -13,8 +16,8 @@ export async function listProcesses(): Promise<readonly ProcessEntry[]> {
 }
 
 /**
- * What `family` takes of the machine's memory. What its members share counts once: several processes of one program have its code,
- * and a database its buffers, in common.
+ * What `family` takes of the machine's memory. What its members share counts once: several
+ * processes of one program have its code, and a database its buffers, in common.
  */
 export function memoryOf(family: readonly ProcessEntry[]): number {
   let own = 0
@@ -83,8 +86,8 @@ function kilobytes(status: string, field: string): number {
 }
 
 /**
- * Undefined when the process has gone. Reads into one buffer for all, since `readFile` takes 64 KB for each file that does not tell its
- * size.
+ * Undefined when the process has gone. Reads into one buffer for all, since `readFile` takes 64 KB
+ * for each file that does not tell its size.
  */
 function readProc(path: string): string | undefined {
   let file: number | undefined

@@ -43,7 +43,10 @@ export async function install(nameOrJar: string, session: Session): Outcome {
   return ok({ data: answer.value, text })
 }
 
-/** `aether infra upgrade [name] [version]`: has nodes take the newest version, or the given one, one after the other. */
+/**
+ * `aether infra upgrade [name] [version]`: has nodes take the newest version, or the given one, one
+ * after the other.
+ */
 export async function upgrade(
   name: string | undefined,
   version: string | undefined,

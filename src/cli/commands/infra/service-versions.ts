@@ -19,7 +19,10 @@ export async function askServices(session: Session): Promise<Result<readonly Ser
   return answer.ok ? ok(answer.value.services) : answer
 }
 
-/** Has the cluster take the version `to` of a service. Resolves when its processes run it, or when nodes may restart into it. */
+/**
+ * Has the cluster take the version `to` of a service. Resolves when its processes run it, or when
+ * nodes may restart into it.
+ */
 export async function changeVersion(
   { name, version: from, isInside }: Service,
   to: string,

@@ -1,0 +1,36 @@
+/** A slice as a blueprint wants it. */
+export type SliceSpec = {
+  /** From the artifactId; by it routes and other slices name it. */
+  readonly name: string
+  /** Its coordinates as they were written; see `parseSliceArtifact`. */
+  readonly artifact: string
+  readonly instances: number
+  /** The memory limit of one instance with all its child processes. */
+  readonly memoryBytes: number
+  /**
+   * A path that answers with 2xx or 3xx when the instance can take requests; undefined: when it
+   * accepts connections.
+   */
+  readonly health?: string | undefined
+  readonly startTimeoutMs: number
+  /** The version of Java to run it on; the newest if undefined. */
+  readonly java?: number | undefined
+  /** A value `secret:<name>` is replaced by the secret of that name. */
+  readonly env: Readonly<Record<string, string>>
+  readonly args: readonly string[]
+  /** The configuration that a JavaScript slice gets. */
+  readonly config: Readonly<Record<string, unknown>>
+  /** By path below the working directory, the text of a file or `secret:<name>`. */
+  readonly files?: Readonly<Record<string, string>> | undefined
+  /** The names of further ports that each instance gets. */
+  readonly ports?: readonly string[] | undefined
+  /** The one of `ports` on which `health` is asked. */
+  readonly healthPort?: string | undefined
+  /** It does not listen on PORT, and is healthy while it runs. */
+  readonly isWorker?: true | undefined
+  readonly isSingleton: boolean
+  /** Each instance gets a directory on its node that outlives it. */
+  readonly hasData: boolean
+  /** Sticky sessions: the router keeps each client on one instance. Not part of the build. */
+  readonly isSticky?: true | undefined
+}
