@@ -1,7 +1,10 @@
 import { problem } from './reply.js'
 import { decoded } from './request-parts.js'
 
-/** Finds the route of a request as the router does: the most specific one, in whatever order they were registered. */
+/**
+ * Finds the route of a request as the router does: the most specific one, in whatever order they
+ * were registered.
+ */
 export class RouteMatcher {
   #patterns
   #hasHosts
@@ -12,7 +15,8 @@ export class RouteMatcher {
   }
 
   /**
-   * Undefined when there is no route for the request. Never rejects: `failed` is told of errors that are not for the client.
+   * Undefined when there is no route for the request. Never rejects: `failed` is called with errors
+   * that are not for the client.
    */
   answer(request, failed) {
     const { method, host, path } = partsOf(request, this.#hasHosts)
@@ -46,7 +50,8 @@ function patternOf(route) {
     return part === '*' ? '(?:/(.*))?' : `/+${part.replace(/[.*+?^$()|[\]\\]/g, '\\$&')}`
   })
   const names = parts.filter((part) => part === '*' || part.startsWith('{'))
-  // Compared as text, the first difference decides: a host, no prefix, then the parts from the left, and the method.
+  // Compared as text, the first difference decides: a host, no prefix, then the parts from the
+  // left, and the method.
   const kinds = parts.map((part) => (part === '*' ? 2 : part.startsWith('{') ? 1 : 0))
   const method = route.method === undefined ? 2 : route.method === 'HEAD' ? 0 : 1
   return {

@@ -1,7 +1,7 @@
 import type { HttpRoutes, Route } from './route.js'
 
 export declare class RouteRegistry implements HttpRoutes {
-  constructor(tell: (routes: readonly Route[]) => Promise<void>)
+  constructor(publish: (routes: readonly Route[]) => Promise<void>)
   readonly routes: readonly Route[]
   readonly matcher: RouteMatcher
   register: HttpRoutes['register']

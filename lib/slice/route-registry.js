@@ -1,19 +1,20 @@
 import { RouteMatcher } from './route-matcher.js'
 
 /**
- * The routes of a running slice. `tell` takes the complete list to whoever sends requests, and rejects when it is refused.
+ * The routes of a running slice. `publish` takes the complete list to whoever sends requests, and
+ * rejects when it is refused.
  */
 export class RouteRegistry {
-  #tell
+  #publish
   #routes = []
-  /** What was told last. */
-  #told = this.#routes
+  /** What was published last. */
+  #published = this.#routes
   /** Undefined until `begin`. */
-  #telling
+  #publishing
   matcher = new RouteMatcher([])
 
-  constructor(tell) {
-    this.#tell = tell
+  constructor(publish) {
+    this.#publish = publish
   }
 
   get routes() {
@@ -34,15 +35,18 @@ export class RouteRegistry {
     await this.#change()
   }
 
-  /** When the slice has started. What it has registered by then is told as one list, since each list replaces the one before. */
+  /**
+   * When the slice has started. What it has registered by then is published as one list, since each
+   * list replaces the one before.
+   */
   async begin() {
-    this.#telling = Promise.resolve()
+    this.#publishing = Promise.resolve()
     await this.#change()
   }
 
-  /** Tells again what was told last, when the changes under way have been. */
+  /** Publishes the last list again, after the changes under way. */
   repeat() {
-    return this.#inTurn(() => this.#tell(this.#told))
+    return this.#inTurn(() => this.#publish(this.#published))
   }
 
   #use(routes) {
@@ -51,24 +55,24 @@ export class RouteRegistry {
   }
 
   #change() {
-    return this.#telling && this.#inTurn(() => this.#tellAll())
+    return this.#publishing && this.#inTurn(() => this.#publishAll())
   }
 
-  #inTurn(tell) {
-    const telling = this.#telling.then(tell)
-    this.#telling = telling.catch(() => {})
-    return telling
+  #inTurn(publish) {
+    const publishing = this.#publishing.then(publish)
+    this.#publishing = publishing.catch(() => {})
+    return publishing
   }
 
-  async #tellAll() {
+  async #publishAll() {
     const routes = this.#routes
-    if (routes === this.#told) return
+    if (routes === this.#published) return
     try {
-      await this.#tell(routes)
-      this.#told = routes
+      await this.#publish(routes)
+      this.#published = routes
     } catch (cause) {
       // Other changes go on without what is new here.
-      const refused = routes.filter((route) => !this.#told.includes(route))
+      const refused = routes.filter((route) => !this.#published.includes(route))
       this.#use(this.#routes.filter((route) => !refused.includes(route)))
       throw cause
     }

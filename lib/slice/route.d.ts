@@ -1,8 +1,9 @@
 import type { Duration, Schema } from './index.js'
 
 /**
- * Answers requests from outside: `route.get('/api/orders/{orderId}', ({ params }) => …)`. In a path `{name}` stands for any one
- * part, and `/shop/*` is `/shop` with everything below it. Register routes with `context.http.register`.
+ * Answers requests from outside: `route.get('/api/orders/{orderId}', ({ params }) => …)`. In a path
+ * `{name}` stands for any one part, and `/shop/*` is `/shop` with everything below it. Register
+ * routes with `context.http.register`.
  */
 export declare const route: {
   readonly [Method in 'get' | 'head' | 'post' | 'put' | 'patch' | 'delete' | 'options']: AddRoute
@@ -21,12 +22,15 @@ type AddRoute = {
 }
 
 /**
- * What it returns is sent as JSON, `undefined` as 204, and a `Response` as it is. To refuse, throw an `HttpError` or a `CallError`;
- * of other errors the client learns only that there was one.
+ * What it returns is sent as JSON, `undefined` as 204, and a `Response` as it is. To refuse, throw
+ * an `HttpError` or a `CallError`; of other errors the client learns only that there was one.
  */
 type Handler<Input> = (input: Input) => unknown
 
-/** Schemas for parts of the request. Without one the part is in `request` alone. Texts stay texts: `z.coerce.number()` makes numbers of them. */
+/**
+ * Schemas for parts of the request. Without one the part is in `request` alone. Texts stay texts:
+ * `z.coerce.number()` makes numbers of them.
+ */
 export type RouteOptions = {
   /** The `{name}` parts of the path; texts if absent. */
   readonly params?: Schema
@@ -91,8 +95,9 @@ export declare class HttpError extends Error {
 
 export type HttpRoutes = {
   /**
-   * Routes requests to this slice; the blueprint requires `http-routing`. Those of `start` count from when it has resolved, and it
-   * fails when another slice has one of them. Later this resolves when they count, and rejects with a `CallError`.
+   * Routes requests to this slice; the blueprint requires `http-routing`. Those of `start` count
+   * from when it has resolved, and it fails when another slice has one of them. Later this resolves
+   * when they count, and rejects with a `CallError`.
    */
   register(...routes: readonly Route[]): Promise<void>
   /** Takes routes back, by their method, host and path. */

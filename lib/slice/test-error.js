@@ -1,6 +1,9 @@
 import { CallError } from './index.js'
 
-/** What a map, a cache or the routes refuse. As on a node it names a `method`, so it is no answer of the method that lets it through. */
+/**
+ * What a map, a cache or the routes refuse. As on a node it names a `method`, so it is no answer of
+ * the method that lets it through.
+ */
 export function refusal(message) {
   return new CallError('refused-input', message, { method: 'context' })
 }

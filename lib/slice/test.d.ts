@@ -1,8 +1,9 @@
 import type { Cache, DurableMap, Service, Slice } from './index.js'
 
 /**
- * Starts slices in this process, without a node, for unit tests: `await startSlices({ 'place-order': slice })`. They call each other
- * by these names, as on a node. A plain object of functions stands in for a slice that the test does not need.
+ * Starts slices in this process, without a node, for unit tests: `await startSlices({
+ * 'place-order': slice })`. They call each other by these names, as on a node. A plain object of
+ * functions stands in for a slice that the test does not need.
  */
 export declare function startSlices<const S extends Record<string, Slice | StandIn>>(
   slices: S,
@@ -20,7 +21,10 @@ export type StartedSlices<S> = {
   map<Value = unknown>(name: string): DurableMap<Value>
   /** The cache that the slices share under this name. */
   cache<Value = unknown>(name: string): Cache<Value>
-  /** Sends a request to the route for it: `request('/api/orders', { method: 'POST', … })`, with what `fetch` takes. */
+  /**
+   * Sends a request to the route for it: `request('/api/orders', { method: 'POST', … })`, with what
+   * `fetch` takes.
+   */
   request(input: string | URL | Request, init?: RequestInit): Promise<Response>
   /** Stops them, the last one first. */
   stop(): Promise<void>

@@ -15,8 +15,9 @@ export type Wanted = {
 }
 
 /**
- * Calls one target after the other until one gives a result, or a failure that others would give too: first those of the first group, then
- * the next. `exhausted` gets the last failure when none is left, or no time.
+ * Calls one target after the other until one gives a result, or a failure that others would give
+ * too: first those of the first group, then the next. `exhausted` gets the last failure when none
+ * is left, or no time.
  */
 export function callOneOf(
   groups: readonly (readonly Target[])[],
@@ -34,7 +35,8 @@ export function callOneOf(
     }
     target.call(method, body, leftMs, (outcome) => {
       if (!isWorthAnother(outcome)) {
-        // A method fails when its own calls run out of time, which may be told before our timer notices.
+        // A method fails when its own calls run out of time, which may be reported before our timer
+        // notices.
         const isLate = !outcome.ok && outcome.error.kind === 'failed' && performance.now() >= endMs
         answer(isLate ? LATE : outcome)
         return

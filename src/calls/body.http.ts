@@ -2,8 +2,9 @@ import type { IncomingMessage } from 'node:http'
 import { CALL_BYTES_MAX } from './failure.ts'
 
 /**
- * The body of a call or of its answer. Undefined when it is larger than those may be; the rest is read too, since the other side may
- * read nothing before it has sent all. Rejects when the connection is lost.
+ * The body of a call or of its answer. Undefined when it is larger than those may be; the rest is
+ * read too, since the other side may read nothing before it has sent all. Rejects when the
+ * connection is lost.
  */
 export async function callBody(message: IncomingMessage): Promise<Buffer | undefined> {
   const pieces: Buffer[] = []

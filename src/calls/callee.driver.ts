@@ -10,7 +10,7 @@ export type CalleeOptions = {
   /** The name of the service. */
   readonly name: string
   readonly methods: Readonly<Record<string, Method>>
-  /** Told of errors that callers learn nothing of. */
+  /** Called with errors that are hidden from callers. */
   readonly failed: (method: string, cause: unknown) => void
 }
 
@@ -28,7 +28,10 @@ export class Callee {
     return Object.keys(methods).filter((name) => methods[name]?.idempotent)
   }
 
-  /** Runs a method, for a caller that waits `waitMs`. Input and result are JSON, or empty for `undefined`. */
+  /**
+   * Runs a method, for a caller that waits `waitMs`. Input and result are JSON, or empty for
+   * `undefined`.
+   */
   call(name: string, input: string, waitMs: number, answer: OutcomeCallback): void {
     const { methods, failed } = this.#options
     const method = Object.hasOwn(methods, name) ? methods[name] : undefined
@@ -69,7 +72,10 @@ export class Callee {
   }
 }
 
-/** The call that is being answered, whose caller waits for all that is done for it. Work that outlasts the answer has none. */
+/**
+ * The call that is being answered, whose caller waits for all that is done for it. Work that
+ * outlasts the answer has none.
+ */
 export function currentCall(): CallInProcess | undefined {
   const call = CURRENT.getStore()
   return call?.isAnswered ? undefined : call
@@ -89,7 +95,10 @@ function invoke(method: Method, input: unknown, call: Call): Promise<unknown> {
   }
 }
 
-/** What the method itself has thrown for its caller: errors of its calls, maps and caches name a method, and are no answer. */
+/**
+ * What the method itself has thrown for its caller: errors of its calls, maps and caches name a
+ * method, and are no answer.
+ */
 function refusalIn(cause: unknown): CallFailure | undefined {
   if (!(cause instanceof Error) || cause.name !== 'CallError') return undefined
   const { kind, method, message } = cause as Partial<CallFailure> & Error & { method?: string }

@@ -9,25 +9,25 @@ import { Instance } from './instance.tcp.ts'
 import { MALFORMED, parse } from './json.ts'
 import {
   type CallLink,
+  type LocalPorts,
   type Outcome,
   type OutcomeCallback,
-  type Places,
   unsent,
 } from './link.driver.ts'
 import { turnMs } from './turn.driver.ts'
 
 /**
- * Makes the calls of one instance: straight to another instance on this machine, so that neither a busy node nor its restart
- * disturbs them; all others through the node.
+ * Makes the calls of one instance: straight to another instance on this machine, so that neither a
+ * busy node nor its restart disturbs them; all others through the node.
  */
 export class CallClient {
   readonly #node: Node
   /** By port. */
   readonly #instances = new Map<number, Instance>()
-  #places: ReadonlyMap<string, readonly Instance[]> = new Map()
+  #local: ReadonlyMap<string, readonly Instance[]> = new Map()
 
   constructor(url: string, token: string) {
-    this.#node = new Node(url, token, (places) => this.#use(places))
+    this.#node = new Node(url, token, (byService) => this.#use(byService))
   }
 
   /** Rejects with a `CallError`. */
@@ -55,7 +55,7 @@ export class CallClient {
         answer(unsent('refused-input', fault))
         return
       }
-      const here = this.#places.get(service) ?? NONE
+      const here = this.#local.get(service) ?? NONE
       callOneOf([here], { method, body: json, endMs }, answer, () => {
         this.#node.call(`${service}/${method}`, json, endMs, answer)
       })
@@ -63,15 +63,15 @@ export class CallClient {
   }
 
   /** The node tells again whenever something has changed. */
-  #use(places: Places): void {
-    const ports = new Set(Object.values(places).flat())
+  #use(byService: LocalPorts): void {
+    const ports = new Set(Object.values(byService).flat())
     for (const [port, instance] of this.#instances) {
       if (ports.has(port)) continue
       instance.close()
       this.#instances.delete(port)
     }
-    this.#places = new Map(
-      Object.entries(places).map(([name, found]) => [name, found.map((port) => this.#at(port))]),
+    this.#local = new Map(
+      Object.entries(byService).map(([name, found]) => [name, found.map((port) => this.#at(port))]),
     )
   }
 
@@ -104,14 +104,14 @@ function errorOf(method: string, { kind, detail }: CallFailure): CallError {
 class Node {
   readonly #url: string
   readonly #token: string
-  readonly #told: (places: Places) => void
+  readonly #onPorts: (byService: LocalPorts) => void
   #link: CallLink | undefined
   #connecting: Promise<Outcome<never> | undefined> | undefined
 
-  constructor(url: string, token: string, told: (places: Places) => void) {
+  constructor(url: string, token: string, onPorts: (byService: LocalPorts) => void) {
     this.#url = url
     this.#token = token
-    this.#told = told
+    this.#onPorts = onPorts
     void this.#connect()
   }
 
@@ -143,8 +143,11 @@ class Node {
   /** Resolves with why there is no connection. */
   async #connect(): Promise<Outcome<never> | undefined> {
     const headers = { Authorization: `Bearer ${this.#token}` }
-    const place = { url: this.#url, method: 'GET', path: '/api/v1/call', headers }
-    const connected = await connectLink(place, { told: this.#told, closed: () => this.#lost() })
+    const target = { url: this.#url, method: 'GET', path: '/api/v1/call', headers }
+    const connected = await connectLink(target, {
+      onPorts: this.#onPorts,
+      closed: () => this.#lost(),
+    })
     this.#connecting = undefined
     if (connected instanceof Error) return unsent('no-instance', `the node: ${connected.message}`)
     if ('status' in connected) return refusalOf(connected.status)

@@ -8,7 +8,7 @@ import { requestUpgrade, type UpgradeTarget } from './upgrade.http.ts'
 const IDEMPOTENT_HEADER = 'Aether-Idempotent'
 
 /** What a connection adds to a link. */
-export type LinkUse = Pick<LinkOptions, 'serve' | 'idempotent' | 'told'> & {
+export type LinkUse = Pick<LinkOptions, 'serve' | 'idempotent' | 'onPorts'> & {
   /** Called once, when the connection is gone. */
   readonly closed?: () => void
 }

@@ -5,7 +5,10 @@ import type { Problem } from '../slice/index.ts'
 /** Why a call has no result. `detail` is for people, without the name of the method in front. */
 export type CallFailure = { readonly kind: CallErrorKind; readonly detail: string }
 
-/** The largest input or result: as for other systems of this kind. What is larger belongs into a repository. */
+/**
+ * The largest input or result: as for other systems of this kind. What is larger belongs into a
+ * repository.
+ */
 export const CALL_BYTES_MAX = 4 * 1_024 * 1_024
 
 /** How long a caller waits that says nothing of it. */
@@ -14,7 +17,10 @@ export const CALL_MS = 10_000
 /** Longer deadlines count as this one, 24 days: Node's timers take no more. */
 export const CALL_MS_MAX = 2 ** 31 - 1
 
-/** What a connection is upgraded to for many calls. A new version gets a new number, and both are offered. */
+/**
+ * What a connection is upgraded to for many calls. A new version gets a new number, and both are
+ * offered.
+ */
 export const FRAME_PROTOCOL = 'aether-call/1'
 
 /** The headers of a call over HTTP. */
@@ -29,7 +35,10 @@ export function waitMsOf(header: unknown = CALL_MS): Result<number, CallFailure>
   return err({ kind: 'refused-input', detail })
 }
 
-/** Rounds the time that is left up. The difference of two times has a tiny error, which must not add a millisecond to a deadline. */
+/**
+ * Rounds the time that is left up. The difference of two times has a tiny error, which must not add
+ * a millisecond to a deadline.
+ */
 export function wholeMs(leftMs: number): number {
   return Math.max(0, Math.ceil(leftMs - 0.001))
 }
@@ -51,8 +60,8 @@ export function problemOf({ kind, detail }: CallFailure): Problem {
 }
 
 /**
- * What an answer over HTTP means that is no result. Programs in other languages may send a problem with a `kind`, or any text
- * with a status.
+ * What an answer over HTTP means that is no result. Programs in other languages may send a problem
+ * with a `kind`, or any text with a status.
  */
 export function failureOf(status: number, body: string): CallFailure {
   const { kind, detail = body } = problemIn(body) ?? {}

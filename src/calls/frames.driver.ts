@@ -2,16 +2,18 @@
  * The frames of calls between processes. Numbers are big-endian.
  *
  *     length (4)  of all that follows
- *     kind (1)    1 a call, 2 its result, 3 why it has none, 4 the end: no more calls on this connection, 5 where instances are
+ *     kind (1)    1 a call, 2 its result, 3 why it has none, 4 the end: no more calls on this
+ *                 connection, 5 the ports of the instances on this machine
  *     name (1)    the length of the name
  *     number (6)  the caller's number for the call, repeated in the answer
- *     detail (4)  of a call: how many milliseconds its caller waits; of an answer: 1 when the call may be repeated, else 0
+ *     detail (4)  of a call: how many milliseconds its caller waits; of an answer: 1 when the
+ *                 call may be repeated, else 0
  *     the name    in ASCII: of the method; of a failure its kind
  *     the body    in UTF-8: JSON; of a failure why, for people
  */
 import { CALL_BYTES_MAX } from './failure.ts'
 
-export const FRAME = { call: 1, result: 2, failure: 3, end: 4, places: 5 } as const
+export const FRAME = { call: 1, result: 2, failure: 3, end: 4, ports: 5 } as const
 
 const LENGTH_BYTES = 4
 const HEAD_BYTES = 16

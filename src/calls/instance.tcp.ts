@@ -2,7 +2,10 @@ import { connectLink } from './connect.tcp.ts'
 import { type CallLink, type OutcomeCallback, unsent } from './link.driver.ts'
 import { postCall } from './post.http.ts'
 
-/** An instance on this machine as its callers reach it: by frames if it knows them, else by plain HTTP. */
+/**
+ * An instance on this machine as its callers reach it: by frames if it knows them, else by plain
+ * HTTP.
+ */
 export class Instance {
   readonly #port: number
   #link: CallLink | undefined

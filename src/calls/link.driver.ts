@@ -9,32 +9,38 @@ export type Outcome<Body = Uint8Array | string> =
   /** `mayRepeat`: a repetition does no harm, since the method is idempotent or has not run. */
   | { readonly ok: false; readonly error: CallFailure; readonly mayRepeat: boolean }
 
-/** Takes the outcome of a call, once. A callback costs a fraction of a promise, and a call between nodes has several. */
+/**
+ * Takes the outcome of a call, once. A callback costs a fraction of a promise, and a call between
+ * nodes has several.
+ */
 export type OutcomeCallback = (outcome: Outcome) => void
 
 export type Serve = (name: string, body: Buffer, waitMs: number, answer: OutcomeCallback) => void
 
 export type LinkOptions = {
-  /** Sends the bytes after all before them; they never change again. Each piece holds whole frames. */
+  /**
+   * Sends the bytes after all before them; they never change again. Each piece holds whole frames.
+   */
   readonly send: (pieces: readonly Uint8Array[]) => void
   /** How many bytes the other side has yet to take. */
   readonly waitingBytes: () => number
   /** Undefined: the other side makes no calls. */
   readonly serve?: Serve | undefined
-  /** Methods of the other side that are known to be idempotent. Results tell of others. */
+  /** Methods of the other side that are known to be idempotent. Results name further ones. */
   readonly idempotent?: readonly string[]
   /** Takes the instances of which the other side tells. */
-  readonly told?: (places: Places) => void
+  readonly onPorts?: (byService: LocalPorts) => void
   /** Called when no more calls will be made and all are answered. */
   readonly left?: () => void
 }
 
 /** The ports of the instances on this machine that answer to a name. */
-export type Places = Readonly<Record<string, readonly number[]>>
+export type LocalPorts = Readonly<Record<string, readonly number[]>>
 
 /**
- * Calls in both directions over one connection. Each turn of the event loop sends its frames at once. Calls under way are in an
- * array of slots: with a `Map` the slowest ones take ten times as long.
+ * Calls in both directions over one connection. Each turn of the event loop sends its frames at
+ * once. Calls under way are in an array of slots: with a `Map` the slowest ones take ten times as
+ * long.
  */
 export class CallLink {
   readonly #options: LinkOptions
@@ -43,7 +49,9 @@ export class CallLink {
   readonly #slots: (Waiting | undefined)[] = []
   readonly #free: number[] = []
   readonly #idempotent: Set<string>
-  /** Begins anywhere, so that no answer to an earlier process of this node fits a call of this one. */
+  /**
+   * Begins anywhere, so that no answer to an earlier process of this node fits a call of this one.
+   */
   #turn = randomInt(TURNS)
   /** Most calls have the name of the one before. */
   #checkedName = ''
@@ -74,7 +82,10 @@ export class CallLink {
     return !this.#isLeaving && !this.#isClosed
   }
 
-  /** `answer` is called at the latest a moment after `waitMs`; before this returns only when the call cannot be sent. */
+  /**
+   * `answer` is called at the latest a moment after `waitMs`; before this returns only when the
+   * call cannot be sent.
+   */
   call(name: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void {
     if (this.#isClosed) {
       answer(unsent('no-instance', 'it has left'))
@@ -111,15 +122,15 @@ export class CallLink {
     if (this.#waiting === 0) this.#options.left?.()
   }
 
-  /** Tells the other side to make no more calls here. Those under way are answered. */
+  /** Asks the other side to make no more calls here. Those under way are answered. */
   leave(): void {
     this.#writer.add(FRAME.end, 0, 0, '', '')
     this.#flushSoon()
   }
 
-  /** Tells the other side where instances are. */
-  tell(places: Places): void {
-    this.#writer.add(FRAME.places, 0, 0, '', JSON.stringify(places))
+  /** Sends the ports of the instances on this machine. */
+  sendPorts(byService: LocalPorts): void {
+    this.#writer.add(FRAME.ports, 0, 0, '', JSON.stringify(byService))
     this.#flushSoon()
   }
 
@@ -149,8 +160,8 @@ export class CallLink {
       this.finish()
       return
     }
-    if (kind === FRAME.places) {
-      this.#options.told?.(JSON.parse(body.toString()))
+    if (kind === FRAME.ports) {
+      this.#options.onPorts?.(JSON.parse(body.toString()))
       return
     }
     const waiting = this.#slots[number % CALLS_MAX]
@@ -232,7 +243,9 @@ type Waiting = {
   readonly answer: OutcomeCallback
 }
 
-/** Whether another instance may be asked, after it has become known that this one gives no result. */
+/**
+ * Whether another instance may be asked, after it has become known that this one gives no result.
+ */
 export function isWorthAnother(outcome: Outcome): boolean {
   return !outcome.ok && outcome.mayRepeat && ELSEWHERE.has(outcome.error.kind)
 }

@@ -14,7 +14,7 @@ export type Posted = {
 export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcome> {
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(Math.max(1, wholeMs(waitMs)))
-    const asked = request({
+    const outgoing = request({
       ...{ host: '127.0.0.1', port, method: 'POST', path: `/${encodeURIComponent(method)}` },
       ...{ agent: AGENT, signal },
       headers: {
@@ -31,8 +31,8 @@ export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcom
       else if (signal.aborted) resolve(failed('timeout', 'there was no answer in time'))
       else resolve(failed('outcome-unknown', `the connection to it was lost: ${cause.message}`))
     }
-    asked.on('error', fail)
-    asked.on('response', (response) => {
+    outgoing.on('error', fail)
+    outgoing.on('response', (response) => {
       const { statusCode = 0 } = response
       callBody(response).then((answer) => {
         if (answer === undefined) resolve(failed('failed', 'its result is too large'))
@@ -44,7 +44,7 @@ export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcom
         }
       }, fail)
     })
-    asked.end(body)
+    outgoing.end(body)
   })
 }
 
@@ -52,5 +52,8 @@ function failed(kind: CallFailure['kind'], detail: string): Outcome<never> {
   return { ok: false, error: { kind, detail }, mayRepeat: false }
 }
 
-/** Programs close idle connections after some seconds, and a call that meets this is lost: they are closed here before. */
+/**
+ * Programs close idle connections after some seconds, and a call that meets this is lost: they are
+ * closed here before.
+ */
 const AGENT = new Agent({ keepAlive: true, timeout: 2_000 })

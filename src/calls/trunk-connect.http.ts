@@ -8,18 +8,20 @@ export function connectTrunk(
   left: () => void,
 ): Promise<Trunk | undefined> {
   return new Promise((resolve) => {
-    const asked = request({
+    const outgoing = request({
       ...{ ...address, method: 'OPTIONS', path: '*', agent: false, timeout: CONNECT_MS },
       headers: { Connection: 'Upgrade', Upgrade: TRUNK_PROTOCOL },
     })
-    asked.on('upgrade', (_, socket: Socket, first) => resolve(new Trunk(socket, first, { left })))
-    asked.on('response', (response) => {
+    outgoing.on('upgrade', (_, socket: Socket, first) =>
+      resolve(new Trunk(socket, first, { left })),
+    )
+    outgoing.on('response', (response) => {
       response.destroy()
       resolve(undefined)
     })
-    asked.on('timeout', () => asked.destroy())
-    asked.on('error', () => resolve(undefined))
-    asked.end()
+    outgoing.on('timeout', () => outgoing.destroy())
+    outgoing.on('error', () => resolve(undefined))
+    outgoing.end()
   })
 }
 

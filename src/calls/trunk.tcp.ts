@@ -18,7 +18,10 @@ const KIND = {
   leave: 5,
 } as const
 
-/** What a line may send before the other side has taken it: as much as a socket holds on one machine. */
+/**
+ * What a line may send before the other side has taken it: as much as a socket holds on one
+ * machine.
+ */
 const WINDOW_BYTES = 256 * 1_024
 
 type TrunkEvents = {
@@ -29,8 +32,9 @@ type TrunkEvents = {
 }
 
 /**
- * A socket that carries many connections between two processes, its lines. Sending to another process costs more than the rest of a small
- * request, and here one write sends what all lines have.
+ * A socket that carries many connections between two processes, its lines. Sending to another
+ * process costs more than the rest of a small request, and here one write sends what all lines
+ * have.
  */
 export class Trunk {
   readonly #socket: Socket
@@ -65,7 +69,8 @@ export class Trunk {
 
   open(): Line {
     const line = this.#add(++this.#last)
-    // The other side knows new lines by their growing numbers, and a later one may be the first to have data.
+    // The other side knows new lines by their growing numbers, and a later one may be the first to
+    // have data.
     this.#send(KIND.data, this.#last, 0, '')
     return line
   }

@@ -4,7 +4,10 @@ import { MANIFEST_PATH } from '../slice/index.ts'
 const OF_THE_LAUNCHER =
   /^(manifest-version|main-class|class-path|start-class|spring-boot-(classes|lib|classpath-index|layers-index))$/
 
-/** The lines of manifest of an application whose libraries lie beside it: `libraries` are their paths, in the order of the class path. */
+/**
+ * The lines of manifest of an application whose libraries lie beside it: `libraries` are their
+ * paths, in the order of the class path.
+ */
 export function manifestOfExtracted(
   attributes: ReadonlyMap<string, string>,
   mainClass: string,
@@ -24,7 +27,10 @@ function encodePath(path: string): string {
   return encodeURI(path).replace(/[#?]/g, encodeURIComponent)
 }
 
-/** Under which name an entry of a Spring Boot jar belongs to the extracted application; undefined when it does not. */
+/**
+ * Under which name an entry of a Spring Boot jar belongs to the extracted application; undefined
+ * when it does not.
+ */
 export function nameInExtracted(
   path: string,
   classes: string,

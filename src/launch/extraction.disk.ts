@@ -13,8 +13,9 @@ import { readManifest, withJar } from './jar.disk.ts'
 import type { NestedClasses } from './program.ts'
 
 /**
- * Unpacks a Spring Boot jar into `directory`, as its own tools do: the libraries as files, and the application as a small jar
- * that names them in order. Resolves with the path of that jar. Rejects when the jar is damaged or more than an application.
+ * Unpacks a Spring Boot jar into `directory`, as its own tools do: the libraries as files, and the
+ * application as a small jar that names them in order. Resolves with the path of that jar. Rejects
+ * when the jar is damaged or more than an application.
  */
 export async function extractNested(
   jar: string,
@@ -49,8 +50,8 @@ function foldersOf(root: string, file: string): string[] {
 }
 
 /**
- * Creates `directory` with `write`, unless it exists. It appears as a whole and durable. Every user may read it, only the node's
- * may change it.
+ * Creates `directory` with `write`, unless it exists. It appears as a whole and durable. Every user
+ * may read it, only the node's may change it.
  */
 function fill(
   directory: string,

@@ -8,8 +8,9 @@ import { promisify } from 'node:util'
 export type Java = { readonly path: string; readonly version: number }
 
 /**
- * Every Java of this machine, one of each version, the newest first. The one that JAVA_HOME names comes before others of its version.
- * `isForOthers` leaves out what other users cannot reach, such as one in root's home directory.
+ * Every Java of this machine, one of each version, the newest first. The one that JAVA_HOME names
+ * comes before others of its version. `isForOthers` leaves out what other users cannot reach, such
+ * as one in root's home directory.
  */
 export async function findJavas(
   env: Readonly<Record<string, string | undefined>>,

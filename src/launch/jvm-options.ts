@@ -102,7 +102,10 @@ const INITIAL_HEAP_CHOICE = /^-Xm[sn]|^-XX:((Initial|Min)HeapSize|InitialRAM\w+|
 const COLLECTOR =
   /^-XX:(-UseSerial|\+Use(Serial|Parallel|ParallelOld|ParNew|ConcMarkSweep|G1|Z|Shenandoah|Epsilon))GC$/
 
-/** Several times what they are by default. What is compiled at all takes memory, of which a start has no use for much. */
+/**
+ * Several times what they are by default. What is compiled at all takes memory, of which a start
+ * has no use for much.
+ */
 const COMPILED_LATER = [
   '-XX:Tier3InvocationThreshold=1000',
   '-XX:Tier3MinInvocationThreshold=500',

@@ -58,8 +58,8 @@ export async function prepareLaunch(
   const work = await makePrivateDirectory(join(home, `work-${user?.uid ?? 'node'}`), user)
   await chmod(home, 0o755)
   const cwd = data ?? (instance ? await makeWorkingDirectory(home, instance, user) : work)
-  const place: LaunchPaths = { files: join(home, 'files'), home, work, cwd }
-  const start = await startOf(program.value, options, place)
+  const paths: LaunchPaths = { files: join(home, 'files'), home, work, cwd }
+  const start = await startOf(program.value, options, paths)
   if (!start.ok) return start
   return ok({
     command: start.value.command,
@@ -96,12 +96,12 @@ type Start = Pick<PreparedLaunch, 'command' | 'args' | 'env'>
 async function startOf(
   program: Program,
   options: LaunchOptions,
-  place: LaunchPaths,
+  paths: LaunchPaths,
 ): Promise<Result<Start, JarRefusal>> {
   try {
     return program.kind === 'java'
-      ? await startJava(program, options, place)
-      : await startModule(program, options, place)
+      ? await startJava(program, options, paths)
+      : await startModule(program, options, paths)
   } catch (cause) {
     return err({ detail: `its jar cannot be unpacked: ${(cause as Error).message}` })
   }
@@ -110,15 +110,15 @@ async function startOf(
 async function startJava(
   program: JavaProgram,
   options: LaunchOptions,
-  place: LaunchPaths,
+  paths: LaunchPaths,
 ): Promise<Result<Start, JarRefusal>> {
   const { memoryBytes, env, args, user } = options
   const { javaLeast, usesPlay } = program
-  const { home, work } = place
+  const { home, work } = paths
   const javas = await findJavas(process.env, user !== undefined)
   const java = chooseJava(javas, javaLeast, options.java)
   if (java === undefined) return err({ detail: describeMissing(javas, javaLeast, options.java) })
-  const jar = await jarToRun(program, options.jar, place)
+  const jar = await jarToRun(program, options.jar, paths)
   const own = ownOptions(env, java.version, new Map(Object.entries(options.files ?? {})))
   const hasPidFile = usesPlay && !own.some((option) => /^-D(play\.server\.)?pidfile\./.test(option))
   const ours = [...jvmOptions(memoryBytes, java.version, own), ...(hasPidFile ? NO_PID_FILE : [])]
@@ -138,12 +138,12 @@ type JavaProgram = Extract<Program, { kind: 'java' }>
 /** Play refuses to start beside the RUNNING_PID that a crash has left. */
 const NO_PID_FILE = ['-Dpidfile.path=/dev/null']
 
-async function jarToRun({ nested, isWar }: JavaProgram, jar: string, place: LaunchPaths) {
+async function jarToRun({ nested, isWar }: JavaProgram, jar: string, paths: LaunchPaths) {
   // Unpacking only saves time.
-  if (nested !== undefined) return extractNested(jar, nested, place.files).catch(() => jar)
+  if (nested !== undefined) return extractNested(jar, nested, paths.files).catch(() => jar)
   if (!isWar) return jar
   // Spring Boot serves the pages of a war only if it is named so. Java resolves symbolic links.
-  const war = join(place.home, 'application.war')
+  const war = join(paths.home, 'application.war')
   return link(jar, war).then(
     () => war,
     ({ code }: NodeJS.ErrnoException) => (code === 'EEXIST' ? war : jar),
@@ -204,7 +204,10 @@ const HEAP_PART = 0.7
 const HOST = fileURLToPath(
   new URL(`../launch/module-host.driver${extname(import.meta.url)}`, import.meta.url),
 )
-/** Warnings that Node prints at each start: that the flags are new, and that workers have the rights of their process. */
+/**
+ * Warnings that Node prints at each start: that the flags are new, and that workers have the rights
+ * of their process.
+ */
 const WARNED_OF = ['PERM0006', 'ExperimentalWarning'].map((name) => `--disable-warning=${name}`)
 
 /** Where the host and its packages are. */

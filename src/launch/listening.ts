@@ -1,6 +1,7 @@
 /**
- * Variables that tell a program where to listen, as frameworks document them. The runner replaces `{port}`. Only the node's
- * router reaches the program, so it should trust the proxy headers, and answer requests under way when it stops.
+ * Variables that tell a program where to listen, as frameworks document them. The runner replaces
+ * `{port}`. Only the node's router reaches the program, so it should trust the proxy headers, and
+ * answer requests under way when it stops.
  */
 export const LISTENING: Readonly<Record<string, string>> = {
   // By convention: Javalin, Ktor, Vert.x and http4k applications read it themselves.

@@ -40,9 +40,9 @@ export class MetricReports implements Metrics {
       values: [...values].map(([labels, value]) => ({ labels: JSON.parse(labels), value })),
     }))
     const path = `/api/v1/self/${process.env['PORT']}/metrics`
-    const asked = { method: 'PUT', path, body: JSON.stringify(metrics) }
+    const sent = { method: 'PUT', path, body: JSON.stringify(metrics) }
     // A node that is away gets them the next time.
-    const answer = await (await this.#node()).ask(asked).catch(() => undefined)
+    const answer = await (await this.#node()).ask(sent).catch(() => undefined)
     if (answer === undefined || answer.status === 204) return
     this.#log.warn({ answer: answer.body }, 'the node does not take the metrics')
   }

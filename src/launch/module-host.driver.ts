@@ -1,7 +1,7 @@
 /**
  * The process of one JavaScript slice: imports its module and serves its exports.
  *
- *     export default app                          // anything with `fetch(request)`, such as a Hono application, or the function itself
+ *     export default app    // the function `fetch(request)`, or anything with it, such as Hono
  *     export const slice = defineSlice({ methods, admin, start(context), stop() })
  *
  * A module may have both, or neither. One that listens on PORT itself gets the requests there.
@@ -19,8 +19,8 @@ import type { Socket } from 'node:net'
 import { pathToFileURL } from 'node:url'
 import type { HttpRoutes, Slice } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
-import type { CallDoor } from '../calls/answer.http.ts'
-import type { TrunkDoor } from '../calls/trunk-door.http.ts'
+import type { CallServer } from '../calls/call-server.http.ts'
+import type { TrunkServer } from '../calls/trunk-server.http.ts'
 import { publicUrlOf } from './public-url.ts'
 import { contextOf, openServiceClient } from './slice-context.driver.ts'
 
@@ -42,16 +42,16 @@ type Exports = {
 const { main, identity, configuration }: HostedModule = JSON.parse(
   process.env['AETHER_SLICE'] ?? '{}',
 )
-const say = (level: string) => (fields: object, message: string) =>
+const logAt = (level: string) => (fields: object, message: string) =>
   process.stdout.write(`${JSON.stringify({ level, message, ...fields })}\n`)
-const log = { info: say('info'), warn: say('warn'), error: say('error') }
+const log = { info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
 
 const TRUNK = 'aether-trunk/1'
 const OFFERED = new WeakSet<Socket>()
 
 let listener: Promise<RequestListener> | undefined
-let opening: Promise<CallDoor> | undefined
-let trunks: Promise<TrunkDoor> | undefined
+let calls: Promise<CallServer> | undefined
+let trunks: Promise<TrunkServer> | undefined
 let registering: Promise<RouteRegistry> | undefined
 let hasStarted = false
 /** Undefined until the slice registers a route. */
@@ -89,11 +89,11 @@ flushCompileCache()
 process.once('SIGTERM', async () => {
   // Answers requests under way; longer ones are cut off while there is still time for `stop`.
   const isAnswered = server && new Promise((resolve) => server?.close(resolve))
-  const doors = await Promise.all([opening, trunks])
-  for (const each of doors) each?.leave()
+  const upgraded = await Promise.all([calls, trunks])
+  for (const each of upgraded) each?.leave()
   const cut = setTimeout(() => {
     server?.closeAllConnections()
-    for (const each of doors) each?.cut()
+    for (const each of upgraded) each?.cut()
   }, ANSWER_MS)
   await isAnswered
   clearTimeout(cut)
@@ -139,8 +139,8 @@ async function serve(): Promise<void> {
   })
   started.on('upgrade', ({ headers }, socket: Socket, first) => {
     socket.on('error', () => {})
-    if (headers.upgrade === TRUNK) trunks ??= trunkDoor(started)
-    void (headers.upgrade === TRUNK ? trunks : door())?.then((it) => it.accept(socket, first))
+    if (headers.upgrade === TRUNK) trunks ??= openTrunkServer(started)
+    void (headers.upgrade === TRUNK ? trunks : callServer())?.then((it) => it.accept(socket, first))
   })
   await new Promise<void>((resolve) =>
     started.listen(Number(process.env['PORT']), process.env['HOST'], resolve),
@@ -151,7 +151,7 @@ function asksForFrames({ headers }: IncomingMessage): boolean {
   return headers.upgrade === TRUNK || (methods !== undefined && headers.upgrade === 'aether-call/1')
 }
 
-/** Tells a router with the first answer of a connection that it may have one for all requests. */
+/** With the first response of a connection, offers the router one for all its requests. */
 function offerTrunk({ socket, headers }: IncomingMessage, response: ServerResponse): void {
   if (OFFERED.has(socket)) return
   OFFERED.add(socket)
@@ -165,7 +165,7 @@ function offerTrunk({ socket, headers }: IncomingMessage, response: ServerRespon
  */
 function answer(...[request, response]: Parameters<RequestListener>): void {
   if (methods !== undefined && request.headers['aether-call'] !== undefined) {
-    door()
+    callServer()
       .then((it) => it.answer(request, response))
       .catch(logFailure)
     return
@@ -181,21 +181,21 @@ function answer(...[request, response]: Parameters<RequestListener>): void {
   void listener.then((listen) => listen(request, response))
 }
 
-function door(): Promise<CallDoor> {
-  opening ??= openDoor()
-  return opening
+function callServer(): Promise<CallServer> {
+  calls ??= openCallServer()
+  return calls
 }
 
-async function openDoor(): Promise<CallDoor> {
+async function openCallServer(): Promise<CallServer> {
   const { Callee } = await import('../calls/callee.driver.ts')
-  const { CallDoor } = await import('../calls/answer.http.ts')
+  const { CallServer } = await import('../calls/call-server.http.ts')
   const failed = (method: string, cause: unknown) => logFailure(cause, `${method} has failed`)
-  return new CallDoor(new Callee({ name: identity.name, methods: methods ?? {}, failed }))
+  return new CallServer(new Callee({ name: identity.name, methods: methods ?? {}, failed }))
 }
 
-async function trunkDoor(of: Server): Promise<TrunkDoor> {
-  const { TrunkDoor } = await import('../calls/trunk-door.http.ts')
-  return new TrunkDoor(of)
+async function openTrunkServer(of: Server): Promise<TrunkServer> {
+  const { TrunkServer } = await import('../calls/trunk-server.http.ts')
+  return new TrunkServer(of)
 }
 
 function registry(): Promise<RouteRegistry> {

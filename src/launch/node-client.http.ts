@@ -2,7 +2,12 @@ import { Agent, type AgentOptions } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { currentCall } from '../calls/callee.driver.ts'
-import { type Asked, askNode, type NodeResponse, type OwnNode } from '../slice/ask-node.http.ts'
+import {
+  askNode,
+  type NodeRequest,
+  type NodeResponse,
+  type OwnNode,
+} from '../slice/ask-node.http.ts'
 import { contextError } from '../slice/context-error.ts'
 
 /** The node's HTTP interface for one instance. While the node restarts, requests wait for it. */
@@ -18,15 +23,15 @@ export class NodeClient {
    * Rejects with a `CallError` when there is no answer. Only what was not sent, or reads only, is
    * sent again.
    */
-  async ask(asked: Asked): Promise<NodeResponse> {
+  async ask(sent: NodeRequest): Promise<NodeResponse> {
     const endMs = performance.now() + Math.min(WAIT_MS, currentCall()?.remainingMs ?? WAIT_MS)
     for (;;) {
-      const answer = await this.send(asked, endMs - performance.now()).catch((cause) => cause)
+      const answer = await this.send(sent, endMs - performance.now()).catch((cause) => cause)
       const isStarting = !(answer instanceof Error) && answer.status === 503
       if (!(answer instanceof Error) && !isStarting) return answer
       const wasSent = !isStarting && answer.code !== 'ECONNREFUSED'
       const isLate = performance.now() + RETRY_MS >= endMs
-      if (wasSent && asked.method !== 'GET') {
+      if (wasSent && sent.method !== 'GET') {
         throw contextError('outcome-unknown', `the node was lost: ${answer.message}`)
       }
       if (isLate && isStarting) return answer
@@ -36,8 +41,8 @@ export class NodeClient {
   }
 
   /** Once; rejects when there is no answer. */
-  send(asked: Asked, waitMs: number): Promise<NodeResponse> {
-    return askNode(this.#node, asked, AbortSignal.timeout(Math.max(1, Math.ceil(waitMs))))
+  send(sent: NodeRequest, waitMs: number): Promise<NodeResponse> {
+    return askNode(this.#node, sent, AbortSignal.timeout(Math.max(1, Math.ceil(waitMs))))
   }
 }
 

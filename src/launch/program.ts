@@ -18,7 +18,10 @@ export type Program =
       readonly artifact: string
     }
 
-/** A Spring Boot jar has its libraries as jars inside, which its own loader opens: slowly, and without shared class data. */
+/**
+ * A Spring Boot jar has its libraries as jars inside, which its own loader opens: slowly, and
+ * without shared class data.
+ */
 export type NestedClasses = {
   readonly mainClass: string
   /** Folders in the jar, with a slash at the end. */
@@ -57,7 +60,10 @@ export function describeLibrary(names: Iterable<string>): string {
   return 'there is nothing in it to run: no classes, and no Main-Class or Slice-Main in its manifest'
 }
 
-/** The path of a class in a jar, preferably that for the oldest Java; `names` are all names in the jar. */
+/**
+ * The path of a class in a jar, preferably that for the oldest Java; `names` are all names in the
+ * jar.
+ */
 export function classFileOf(
   mainClass: string,
   names: { has(name: string): boolean },

@@ -6,16 +6,18 @@ import type { NodeResponse } from '../slice/ask-node.http.ts'
 import { contextError } from '../slice/context-error.ts'
 import { detailIn, NodeClient } from './node-client.http.ts'
 
-/** The routes of this instance. Its node is told of each change, and again after a restart. */
+/**
+ * The routes of this instance. They are sent to its node after each change, and after a restart.
+ */
 export function registeredRoutes(log: Log): RouteRegistry {
   const { AETHER_URL = '', AETHER_TOKEN = '', PORT } = process.env
   const node = new NodeClient(AETHER_URL, AETHER_TOKEN, { keepAlive: true, maxSockets: 1 })
-  const registry = new RouteRegistry(tell)
+  const registry = new RouteRegistry(publish)
   /** The node that knows them is gone when it closes. */
   let connection: Socket | undefined
   return registry
 
-  async function tell(routes: readonly Route[]): Promise<void> {
+  async function publish(routes: readonly Route[]): Promise<void> {
     const answer = await answerFor(JSON.stringify({ routes }))
     if (answer.status !== 204) throw contextError('refused-input', detailIn(answer))
     if (answer.connection === connection) return

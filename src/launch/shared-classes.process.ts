@@ -21,10 +21,11 @@ export type SharedClasses = {
 }
 
 /**
- * Returns the option for shared class data, with which Java starts faster. The first start records the loaded classes; from that
- * list another Java makes an archive in the background, without running the program. The option names a file of options, so a
- * restart finds the archive as soon as there is one. Java ignores an archive that is not its own, as after an update; then the
- * next preparation has a new one made.
+ * Returns the option for shared class data, with which Java starts faster. The first start records
+ * the loaded classes; from that list another Java makes an archive in the background, without
+ * running the program. The option names a file of options, so a restart finds the archive as soon
+ * as there is one. Java ignores an archive that is not its own, as after an update; then the next
+ * preparation has a new one made.
  */
 export function shareClasses(shared: SharedClasses): Promise<readonly string[]> {
   // No instance may get the option while the file is still being written for another one.
@@ -72,7 +73,8 @@ async function makeArchive(
   if (list === undefined) return false
   const args = [
     ...['-Xshare:dump', `-XX:SharedClassListFile=${list}`, `-XX:SharedArchiveFile=${archive}`],
-    // Only with G1 the archive also contains objects, which every collector can use. The other options keep the load low.
+    // Only with G1 the archive also contains objects, which every collector can use. The other
+    // options keep the load low.
     ...['-XX:+UseG1GC', '-XX:ParallelGCThreads=1', '-XX:TieredStopAtLevel=1', '-Xmx512m'],
     ...['-jar', jar],
   ]
@@ -87,7 +89,10 @@ async function makeArchive(
   return isDone === true
 }
 
-/** The class list of a program that has started completely; undefined when there is none within an hour. */
+/**
+ * The class list of a program that has started completely; undefined when there is none within an
+ * hour.
+ */
 async function completeList(work: string, key: string): Promise<string | undefined> {
   for (let i = 0; i < POLLS_MAX; i++) {
     await sleep(POLL_INTERVAL_MS, undefined, { ref: false })
@@ -134,7 +139,10 @@ function quote(path: string): string {
   return path.replace(/[\\"]/g, '\\$&')
 }
 
-/** From here on Java makes an archive of all classes from a list that it wrote itself, and takes options from files. */
+/**
+ * From here on Java makes an archive of all classes from a list that it wrote itself, and takes
+ * options from files.
+ */
 const JAVA_LEAST = 17
 
 /** Users could do nothing about a warning that an archive does not match. */

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 /** An instance's own node, and the token for it. */
 export type OwnNode = { readonly url: string; readonly token: string; readonly agent?: Agent }
 
-export type Asked = {
+export type NodeRequest = {
   readonly method: string
   readonly path: string
   readonly headers?: OutgoingHttpHeaders
@@ -24,7 +24,7 @@ export type NodeResponse = {
 /** Sends a request to the node of this instance, once; rejects when there is no answer. */
 export function askNode(
   { url, token, agent }: OwnNode,
-  { method, path, headers, body }: Asked,
+  { method, path, headers, body }: NodeRequest,
   signal: AbortSignal,
 ): Promise<NodeResponse> {
   const send = url.startsWith('https:') ? secureRequest : request

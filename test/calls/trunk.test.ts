@@ -6,7 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { afterEach, expect, test } from 'vitest'
 import type { Line, Trunk } from '../../src/calls/trunk.tcp.ts'
 import { connectTrunk } from '../../src/calls/trunk-connect.http.ts'
-import { TrunkDoor } from '../../src/calls/trunk-door.http.ts'
+import { TrunkServer } from '../../src/calls/trunk-server.http.ts'
 
 const MIB = 1_024 * 1_024
 const GET = 'GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n'
@@ -19,8 +19,8 @@ afterEach(() => {
 /** A server with a trunk to it. */
 async function site(handle: RequestListener) {
   const server = createServer(handle)
-  const door = new TrunkDoor(server)
-  server.on('upgrade', (_, socket: Socket, first) => door.accept(socket, first))
+  const trunks = new TrunkServer(server)
+  server.on('upgrade', (_, socket: Socket, first) => trunks.accept(socket, first))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   let hasLeft = false
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
@@ -36,7 +36,7 @@ async function site(handle: RequestListener) {
     line.write(request, 'latin1')
     return line
   }
-  return { server, door, trunk, ask, hasLeft: () => hasLeft }
+  return { server, trunks, trunk, ask, hasLeft: () => hasLeft }
 }
 
 test('many lines share one connection, and each is one to the server', async () => {
@@ -111,7 +111,7 @@ test('a line that one side cuts is cut for the other, and the trunk stays', asyn
 test('a server that leaves answers what is under way, and its trunk ends', async () => {
   const { promise, resolve } = Promise.withResolvers<void>()
   const isAsked = Promise.withResolvers<void>()
-  const { ask, door, server, trunk, hasLeft } = await site(async (_, response) => {
+  const { ask, trunks, server, trunk, hasLeft } = await site(async (_, response) => {
     isAsked.resolve()
     await promise
     response.end('late')
@@ -119,7 +119,7 @@ test('a server that leaves answers what is under way, and its trunk ends', async
   const answer = text(ask(GET))
   await isAsked.promise
   const closed = once(server.close(), 'close')
-  door.leave()
+  trunks.leave()
   while (trunk.isOpen) await turn()
   expect(hasLeft()).toBe(true)
   resolve()

@@ -6,9 +6,9 @@ import { acceptLink } from '../../calls/connect.tcp.ts'
 import { Instance } from '../../calls/instance.tcp.ts'
 import {
   type CallLink,
+  type LocalPorts,
   type Outcome,
   type OutcomeCallback,
-  type Places,
   type Serve,
   unsent,
 } from '../../calls/link.driver.ts'
@@ -245,7 +245,7 @@ export class PlatformCalls {
       caller.announced = names
       const places = placesOf(names, caller.blueprint, this.#options.self)
       const text = JSON.stringify(places)
-      if (text !== caller.text) link.tell(places)
+      if (text !== caller.text) link.sendPorts(places)
       caller.text = text
     }
   }
@@ -280,7 +280,7 @@ class RemoteInstance implements Target {
 }
 
 /** Calls that are shared between two versions go through the node. */
-function placesOf(names: CallNames, blueprint: string | undefined, self: NodeId): Places {
+function placesOf(names: CallNames, blueprint: string | undefined, self: NodeId): LocalPorts {
   const places: Record<string, readonly number[]> = {}
   for (const [name, { instances, canary }] of names.all(blueprint)) {
     if (canary !== undefined) continue

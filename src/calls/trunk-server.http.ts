@@ -2,8 +2,10 @@ import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { TRUNK_PROTOCOL, Trunk } from './trunk.tcp.ts'
 
-/** Where routers connect to a server with trunks, whose lines are connections like any other to it. */
-export class TrunkDoor {
+/**
+ * Where routers connect to a server with trunks, whose lines are connections like any other to it.
+ */
+export class TrunkServer {
   readonly #server: Server
   readonly #trunks = new Set<Trunk>()
 

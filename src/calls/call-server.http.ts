@@ -6,8 +6,10 @@ import { acceptLink } from './connect.tcp.ts'
 import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER, problemOf, waitMsOf } from './failure.ts'
 import type { CallLink, Outcome } from './link.driver.ts'
 
-/** The methods of a slice behind its port: for requests, and for connections that go on in frames. */
-export class CallDoor {
+/**
+ * The methods of a slice behind its port: for requests, and for connections that go on in frames.
+ */
+export class CallServer {
   readonly #callee: Callee
   readonly #links = new Map<CallLink, Socket>()
 
