@@ -1,4 +1,7 @@
-/** A platform in memory for unit tests; `test.d.ts` describes it. `test/conformance` holds it to what nodes do. */
+/**
+ * A platform in memory for unit tests; `test.d.ts` describes it. `test/conformance` holds it to
+ * what nodes do.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { CallError } from './index.js'
 import { RouteMatcher } from './route-matcher.js'
@@ -11,19 +14,26 @@ export async function startSlices(slices, { configuration = {} } = {}) {
   const started = []
   for (const [name, slice] of Object.entries(slices)) {
     const http = platform.http(name)
-    await slice.start?.({
+    const context = {
       identity: { name, artifact: `test:${name}:0`, digest: '' },
       configuration: configuration[name] ?? {},
       log: SILENT,
       metrics: UNCOUNTED,
       service: (other) => platform.service(other),
-      map: (map) => platform.map(map),
+      map: Object.assign((map) => platform.map(map), { space: () => needsNode('map.space') }),
       cache: (cache, options) => platform.cache(cache, options),
       http: {
         register: (...routes) => http.register(...routes),
         unregister: (...routes) => http.unregister(...routes),
       },
-    })
+      clock: { nowMs: () => Date.now() },
+      newRequestId: () => crypto.randomUUID(),
+      reportLoad() {},
+    }
+    for (const member of ['blobs', 'control', 'feed', 'environment']) {
+      Object.defineProperty(context, member, { get: () => needsNode(member) })
+    }
+    await slice.start?.(context)
     await http.begin()
     started.unshift(slice)
   }
@@ -36,6 +46,10 @@ export async function startSlices(slices, { configuration = {} } = {}) {
       for (const slice of started) await slice.stop?.()
     },
   }
+}
+
+function needsNode(member) {
+  throw refusal(`context.${member} is for services, which are tested on a node`)
 }
 
 const TIMEOUT_MS = 10_000

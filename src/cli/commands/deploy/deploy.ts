@@ -62,7 +62,8 @@ export async function deployService(
   if (!stored.ok) return stored
   const text = [
     `${artifact} ${version} is stored in ${repository} of ${session.server.url}`,
-    `What runs stays as it is until: aether infra upgrade ${artifact}, or aether cluster rolling-restart`,
+    `Blueprints can use it with: requires = ["${artifact}"]`,
+    `A version that runs stays until: aether infra upgrade ${artifact}, or aether cluster rolling-restart`,
   ]
   return ok({ ...stored.value, text: text.join('\n') })
 }

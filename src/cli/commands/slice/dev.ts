@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import type { BuildContext } from 'esbuild'
 import { DEFAULT_SERVER } from '../../../base/default-server.ts'
-import { ok, type Result } from '../../../base/result.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { SERVICE_GROUP } from '../../../slice/index.ts'
 import type { Outcome, Session } from '../../client/session.ts'
-import type { Failure } from '../../output/failure.ts'
+import { type Failure, refused } from '../../output/failure.ts'
 import { ownCommand } from '../../output/own-command.ts'
 import { applyText, remove } from '../blueprint/blueprint-admin.ts'
 import { untilHealthy } from '../blueprint/blueprint-watch.ts'
@@ -33,6 +34,12 @@ export async function developSlices(folder: string, session: Session): Outcome {
   const home = resolve(cwd, folder)
   const own = findSlices(home, folder)
   if (!own.ok) return own
+  const service = own.value.find(({ groupId }) => groupId === SERVICE_GROUP)
+  if (service !== undefined) {
+    const { artifactId, version } = service
+    const next = `Run: aether slice build, then aether infra install ${artifactId}-${version}.jar`
+    return err(refused(`${artifactId} is a service, which no blueprint can run as a slice`, next))
+  }
   const beside = findSlices(dirname(home), folder)
   const blueprint = devBlueprint(home, own.value, beside.ok ? beside.value : [])
   const node = await openNode(join(home, '.aether'), session)

@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { readSliceJar } from '../../../../src/slice/jar.disk.ts'
+import { readServiceJar } from '../../../../src/slice/jar.disk.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
 const ROOT = join(import.meta.dirname, '../../../..')
@@ -14,7 +14,7 @@ async function build(files = {}) {
   symlinkSync(join(ROOT, 'node_modules/zod'), join(cwd, 'node_modules/zod'))
   for (const [path, text] of Object.entries(files)) writeFileSync(join(cwd, path), text)
   const ran = await aether(['slice', 'build'], { cwd })
-  return { ...ran, jar: await readSliceJar(join(cwd, 'feature-flags-1.0.0.jar')) }
+  return { ...ran, jar: await readServiceJar(join(cwd, 'feature-flags-1.0.0.jar')) }
 }
 
 test('the jar of a service has its service.toml and the admin methods of its module', async () => {
@@ -44,6 +44,12 @@ test('keeps the names and the nulls in the schema of an input', async () => {
   expect(Object.keys(input.properties)).toEqual(['max_age', 'dryRun'])
   expect(JSON.stringify(input.properties.max_age)).toContain('null')
   expect(audit).toEqual({ action: 'call', subject: 'admin method a' })
+})
+
+test('aether slice dev says how a service is run instead', async () => {
+  const cwd = join(ROOT, 'examples/feature-flags/service')
+  const { exitCode, stderr } = await aether(['slice', 'dev'], { cwd })
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('infra install feature-flags-')])
 })
 
 test.each([
