@@ -39,6 +39,15 @@ async function admin(on: Site, call: string, at = 'n1') {
   return JSON.parse(await succeed(on, `aether admin ${call} --json`, { at }))
 }
 
+/** Resolves when the node serves this admin method again, which is after it reports ready. */
+async function restart(id: string, end: 'stop' | 'kill', call: string): Promise<void> {
+  await site.arena.node(id)[end]()
+  await site.restore()
+  await until(
+    async () => (await site.run(['admin', ...call.split(' ')], { at: id })).exitCode === 0,
+  )
+}
+
 test('the example of feature flags works as its page says', { tags: ['ci'] }, async () => {
   const cwd = join(site.directory, 'examples/feature-flags')
   cpSync(EXAMPLE, cwd, { recursive: true })
@@ -60,8 +69,7 @@ test('the example of feature flags works as its page says', { tags: ['ci'] }, as
 
   // Its data is on all nodes, and outlives the node that has written it.
   await follow('aether admin feature-flags set blueprint=store flag=sale on=true', 'n2')
-  await site.arena.node('n2').kill()
-  await site.restore()
+  await restart('n2', 'kill', 'feature-flags list blueprint=store')
   for (const id of NODES) await expect.poll(() => prices(id)).toBe('everything at half price\n')
   expect(await follow('aether admin feature-flags list blueprint=store', 'n2')).toMatch(/sale/)
   expect(await succeed(site, 'aether audit')).toMatch(/admin +.*set +flag sale of store/)
@@ -101,8 +109,7 @@ test('a service keeps its data through restarts of its node, and in a backup', a
   const { pid } = await admin(site, 'ledger begin', 'n2')
   for (const end of ['stop', 'kill'] as const) {
     const before = await admin(site, 'ledger progress', 'n2')
-    await site.arena.node('n2')[end]()
-    await site.restore()
+    await restart('n2', end, 'ledger progress')
     await until(async () => (await admin(site, 'ledger progress', 'n2')).count > before.count + 3)
   }
   const { count, watched, ...ended } = await admin(site, 'ledger end', 'n2')
