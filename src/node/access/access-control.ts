@@ -15,6 +15,7 @@ import { Accounts } from './users/accounts.ts'
 import { PersonalTokens } from './users/personal-tokens.ts'
 import { Recheck } from './users/recheck.ts'
 import type { SignInSettings } from './users/settings.ts'
+import { TokenCipher } from './users/token-cipher.ts'
 import { type UserChange, UserStore } from './users/user-store.ts'
 
 export type AccessSettings = {
@@ -81,7 +82,12 @@ export class AccessControl {
     const jobTokens = new JobTokens({ rules: () => this.#rules, policy, log })
     this.#verifiers = signIn === undefined ? [jobTokens] : [jobTokens, this.#personalTokens]
     if (signIn === undefined) return
-    const accounts = new Accounts({ settings: signIn, users, log })
+    const accounts = new Accounts({
+      settings: signIn,
+      users,
+      cipher: new TokenCipher(control),
+      log,
+    })
     const provider = () => accounts.provider()
     this.accounts = accounts
     this.#recheck = new Recheck({ users, provider, intervalMs: signIn.recheck, audit, log })

@@ -31,9 +31,10 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   }
   const body = checkUsage(TokenRequest, { name, ...scopedRoleOf(flags, session), lifetimeMs })
   if (!body.ok) return body
-  const endpoint = (await isPersonal(flags, session)) ? createOwnToken : createToken
+  const isOwn = await isPersonal(flags, session)
+  const endpoint = isOwn ? createOwnToken : createToken
   const created = await callApi(session.server, endpoint, { body: body.value })
-  if (!created.ok) return created
+  if (!created.ok) return err(explained(created.error, isOwn))
   const { expiresMs, token } = created.value
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
   const heading = `The token ${name} (${describeRole(body.value)}${until}), shown this once:`
@@ -43,9 +44,9 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
 
 /** `aether token list`: never the tokens themselves. */
 export async function tokenList(flags: TokenFlags, session: Session): Outcome {
-  const endpoint = (await isPersonal(flags, session)) ? listOwnTokens : listTokens
-  const listed = await callApi(session.server, endpoint)
-  if (!listed.ok) return listed
+  const isOwn = await isPersonal(flags, session)
+  const listed = await callApi(session.server, isOwn ? listOwnTokens : listTokens)
+  if (!listed.ok) return err(explained(listed.error, isOwn))
   const headings = ['name', 'role', 'created', 'expires', 'last used']
   return ok({ data: listed.value, text: plainTable(headings, listed.value.tokens.map(rowOf)) })
 }
@@ -53,9 +54,10 @@ export async function tokenList(flags: TokenFlags, session: Session): Outcome {
 /** `aether token revoke ci`: for good; a new token may get its name. */
 export async function tokenRevoke(name: string, flags: TokenFlags, session: Session): Outcome {
   if (!isTokenName(name)) return err(notAName(name))
-  const endpoint = (await isPersonal(flags, session)) ? revokeOwnToken : revokeToken
+  const isOwn = await isPersonal(flags, session)
+  const endpoint = isOwn ? revokeOwnToken : revokeToken
   const revoked = await callApi(session.server, endpoint, { params: { name } })
-  if (!revoked.ok) return revoked
+  if (!revoked.ok) return err(explained(revoked.error, isOwn))
   return ok({ data: revoked.value, text: `${name} is revoked and no longer valid.` })
 }
 
@@ -66,6 +68,13 @@ async function isPersonal({ personal }: TokenFlags, { server }: Session): Promis
   const me = await callApi(server, whoAmI)
   return me.ok && !me.value.permissions.some(({ action }) => action === 'administer')
 }
+
+function explained(failure: Failure, isOwn: boolean): Failure {
+  const isDenied = failure.statusCode === 401 || failure.statusCode === 403
+  return isOwn && isDenied ? { ...failure, next: NEEDS_SIGN_IN } : failure
+}
+
+const NEEDS_SIGN_IN = 'Personal tokens are managed after aether login, and without AETHER_TOKEN.'
 
 function isPersonalToken(authorization = ''): boolean {
   return PERSONAL_TOKEN.test(authorization.replace(/^Bearer /, ''))

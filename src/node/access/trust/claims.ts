@@ -2,12 +2,13 @@ import type { TrustRule } from '../../../api-types/trust.ts'
 
 export type Claims = Readonly<Record<string, unknown>>
 
-/** The names of the claims in which a token differs from the rule, `aud` included. */
-export function mismatchedClaims(rule: TrustRule, claims: Claims): string[] {
-  const others = Object.entries(rule.claims)
-    .filter(([name, pattern]) => !valuesOf(claims, name).some((text) => matches(pattern, text)))
-    .map(([name]) => name)
-  return valuesOf(claims, 'aud').includes(rule.audience) ? others : ['aud', ...others]
+/** Whether a token has the audience and all claims of the rule. */
+export function matchesClaims(rule: TrustRule, claims: Claims): boolean {
+  const hasClaim = ([name, pattern]: [string, string]) =>
+    valuesOf(claims, name).some((text) => matches(pattern, text))
+  return (
+    valuesOf(claims, 'aud').includes(rule.audience) && Object.entries(rule.claims).every(hasClaim)
+  )
 }
 
 /** Claims that are the same for all jobs of an issuer, or that any job can choose. */

@@ -4,7 +4,7 @@ import { createPrincipal, type Log, type Problem } from '../../../slice/index.ts
 import { type Credential, expiredToken, type TokenVerifier } from '../credential.ts'
 import type { AccessPolicy } from '../policy.ts'
 import { reasonOf } from '../secure-url.ts'
-import { type Claims, mismatchedClaims, valuesOf } from './claims.ts'
+import { type Claims, matchesClaims, valuesOf } from './claims.ts'
 import { IssuerKeys } from './issuer-keys.ts'
 
 export type JobTokensOptions = {
@@ -42,7 +42,7 @@ export class JobTokens implements TokenVerifier {
     // The claims are not verified yet: they only select the rules whose keys are tried.
     const { claims, keyId } = decoded
     const ofIssuer = this.#options.rules().filter(({ issuer }) => issuer === claims['iss'])
-    const candidates = ofIssuer.filter((rule) => mismatchedClaims(rule, claims).length === 0)
+    const candidates = ofIssuer.filter((rule) => matchesClaims(rule, claims))
     const matched: TrustRule[] = []
     let problem: Problem | undefined
     for (const rule of candidates) {

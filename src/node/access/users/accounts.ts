@@ -18,12 +18,14 @@ import type { LdapProvider } from './ldap.ts'
 import type { AuthorizationRequest, AuthorizationResponse, OidcProvider } from './oidc.ts'
 import { makePersonalTokenText } from './personal-tokens.ts'
 import type { SignInSettings } from './settings.ts'
+import type { TokenCipher } from './token-cipher.ts'
 import { afterSignIn, type UserRefusal, withoutToken, withToken } from './user.ts'
 import type { UserStore } from './user-store.ts'
 
 export type AccountsOptions = {
   readonly settings: SignInSettings
   readonly users: UserStore
+  readonly cipher: TokenCipher
   readonly log: Log
 }
 
@@ -61,7 +63,7 @@ export class Accounts {
 
   /** Its library is loaded with the first call. */
   provider(): Promise<LdapProvider | OidcProvider> {
-    this.#provider ??= loadProvider(this.#options.settings)
+    this.#provider ??= loadProvider(this.#options)
     return this.#provider
   }
 
@@ -172,8 +174,12 @@ export class Accounts {
 
 const WRONG_METHOD = { kind: 'wrong-method' } as const
 
-async function loadProvider({ ldap, oidc }: SignInSettings): Promise<LdapProvider | OidcProvider> {
+async function loadProvider({
+  settings,
+  cipher,
+}: AccountsOptions): Promise<LdapProvider | OidcProvider> {
+  const { ldap, oidc } = settings
   if (ldap !== undefined) return new (await import('./ldap.ts')).LdapProvider(ldap)
   assert(oidc !== undefined, 'the settings name no identity provider')
-  return new (await import('./oidc.ts')).OidcProvider(oidc)
+  return new (await import('./oidc.ts')).OidcProvider(oidc, cipher)
 }

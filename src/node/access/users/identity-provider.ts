@@ -8,7 +8,7 @@ export type Account = {
   /** Never given to another person, unlike the name. */
   readonly subject: string
   readonly groups: readonly string[]
-  /** Lets this server ask an OpenID provider about the person while they are away. */
+  /** Lets this server ask an OpenID provider about the person while they are away. Encrypted. */
   readonly refreshToken?: string | undefined
 }
 

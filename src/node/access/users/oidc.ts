@@ -13,6 +13,7 @@ import {
   type SignInResult,
 } from './identity-provider.ts'
 import type { OidcSettings } from './settings.ts'
+import type { TokenCipher } from './token-cipher.ts'
 
 export type AuthorizationRequest = {
   readonly redirectUri: string
@@ -43,10 +44,12 @@ const DISCOVERY_MS = 5 * 60_000
 export class OidcProvider implements IdentityProvider {
   readonly method = 'oidc'
   readonly #settings: OidcSettings
+  readonly #cipher: TokenCipher
   #discovery: { readonly config: Promise<oidc.Configuration>; readonly atMs: number } | undefined
 
-  constructor(settings: OidcSettings) {
+  constructor(settings: OidcSettings, cipher: TokenCipher) {
     this.#settings = settings
+    this.#cipher = cipher
   }
 
   /** Where the browser signs in. */
@@ -89,7 +92,7 @@ export class OidcProvider implements IdentityProvider {
         name: name.value,
         subject: this.#subjectPrefix + sub,
         groups: this.#groupsIn(claims),
-        refreshToken: tokens.refresh_token,
+        refreshToken: await this.#refreshTokenIn(tokens),
       })
     } catch (cause) {
       return err({ kind: isRejection(cause) ? 'rejected' : 'unavailable', reason: describe(cause) })
@@ -100,22 +103,30 @@ export class OidcProvider implements IdentityProvider {
     return refreshToken !== undefined
   }
 
-  async recheck({ subject, groups, refreshToken }: Account): Promise<AccountStatus> {
+  async recheck(account: Account): Promise<AccountStatus> {
+    const { subject, groups } = account
     if (!subject.startsWith(this.#subjectPrefix)) return { kind: 'left' }
     const sub = subject.slice(this.#subjectPrefix.length)
-    let tokens: Tokens | undefined
+    let refreshToken: string | undefined
     try {
       const config = await this.#discover()
-      tokens = await oidc.refreshTokenGrant(config, refreshToken ?? '')
+      const previous = await this.#cipher.decrypt(account.refreshToken ?? '')
+      if (previous === undefined) return { kind: 'left' }
+      const tokens = await oidc.refreshTokenGrant(config, previous)
+      refreshToken = await this.#refreshTokenIn(tokens)
       if ((tokens.claims()?.sub ?? sub) !== sub) return { kind: 'left' }
       const claims = await this.#claimsOf(config, tokens, sub)
       // Without an ID token and a UserInfo endpoint the provider has only confirmed the account.
       const current = 'sub' in claims ? this.#groupsIn(claims) : groups
-      return { kind: 'active', groups: current, refreshToken: tokens.refresh_token }
+      return { kind: 'active', groups: current, refreshToken }
     } catch (cause) {
       if (isInvalidGrant(cause)) return { kind: 'left' }
-      return { kind: 'unavailable', reason: describe(cause), refreshToken: tokens?.refresh_token }
+      return { kind: 'unavailable', reason: describe(cause), refreshToken }
     }
+  }
+
+  async #refreshTokenIn({ refresh_token: text }: Tokens): Promise<string | undefined> {
+    return text === undefined ? undefined : this.#cipher.encrypt(text)
   }
 
   get #subjectPrefix(): string {

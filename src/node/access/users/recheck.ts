@@ -17,6 +17,12 @@ export type RecheckOptions = {
 /** Each poll reads all users. */
 const POLL_INTERVAL_MS_MAX = 30_000
 
+/** A check that has not ended by then was that of a node which has died. */
+const LEASE_MS = 5 * 60_000
+
+/** A failover takes about as long. */
+const RETRY_MS = 3_000
+
 /**
  * Asks the identity provider in the background about every user who has a valid token. It updates
  * their groups, and ends their tokens when they have left. While the provider is down, all stays.
@@ -43,9 +49,8 @@ export class Recheck {
 
   async #run(): Promise<void> {
     const { intervalMs, log } = this.#options
-    const { signal } = this.#closing
     const pollMs = Math.min(intervalMs / 2, POLL_INTERVAL_MS_MAX)
-    while (await sleep(pollMs, true, { signal, ref: false }).catch(() => false)) {
+    while (await this.#pause(pollMs)) {
       await this.#checkAll().catch((cause) => log.error({ err: cause }, 'checking users failed'))
     }
   }
@@ -64,27 +69,43 @@ export class Recheck {
     }
   }
 
-  #isDue({ checkedMs, tokens }: UserRecord): boolean {
+  #isDue({ checkedMs, isBeingChecked, tokens }: UserRecord): boolean {
     const nowMs = Date.now()
     const hasToken = tokens.some((token) => !isExpired(token, nowMs))
-    return hasToken && nowMs - checkedMs >= this.#options.intervalMs
+    return hasToken && nowMs - checkedMs >= (isBeingChecked ? LEASE_MS : this.#options.intervalMs)
   }
 
   /** Undefined when another node checks this user: a refresh token must not be used twice. */
   async #check(name: string, provider: IdentityProvider): Promise<AccountStatus | undefined> {
     const { users } = this.#options
     const claimed = await users.change(name, (user) =>
-      ok(user !== undefined && this.#isDue(user) ? { ...user, checkedMs: Date.now() } : user),
+      ok(
+        user !== undefined && this.#isDue(user)
+          ? { ...user, checkedMs: Date.now(), isBeingChecked: true }
+          : user,
+      ),
     )
     const checked = claimed.ok ? claimed.value.after : undefined
     if (!claimed.ok || checked === undefined || checked === claimed.value.before) return undefined
     const status = await provider.recheck(checked)
-    // A sign-in in the meantime has brought newer facts.
-    const changed = await users.change(name, (user) =>
-      ok(user?.signedInMs === checked.signedInMs ? withStatus(user, status, Date.now()) : user),
-    )
-    if (changed.ok) await this.#audit(changed.value)
+    await this.#store(checked, status)
     return status
+  }
+
+  /** Retried, since losing a replaced refresh token would look as if the user had left. */
+  async #store({ name, signedInMs }: UserRecord, status: AccountStatus): Promise<void> {
+    do {
+      // A sign-in in the meantime has brought newer facts.
+      const changed = await this.#options.users.change(name, (user) =>
+        ok(user?.signedInMs === signedInMs ? withStatus(user, status, Date.now()) : user),
+      )
+      if (changed.ok) return this.#audit(changed.value)
+    } while (await this.#pause(RETRY_MS))
+  }
+
+  /** False once this is closed. */
+  #pause(ms: number): Promise<boolean> {
+    return sleep(ms, true, { signal: this.#closing.signal, ref: false }).catch(() => false)
   }
 
   async #audit({ before, after }: UserChange): Promise<void> {
@@ -110,12 +131,13 @@ const PROVIDER_DOWN = 'the identity provider does not answer; users keep their t
 
 function withStatus(user: UserRecord, status: AccountStatus, nowMs: number): UserRecord {
   const { refreshToken = user.refreshToken } = status
+  const checked = { ...user, refreshToken, isBeingChecked: false }
   switch (status.kind) {
     case 'left':
-      return { ...user, groups: [], tokens: [], refreshToken: undefined, leftMs: nowMs }
+      return { ...checked, groups: [], tokens: [], refreshToken: undefined, leftMs: nowMs }
     case 'active':
-      return { ...user, groups: normalGroups(status.groups), refreshToken, confirmedMs: nowMs }
+      return { ...checked, groups: normalGroups(status.groups), confirmedMs: nowMs }
     case 'unavailable':
-      return refreshToken === user.refreshToken ? user : { ...user, refreshToken }
+      return checked
   }
 }

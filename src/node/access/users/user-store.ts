@@ -18,9 +18,12 @@ import { scanAll } from '../scan-all.ts'
 const UserRecord = z.extend(User, {
   format: z.literal(1),
   subject: z.string(),
+  /** Encrypted by `TokenCipher`. */
   refreshToken: z.optional(z.string()),
-  /** When a node last began to ask the provider. It keeps the other nodes from asking too. */
+  /** When a node last began to ask the provider. */
   checkedMs: z.number(),
+  /** That node has not stored the answer yet, and no other may ask meanwhile. */
+  isBeingChecked: z.optional(z.boolean()),
   tokens: z.array(z.strictObject({ ...Token.shape, sha256: z.string() })),
 })
 

@@ -1,0 +1,65 @@
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
+import type { ControlAccess } from '../control-table.ts'
+
+const KEY = 'access/refresh-key'
+const IV_BYTES = 12
+const TAG_BYTES = 16
+
+/**
+ * Encrypts the refresh tokens of users with a key from the control state. A backup encrypts that
+ * key, but not the map, where the users are. Both methods reject while the key cannot be read.
+ */
+export class TokenCipher {
+  readonly #access: ControlAccess
+  #key: Buffer | undefined
+
+  constructor(access: ControlAccess) {
+    this.#access = access
+  }
+
+  async encrypt(text: string): Promise<string> {
+    const key = (await this.#readKey()) ?? (await this.#makeKey())
+    const iv = randomBytes(IV_BYTES)
+    const cipher = createCipheriv('aes-256-gcm', key, iv)
+    const encrypted = Buffer.concat([cipher.update(text), cipher.final()])
+    return Buffer.concat([iv, cipher.getAuthTag(), encrypted]).toString('base64')
+  }
+
+  /**
+   * Undefined if it was encrypted with another key, as after a restore without one. Makes no key,
+   * since a restore writes the users first and their key later.
+   */
+  async decrypt(stored: string): Promise<string | undefined> {
+    const key = await this.#readKey()
+    if (key === undefined) throw new Error('the key of the refresh tokens is missing')
+    const bytes = Buffer.from(stored, 'base64')
+    const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(0, IV_BYTES))
+    decipher.setAuthTag(bytes.subarray(IV_BYTES, IV_BYTES + TAG_BYTES))
+    const start = decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES))
+    try {
+      return Buffer.concat([start, decipher.final()]).toString()
+    } catch {
+      return undefined
+    }
+  }
+
+  async #readKey(): Promise<Buffer | undefined> {
+    if (this.#key !== undefined) return this.#key
+    const entry = await this.#access.control.get(KEY)
+    if (!entry.ok) throw new Error(entry.error.reason)
+    this.#key = entry.value && Buffer.from(entry.value.value, 'base64')
+    return this.#key
+  }
+
+  /** If several nodes do so at once, all read the key of the first. */
+  async #makeKey(): Promise<Buffer> {
+    const { control, newRequestId } = this.#access
+    await control.write([{ kind: 'put', key: KEY, value: randomBytes(32).toString('base64') }], {
+      preconditions: [{ key: KEY, revision: 'absent' }],
+      requestId: newRequestId(),
+    })
+    const key = await this.#readKey()
+    if (key === undefined) throw new Error('the key of the refresh tokens cannot be stored now')
+    return key
+  }
+}
