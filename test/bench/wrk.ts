@@ -53,7 +53,7 @@ const TIMEOUT_S = 30
 /** Maven's resolver uses 5 connections at a time, a busy build farm several of them. */
 const CONNECTIONS = 16
 
-export type Load = Pick<WrkOptions, 'script' | 'args'> & {
+export type Load = Pick<WrkOptions, 'script' | 'args' | 'headers'> & {
   readonly path: string
   readonly connections?: number
 }

@@ -1,0 +1,236 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Server } from '../fixture/server.ts'
+import { Upstream } from '../fixture/upstream.ts'
+import { hex, noise } from '../http/client.ts'
+import { type Actor, pomPath, startCompany } from './fixture.ts'
+
+let admin: Actor
+let anonymous: Actor
+/** May deploy `com.acme.shop`, and read `central`. */
+let shop: Actor
+let upstream: Upstream
+let server: Server
+
+const SECRET = pomPath('com.acme.payments:ledger:1.0')
+
+beforeAll(async () => {
+  upstream = await Upstream.start()
+  ;({ admin, anonymous, server } = await startCompany())
+  await admin.ok(`repo add central --url ${upstream.url}`)
+  const artifacts = ['shop:cart', 'payments:ledger', 'shopping:list', 'oss:tool']
+  for (const artifact of artifacts) await admin.deploy(`com.acme.${artifact}:1.0`)
+  // Both lie in or beside the directory of the group com.acme.shop, and belong to com.acme.
+  await admin.deploy('com.acme:shop:seven')
+  await admin.deploy('com.acme:shop.hidden:1.0')
+  await admin.deploy('com.acme.shop:cart:2.0-SNAPSHOT', 'snapshots')
+  shop = await admin.createToken('shop --role deploy --group com.acme.shop')
+  await admin.ok('grant token:shop read --repository central')
+})
+
+afterAll(async () => {
+  await upstream.close()
+  await server.stop()
+})
+
+const linksOf = ({ text }) => [...text.matchAll(/href="(?!\.\.)([^"]+)"/g)].map(([, link]) => link)
+const versionsOf = ({ text }) => [...text.matchAll(/<version>(.*?)</g)].map(([, each]) => each)
+
+test.each([
+  ['com.acme.shop:checkout:1.0', 201],
+  ['com.acme.shop.web:pages:1.0', 201],
+  ['com.acme.shopping:cart:1.0', 403],
+  ['com.acme.payments:ledger:1.1', 403],
+  ['com.acme:shop:8.0', 403],
+  ['com.acme:shop.web:1.0', 403],
+  ['com:acme:1.0', 403],
+])('a token for com.acme.shop deploys %s: %i', async (coordinates, status) => {
+  expect(await shop.deploy(coordinates)).toBe(status)
+})
+
+test('a refused upload names the right that is missing', async () => {
+  const { text } = await shop.send('PUT', `releases/${SECRET}`, 'other bytes')
+  expect(text).toContain('It needs the right to deploy com.acme.payments in releases.')
+  expect(await shop.deploy('com.acme.shop:cart:1.0', 'infra')).toBe(403)
+})
+
+test('a form of Nexus is held to the same rights, wherever it names its group', async () => {
+  const upload = async (groupId: string, isFileFirst: boolean) => {
+    const fields = Object.entries({ groupId, artifactId: 'form', version: '1' })
+    const file = [
+      ['asset1', new Blob(['jar'])],
+      ['asset1.extension', 'jar'],
+    ]
+    const form = new FormData()
+    for (const [name, value] of isFileFirst ? [...file, ...fields] : [...fields, ...file]) {
+      form.append(`maven2.${name}`, value)
+    }
+    return (await shop.send('POST', '/service/rest/v1/components?repository=releases', form)).status
+  }
+  expect(await upload('com.acme.payments', true)).toBe(403)
+  expect(await upload('com.acme.payments', false)).toBe(403)
+  expect(await upload('com.acme.shop', true)).toBe(204)
+})
+
+test('a hidden artifact looks like one that does not exist, and no upstream is asked', async () => {
+  const absent = SECRET.replaceAll('ledger', 'absent').replace('com/acme', 'org/none')
+  upstream.answer(SECRET, { body: '<project>of a stranger</project>' })
+  for (const repository of ['public', 'central']) {
+    for (const ending of ['', '.sha1']) {
+      const answers = await Promise.all(
+        [SECRET, absent].map(async (path) => {
+          const { status, text } = await shop.get(`${repository}/${path}${ending}`)
+          return [status, JSON.parse(text).detail.replace(path, '<path>')]
+        }),
+      )
+      expect(answers[0]).toEqual([404, `'${repository}' has no <path>.`])
+      expect(answers[1]).toEqual(answers[0])
+    }
+  }
+  expect(await shop.status('public/com/acme/payments/ledger/maven-metadata.xml')).toBe(404)
+  expect(upstream.requests.filter(({ path }) => path.includes('ledger'))).toEqual([])
+  expect(await shop.status(`releases/${SECRET}`)).toBe(403)
+  expect(await shop.status(`releases/${absent}`)).toBe(403)
+})
+
+test('merged metadata has the versions of the members that the reader may see', async () => {
+  const path = 'public/com/acme/shop/cart/maven-metadata.xml'
+  const reader = await admin.createToken('released --repository releases')
+  expect(versionsOf(await shop.get(path))).toEqual(['1.0', '2.0-SNAPSHOT'])
+  const limited = await reader.get(path)
+  expect(versionsOf(limited)).toEqual(['1.0'])
+  expect((await reader.get(`${path}.sha1`)).text).toBe(hex('sha1', limited.text))
+  expect(await shop.status('public/com/acme/shop/maven-metadata.xml')).toBe(404)
+  expect(versionsOf(await reader.get('public/com/acme/shop/maven-metadata.xml'))).toEqual(['seven'])
+})
+
+test('listings lead to what may be read, and show nothing else', async () => {
+  const lister = await admin.createToken('lister --repository releases --group com.acme.shop')
+  expect(linksOf(await lister.get('/repository/'))).toEqual(['public/', 'releases/'])
+  expect(linksOf(await lister.get('public/'))).toEqual(['com/'])
+  expect(linksOf(await lister.get('public/com/acme/'))).toEqual(['shop/'])
+  const below = linksOf(await lister.get('public/com/acme/shop/'))
+  expect(below).toContain('cart/')
+  expect(below.filter((link) => /seven|maven-metadata/.test(link))).toEqual([])
+  expect(await lister.status('public/com/acme/shop/seven/')).toBe(404)
+  expect(await lister.status('public/com/acme/payments/')).toBe(403)
+  for (const name of ['snapshots', 'absent']) {
+    const { status, text } = await lister.get(`${name}/`)
+    expect([status, text.includes('central')]).toEqual([403, false])
+  }
+  const { text } = await lister.get('/service/rest/v1/repositories')
+  expect(
+    JSON.parse(text)
+      .map(({ name }) => name)
+      .sort(),
+  ).toEqual(['public', 'releases'])
+})
+
+test('the search of Nexus and calls find only what may be read', async () => {
+  const search = (group: string, name: string) =>
+    shop.status(
+      `/service/rest/v1/search/assets/download?group=${group}&name=${name}&version=1.0&maven.extension=pom`,
+    )
+  expect(await search('com.acme.shop', 'cart')).toBe(302)
+  expect(await search('com.acme.payments', 'ledger')).toBe(404)
+  const call = (method: string, input: object) =>
+    shop.send('POST', `/api/v1/call/artifact-repo/${method}`, JSON.stringify(input))
+  expect((await call('versions', { artifact: 'com.acme.shop:cart' })).text).toContain('1.0')
+  expect((await call('versions', { artifact: 'com.acme.payments:ledger' })).text.trim()).toBe('[]')
+  const artifact = 'com.acme.payments:ledger:pom:1.0'
+  expect((await call('exists', { artifact })).text.trim()).toBe('false')
+  expect((await call('resolve', { artifact })).text).not.toContain('releases')
+  expect((await call('deploy', { artifact, repository: 'releases', content: '' })).status).toBe(403)
+})
+
+test('a checksum does not get a copy of a hidden file', async () => {
+  const jar = noise(100_000, 'hidden')
+  await admin.send('PUT', `releases/${SECRET.replace('.pom', '.jar')}`, jar)
+  const headers = { 'X-Checksum-Deploy': 'true', 'X-Checksum-SHA256': hex('sha256', jar) }
+  const copy = 'releases/com/acme/shop/copy/1/copy-1.jar'
+  expect((await shop.send('PUT', copy, undefined, headers)).status).toBe(404)
+})
+
+test('a grant to delete reaches no artifact of the group above', async () => {
+  const cleaner = await admin.createToken('cleaner --group com.acme.shop')
+  const remove = async (path: string) => (await cleaner.send('DELETE', `releases/${path}`)).status
+  await admin.deploy('com.acme.shop:old:1.0')
+  expect(await remove('com/acme/shop/old/1.0/')).toBe(403)
+  await admin.ok('grant token:cleaner delete --repository releases --group com.acme.shop')
+  for (const path of ['com/acme/', 'com/acme/shop/', 'com/acme/shop/seven/', SECRET]) {
+    expect(await remove(path), path).toBe(403)
+  }
+  expect(await remove('com/acme/shop/old/1.0/')).toBe(204)
+})
+
+test('what is granted to anonymous is open to all, and the rest asks for credentials', async () => {
+  const tool = `public/${pomPath('com.acme.oss:tool:1.0')}`
+  const grant = 'anonymous read --repository releases --group com.acme.oss'
+  expect(await anonymous.status(tool)).toBe(401)
+  await admin.ok(`grant ${grant}`)
+  expect([await anonymous.status(tool), await shop.status(tool)]).toEqual([200, 200])
+  expect(await anonymous.status(`public/${SECRET}`)).toBe(401)
+  // The snapshots may have it, which only credentials can tell.
+  const missing = await anonymous.get(tool.replaceAll('1.0', '9.0'))
+  expect([missing.status, missing.headers.has('www-authenticate')]).toEqual([401, true])
+  await admin.ok(`access revoke ${grant}`)
+  expect(await anonymous.status(tool)).toBe(401)
+  expect(await admin.audit()).toEqual(
+    expect.arrayContaining([
+      'admin grant to anonymous to read com.acme.oss in releases',
+      'admin revoke to anonymous to read com.acme.oss in releases',
+    ]),
+  )
+})
+
+test('access check explains the decision for each member of a group', async () => {
+  const check = await admin.run('access check token:shop read public/org.lib:lib:1.0')
+  expect(check.stdout.split('\n')).toEqual([
+    'no: token:shop may not read org.lib in releases',
+    'no: token:shop may not read org.lib in snapshots',
+    'yes: token:shop may read org.lib in central, by the grant to token:shop (read everything in central)',
+    '',
+  ])
+  const refused = await admin.run(`access check token:shop deploy releases/${SECRET}`)
+  expect(refused.exitCode).toBe(1)
+  expect(refused.stdout).toContain('  deploy com.acme.shop, by the role deploy of token:shop')
+})
+
+test.each([
+  ['grant payments read', 2, 'must be user:<name>'],
+  ['grant group:a read --group com.acme.*', 2, 'must be a groupId'],
+  ['grant group:a read --repository release', 1, "no repository 'release'. There are"],
+  ['grant group:a read --repository public', 1, 'Name one of them: releases, snapshots, central'],
+  ['grant token:absent read', 1, "no token 'absent'"],
+  ['grant anonymous admin', 1, 'Only user:<name> and group:<name>'],
+  ['grant group:a admin --group com.acme', 1, 'everything everywhere'],
+  ['token create a --role admin --group com.acme', 1, 'everything everywhere'],
+  ['token create a --expires 90', 2, 'is not a time'],
+  ['access revoke group:a read', 1, 'There is no grant to group:a'],
+  ['login', 1, 'has no identity provider'],
+])('%s is refused', async (command, exitCode, message) => {
+  expect(await admin.run(command)).toMatchObject({
+    exitCode,
+    stderr: expect.stringContaining(message),
+  })
+})
+
+test('a new token does not get the grants of a revoked one of its name', async () => {
+  await admin.createToken('twice --repository central')
+  await admin.ok('grant token:twice deploy')
+  await admin.ok('token revoke twice')
+  const again = await admin.createToken('twice --repository central')
+  expect(await again.deploy('com.acme.twice:app:1.0')).toBe(403)
+})
+
+test('a token shows its last use, and ends when it expires', async () => {
+  const find = async (name: string) =>
+    (await admin.json('token list')).tokens.find((token) => token.name === name)
+  const used = await admin.createToken('used --expires 90d')
+  expect((await find('used')).lastUsedMs).toBeUndefined()
+  expect(await used.status('')).toBe(200)
+  const { createdMs, expiresMs, lastUsedMs } = await find('used')
+  expect(lastUsedMs).toBeGreaterThanOrEqual(createdMs)
+  expect(Math.round((expiresMs - createdMs) / 86_400_000)).toBe(90)
+  const expired = await (await admin.createToken('short --expires 1ms')).get('')
+  expect([expired.status, JSON.parse(expired.text).kind]).toEqual([401, 'token-expired'])
+})
