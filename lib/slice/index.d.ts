@@ -243,6 +243,11 @@ export type CacheOptions = {
    * is used least. With `none` they all stay, and the cache takes nothing more.
    */
   readonly eviction?: 'lru' | 'lfu' | 'none'
+  /**
+   * Spreads the keys over all nodes, so that the cache can be larger than the memory of one.
+   * Changing it empties the cache.
+   */
+  readonly partitioned?: boolean
   /** Such as `'64MB'`: with all that is kept about the entries. */
   readonly maxBytes?: number | string
   readonly maxEntries?: number

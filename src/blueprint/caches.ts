@@ -12,6 +12,7 @@ export type CacheConfig = {
   readonly engine?: 'memory' | 'persistent'
   readonly bytesMax?: number
   readonly entriesMax?: number
+  readonly partitioned?: boolean
 }
 
 /** By the name of a cache or the number of a database, and under `*` for all 16 databases. */
@@ -57,6 +58,9 @@ function configIn(
   const config: CacheConfig = Object.fromEntries(
     Object.entries(all).filter(([, value]) => value !== undefined),
   )
+  if (config.partitioned && !/^[a-z]/.test(path[1] ?? '')) {
+    faults.push({ path: [...path, 'partitioned'], detail: `${name}: ${DATABASES_ARE_WHOLE}` })
+  }
   const { replicas = DEFAULT_REPLICAS, writeQuorum = 1 } = { ...inherited, ...config }
   if (writeQuorum > replicas) {
     const detail = `${name}: write_quorum is ${writeQuorum}, but there are only ${replicas} replicas`
@@ -92,9 +96,12 @@ const Table = z.strictObject({
   eviction: z.enum(['lru', 'lfu', 'none']).optional(),
   engine: z.enum(['memory', 'persistent']).optional(),
   maxBytes: quantity(parseBytes, 'must be an amount of memory such as "64MB"').optional(),
+  partitioned: z.boolean('must be true or false').optional(),
   maxEntries: z.int(ENTRIES_RULE).min(1, ENTRIES_RULE).optional(),
 })
 
 const NAME = /^(?:[a-z][a-z0-9_-]{0,62}|\d|1[0-5])$/
 const NAME_RULE = 'is no database from 0 to 15, and no name of a cache such as prices or page-parts'
+const DATABASES_ARE_WHOLE =
+  'databases cannot be partitioned, only the caches of slices, such as [caches.prices]'
 const NOT_REQUIRED = '[caches] needs requires = ["caching"] in [blueprint]'

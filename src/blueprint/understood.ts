@@ -56,6 +56,7 @@ function cacheSettingsOf(config: CacheConfig): object {
     engine: config.engine,
     max_bytes: bytesMax && sizeText(bytesMax),
     max_entries: config.entriesMax,
+    partitioned: config.partitioned,
   }
 }
 

@@ -1,4 +1,5 @@
 import type { CacheReport } from './control/administration.ts'
+import { wholeCacheOf } from './partitions.ts'
 
 type Labels = { readonly cache: string }
 
@@ -38,7 +39,7 @@ export class CacheMetrics {
   show(reports: readonly CacheReport[]): void {
     const sums = new Map([...this.#labels].map((cache) => [cache, { entries: 0, sizeBytes: 0 }]))
     for (const report of reports) {
-      const cache = this.#labelOf(report.name)
+      const cache = this.#labelOf(wholeCacheOf(report.name))
       const before = this.#before.get(report.name)
       this.#before.set(report.name, report)
       for (const [key, add] of this.#counters) {

@@ -1,3 +1,4 @@
+import { fnv1a } from './fnv1a.ts'
 import { isDatabase, spaceOf } from './settings.ts'
 
 /**
@@ -17,6 +18,8 @@ export type CachePlacement = {
    * them as one Redis. Absent while a member is of a version that gives each its own.
    */
   readonly colocatesDatabases?: true | undefined
+  /** What all members are able to do. */
+  readonly features?: readonly string[] | undefined
 }
 
 /** The process of the caches on a node. Another `boot` is another process, without the entries of the one before. */
@@ -42,7 +45,7 @@ export function holdersOf(
   name: string,
   replicas: number,
 ): readonly string[] {
-  const place = placeOf(unitOf(table, name), table.rows.length)
+  const place = fnv1a(unitOf(table, name)) % table.rows.length
   const own = table.rows[place]?.slice(0, replicas) ?? ''
   const next = table.target?.[place]?.slice(0, replicas) ?? ''
   const places = new Set([...own, ...next].map((letter) => Number.parseInt(letter, 36)))
@@ -52,13 +55,4 @@ export function holdersOf(
 /** The name that stands for all caches that are placed and taken over together with this one. */
 export function unitOf(table: CachePlacement, name: string): string {
   return table.colocatesDatabases && isDatabase(name) ? `${spaceOf(name)}/0` : name
-}
-
-/** FNV-1a. */
-function placeOf(name: string, rowCount: number): number {
-  let hash = 0x811c9dc5
-  for (let at = 0; at < name.length; at++) {
-    hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
-  }
-  return (hash >>> 0) % rowCount
 }

@@ -1,5 +1,6 @@
 import { Memory, type MemoryOptions } from './memory/index.ts'
 import { type KeyEvents, NamedCache } from './named-cache.ts'
+import { boundsOf, wholeCacheOf } from './partitions.ts'
 import { type Journal, JournaledCache } from './persistent/index.ts'
 import { areSameSettings, type CacheSettings, type CacheUse, isDatabase } from './settings.ts'
 import { type Opened, SettingsRegistry } from './settings-registry.ts'
@@ -60,6 +61,11 @@ export class Caches {
     return [...this.#all.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
+  /** The cache of that name and its partitions, as far as they are in this process. */
+  partsOf(name: string): readonly NamedCache[] {
+    return [...this.#all.values()].filter((cache) => wholeCacheOf(cache.name) === name)
+  }
+
   find(name: string): NamedCache | undefined {
     return this.#all.get(name)
   }
@@ -68,7 +74,7 @@ export class Caches {
   configure(cache: NamedCache, settings: CacheSettings): void {
     if (areSameSettings(cache.settings, settings)) return
     cache.settings = settings
-    cache.engine.configure(settings)
+    cache.engine.configure(boundsOf(cache.name, settings))
     this.#connectJournal(cache)
     cache.engine.journal?.rewrite()
     cache.changes?.configured()
@@ -77,8 +83,12 @@ export class Caches {
   /** Gives a cache that this process leads the settings that it should have. */
   applySettings(cache: NamedCache): void {
     const { registry } = this
-    cache.uses = registry.opened.get(cache.name)?.uses ?? cache.uses
-    if (!registry.isOrphaned(cache.name)) this.configure(cache, registry.settingsOf(cache.name))
+    cache.uses = registry.openedOf(cache.name)?.uses ?? cache.uses
+    if (registry.isOrphaned(cache.name)) return
+    const settings = registry.settingsOf(cache.name)
+    // Its keys are looked up elsewhere from now on, and would be outdated when that changes back.
+    if (settings.partitioned !== cache.settings.partitioned) cache.clear()
+    this.configure(cache, settings)
   }
 
   /** Remembers what a cache was opened with, unless something later is known. */
@@ -89,7 +99,7 @@ export class Caches {
   /** The same from the copy or file of a cache, which is all that older programs have. */
   learnFromUses(name: string, uses: readonly CacheUse[]): void {
     const settings = uses.at(-1)?.settings
-    if (settings !== undefined) this.learn(name, { settings, uses, version: 0 })
+    if (settings !== undefined) this.learn(wholeCacheOf(name), { settings, uses, version: 0 })
   }
 
   /** The cache of that name, which is made with these settings if there is none. */
@@ -97,7 +107,7 @@ export class Caches {
     const known = this.#all.get(name)
     if (known !== undefined) return known
     const settings = given ?? this.registry.settingsOf(name)
-    const engine = new JournaledCache(this.#memory, settings, isDatabase(name))
+    const engine = new JournaledCache(this.#memory, boundsOf(name, settings), isDatabase(name))
     const cache = new NamedCache(name, settings, engine, this)
     this.#all.set(name, cache)
     this.#connectJournal(cache)

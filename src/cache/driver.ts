@@ -63,6 +63,7 @@ export const slice: Slice = {
     await feed.watch((view) => {
       const { tokens, declared, cluster } = configOf(view)
       users.use({ tokens })
+      server?.useTls(view.tls)
       caches.registry.declare({ ...declared, [NOBODY]: {} })
       if (cluster === undefined) {
         for (const cache of caches.list()) caches.applySettings(cache)

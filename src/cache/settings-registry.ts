@@ -1,3 +1,4 @@
+import { wholeCacheOf } from './partitions.ts'
 import { type CacheSettings, type CacheUse, isDatabase, PLAIN, spaceOf } from './settings.ts'
 
 /**
@@ -14,9 +15,11 @@ export type Opened = {
   readonly version: number
 }
 
-/** The settings that each cache should have. Its primary applies them, and its replicas follow. */
+/** The settings that each cache should have. Its primary applies them, and its replicas follow. A partition has those of its whole cache. */
 export class SettingsRegistry {
   readonly opened = new Map<string, Opened>()
+  /** False while a process that does not know partitions takes part. */
+  canPartition = () => true
   /** By blueprint; undefined until the node has said which there are. */
   #declared: ReadonlyMap<string, DeclaredCaches> | undefined
 
@@ -34,9 +37,13 @@ export class SettingsRegistry {
     return true
   }
 
+  openedOf(cache: string): Opened | undefined {
+    return this.opened.get(wholeCacheOf(cache))
+  }
+
   /** Whether the cache was opened, or has a table in its blueprint. */
   has(cache: string): boolean {
-    return this.opened.has(cache) || Object.keys(this.declaredFor(cache)).length > 0
+    return this.openedOf(cache) !== undefined || Object.keys(this.declaredFor(cache)).length > 0
   }
 
   /** A deleted blueprint's caches stay as they are, so that persistent ones keep their files. */
@@ -47,14 +54,15 @@ export class SettingsRegistry {
   /** What the blueprint sets for a cache. */
   declaredFor(cache: string): Partial<CacheSettings> {
     const declared = this.#declared?.get(spaceOf(cache)) ?? {}
-    const name = cache.slice(cache.indexOf('/') + 1)
+    const name = wholeCacheOf(cache.slice(cache.indexOf('/') + 1))
     const own = Object.hasOwn(declared, name) ? declared[name] : undefined
     return { ...(isDatabase(cache) ? declared['*'] : undefined), ...own }
   }
 
   /** What the blueprint sets, and for the rest what the cache was opened with. */
-  settingsOf(cache: string, opened = this.opened.get(cache)?.settings ?? PLAIN): CacheSettings {
-    const settings = { ...opened, ...this.declaredFor(cache) }
+  settingsOf(cache: string, opened = this.openedOf(cache)?.settings ?? PLAIN): CacheSettings {
+    const { partitioned, ...others } = { ...opened, ...this.declaredFor(cache) }
+    const settings = partitioned && this.canPartition() ? { ...others, partitioned } : others
     const { replicas = 2, writeQuorum = 1 } = settings
     return writeQuorum > replicas ? { ...settings, writeQuorum: replicas } : settings
   }

@@ -10,6 +10,8 @@ export type CacheSettings = Bounds & {
   readonly replicas?: number | undefined
   /** How many must have a write before it is answered; 1 if absent. */
   readonly writeQuorum?: number | undefined
+  /** Whether its keys are spread over partitions (`partitions.ts`). Never for a database. */
+  readonly partitioned?: boolean | undefined
 }
 
 /** A slice that uses a cache. */

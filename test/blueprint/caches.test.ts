@@ -20,11 +20,12 @@ max_bytes = "64MB"
 writeQuorum = 3
 engine = "persistent"
 [caches.page-parts]
-max_entries = 100`)
+max_entries = 100
+partitioned = true`)
   expect(parsed.value.blueprint.caches).toEqual({
     '*': { replicas: 3, writeQuorum: 2, defaultTtlMs: 600_000, eviction: 'lfu', bytesMax: 2 ** 26 },
     1: { writeQuorum: 3, engine: 'persistent' },
-    'page-parts': { entriesMax: 100 },
+    'page-parts': { entriesMax: 100, partitioned: true },
   })
   const { caches } = tablesOf(parsed.value.blueprint)
   expect(caches).toMatchObject({ default_ttl: '600s', max_bytes: '64MB', 1: { write_quorum: 3 } })
@@ -37,6 +38,8 @@ test.each([
   ['[caches.1]\neviction = "fifo"', 6, 'caches.1.eviction: must be "lru", "lfu" or "none"'],
   ['[caches]\ndefault_ttl = "soon"', 6, 'must be a duration'],
   ['[caches.prices]\nmax_bytes = 0', 6, 'must be an amount of memory'],
+  ['[caches]\npartitioned = true', 6, 'databases cannot be partitioned'],
+  ['[caches.1]\npartitioned = true', 6, 'databases cannot be partitioned'],
   ['[caches.16]\nreplicas = 1', 5, '"16" is no database from 0 to 15'],
 ])('refuses %j', (caches, line, detail) => {
   expect(parse(caches).error).toEqual([{ line, detail: expect.stringContaining(detail) }])

@@ -3,8 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cache, CacheOptions, CacheStats, Duration, TtlOption } from 'aether/slice'
 import { parseDuration } from '../../base/quantity.ts'
 import { contextError } from '../../slice/context-error.ts'
-import { type Argument, ReplyError, type ReplyValue } from '../redis/index.ts'
-import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
+import type { Argument, ReplyValue } from '../redis/index.ts'
+import { totalOf } from '../stats.ts'
+import { textIn } from './cache-connection.driver.ts'
+import { CacheRouter } from './cache-router.driver.ts'
 
 /** Who uses the cache. */
 type Identity = { readonly artifact: string; readonly digest: string }
@@ -16,23 +18,17 @@ export function openCache(name: string, options: CacheOptions, identity: Identit
 
 /** A cache of the blueprint, over the connection that Redis clients have too. */
 export class SliceCache<Value> implements Cache<Value> {
-  readonly #url: URL
-  readonly #name: string
-  readonly #options: CacheOptions
-  readonly #identity: Identity
+  readonly #router: CacheRouter
   readonly #loading = new Map<string, Promise<Value>>()
   readonly #listeners = { evict: new Set<Listener>(), expire: new Set<Listener>() }
-  #connection: RedisConnection | undefined
-  #opening: Promise<RedisConnection> | undefined
-  #isListening = false
 
   /** Throws when the blueprint has no caches, which have a URL. */
   constructor(url: string | undefined, name: string, options: CacheOptions, identity: Identity) {
     if (url === undefined) throw contextError('no-instance', NO_CACHING)
-    this.#url = new URL(url)
-    this.#name = name
-    this.#options = options
-    this.#identity = identity
+    const slice = identity.artifact.split(':').slice(0, 2).join(':')
+    const openRequest = ['aether.open', name, JSON.stringify(options), slice, identity.digest]
+    const isPartitioned = options?.partitioned === true
+    this.#router = new CacheRouter({ url: new URL(url), name, openRequest, isPartitioned })
   }
 
   async get(key: string): Promise<Value | undefined> {
@@ -60,12 +56,16 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   async clear(): Promise<void> {
-    await this.#ask('flushdb')
+    await this.#router.askAll('flushdb')
   }
 
   async getMany(keys: readonly string[]): Promise<readonly (Value | undefined)[]> {
-    if (keys.length === 0) return []
-    return ((await this.#send(['mget', ...keys])) as readonly ReplyValue[]).map(valueIn<Value>)
+    const values = new Array<Value | undefined>(keys.length)
+    for (const { indexes, reply } of await this.#router.askForEach('mget', keys)) {
+      const found = reply as readonly ReplyValue[]
+      for (const [at, index] of indexes.entries()) values[index] = valueIn(found[at] ?? null)
+    }
+    return values
   }
 
   async setMany(entries: Iterable<readonly [string, Value]>, options?: TtlOption): Promise<void> {
@@ -73,7 +73,8 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   async deleteMany(keys: readonly string[]): Promise<number> {
-    return keys.length === 0 ? 0 : ((await this.#send(['del', ...keys])) as number)
+    const parts = await this.#router.askForEach('del', keys)
+    return parts.reduce((sum, { reply }) => sum + (reply as number), 0)
   }
 
   async increment(key: string, by = 1): Promise<number> {
@@ -88,17 +89,26 @@ export class SliceCache<Value> implements Cache<Value> {
   ): Promise<boolean> {
     const known = from === undefined ? '' : jsonOf(from)
     const expiry = expiryOf(options)
-    return (await this.#ask('eval', REPLACE, 1, key, known, jsonOf(to), ...expiry)) === 1
+    const request = ['eval', REPLACE, 1, key, known, jsonOf(to), ...expiry]
+    return (await this.#router.askFor(key, ...request)) === 1
   }
 
   on(event: 'evict' | 'expire', listener: Listener): () => void {
+    if (this.#listenerCount === 0) {
+      this.#router.listen((happened, key) => {
+        for (const each of this.#listeners[happened]) each(key)
+      })
+    }
     this.#listeners[event].add(listener)
-    if (!this.#isListening) void this.#listen()
-    return () => this.#listeners[event].delete(listener)
+    return () => {
+      this.#listeners[event].delete(listener)
+      if (this.#listenerCount === 0) this.#router.listen(undefined)
+    }
   }
 
   async stats(): Promise<CacheStats> {
-    return JSON.parse(textIn(await this.#ask('aether.stats')) ?? '')
+    const replies = await this.#router.askAll('aether.stats')
+    return totalOf(replies.map((reply) => JSON.parse(textIn(reply) ?? '')))
   }
 
   put(key: string, value: Value): Promise<void> {
@@ -153,91 +163,12 @@ export class SliceCache<Value> implements Cache<Value> {
     }
   }
 
-  #ask(...request: readonly Argument[]): Promise<ReplyValue> {
-    return this.#send(request)
+  #ask(command: string, key: string, ...others: readonly Argument[]): Promise<ReplyValue> {
+    return this.#router.askFor(key, command, key, ...others)
   }
 
-  /** Repeats what may be done twice. */
-  async #send(request: readonly Argument[]): Promise<ReplyValue> {
-    for (let attempt = 1; ; attempt++) {
-      const connection = await this.#opened()
-      const reply = await new Promise<ReplyValue>((take) => connection.request(request, take))
-      if (!(reply instanceof ReplyError)) return reply
-      const isLost = /^(LOST|UNKNOWN|TRYAGAIN)/.test(reply.message)
-      if (isLost && attempt < ATTEMPTS && REPEATABLE.has(`${request[0]}`)) continue
-      const kind = isLost ? 'outcome-unknown' : 'refused-input'
-      throw contextError(kind, `cache '${this.#name}': ${reply.message.replace(/^[A-Z]+ /, '')}`)
-    }
-  }
-
-  /** The connection for requests; another one when it was closed since the last. */
-  async #opened(): Promise<RedisConnection> {
-    if (this.#connection?.isOpen) return this.#connection
-    this.#opening ??= this.#open().finally(() => {
-      this.#opening = undefined
-    })
-    this.#connection = await this.#opening
-    return this.#connection
-  }
-
-  async #open(): Promise<RedisConnection> {
-    const { artifact, digest } = this.#identity
-    const { connection } = await this.#connect()
-    const slice = artifact.split(':').slice(0, 2).join(':')
-    const opened = [
-      connection.ask('aether.open', this.#name, JSON.stringify(this.#options), slice, digest),
-      connection.ask('select', this.#name),
-    ]
-    const refused = (await Promise.all(opened)).find((reply) => reply instanceof ReplyError)
-    if (refused === undefined) return connection
-    connection.close()
-    throw contextError('refused-input', refused.message.replace(/^[A-Z]+ /, ''))
-  }
-
-  /** Resolves when the node's caches answer. While they start anew, this waits. */
-  async #connect(pushed: (value: ReplyValue) => void = () => {}) {
-    const endMs = performance.now() + CONNECT_MS
-    for (;;) {
-      const closed = Promise.withResolvers<string>()
-      const connection = new RedisConnection({
-        host: this.#url.hostname,
-        port: Number(this.#url.port),
-        closed: closed.resolve,
-        pushed,
-      })
-      const { username, password } = this.#url
-      const hello = await connection.ask('hello', '3', 'auth', username, password)
-      if (!(hello instanceof ReplyError)) return { connection, closed: closed.promise }
-      connection.close()
-      if (!hello.message.startsWith('LOST') || performance.now() > endMs) {
-        throw contextError('no-instance', `the caches of this node do not answer: ${hello.message}`)
-      }
-      await sleep(RETRY_MS)
-    }
-  }
-
-  /** While there are listeners, also after the caches have started anew. */
-  async #listen(): Promise<void> {
-    const channels = ['evicted', 'expired'].map((why) => `__keyevent@${this.#name}__:${why}`)
-    this.#isListening = true
-    while (this.#listeners.evict.size + this.#listeners.expire.size > 0) {
-      try {
-        const { connection, closed } = await this.#connect((value) => this.#heard(value))
-        await connection.ask('subscribe', ...channels)
-        await closed
-      } catch {
-        // Requests tell the slice why the caches do not answer.
-      }
-      await sleep(RETRY_MS)
-    }
-    this.#isListening = false
-  }
-
-  #heard(value: ReplyValue): void {
-    const [kind, channel, key] = Array.isArray(value) ? value.map(textIn) : []
-    if (kind !== 'message' || channel === undefined || key === undefined) return
-    const event = channel.endsWith('evicted') ? 'evict' : 'expire'
-    for (const listener of this.#listeners[event]) listener(key)
+  get #listenerCount(): number {
+    return this.#listeners.evict.size + this.#listeners.expire.size
   }
 }
 
@@ -251,21 +182,10 @@ if (known or '') ~= ARGV[1] then return 0 end
 if ARGV[4] then redis.call('set', KEYS[1], ARGV[2], ARGV[3], ARGV[4]) else redis.call('set', KEYS[1], ARGV[2]) end
 return 1`
 
-const REPEATABLE = new Set([
-  ...['get', 'mget', 'exists', 'aether.stats'],
-  // The second time they are known to be of the same owner.
-  ...['aether.claim', 'aether.loaded'],
-])
-const ATTEMPTS = 3
-
 /** A claim ends after ten seconds, of which another node may need eight to take over. */
 const RENEW_MS = 1_000
 const WAIT_MS_MIN = 5
 const WAIT_MS_MAX = 50
-
-/** The process of the caches starts in half a second. */
-const CONNECT_MS = 10_000
-const RETRY_MS = 50
 
 function jsonOf(value: unknown): string {
   const text = JSON.stringify(value)
@@ -280,10 +200,6 @@ function jsonOf(value: unknown): string {
 function valueIn<Value>(reply: ReplyValue): Value | undefined {
   const text = textIn(reply)
   return text === undefined ? undefined : JSON.parse(text)
-}
-
-function textIn(reply: ReplyValue): string | undefined {
-  return reply instanceof Uint8Array ? `${Buffer.from(reply)}` : undefined
 }
 
 function expiryOf({ ttl }: TtlOption = {}): readonly Argument[] {

@@ -1,6 +1,6 @@
 import type { Caches } from '../caches.ts'
 import type { Group } from '../replication/group.driver.ts'
-import { type CacheReport, named, reportOf } from './administration.ts'
+import { type CacheReport, named, reportOf, wholeCaches } from './administration.ts'
 
 /** The caches of all nodes for administrators. */
 export class Administration {
@@ -23,7 +23,7 @@ export class Administration {
     const own = group?.led() ?? this.#caches.list()
     const others = (await group?.askAll('aether.reports')) ?? []
     const all = [...own.map(reportOf), ...others.flatMap((text) => JSON.parse(text))]
-    return all.sort((a, b) => (a.name < b.name ? -1 : 1))
+    return wholeCaches(all)
   }
 
   /** A text says why there is none. */
@@ -35,9 +35,10 @@ export class Administration {
   async clear(name: string): Promise<CacheReport | string> {
     const found = await this.stats(name)
     if (typeof found === 'string') return found
-    const place = this.#group()?.placeOf(found.name) ?? 'here'
-    if (place === 'here') this.#caches.find(found.name)?.clear()
-    else await this.#group()?.askAll('aether.empty', found.name)
+    const group = this.#group()
+    const parts = this.#caches.partsOf(found.name)
+    for (const part of parts) if ((group?.placeOf(part.name) ?? 'here') === 'here') part.clear()
+    await group?.askAll('aether.empty', found.name)
     return found
   }
 }

@@ -1,5 +1,7 @@
 import type { NamedCache } from '../named-cache.ts'
+import { wholeCacheOf } from '../partitions.ts'
 import { optionsOf } from '../settings.ts'
+import { totalOf } from '../stats.ts'
 
 /** A cache as `aether cache` shows it. */
 export type CacheReport = {
@@ -22,6 +24,15 @@ export function reportOf({ name, engine, settings }: NamedCache): CacheReport {
     ...engine.counts,
     settings: { ...optionsOf(settings) },
   }
+}
+
+/** One report for each cache, with its partitions added up. Ascending by name. */
+export function wholeCaches(reports: readonly CacheReport[]): readonly CacheReport[] {
+  const groups = Map.groupBy(reports, ({ name }) => wholeCacheOf(name))
+  const all = [...groups].map(([name, parts]) => {
+    return { name, ...totalOf(parts), settings: parts[0]?.settings ?? {} }
+  })
+  return all.sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
 /** The cache of that name, where `prices` is enough if only one blueprint has such a cache. A text says why there is none. */

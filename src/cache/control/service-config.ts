@@ -1,6 +1,7 @@
 /** What the feed of the node means for the caches. */
-import type { ServiceStatus, ServiceView } from 'aether/slice'
+import type { NodeTls, ServiceStatus, ServiceView } from 'aether/slice'
 import type { CachePlacement, CachesReport } from '../cache-placement.ts'
+import { PARTITIONS_FEATURE } from '../partitions.ts'
 import type { DeclaredCaches } from '../settings-registry.ts'
 
 export type CacheServiceConfig = {
@@ -20,6 +21,10 @@ export type ClusterView = {
   readonly table: CachePlacement | undefined
   /** `host:port` of each by its node. */
   readonly addresses: Readonly<Record<string, string>>
+  /** If the cluster has TLS: its certificates, and the nodes whose processes accept it. */
+  readonly tls?:
+    | { readonly certificates: NodeTls['cluster']; readonly nodes: readonly string[] }
+    | undefined
 }
 
 /** A token of the platform that opens caches. */
@@ -35,6 +40,9 @@ export type KnownToken = {
 
 /** The feature of processes that keep all databases of a blueprint in one row. */
 export const COLOCATION = 'colocated-databases'
+
+/** The feature of processes that accept TLS from each other, if their cluster has it. */
+const TLS_FEATURE = 'tls'
 
 export function configOf(view: ServiceView): CacheServiceConfig {
   const blueprints = Object.entries(view.blueprints)
@@ -59,17 +67,21 @@ export function cachePlacementOf(placement: ServiceView['placement']): CachePlac
 }
 
 export function statusOf(report: CachesReport): ServiceStatus {
-  return { ...report, features: [COLOCATION] }
+  return { ...report, features: [COLOCATION, PARTITIONS_FEATURE, TLS_FEATURE] }
 }
 
-function clusterOf({ self, peerSecret, placement, members }: ServiceView): ClusterView {
+function clusterOf({ self, peerSecret, placement, members, tls }: ServiceView): ClusterView {
   const addresses = members.flatMap(({ node, status }) => {
     return status?.address === undefined ? [] : [[node, status.address] as const]
   })
+  const nodes = members.flatMap(({ node, status }) =>
+    status?.features?.includes(TLS_FEATURE) ? node : [],
+  )
   return {
     self,
     secret: peerSecret,
     table: cachePlacementOf(placement),
     addresses: Object.fromEntries(addresses),
+    tls: tls?.cluster && { certificates: tls.cluster, nodes },
   }
 }

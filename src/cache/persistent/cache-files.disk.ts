@@ -71,7 +71,7 @@ export class CacheFiles implements Journals {
     if (saved === undefined) return
     const cache = caches.open(saved.name, saved.settings)
     this.#journals.get(saved.name)?.restore(cache)
-    if (!caches.registry.opened.has(cache.name)) caches.learnFromUses(cache.name, cache.uses)
+    if (!caches.registry.openedOf(cache.name)) caches.learnFromUses(cache.name, cache.uses)
   }
 
   #restoreSettings(path: string, { registry }: Caches): void {

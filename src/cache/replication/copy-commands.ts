@@ -3,6 +3,7 @@ import type { Caches } from '../caches.ts'
 import { reportOf } from '../control/administration.ts'
 import { copyInto, copyItemInto, deleteFrom, deleteItemFrom, renameIn } from '../engine.ts'
 import type { NamedCache } from '../named-cache.ts'
+import { wholeCacheOf } from '../partitions.ts'
 import { type Client, type Command, type Commands, numberAt, OK, textIn } from '../redis/index.ts'
 import { type CacheDescription, PLAIN } from '../settings.ts'
 import type { History } from './history.ts'
@@ -165,7 +166,7 @@ function memberCommands({ caches, table, led, heardFrom, copyTo }: CopyParts): C
     ),
     'aether.empty': peerOnly(2, (client) => {
       const name = textIn(client.arg(1))
-      for (const cache of led()) if (cache.name === name) cache.clear()
+      for (const cache of led()) if (wholeCacheOf(cache.name) === name) cache.clear()
       return client.reply.ready(OK)
     }),
   }

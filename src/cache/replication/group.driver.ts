@@ -4,7 +4,14 @@ import { type CachePlacement, type CachesReport, holdersOf, unitOf } from '../ca
 import type { Caches } from '../caches.ts'
 import type { ClusterView } from '../control/service-config.ts'
 import type { NamedCache } from '../named-cache.ts'
-import { type Argument, type Location, type Locations, ReplyError } from '../redis/index.ts'
+import { PARTITIONS_FEATURE } from '../partitions.ts'
+import {
+  type Argument,
+  type Location,
+  type Locations,
+  type PeerAddress,
+  ReplyError,
+} from '../redis/index.ts'
 import { DATABASES, isDatabase, spaceOf } from '../settings.ts'
 import { Copies, Copy } from './copies.driver.ts'
 import { Leadership } from './leadership.ts'
@@ -44,12 +51,22 @@ export class Group implements Locations {
     this.#options = options
     this.#view = view
     this.#leadership = new Leadership(view.self)
+    options.caches.registry.canPartition = () =>
+      this.table?.features?.includes(PARTITIONS_FEATURE) === true
     this.use(view)
     this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
   }
 
   get secret(): string {
     return this.#view.secret
+  }
+
+  get requiresTls(): boolean {
+    const { self, addresses, tls } = this.#view
+    return (
+      tls !== undefined &&
+      Object.keys(addresses).every((node) => node === self || tls.nodes.includes(node))
+    )
   }
 
   get table(): CachePlacement | undefined {
@@ -97,7 +114,7 @@ export class Group implements Locations {
     const placed = this.#placedAs(name)
     if (placed === undefined) return 'nowhere'
     const { unit, leader } = placed
-    if (leader !== this.#view.self) return addressOf(this.#view.addresses[leader]) ?? 'nowhere'
+    if (leader !== this.#view.self) return this.#addressOf(leader) ?? 'nowhere'
     const nowMs = performance.now()
     if (!this.#taken.has(unit)) {
       if (this.#leadership.mayTakeOver(nowMs)) void this.#takeOver(unit)
@@ -172,6 +189,15 @@ export class Group implements Locations {
   close(): void {
     clearInterval(this.#timer)
     for (const peer of this.#peers.values()) peer.close()
+  }
+
+  #addressOf(node: string): PeerAddress | undefined {
+    const { addresses, tls } = this.#view
+    const text = addresses[node] ?? ''
+    const cut = text.lastIndexOf(':')
+    if (cut < 0) return undefined
+    const certificates = tls?.nodes.includes(node) ? tls.certificates : undefined
+    return { host: text.slice(0, cut), port: Number(text.slice(cut + 1)), tls: certificates }
   }
 
   #leaderOf(name: string): string | undefined {
@@ -276,20 +302,23 @@ export class Group implements Locations {
 
   /** One connection to each other process that is known, and to those that have left while they may still answer. */
   #connect(): void {
-    const { self, addresses, secret } = this.#view
+    const { self, secret } = this.#view
     const known = new Set(
       [...(this.table?.members ?? []), ...this.#leadership.departed].map(({ node }) => node),
     )
     for (const [node, peer] of this.#peers) {
-      if (known.has(node) && addresses[node] === peer.address) continue
+      if (known.has(node) && isSameAddress(this.#addressOf(node), peer.address)) continue
       peer.close()
       this.#peers.delete(node)
     }
     for (const node of known) {
-      const address = addresses[node]
+      const address = this.#addressOf(node)
       if (node === self || address === undefined || this.#peers.has(node)) continue
       const peer = new Peer({
-        ...{ self, node, address, secret },
+        self,
+        node,
+        address,
+        secret,
         epoch: () => this.table?.epoch ?? 0,
         heard: (epoch, askedMs) => this.#leadership.heard(node, epoch, askedMs),
         table: (table) => this.adopt(table),
@@ -314,7 +343,6 @@ const POLL_INTERVAL_MS = 50
 /** A process that is there answers in a millisecond, unless it runs a long script. */
 const ANSWER_MS = 2_000
 
-function addressOf(text = ''): Exclude<Location, string> | undefined {
-  const cut = text.lastIndexOf(':')
-  return cut < 0 ? undefined : { host: text.slice(0, cut), port: Number(text.slice(cut + 1)) }
+function isSameAddress(a: PeerAddress | undefined, b: PeerAddress): boolean {
+  return a?.host === b.host && a.port === b.port && a.tls?.certificate === b.tls?.certificate
 }

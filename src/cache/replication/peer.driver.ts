@@ -1,13 +1,13 @@
 import type { CachePlacement } from '../cache-placement.ts'
-import { proofOf, ReplyError, type ReplyValue } from '../redis/index.ts'
+import type { PeerAddress } from '../redis/index.ts'
 import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
+import { authenticatePeer } from '../redis/server/peer-authentication.tcp.ts'
 import { LEASE_MS } from './leadership.ts'
 
 export type PeerOptions = {
   readonly self: string
   readonly node: string
-  /** `host:port` */
-  readonly address: string
+  readonly address: PeerAddress
   readonly secret: string
   /** Of the table that this process uses. */
   readonly epoch: () => number
@@ -21,7 +21,7 @@ export type PeerOptions = {
 
 /** The connection to the process of another node: connects again when it is lost, and asks regularly whether it is there. */
 export class Peer {
-  readonly address: string
+  readonly address: PeerAddress
   readonly #options: PeerOptions
   readonly #timer: NodeJS.Timeout
   #connection: RedisConnection | undefined
@@ -79,10 +79,8 @@ export class Peer {
   }
 
   async #connect(): Promise<void> {
-    const cut = this.address.lastIndexOf(':')
     const connection = new RedisConnection({
-      host: this.address.slice(0, cut),
-      port: Number(this.address.slice(cut + 1)),
+      ...this.address,
       closed: (reason) => {
         this.#connection = undefined
         this.#isAccepted = false
@@ -90,11 +88,7 @@ export class Peer {
       },
     })
     this.#connection = connection
-    const question = textIn(await connection.ask('aether.peer'))
-    if (question === undefined) return
-    const boot = textIn(
-      await connection.ask('aether.peer', proofOf(this.#options.secret, question)),
-    )
+    const boot = await authenticatePeer(connection, this.#options.secret)
     if (boot === undefined) {
       connection.close()
       return
@@ -105,12 +99,6 @@ export class Peer {
     this.#options.met(connection)
     this.beat()
   }
-}
-
-function textIn(reply: ReplyValue): string | undefined {
-  return reply instanceof Uint8Array && !(reply instanceof ReplyError)
-    ? `${Buffer.from(reply)}`
-    : undefined
 }
 
 const BEAT_MS = LEASE_MS / 4

@@ -83,6 +83,38 @@ describe('on a node', () => {
   })
 })
 
+describe('partitioned', () => {
+  sliceCacheConformance((name, options) => open(`${name}-parts`, { ...options, partitioned: true }))
+
+  it('is refused to a slice that wants it whole, to Redis clients, and for a database', async () => {
+    await open('spread', { partitioned: true }).set('a', 1 as never)
+    await expect(open('spread', {}, 'stock', 's1').get('a')).rejects.toThrow('partitioned true')
+    await expect(open('3', { partitioned: true }).get('a')).rejects.toThrow('a database cannot')
+    const client = place.client()
+    await client.ask('auth', 'shop', 'secret')
+    await client.ask('select', 'spread')
+    expect(`${await client.ask('get', 'a')}`).toContain('only slices can use it')
+  })
+
+  it('is emptied when a new version changes that, and the old version follows', async () => {
+    const versions = [{}, { partitioned: true }, {}].map((options, at) =>
+      open('changing', options, 'shop', `v${at}`),
+    )
+    for (const [at, cache] of versions.entries()) {
+      expect(await cache.get('a')).toBeUndefined()
+      await cache.set('a', at as never)
+      for (const older of versions.slice(0, at)) expect(await older.get('a')).toBe(at)
+      expect(await cache.stats()).toMatchObject({ entries: 1 })
+    }
+  })
+
+  it('shares its limits among the partitions', async () => {
+    const cache = open('bounded', { partitioned: true, maxEntries: 320 })
+    await cache.setMany(Array.from({ length: 2_000 }, (_, at) => [`key ${at}`, at as never]))
+    expect(await cache.stats()).toMatchObject({ entries: 320, evictions: 1_680 })
+  })
+})
+
 describe('in a unit test', () => {
   let context: SliceContext
   beforeAll(async () => {

@@ -5,9 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { NodeTls } from 'aether/slice'
 import { type CachePlacement, holdersOf } from '../../../src/cache/cache-placement.ts'
 import { Caches } from '../../../src/cache/caches.ts'
 import { COLOCATION, cachePlacementOf } from '../../../src/cache/control/service-config.ts'
+import { PARTITIONS_FEATURE } from '../../../src/cache/partitions.ts'
 import { CacheFiles } from '../../../src/cache/persistent/cache-files.disk.ts'
 import { Service } from '../../../src/cache/redis/index.ts'
 import { RedisServer } from '../../../src/cache/redis/server/server.tcp.ts'
@@ -32,6 +34,12 @@ export class Circle {
   table: CachePlacement | undefined
   /** False: the tables are as while a process of an older version takes part. */
   colocates = true
+  /** The certificates of the nodes. */
+  tls: NodeTls = {}
+  /** Members that know neither TLS nor partitions. */
+  readonly older = new Set<string>()
+  /** The memory of each member that starts from now on. */
+  bytesMax = 64 * 1_024 ** 2
   /** Outlives the members. */
   readonly #directory = mkdtempSync(join(tmpdir(), 'aether-circle-'))
   readonly #clients: RawClient[] = []
@@ -44,7 +52,8 @@ export class Circle {
 
   async start(...names: readonly string[]): Promise<this> {
     for (const name of names) {
-      const member = new Member(join(this.#directory, name), () => this.#view(name))
+      const member = new Member(join(this.#directory, name), () => this.#view(name), this.bytesMax)
+      if (!this.older.has(name)) member.server.useTls(this.tls)
       await member.listen()
       this.members.set(name, member)
     }
@@ -85,6 +94,21 @@ export class Circle {
     })
     this.#relays.push(relay)
     await this.#divert(from, to, relay)
+  }
+
+  /** Returns the list to which all bytes between members are added from now on. */
+  async record(): Promise<Buffer[]> {
+    const seen: Buffer[] = []
+    for (const [to, { port }] of this.members) {
+      const relay = createServer((near) => {
+        const far = connect(port, '127.0.0.1')
+        pipeline(near, far, near, () => {})
+        for (const socket of [near, far]) socket.on('data', (bytes) => seen.push(bytes))
+      })
+      this.#relays.push(relay)
+      for (const from of this.members.keys()) await this.#divert(from, to, relay)
+    }
+    return seen
   }
 
   /** Everything arrives again. */
@@ -152,7 +176,12 @@ export class Circle {
       const { port } = detour ?? member
       return [name, `127.0.0.1:${port}`]
     })
-    return { self, secret: SECRET, table: this.table, addresses: Object.fromEntries(addresses) }
+    const nodes = [...this.members.keys()].filter((name) => !this.older.has(name))
+    const { cluster: certificates } = this.tls
+    const tls = certificates && !this.older.has(self) ? { certificates, nodes } : undefined
+    const features = this.older.size === 0 ? [COLOCATION, PARTITIONS_FEATURE] : [COLOCATION]
+    const table = this.table && { ...this.table, features }
+    return { self, secret: SECRET, table, addresses: Object.fromEntries(addresses), tls }
   }
 }
 
@@ -160,22 +189,26 @@ class Member {
   readonly caches: Caches
   readonly group: Group
   readonly service: Service
-  readonly #server: RedisServer
+  readonly server: RedisServer
   readonly #files: CacheFiles
   port = 0
 
-  constructor(directory: string, view: () => ConstructorParameters<typeof Group>[0]) {
+  constructor(
+    directory: string,
+    view: () => ConstructorParameters<typeof Group>[0],
+    bytesMax: number,
+  ) {
     const nowMs = () => Math.floor(performance.timeOrigin + performance.now())
     this.#files = new CacheFiles(directory, (reason) => {
       throw new Error(reason)
     })
-    const memory = { bytesMax: 64 * 1_024 ** 2, nowMs: nowMs(), seed: [1, 2] } as const
+    const memory = { bytesMax, nowMs: nowMs(), seed: [1, 2] } as const
     this.caches = new Caches({ ...memory, journals: this.#files })
     this.#files.restore(this.caches)
     const service = new Service({
       caches: this.caches,
       valueBytesMax: LIMIT,
-      userOf: () => undefined,
+      userOf: (name) => ({ name, space: 'default' }),
       random: () => Math.floor(random() * 2 ** 32),
       scriptGuard: scriptGuards(QUICK_LIMITS),
     })
@@ -192,7 +225,7 @@ class Member {
       heardFrom: (node, epoch) => this.group.heardFrom(node, epoch),
       copyTo: (cache, node) => this.group.copyTo(cache, node),
     })
-    this.#server = new RedisServer({
+    this.server = new RedisServer({
       service,
       caches: this.caches,
       limits: { argumentBytesMax: LIMIT, requestBytesMax: 2 * LIMIT },
@@ -202,12 +235,12 @@ class Member {
   }
 
   async listen(): Promise<void> {
-    this.port = await this.#server.listen('127.0.0.1', 0)
+    this.port = await this.server.listen('127.0.0.1', 0)
   }
 
   async close(): Promise<void> {
     this.group.close()
-    await this.#server.close()
+    await this.server.close()
     await this.#files.close()
   }
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { SliceCache } from '../../../src/cache/client/slice-cache.driver.ts'
 import { LEASE_MS } from '../../../src/platform/agent/tasks.ts'
 import { RawClient } from '../../cache/redis/place.ts'
 import { NODES, Site, until } from './site.ts'
@@ -80,6 +81,40 @@ test('three nodes are one Redis with the settings of the blueprint', { tags: ['c
   } finally {
     for (const client of [first, second]) client.disconnect()
   }
+})
+
+test('a partitioned cache of the blueprint lies on all nodes, and outlives one', {
+  tags: ['ci'],
+}, async () => {
+  await apply('[caches.pages]\npartitioned = true\nwrite_quorum = 2\n')
+  const cacheOn = (node: string) => {
+    const { host, port, password } = addressOf(node)
+    const identity = { artifact: 'com.acme:shop:1', digest: 'd1' }
+    return new SliceCache(`redis://shop:${password}@${host}:${port}`, 'pages', {}, identity)
+  }
+  const pages = new Map(Array.from({ length: 500 }, (_, at) => [`page ${at}`, at]))
+  const [first, second] = [cacheOn('n1'), cacheOn('n2')]
+  const list = async (at: string) =>
+    JSON.parse((await site.run(['cache', 'list', '--json'], { at })).stdout)
+  for (const node of NODES) await open(node, '0')
+  await until(() =>
+    first.setMany(pages).then(
+      () => true,
+      () => false,
+    ),
+  )
+  for (const node of NODES) {
+    await expect
+      .poll(async () => (await list(node)).memory.usedBytes, { timeout: 30_000 })
+      .toBeGreaterThan(5_000)
+  }
+  await expect
+    .poll(async () => (await list('n3')).caches.filter(({ entries }) => entries > 0))
+    .toMatchObject([{ name: 'shop/pages', entries: 500, settings: { partitioned: true } }])
+  await site.switchOff('n1')
+  await expect
+    .poll(() => second.getMany([...pages.keys()]), { timeout: 60_000 })
+    .toEqual([...pages.values()])
 })
 
 test('the last node keeps what was answered, however long the others are away', async () => {

@@ -5,6 +5,7 @@ import {
   type CacheSettings,
   type CacheUse,
   describeSettings,
+  isDatabase,
   PLAIN,
 } from '../../settings.ts'
 import { type Commands, textIn } from '../command.ts'
@@ -24,11 +25,16 @@ export const OPEN_COMMANDS: Commands = {
       const wanted = settingsIn(given ?? '')
       if (typeof wanted === 'string') return client.reply.error(`ERR ${wanted}`)
       const cache = `${client.space}/${name}`
+      if (wanted.partitioned && isDatabase(cache)) {
+        return client.reply.error('ERR a database cannot be partitioned, only a cache with a name')
+      }
       const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...wanted } }
       const refusal = contradiction(client, cache, wanted) ?? useCache(client, cache, use)
       if (refusal !== undefined) return client.reply.error(`ERR ${refusal}`)
-      const { caches } = client.service
+      const { caches, places } = client.service
       caches.applySettings(caches.open(cache))
+      // In a cluster the primary of each partition does that by itself.
+      if (places === undefined) for (const part of caches.partsOf(cache)) caches.applySettings(part)
       return client.reply.ready(OK)
     },
   },
@@ -153,6 +159,11 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
     'bytesMax',
     (value) => (isText(value) ? parseBytes(value) : isCount(value, 2 ** 45)),
     "a size such as '64MB', or a number of bytes",
+  ],
+  partitioned: [
+    'partitioned',
+    (value) => (typeof value === 'boolean' ? value : undefined),
+    'true or false',
   ],
   maxEntries: ['entriesMax', (value) => isCount(value, 2 ** 31), 'a number of entries'],
 }

@@ -7,7 +7,10 @@ import type { Client } from '../server/client.ts'
 
 /** What the processes of the caches ask of each other. For everybody else these commands do not exist. */
 export const PEER_COMMANDS: Commands = {
-  /** Without an argument a question, to which the proof of the secret is an answer. */
+  /**
+   * Without an argument it returns a challenge; with the proof of the secret for it, the boot. Over
+   * TLS both sides prove the secret for that session, so that nobody can stand between them.
+   */
   'aether.peer': {
     arity: -1,
     isLocal: true,
@@ -15,18 +18,28 @@ export const PEER_COMMANDS: Commands = {
     run: (client) => {
       const { places } = client.service
       if (places === undefined) return client.reply.error('ERR this process has no others')
+      const { channelBinding = '' } = client
+      if (channelBinding === '' && places.requiresTls) {
+        return client.reply.error('ERR the caches of this cluster use its TLS between nodes')
+      }
       if (client.count === 1) {
         client.question = places.question()
         return client.reply.text(client.question)
       }
       const { question } = client
       client.question = undefined
-      if (question === undefined || textIn(client.arg(1)) !== proofOf(places.secret, question)) {
+      if (
+        question === undefined ||
+        textIn(client.arg(1)) !== proofOf(places.secret, question + channelBinding)
+      ) {
         return client.reply.error('WRONGPASS it does not know the secret')
       }
       client.isPeer = true
       client.service.counts.connections--
-      return client.reply.text(places.boot)
+      if (channelBinding === '') return client.reply.text(places.boot)
+      return client.reply.text(
+        `${places.boot} ${proofOf(places.secret, `server ${channelBinding}`)}`,
+      )
     },
   },
   /** Goes on as the client of another process: its space, name, database and version of the protocol. */

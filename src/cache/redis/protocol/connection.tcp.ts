@@ -1,4 +1,5 @@
 import { connect, type Socket } from 'node:net'
+import { type ClusterTls, channelBindingOf, connectToPeer } from './peer-tls.tcp.ts'
 import { ReplyCounter } from './reply-counter.ts'
 import { ReplyError, type ReplyValue, readReply } from './reply-reader.ts'
 import { type Argument, RequestWriter } from './request-writer.ts'
@@ -6,6 +7,8 @@ import { type Argument, RequestWriter } from './request-writer.ts'
 export type ConnectionOptions = {
   readonly host: string
   readonly port: number
+  /** For the process of another node; without it nothing is encrypted. */
+  readonly tls?: ClusterTls | undefined
   /** Called once, when the connection is gone or could not be made. */
   readonly closed?: (reason: string) => void
   /** Called when the system has taken the requests that waited. */
@@ -29,9 +32,9 @@ export class RedisConnection {
   #taker: ((bytes: Buffer) => void) | undefined
 
   constructor(options: ConnectionOptions) {
-    const { host, port, closed } = options
+    const { host, port, tls, closed } = options
     this.#options = options
-    this.#socket = connect({ host, port, noDelay: true })
+    this.#socket = tls ? connectToPeer(host, port, tls) : connect({ host, port, noDelay: true })
     this.#socket.on('data', (bytes: Buffer) => this.#take(bytes))
     this.#socket.on('drain', () => options.drained?.())
     this.#socket.on('error', ({ message }) => {
@@ -43,6 +46,11 @@ export class RedisConnection {
       for (const resolve of this.#waiting.splice(0).slice(this.#answered)) resolve(lost)
       closed?.(this.#reason)
     })
+  }
+
+  /** As `channelBindingOf`, once a reply has come. */
+  get channelBinding(): string | undefined {
+    return channelBindingOf(this.#socket)
   }
 
   /** Bytes that the system has not taken yet. */

@@ -8,7 +8,7 @@ import type { Client } from './client.ts'
 
 /** The database whose leader has all who listen to a channel. Messages about the entries of a database are its own. */
 export function databaseOf(channel: string): string {
-  return /^__key(?:event|space)@([\w-]+)__:/.exec(channel)?.[1] ?? '0'
+  return /^__key(?:event|space)@([\w.-]+)__:/.exec(channel)?.[1] ?? '0'
 }
 
 function channelOf(cache: string, event: KeyEvent): string {

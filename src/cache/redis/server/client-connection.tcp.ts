@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import type { Caches } from '../../caches.ts'
 import { TOO_LARGE_REQUEST } from '../commands/connection.ts'
+import { channelBindingOf } from '../protocol/peer-tls.tcp.ts'
 import type { Reply } from '../protocol/reply.ts'
 import type { ReaderLimits } from '../protocol/request-reader.ts'
 import type { Client, User } from './client.ts'
@@ -56,6 +57,7 @@ export class ClientConnection {
     this.#client = parts.service.welcome({
       address: `${socket.remoteAddress}:${socket.remotePort}`,
       localAddress: `${socket.localAddress}:${socket.localPort}`,
+      channelBinding: channelBindingOf(socket),
       reply: this.#reply,
       user: parts.anonymous(socket.remoteAddress ?? ''),
       wake: () => this.#wake(),

@@ -1,6 +1,7 @@
 import { assert } from '../../../base/assert.ts'
 import type { Entry, Span } from '../../engine.ts'
 import type { NamedCache } from '../../named-cache.ts'
+import { wholeCacheOf } from '../../partitions.ts'
 import { CACHE_NAME, DATABASES } from '../../settings.ts'
 import { Collection } from '../collections/collection.ts'
 import { type Command, STRING, WRONG_TYPE } from '../command.ts'
@@ -40,6 +41,8 @@ export type ClientOptions = {
   readonly address: string
   /** At which it has reached this process. */
   readonly localAddress?: string
+  /** Of a TLS session whose other end has a certificate of the cluster. */
+  readonly channelBinding?: string | undefined
   readonly service: Service
   readonly reply: Reply
   /** Undefined until it has authenticated itself. */
@@ -127,6 +130,10 @@ export class Client {
     return this.service.caches.nowMs
   }
 
+  get channelBinding(): string | undefined {
+    return this.#options.channelBinding
+  }
+
   get space(): string {
     return this.user?.space ?? ''
   }
@@ -148,8 +155,8 @@ export class Client {
   /** Whether there is a database of this number, or may be a cache of this name: this process has not heard of those that others lead. */
   mayChoose(database: string): boolean {
     const { caches, places } = this.service
-    if (/^-?\d+$/.test(database)) return DATABASES.includes(database)
-    if (places !== undefined) return CACHE_NAME.test(database)
+    if (/^-?[\d.]+$/.test(database)) return DATABASES.includes(database)
+    if (places !== undefined) return CACHE_NAME.test(wholeCacheOf(database))
     const name = `${this.space}/${database}`
     return caches.find(name) !== undefined || caches.registry.has(name)
   }

@@ -2,17 +2,17 @@ import { ownValue } from '../../../base/own-value.ts'
 import type { Span } from '../../engine.ts'
 import { copyOf, spanOf } from '../command.ts'
 import { identityOf } from '../commands/client.ts'
-import { proofOf } from '../commands/peer.ts'
 import { RedisConnection } from '../protocol/connection.tcp.ts'
 import { textOf } from '../protocol/number.ts'
 import { ReplyCounter } from '../protocol/reply-counter.ts'
 import { ReplyError } from '../protocol/reply-reader.ts'
 import { RequestWriter } from '../protocol/request-writer.ts'
 import type { Client } from './client.ts'
-import type { Location } from './locations.ts'
+import type { PeerAddress } from './locations.ts'
+import { authenticatePeer } from './peer-authentication.tcp.ts'
 
 export type ForwardingConnectionOptions = {
-  readonly place: Exclude<Location, string>
+  readonly place: PeerAddress
   readonly secret: string
   readonly client: Client
   /** Takes replies and messages. */
@@ -122,19 +122,13 @@ export class ForwardingConnection {
 
   async #open(): Promise<void> {
     const { secret, client } = this.#options
-    const question = await this.#connection.ask('aether.peer')
-    const proof = question instanceof Uint8Array ? proofOf(secret, `${Buffer.from(question)}`) : ''
+    if ((await authenticatePeer(this.#connection, secret)) === undefined) return this.close()
     const { space, user, database, reply, hops } = client
     const about = [space, user?.name ?? '', database, reply.version, hops + 1]
-    const proven = this.#connection.ask('aether.peer', proof)
     // An older process refuses this, and gives the client an id of its own.
     void this.#connection.ask('aether.client', JSON.stringify(identityOf(client)))
-    const answers = [proven, this.#connection.ask('aether.as', ...about)]
-    const isRefused = (await Promise.all(answers)).some((it) => it instanceof ReplyError)
-    if (isRefused) {
-      this.close()
-      return
-    }
+    if ((await this.#connection.ask('aether.as', ...about)) instanceof ReplyError)
+      return this.close()
     this.#connection.passOn((bytes) => this.#take(bytes))
     this.isOpen = true
     this.#options.opened()
@@ -162,9 +156,9 @@ export class ForwardingConnection {
   }
 }
 
-export function keyOf({ host, port }: Exclude<Location, string>, client: Client): string {
+export function keyOf({ host, port, tls }: PeerAddress, client: Client): string {
   const { space, user, database, reply, name } = client
-  return `${host} ${port} ${space} ${user?.name} ${database} ${reply.version} ${name}`
+  return `${host} ${port} ${tls !== undefined} ${space} ${user?.name} ${database} ${reply.version} ${name}`
 }
 
 /** A process that is there needs some milliseconds. */

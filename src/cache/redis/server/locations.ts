@@ -1,14 +1,24 @@
+import type { NodeTls } from 'aether/slice'
 import type { NamedCache } from '../../named-cache.ts'
 import type { Argument } from '../protocol/request-writer.ts'
 import type { Client } from './client.ts'
 
 /** Where a cache is answered: by this process, by another one, or by nobody at this moment. */
-export type Location = 'here' | 'nowhere' | { readonly host: string; readonly port: number }
+export type Location = 'here' | 'nowhere' | PeerAddress
+
+/** With `tls` when that process is reached over TLS. */
+export type PeerAddress = {
+  readonly host: string
+  readonly port: number
+  readonly tls?: NodeTls['cluster']
+}
 
 /** The processes that keep caches together, as the connections of clients and of these processes need to know them. */
 export type Locations = {
   /** Known to all of them. */
   readonly secret: string
+  /** Whether all of them use TLS, so that none is accepted without it. */
+  readonly requiresTls: boolean
   /** The random name of this process. */
   readonly boot: string
   /** A text that was never asked before. */

@@ -1,12 +1,21 @@
-import { createServer, type Server } from 'node:net'
+import { createServer, type Server, type Socket } from 'node:net'
+import type { NodeTls } from 'aether/slice'
 import { CONNECTIONS_MAX } from '../commands/info.ts'
 import { ClientConnection, type ConnectionParts } from './client-connection.tcp.ts'
+import { TlsAcceptor } from './tls-acceptor.tcp.ts'
 
 /** Listens for Redis clients. */
 export class RedisServer {
   readonly #parts: ConnectionParts
   readonly #servers: Server[] = []
   readonly #connections = new Set<ClientConnection>()
+  /** Also those that have sent nothing yet, or are in their TLS handshake. */
+  readonly #sockets = new Set<Socket>()
+  readonly #acceptor = new TlsAcceptor((socket) => {
+    const connection = new ClientConnection(socket, this.#parts)
+    this.#connections.add(connection)
+    socket.on('close', () => this.#connections.delete(connection))
+  })
   readonly #timer = setInterval(() => {
     for (const connection of this.#connections) connection.check()
     this.#shed()
@@ -16,12 +25,17 @@ export class RedisServer {
     this.#parts = parts
   }
 
+  /** Offers TLS on all its ports from now on, if the node has a certificate. */
+  useTls(tls: NodeTls | undefined): void {
+    this.#acceptor.use(tls)
+  }
+
   /** Resolves with the port; rejects with the system's reason and what to do. */
   listen(host: string, port: number): Promise<number> {
     const server = createServer({ noDelay: true }, (socket) => {
-      const connection = new ClientConnection(socket, this.#parts)
-      this.#connections.add(connection)
-      socket.on('close', () => this.#connections.delete(connection))
+      this.#sockets.add(socket)
+      socket.on('close', () => this.#sockets.delete(socket))
+      this.#acceptor.accept(socket)
     })
     server.maxConnections = CONNECTIONS_MAX
     this.#servers.push(server)
@@ -38,7 +52,11 @@ export class RedisServer {
     clearInterval(this.#timer)
     const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)))
     for (const connection of this.#connections) connection.end()
+    const cut = setTimeout(() => {
+      for (const socket of this.#sockets) socket.destroy()
+    }, CLOSE_MS)
     await Promise.all(closed)
+    clearTimeout(cut)
   }
 
   /** Closes the connections that take most, until the others fit. Otherwise the process would be ended, with all its caches. */
@@ -59,6 +77,9 @@ const HELD_BYTES_MAX = 256 * 1_024 ** 2
 
 /** Often it is the redis-server that Aether is to replace. */
 const ELSEWHERE = 'stop the program that uses it, or set another port in [caching] of aether.toml'
+
+/** For the last replies to reach their clients. */
+const CLOSE_MS = 1_000
 
 /** Short beside the time in which another node takes over. */
 const CHECK_MS = 250

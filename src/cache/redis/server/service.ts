@@ -31,6 +31,7 @@ import { Client, type ClientOptions, type User } from './client.ts'
 import { Cursors } from './cursors.ts'
 import { refusalWhileFull } from './full-cache.ts'
 import type { Locations } from './locations.ts'
+import { refusalOfPartitioning } from './partition-check.ts'
 import { Waiters } from './waiters.ts'
 
 export type ProcessUsage = {
@@ -157,6 +158,7 @@ export class Service {
       command === undefined
         ? unknown(client)
         : (refusalOf(client, command) ??
+          (usesNamedCache(client, command) ? refusalOfPartitioning(client) : undefined) ??
           refusalWhileFull(client, command) ??
           refusalInTransaction(client, command))
     if (fault !== undefined) client.refuse(fault)
@@ -296,6 +298,13 @@ function refusalOf(client: Client, command: Command): string | undefined {
     return `ERR wrong number of arguments for '${name}' command`
   }
   return client.isSubscribed ? refusalWhileSubscribed(client) : undefined
+}
+
+/** Databases have numbers, which sort before the letters of names. */
+function usesNamedCache({ database }: Client, command: Command): boolean {
+  return (
+    database >= 'a' && !command.isLocal && !command.isForAll && command !== COMMANDS['aether.open']
+  )
 }
 
 /** What follows would be written where nobody looks for it. */
