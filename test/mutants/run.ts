@@ -69,7 +69,11 @@ const REASON_LENGTH_MAX = 110
 
 /** What is tried on the mutants that are not of consensus; the programs come first. */
 const OTHERS = [
-  { mutants: REPLICATION_MUTANTS, program: REPLICATION, tests: ['map/replication', 'map/log'] },
+  {
+    mutants: REPLICATION_MUTANTS,
+    program: REPLICATION,
+    tests: ['map/replication', 'map/log', 'map/transfer'],
+  },
   {
     mutants: MOVE_MUTANTS,
     program: MOVES,

@@ -189,3 +189,14 @@ test.each([true, false])(
     isEqual()
   },
 )
+
+test('a resync that the source outruns compares the keys again that it had finished', () => {
+  transfer = new Transfer({ ...BOUNDS, windowEntries: 16, scanEntries: 16 })
+  for (let i = 100; i < 400; i++) transfer.there.write(puts([`k${i}`], SMALL))
+  transfer.begin()
+  while (transfer.here.engine.dump('01').size < 100) transfer.step()
+  transfer.there.write(puts(['k100'], SMALL))
+  for (let i = 0; i < 2 * BOUNDS.retained; i++) transfer.there.write(puts(['k399'], SMALL))
+  transfer.finish()
+  isEqual()
+})
