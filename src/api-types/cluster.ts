@@ -79,7 +79,7 @@ export const addMember = endpoint({
   path: '/cluster/members',
   summary: 'Add a node that waits to join',
   right: 'administer',
-  audit: false,
+  audit: { action: 'add', subject: 'node {id}' },
   body: z.strictObject({ id: NodeName }),
   usage: 'The body names the node to add: {"id":"n4"}.',
   status: 201,
@@ -91,7 +91,7 @@ export const removeMember = endpoint({
   path: '/cluster/members/{id}',
   summary: 'Remove a member for good, and rebuild its copies on the others',
   right: 'administer',
-  audit: false,
+  audit: { action: 'remove', subject: 'node {id}' },
   query: z.object({ force: z.optional(z.stringbool()) }),
   response: ClusterStatus,
 })
@@ -148,6 +148,6 @@ export const acceptLoss = endpoint({
   path: '/cluster/accept-loss',
   summary: 'Let the partitions that are lost serve with what is left of their data',
   right: 'administer',
-  audit: false,
+  audit: { action: 'accept', subject: 'loss of partitions' },
   response: ClusterStatus,
 })

@@ -1,8 +1,9 @@
 import * as z from 'zod/mini'
-import { endpoint } from './endpoint.ts'
+import { endpoint, type Infer } from './endpoint.ts'
 
 const Instances = z.array(z.string())
 
+/** A route as administrators see it. */
 const ListedRoute = z.object({
   method: z.optional(z.string()),
   host: z.optional(z.string()),
@@ -22,6 +23,7 @@ const ListedRoute = z.object({
   /** Another route for the same requests is in its place. */
   isSuperseded: z.boolean(),
 })
+export type ListedRoute = Infer<typeof ListedRoute>
 
 export const listRoutes = endpoint({
   method: 'GET',
@@ -54,3 +56,6 @@ export const testRoute = endpoint({
     ),
   }),
 })
+
+/** Who answers a request, and why not another. */
+export type RouteTest = Infer<typeof testRoute.response>

@@ -1,13 +1,9 @@
 export { serviceOwner } from './agent/instance-token.ts'
 export { artifactsInUse } from './deployments/artifacts-in-use.ts'
-export type { SliceChange } from './deployments/changes.ts'
 export type { Author } from './deployments/checks.ts'
-export type { BlueprintStatus, Service } from './deployments/overview.ts'
 export type { PlatformRefusal } from './refusal.ts'
 export {
-  type ListedRoute,
   listedRoutes,
-  type RouteTest,
   requestOf,
   testRoute,
 } from './routes/route-list.ts'

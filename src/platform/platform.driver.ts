@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
+import type { BlueprintStatus, Instance } from '../api-types/blueprints.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { DistributedMap } from '../base/port.ts'
 import type { PeerNetwork } from '../cluster/wire/index.ts'
@@ -20,13 +21,7 @@ import { isSliceUser } from './agent/users.disk.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
 import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
 import { PlatformHistory } from './deployments/history.driver.ts'
-import {
-  type BlueprintStatus,
-  type InstanceView,
-  instancesOf,
-  statusesOf,
-  type View,
-} from './deployments/overview.ts'
+import { instancesOf, statusesOf, type View } from './deployments/overview.ts'
 import { Secrets } from './deployments/secrets.driver.ts'
 import type { PlatformFeature } from './refusal.ts'
 import { type RemoteReports, remoteReports } from './remotes.driver.ts'
@@ -230,7 +225,7 @@ export class Platform {
     return statusesOf(this.#view())
   }
 
-  instances(): readonly InstanceView[] {
+  instances(): readonly Instance[] {
     return instancesOf(this.#view())
   }
 

@@ -27,6 +27,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   launch: ['base', 'slice', 'calls', 'context', 'cache'],
   platform: [
     'base',
+    'api-types',
     'slice',
     'cluster',
     'blueprint',

@@ -8,7 +8,7 @@ import { JSON_LINES } from '../../api-types/endpoint.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { encodePath } from '../../maven/index.ts'
 import type { AdminProgress, HttpMethod } from '../../slice/index.ts'
-import { type Failure, fileFailure, refused } from '../output/failure.ts'
+import { type Failure, fileFailure } from '../output/failure.ts'
 import { connectionFailure, refusal } from './server-failure.ts'
 import { SmallUploads } from './small-uploads.ts'
 
@@ -251,19 +251,6 @@ export class Server {
       if (error instanceof SyntaxError) return ok(undefined)
       return err(this.#failure(error))
     }
-  }
-
-  /** The same as `ask`, but any answer that `isExpected` does not accept is a failure. */
-  async askFor<T>(
-    method: HttpMethod,
-    path: string,
-    isExpected: (value: unknown) => value is T,
-    content?: object | Uint8Array,
-  ): Promise<Result<T, Failure>> {
-    const answer = await this.ask(method, path, content)
-    if (!answer.ok) return answer
-    if (isExpected(answer.value)) return ok(answer.value)
-    return err(refused(`${this.url} is not an Aether server`, 'Name one with --server <url>.'))
   }
 
   async #settle(request: Promise<Response<string>>): Promise<Result<void, Failure>> {

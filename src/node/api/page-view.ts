@@ -1,4 +1,5 @@
 import { html, raw } from 'hono/html'
+import type { BlueprintStatus } from '../../api-types/blueprints.ts'
 import type {
   Repository,
   SearchResult,
@@ -7,7 +8,6 @@ import type {
 } from '../../api-types/repositories.ts'
 import { showBytes } from '../../base/quantity.ts'
 import type { ClusterStatus } from '../../cluster/membership/index.ts'
-import type { BlueprintStatus } from '../../platform/index.ts'
 import type { Principal } from '../../slice/index.ts'
 import { SCRIPT, STYLE } from './page-style.ts'
 import type { Snippet } from './welcome.ts'

@@ -1,3 +1,4 @@
+import type { BlueprintStatus } from '../../api-types/blueprints.ts'
 import {
   listRepositories,
   listUpstreams,
@@ -5,7 +6,6 @@ import {
   searchArtifacts,
 } from '../../api-types/repositories.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
-import type { BlueprintStatus } from '../../platform/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
 import type { Exchange, HttpHandler, Principal } from '../../slice/index.ts'

@@ -1,15 +1,5 @@
+import type { SliceChange } from '../../api-types/blueprints.ts'
 import type { Deployment } from '../state/records.ts'
-
-/** The change of a slice when a blueprint is applied. */
-export type SliceChange = {
-  readonly slice: string
-  /** `scaled`: the same build, in another number. */
-  readonly kind: 'new' | 'replaced' | 'scaled' | 'unchanged' | 'removed'
-  readonly instances: number
-  /** What runs now and what will: only the digests may differ, as with a SNAPSHOT. */
-  readonly from?: string | undefined
-  readonly to?: string | undefined
-}
 
 /** The changes from the current blueprint to `next`. */
 export function changesOf(

@@ -1,5 +1,6 @@
+import type { BlueprintStatus, Instance, SliceSummary } from '../../api-types/blueprints.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { minHealthyMsOf, type Requirement, type Route } from '../../blueprint/index.ts'
+import { minHealthyMsOf } from '../../blueprint/index.ts'
 import type { SliceState } from '../../slice/index.ts'
 import {
   ownedRoutes,
@@ -12,98 +13,10 @@ import {
   type Assignment,
   type BlueprintRecord,
   type DeployedSlice,
-  type Failure,
-  type ServiceFailure,
   sliceOf,
 } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { canarySlices } from './canary.ts'
-
-/** The summary of a blueprint. */
-export type BlueprintSummary = {
-  readonly name: string
-  readonly revision: number
-  readonly state: 'changing' | 'healthy' | 'degraded' | 'failed' | 'deleting'
-  readonly slices: readonly SliceSummary[]
-}
-
-export type SliceSummary = {
-  readonly name: string
-  readonly artifact: string
-  /** The wanted and the healthy number of instances. */
-  readonly wanted: number
-  readonly healthy: number
-  /** As in `InstanceReport`, of all its instances. */
-  readonly requests: number
-  readonly failures: number
-}
-
-/** The full status of a blueprint. */
-export type BlueprintStatus = BlueprintSummary & {
-  readonly appliedMs: number
-  readonly by: string
-  readonly requires: readonly Requirement[]
-  readonly routes: readonly Route[]
-  /** The URLs of its routes on the answering node. */
-  readonly urls: readonly string[]
-  /** The lines of `[routing]` that can go, since slices register the same routes. */
-  readonly superfluous: readonly string[]
-  readonly instances: readonly InstanceView[]
-  /** The version that runs beside this one and gets `percent` of the requests to its slices. */
-  readonly canary?: {
-    readonly revision: number
-    readonly percent: number
-    /** All its instances have stayed healthy for `minHealthyMs`. */
-    readonly hasStarted?: boolean
-    readonly slices: readonly SliceSummary[]
-  }
-  /** Of the latest version, which may be the canary. Older nodes report neither. */
-  readonly minHealthyMs?: number
-  /** The longest of its slices. */
-  readonly startTimeoutMs?: number
-  /** Why the last change was taken back or has failed. */
-  readonly failure?: Failure | undefined
-  /** Services that have yet to be ACTIVE. */
-  readonly waitingFor: readonly string[]
-  /** Those of them that do not start. */
-  readonly failedServices: readonly string[]
-}
-
-export type InstanceView = Omit<InstanceReport, 'build' | 'state'> & {
-  readonly node: NodeId
-  readonly artifact: string
-  /** It belongs to the canary. */
-  readonly isCanary?: boolean
-  /** The end of what it has written, while something is wrong with it. */
-  readonly log?: readonly string[]
-  /** `leaving`: it gets no further requests. `lost`: the answering node does not reach its node. */
-  readonly state: InstanceReport['state'] | 'leaving' | 'lost'
-  /** The same in the words that all slices have, services included. */
-  readonly lifecycle: SliceState
-}
-
-/** An infrastructure service as administrators see it. */
-export type Service = {
-  readonly name: string
-  /** What runs, or would run if a blueprint required it. */
-  readonly version: string
-  readonly state: 'ACTIVE' | 'STARTING' | 'FAILED' | 'AVAILABLE'
-  /** In the words that all slices have; undefined when it does not run. */
-  readonly lifecycle?: SliceState | undefined
-  /** It changes its version when nodes restart. */
-  readonly isInside: boolean
-  /** The version that `aether infra upgrade` takes. */
-  readonly newer?: string | undefined
-  /**
-   * The version that a rolling restart takes: it was deployed to the repository `infra`, and has
-   * not failed.
-   */
-  readonly deployed?: string | undefined
-  /** The change that is under way, with the nodes that have made it. */
-  readonly next?: { readonly version: string; readonly nodes: readonly string[] } | undefined
-  /** Why the last change has stopped. */
-  readonly failure?: ServiceFailure | undefined
-}
 
 export type View = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
@@ -124,7 +37,7 @@ export type View = {
 /**
  * Every assigned instance with its latest report, and those that still run without being assigned.
  */
-export function instancesOf(view: View): readonly InstanceView[] {
+export function instancesOf(view: View): readonly Instance[] {
   const assigned = [...view.assignments].flatMap(([blueprint, { record }]) =>
     record.instances.map((instance) => ({ ...instance, blueprint })),
   )
@@ -154,7 +67,7 @@ export function instancesOf(view: View): readonly InstanceView[] {
   })
 }
 
-type Reported = Omit<InstanceView, 'lifecycle'>
+type Reported = Omit<Instance, 'lifecycle'>
 
 /** An instance is ACTIVE while it takes requests. */
 export function lifecycleOf({
@@ -247,7 +160,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
 
 function summariesOf(
   slices: readonly DeployedSlice[],
-  instances: readonly InstanceView[],
+  instances: readonly Instance[],
 ): readonly SliceSummary[] {
   return slices.map(({ name, artifact, instances: wanted }) => {
     const own = instances.filter(({ slice }) => slice === name)

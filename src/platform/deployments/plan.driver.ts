@@ -1,9 +1,10 @@
+import type { SliceChange } from '../../api-types/blueprints.ts'
 import { tablesOf } from '../../blueprint/index.ts'
 import { lackedMethods } from '../../launch/module-methods.disk.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import { ownedRoutes, type RouteRecords, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Deployment } from '../state/records.ts'
-import { changesOf, type SliceChange } from './changes.ts'
+import { changesOf } from './changes.ts'
 
 /** What a new version of a blueprint means. */
 export type DeploymentPlan = {

@@ -1,3 +1,4 @@
+import type { Service } from '../../api-types/services.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Requirement } from '../../blueprint/index.ts'
@@ -5,7 +6,7 @@ import type { SliceState } from '../../slice/index.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { requiredBy, SERVICE_OWNER } from '../agent/tasks.ts'
-import { lifecycleOf, type Service } from '../deployments/overview.ts'
+import { lifecycleOf } from '../deployments/overview.ts'
 import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
 import {
   type CleanupRecord,

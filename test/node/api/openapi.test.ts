@@ -11,6 +11,8 @@ import { head, Wire } from '../../http/client.ts'
 import { DocumentedApi } from './documented-api.ts'
 import { useRepository } from './repository-scenario.ts'
 
+const FOR_ADMINISTRATORS = /administer|read|deploy|delete|release/
+
 let node: AetherNode
 let token: string
 let api: DocumentedApi
@@ -46,7 +48,7 @@ describe('the OpenAPI document', () => {
 
   test('describes the answer of each GET that needs no input', async () => {
     const plain = api.operations.filter(({ method, parameters, responses, ...operation }) => {
-      const isForAdministrator = /administer|read|deploy/.test(operation['x-aether-right'])
+      const isForAdministrator = FOR_ADMINISTRATORS.test(operation['x-aether-right'])
       const needsInput = parameters.some(({ required }) => required)
       return method === 'GET' && '200' in responses && isForAdministrator && !needsInput
     })
@@ -127,6 +129,27 @@ describe('a request that fits no route', () => {
     const [method, path] = line.split(' ')
     const problem = await (await raw(method, path)).json()
     expect(problem).toMatchObject({ status, detail: expect.stringContaining(detail) })
+  })
+
+  test('with a body of the wrong shape is refused by each route that takes JSON', async () => {
+    const bodies = ['{', '7', '"text"', '[[]]', '{"name":{"__proto__":[]},"target":7}']
+    const strict = api.operations.filter(({ requestBody, 'x-aether-right': rights }) => {
+      const name = requestBody?.content['application/json']?.schema?.$ref.split('/').at(-1)
+      return (
+        api.document.components.schemas[name]?.required?.length > 0 &&
+        FOR_ADMINISTRATORS.test(rights)
+      )
+    })
+    expect(strict.length).toBeGreaterThan(20)
+    // Services in their own processes do not run here.
+    for (const { method, path } of strict.filter(
+      (it) => !/^\/services\/(?!artifact|\{)/.test(it.path),
+    )) {
+      for (const body of bodies) {
+        const answer = await raw(method, `/api/v1${path.replace(/\{\w+\}/g, 'x')}`, body)
+        expect(answer.status, `${method} ${path} ${body}: ${await answer.text()}`).toBe(400)
+      }
+    }
   })
 
   test('learns nothing about routes that its sender may not use', async () => {

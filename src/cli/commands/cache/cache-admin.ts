@@ -1,25 +1,17 @@
+import { type CacheSummary, clearCache, getCache, listCaches } from '../../../api-types/caches.ts'
+import type { Infer } from '../../../api-types/endpoint.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 
-type Cache = {
-  readonly name: string
-  readonly entries: number
-  readonly sizeBytes: number
-  readonly hits: number
-  readonly misses: number
-  readonly evictions: number
-  readonly expirations: number
-  readonly settings: Readonly<Record<string, unknown>>
-}
-
-const CACHES = '/api/v1/caches'
+const CACHING = 'caching'
 
 /** `aether cache list` */
-export async function cacheList({ server }: Session): Outcome {
-  const listed = await server.askFor('GET', CACHES, isList)
+export async function cacheList(session: Session): Outcome {
+  const listed = await callAdmin(session, CACHING, listCaches, {})
   if (!listed.ok) return listed
   const rows = listed.value.caches.map((cache) => [
     cache.name,
@@ -35,8 +27,8 @@ export async function cacheList({ server }: Session): Outcome {
 }
 
 /** `aether cache stats prices` */
-export async function cacheStats(name: string, { server }: Session): Outcome {
-  const found = await server.askFor('GET', pathOf(name), isCache)
+export async function cacheStats(name: string, session: Session): Outcome {
+  const found = await callAdmin(session, CACHING, getCache, { name })
   if (!found.ok) return found
   const { settings, sizeBytes, ...counts } = found.value
   const lines = [
@@ -50,8 +42,8 @@ export async function cacheStats(name: string, { server }: Session): Outcome {
 }
 
 /** `aether cache clear prices` */
-export async function cacheClear(name: string, { server }: Session): Outcome {
-  const cleared = await server.askFor('DELETE', pathOf(name), isCleared)
+export async function cacheClear(name: string, session: Session): Outcome {
+  const cleared = await callAdmin(session, CACHING, clearCache, { name })
   if (!cleared.ok) return cleared
   const { cleared: count, name: whole } = cleared.value
   return ok({
@@ -60,27 +52,6 @@ export async function cacheClear(name: string, { server }: Session): Outcome {
   })
 }
 
-function pathOf(name: string): string {
-  return `${CACHES}/${encodeURIComponent(name)}`
-}
-
-function hitRatio({ hits, misses }: Cache): string {
+function hitRatio({ hits, misses }: Infer<typeof CacheSummary>): string {
   return hits + misses === 0 ? '-' : `${((100 * hits) / (hits + misses)).toFixed(1)} %`
-}
-
-function isCache(value: unknown): value is Cache {
-  return typeof value === 'object' && value !== null && 'entries' in value
-}
-
-type List = {
-  readonly caches: readonly Cache[]
-  readonly memory: { readonly usedBytes: number; readonly bytesMax: number }
-}
-
-function isList(value: unknown): value is List {
-  return typeof value === 'object' && value !== null && 'caches' in value
-}
-
-function isCleared(value: unknown): value is { readonly name: string; readonly cleared: number } {
-  return typeof value === 'object' && value !== null && 'cleared' in value
 }

@@ -1,16 +1,15 @@
+import * as api from '../../../api-types/routes.ts'
 import { err, ok } from '../../../base/result.ts'
 import { routeText } from '../../../blueprint/index.ts'
-import type { ListedRoute, RouteTest } from '../../../node/index.ts'
+import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 
-const ROUTES = '/api/v1/routes'
-
 /** The routes of all blueprints. */
 export function listRoutes({ server }: Session) {
-  return server.askFor('GET', ROUTES, isList)
+  return callApi(server, api.listRoutes)
 }
 
 /** `aether route list shop` */
@@ -47,8 +46,7 @@ export async function test(
     const example = 'An example: aether route test GET /api/orders/7'
     return err(badUsage(`"${path}" is neither a path nor a URL`, example))
   }
-  const query = new URLSearchParams({ method, path, ...(host !== undefined && { host }) })
-  const tested = await server.askFor('GET', `${ROUTES}/test?${query}`, isTest)
+  const tested = await callApi(server, api.testRoute, { query: { method, path, host } })
   if (!tested.ok) return tested
   const { others, refusal } = tested.value
   const rows = others.map((route) => [routeText(route), calleeOf(route), REASONS[route.why]])
@@ -57,13 +55,13 @@ export async function test(
   return ok({ data: tested.value, text: lines.join('\n'), exitCode: refusal === undefined ? 0 : 1 })
 }
 
-const REASONS: Readonly<Record<RouteTest['others'][0]['why'], string>> = {
+const REASONS: Readonly<Record<api.RouteTest['others'][0]['why'], string>> = {
   'less-specific': 'less specific',
   'other-method': 'another method',
   superseded: 'superseded by a route for the same requests',
 }
 
-function describe({ method, path, host = '', route, refusal }: RouteTest): readonly string[] {
+function describe({ method, path, host = '', route, refusal }: api.RouteTest): readonly string[] {
   const request = `${method} ${host}${path}`
   if (route === undefined) {
     const reason = refusal === 405 ? 'only other methods have a route' : 'no route takes it'
@@ -83,29 +81,21 @@ function describe({ method, path, host = '', route, refusal }: RouteTest): reado
   ]
 }
 
-function countOf({ instances, canary }: ListedRoute): string {
+function countOf({ instances, canary }: api.ListedRoute): string {
   const others = canary ? ` and ${canary.instances.length} for ${canary.percent}%` : ''
   return `${instances.length}${others}`
 }
 
-function calleeOf({ blueprint, slice, call }: ListedRoute): string {
+function calleeOf({ blueprint, slice, call }: api.ListedRoute): string {
   const method = call === undefined ? '' : `:${call.method}(${call.parameters.join(', ')})`
   return `${blueprint}/${slice}${method}`
 }
 
-function originOf(route: ListedRoute): string {
+function originOf(route: api.ListedRoute): string {
   const parts = [route.source === 'registered' ? 'registered' : '[routing]']
   if (route.keepsPrefix) parts.push('keeps its prefix')
   if (route.skipsRewrite) parts.push('no rewriting')
   if (route.isSticky) parts.push('sticky')
   if (route.isSuperseded) parts.push('superseded')
   return parts.join(', ')
-}
-
-function isList(value: unknown): value is { readonly routes: readonly ListedRoute[] } {
-  return typeof value === 'object' && value !== null && 'routes' in value
-}
-
-function isTest(value: unknown): value is RouteTest {
-  return typeof value === 'object' && value !== null && 'others' in value
 }
