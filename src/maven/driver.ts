@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import * as z from 'zod/mini'
 import { assert } from '../base/assert.ts'
 import {
+  type AuditRecorder,
   defineMethod,
   defineSlice,
   type InlineContext,
@@ -33,6 +34,8 @@ import { Tree } from './store/tree.ts'
 const Content = z.custom<AsyncIterable<Uint8Array>>(
   (value) => typeof value === 'object' && value !== null && Symbol.asyncIterator in value,
 )
+
+const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
 
 const admin = new RepositoryAdmin()
 
@@ -96,7 +99,7 @@ export const slice = defineSlice({
     const store = new ArtifactStore(context)
     const tree = new Tree(store)
     const facts = new FactSource(store)
-    const { remotes, log, audit } = context
+    const { remotes, log, audit = NO_AUDIT } = context
     const sleep = (ms: number) => setTimeout(ms, undefined, { ref: false })
     const count = context.metrics.counter(
       'aether_remote_requests_total',

@@ -163,8 +163,8 @@ export class Lifecycle {
 
   /** For what the server does by itself. */
   #auditAs(action: string): WriteAudit {
-    return (subject, more) =>
-      this.#parts.context.audit.record({ by: SERVER, action, subject, ...more })
+    return async (subject, more) =>
+      this.#parts.context.audit?.record({ by: SERVER, action, subject, ...more })
   }
 
   async #repeat(intervalMs: number, work: () => Promise<void>): Promise<void> {

@@ -23,8 +23,8 @@ export type InlineContext = Pick<
     readonly map: DistributedMap
     readonly http: HttpMounts
     readonly remotes: Remotes
-    readonly audit: AuditRecorder
-    /** Absent on nodes of 0.2.0. */
+    /** These two are absent on nodes of 0.2.0. */
+    readonly audit?: AuditRecorder
     readonly hosting?: Hosting
   }
 

@@ -1,0 +1,41 @@
+/** During a rolling upgrade this repository, and this command line, may meet a node of 0.2.0. */
+import { copyFileSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { aether } from '../../cli/fixture.ts'
+import { unpackReleased020Program } from '../../fixture/released.ts'
+import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { useRepository } from './repository-scenario.ts'
+
+test('a node of 0.2.0 keeps its routes with this repository', { tags: ['ci'] }, async () => {
+  const root = unpackReleased020Program(temporaryDirectory())
+  const [theirs, ours] = [root, join(import.meta.dirname, '../../..')].map(
+    (it) => `${it}/lib/infra`,
+  )
+  const jarIn = (infra: string) => readdirSync(infra).find((it) => it.startsWith('artifact-repo-'))
+  rmSync(join(theirs, jarIn(theirs)))
+  copyFileSync(join(ours, jarIn(ours)), join(theirs, jarIn(ours)))
+  const server = await startServer({ launcher: join(root, 'bin/aether.mjs') })
+  onTestFinished(() => server.stop())
+  const { url, token } = server
+  const headers = { authorization: `Bearer ${token}` }
+
+  async function send(line: string, { body, status = 200 } = {}) {
+    const [method, path] = line.split(' ')
+    const sent = typeof body === 'object' ? JSON.stringify(body) : body
+    const answer = await fetch(`${url}/api/v1${path}`, { method, headers, body: sent })
+    const text = await answer.text()
+    expect(answer.status, `${line}: ${text}`).toBe(status)
+    return answer.headers.get('content-type').includes('json') ? JSON.parse(text) : text
+  }
+  await useRepository({ send }, url, token)
+  const version = `${url}/repository/releases/com/acme/lib/1/`
+  expect((await fetch(version, { method: 'DELETE', headers })).ok).toBe(true)
+
+  const lists = ['blueprint', 'infra', 'mirror', 'repo', 'route', 'secret', 'token']
+  const others = [['audit'], ['cluster', 'status'], ['mirror', 'status'], ['why', 'com.acme:lib:1']]
+  for (const command of [...lists.map((it) => [it, 'list']), ...others]) {
+    const ran = await aether(command, { env: { AETHER_SERVER: url, AETHER_TOKEN: token } })
+    expect(ran, command.join(' ')).toMatchObject({ exitCode: 0, stderr: '' })
+  }
+})
