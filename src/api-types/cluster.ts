@@ -12,6 +12,18 @@ const Vitals = z.object({
   isFull: z.boolean(),
   missingChunks: z.number(),
   hasAllChunks: z.boolean(),
+  /** Absent for members, and from servers, up to 0.2.0. */
+  storage: z.optional(z.object({ isCatchingUp: z.boolean(), lostChunks: z.number() })),
+})
+
+const CopyCounts = z.array(z.object({ copies: z.number(), count: z.number() }))
+
+const Copies = z.object({
+  isCounted: z.boolean(),
+  partitions: CopyCounts,
+  chunks: CopyCounts,
+  damagedRecords: z.number(),
+  unreferencedBytes: z.number(),
 })
 
 const Member = z.object({
@@ -61,6 +73,7 @@ export const ClusterStatus = z.object({
   members: z.array(Member),
   waiting: z.array(z.object({ id: z.string(), address: z.string() })),
   partitions: z.optional(Partitions),
+  copies: z.optional(Copies),
 })
 export type ClusterStatus = Infer<typeof ClusterStatus>
 

@@ -17,6 +17,7 @@ import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
 import { defineSliceCommands } from './commands/slice/command.ts'
+import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
 import { numberFlag } from './input/number-flag.ts'
 import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
@@ -91,6 +92,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
     else finish(run)
   })
   defineBackup(program, run)
+  defineVerify(program, run)
   defineLogin(program, run)
   defineAccess(program, run)
   defineAudit(program, run)

@@ -16,9 +16,11 @@ import type { Founding } from './membership/consensus-directory.driver.ts'
 import type { ClusterAdmin, Report, TransportCallbacks } from './membership/index.ts'
 import { ClusterMember } from './membership/member.driver.ts'
 import { NodeBlobs } from './node-blobs.driver.ts'
+import { NodeChecks } from './node-checks.driver.ts'
 import type { PartitionDirectory } from './partition/directory.driver.ts'
 import type { ReplicationHealth } from './replication-health.ts'
 import { TakeoverLog } from './takeover-log.driver.ts'
+import type { Verifier } from './verify/index.ts'
 import {
   type FrameCounts,
   type PeerNetwork,
@@ -72,6 +74,8 @@ export type Cluster = {
   readonly blobs: BlobStore
   /** Reads and writes map and blobs as a whole, for backups. */
   readonly transfer: DataTransfer
+  /** Checks and repairs the data of all members. */
+  readonly verifier: Verifier
   /** Answers once this node has started and reaches a quorum. */
   readonly control: ControlStore & Pick<ClusterMember['control'], 'revision' | 'writesAfter'>
   readonly members: ClusterAdmin
@@ -123,7 +127,7 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
 
 async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluster> {
   const { chunks } = storage
-  const { peering, report } = options
+  const { directory, peering, report } = options
   const self = peering?.id ?? ALONE
   const member = await openMember(storage, self, options)
   try {
@@ -133,16 +137,19 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
     member.roles.partitions.follow((table) => takeovers.follow(table))
     const cache = new BlobCache(options.cacheBytesMax)
     const blobs = new NodeBlobs({ self, isAlone, member, map, chunks, cache, report })
+    const checks = new NodeChecks({ directory, isAlone, member, map, blobs, report })
     const vitals = new LastVitals(member)
     member.roles.onCaughtUp = () => {
       blobs.caughtUp()
-      vitals.change({ hasAllChunks: false })
+      const { storage: last } = vitals.last ?? {}
+      vitals.change({ hasAllChunks: false, storage: last && { ...last, isCatchingUp: true } })
     }
     member.roles.moves.start(localDataOf({ self, member, map, blobs, vitals }))
     return {
       map,
       blobs: blobs.store,
       transfer: dataTransferOf(map.transfer, blobs),
+      verifier: checks.verifier,
       control: member.control,
       members: member,
       isKnownByAll: (feature) => member.control.isKnownByAll(feature),
@@ -150,18 +157,25 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
       network: member.network,
       dropped: member.dropped,
       failed: Promise.race([storage.failed, map.failed, member.failed]),
-      health: () => ({ replicas: map.replicas.health(), chunks: blobs.health }),
+      health: () => ({
+        replicas: map.replicas.health(),
+        chunks: blobs.health,
+        records: map.repair.health(),
+        scrubbedMs: checks.scrubbedMs,
+      }),
       setVitals: (current) => vitals.set(current),
       obstacle: () => member.obstacle(),
       shortfall: () => member.roles.obstacle(),
       start: async () => {
         await start(member, peering?.listen)
         blobs.start()
+        checks.start()
       },
       handOver: () => (isAlone ? Promise.resolve() : handOver(member, report)),
       close: () =>
         closeInOrder([
           async () => takeovers.close(),
+          () => checks.close(),
           () => blobs.close(),
           () => member.close(),
           () => map.close(),

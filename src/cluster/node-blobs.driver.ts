@@ -5,6 +5,7 @@ import { type BlobTransfer, createBlobStore } from './blob/blob-store.driver.ts'
 import { ChunkUpkeep } from './blob/chunk-upkeep.driver.ts'
 import { DeletionPause, PAUSE_SPACE } from './blob/deletion-pause.driver.ts'
 import { ChunkPlacement, MANIFEST_SPACE } from './blob/index.ts'
+import type { MemberChunks } from './blob/repair/chunk-census.driver.ts'
 import type { PartitionChunks } from './blob/repair/chunk-repair.driver.ts'
 import { BlobReplication } from './blob/replication/blob-replication.driver.ts'
 import type { ReplicatedMap } from './map/map.driver.ts'
@@ -28,7 +29,8 @@ export class NodeBlobs {
   readonly pause: DeletionPause
   readonly #chunks: ChunkStore
   readonly #replication: BlobReplication | undefined
-  readonly #upkeep: ChunkUpkeep
+  readonly placement: ChunkPlacement
+  readonly upkeep: ChunkUpkeep
 
   constructor(options: NodeBlobsOptions) {
     const { self, member, map, chunks, cache, report, isAlone } = options
@@ -44,13 +46,15 @@ export class NodeBlobs {
       replication,
       isEnabled: () => control.isKnownByAll('chunk-references'),
       isCoordinator: () => isAlone || firstUp() === self,
+      members: () => (isAlone ? new Map([[self, this.#ownChunks()]]) : membersOf(member)),
       report,
     })
     map.replicas.onStored((partition, entries) => upkeep.stored(partition, entries))
     roles.partitions.follow(() => upkeep.tableChanged())
     this.#chunks = chunks
     this.#replication = replication
-    this.#upkeep = upkeep
+    this.placement = placement
+    this.upkeep = upkeep
     this.pause = new DeletionPause({
       space: map.space(PAUSE_SPACE),
       release: (digest, reference) => this.store.releaseNow(digest, [reference]),
@@ -67,35 +71,46 @@ export class NodeBlobs {
   }
 
   get health(): ReplicationHealth['chunks'] {
-    const { missing, isCatchingUp } = this.#upkeep.repair.totals
+    const { repair, fetcher, census, backfill, isIndexed } = this.upkeep
+    const { missing, lost, isCatchingUp } = repair.totals
     return {
       missing,
+      lost,
       damaged: this.#chunks.damagedCount,
-      repaired: this.#upkeep.fetcher.fetched,
-      isSettled: missing === 0 && !isCatchingUp,
+      repaired: fetcher.fetched,
+      isCatchingUp,
+      isIndexed,
+      byCopies: census.latest.byCopies,
+      lastCopies: census.latest.lastCopies,
+      unreferencedBytes: backfill.unreferencedBytes,
     }
   }
 
   /** Cheap. Never complete before the blobs of earlier releases have their chunk references. */
   partitionChunks(partition: PartitionId): PartitionChunks {
-    return this.#upkeep.repair.partitionChunks(partition)
+    return this.upkeep.repair.partitionChunks(partition)
   }
 
   start(): void {
-    this.#upkeep.start()
+    this.upkeep.start()
     this.pause.checkLater()
   }
 
   /** The replicas have caught up. They may have got references whose chunks this node lacks. */
   caughtUp(): void {
-    this.#upkeep.caughtUp()
+    this.upkeep.caughtUp()
   }
 
   /** Uploads and reads have ended. */
   async close(): Promise<void> {
     this.pause.close()
     // Together, since closing the replication ends the calls that fetches wait for.
-    await Promise.all([this.#upkeep.close(), this.#replication?.close()])
+    await Promise.all([this.upkeep.close(), this.#replication?.close()])
+  }
+
+  #ownChunks(): MemberChunks {
+    const { missing } = this.upkeep.repair.totals
+    return { state: missing > 0 ? 'incomplete' : 'complete', missing }
   }
 }
 
@@ -107,4 +122,18 @@ function placementOf({ self, isAlone, member: { roles } }: NodeBlobsOptions): Ch
     row: (partition) => (isAlone ? own : roles.partitions.row(partition)),
     members: () => (isAlone ? [self] : roles.liveness.health().map(({ id }) => id)),
   })
+}
+
+/** A member that is behind on records does not know yet which chunks it lacks. */
+function membersOf({ roles }: ClusterMember): ReadonlyMap<NodeId, MemberChunks> {
+  const members = new Map<NodeId, MemberChunks>()
+  for (const { id, state, vitals, progress } of roles.liveness.health()) {
+    const isComplete = vitals?.hasAllChunks === true && progress?.behind === ''
+    const chunks = isComplete ? 'complete' : 'incomplete'
+    members.set(id, {
+      state: state === 'down' ? state : chunks,
+      missing: vitals?.missingChunks ?? 0,
+    })
+  }
+  return members
 }

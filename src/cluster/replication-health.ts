@@ -22,7 +22,20 @@ export type ReplicationHealth = {
     readonly damaged: number
     /** Chunks that were missing or damaged here and were fetched from another node. */
     readonly repaired: number
-    /** It has checked all chunks that it should have, and lacks none. */
-    readonly isSettled: boolean
+    /** Of the missing ones, those that no node has. */
+    readonly lost: number
+    /** It has not checked all its chunks, or not tried to fetch all that it lacks. */
+    readonly isCatchingUp: boolean
+    /** All blobs have their chunk references. The rest is known only then. */
+    readonly isIndexed: boolean
+    /** As in `Census`, of the partitions that this node leads. */
+    readonly byCopies: readonly number[]
+    readonly lastCopies: ReadonlyMap<NodeId, number>
+    /** The size of the cluster's blobs from before blobs had references. */
+    readonly unreferencedBytes: number
   }
+  /** Records of this node that are known to be damaged, and that were repaired. */
+  readonly records: { readonly damaged: number; readonly repaired: number }
+  /** When the weekly scrub last finished a round, in milliseconds since 1970. */
+  readonly scrubbedMs: number | undefined
 }

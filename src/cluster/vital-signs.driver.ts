@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto'
-import type { NodeId } from '../base/ids.ts'
 import { isFull } from '../storage/index.ts'
 import { LEVEL } from './feature.ts'
 import type { ReplicationHealth } from './replication-health.ts'
@@ -32,22 +31,31 @@ export class VitalSigns {
 
   /** Publishes a change immediately. */
   say(): void {
-    const { isReady, chunks, lagging, say } = this.#options
-    const { missing, isSettled } = chunks()
+    const { isReady, health, say } = this.#options
+    const { replicas, chunks, records } = health()
     say({
       boot: this.boot,
       startedMs: this.#startedMs,
       isReady: isReady(),
       diskTotalBytes: this.#space.totalBytes,
       diskFreeBytes: this.#space.freeBytes,
-      missingChunks: missing,
-      hasAllChunks: isSettled,
-      lagging: [...lagging()].map(([node, partitions]) => ({ node, partitions })),
+      missingChunks: chunks.missing,
+      hasAllChunks: chunks.missing === 0 && !chunks.isCatchingUp,
+      lagging: [...replicas.lagging].map(([node, partitions]) => ({ node, partitions })),
       isFull: this.#isFull,
       uploadsBegun: 0,
       oldestUpload: 0,
       removedBlobs: 0,
       level: LEVEL,
+      storage: {
+        isIndexed: chunks.isIndexed,
+        isCatchingUp: chunks.isCatchingUp,
+        lostChunks: chunks.lost,
+        damagedRecords: records.damaged,
+        chunksByCopies: chunks.byCopies,
+        lastCopies: [...chunks.lastCopies].map(([node, count]) => ({ node, chunks: count })),
+        unreferencedBytes: chunks.unreferencedBytes,
+      },
     })
   }
 
@@ -65,8 +73,7 @@ export class VitalSigns {
 export type VitalSignsOptions = {
   readonly isReady: () => boolean
   readonly freeSpace: () => Promise<{ readonly freeBytes: number; readonly totalBytes: number }>
-  readonly chunks: () => ReplicationHealth['chunks']
-  readonly lagging: () => ReadonlyMap<NodeId, number>
+  readonly health: () => ReplicationHealth
   readonly say: (vitals: Vitals) => void
 }
 

@@ -29,7 +29,7 @@ import { TlsIdentity } from './http/tls.ts'
 import { consensusMeter, showCluster } from './metrics/cluster-metrics.ts'
 import { showInstances } from './metrics/instance-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
-import { showReplication } from './metrics/replication-metrics.ts'
+import { showCopies, showReplication } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
 import { VERSION } from './program-version.ts'
@@ -114,6 +114,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
       partitions: cluster.partitions,
     })
     showReplication(metrics.registry, () => cluster.health())
+    showCopies(metrics.registry, () => cluster.members.status())
     const auditor = auditorOf(cluster, newRequestId, logger)
     return await openOn({ cluster, metrics, loaded, services, auditor }, options)
   } catch (cause) {
@@ -283,8 +284,7 @@ function vitalSigns(cluster: Cluster, { data }: Config, isReady: () => boolean):
   return new VitalSigns({
     isReady,
     freeSpace: () => localDisk.freeSpace(data),
-    chunks: () => cluster.health().chunks,
-    lagging: () => cluster.health().replicas.lagging,
+    health: () => cluster.health(),
     say: (vitals) => cluster.setVitals(vitals),
   })
 }

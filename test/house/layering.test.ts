@@ -69,6 +69,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     membership: ['rabia', 'control', 'partition', 'wire', 'rebalance'],
     map: ['partition', 'wire'],
     blob: ['partition', 'wire', 'map'],
+    verify: ['partition', 'wire', 'map', 'blob'],
   },
   node: {
     access: [],

@@ -130,8 +130,8 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
   mutant(
     'sweep before all chunks have their references',
     UPKEEP,
-    'if (this.isIndexed) await this.sweeper',
-    'await this.sweeper',
+    'this.isIndexed && !this.#hasLostReferences',
+    '!this.#hasLostReferences',
   ),
   mutant(
     'sweep without asking the primary',

@@ -1,6 +1,7 @@
 import type { PartitionId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import type { ChunkStore } from '../../storage/index.ts'
+import { LOST } from '../partition/index.ts'
 import type { Report } from '../report.ts'
 import type { BlobMap } from './blob-map.ts'
 import { type ChunkPlacement, PARTITIONS } from './chunk-placement.ts'
@@ -11,8 +12,10 @@ import { PeriodicTask } from './periodic-task.driver.ts'
 import { ChunkIndex } from './references/chunk-index.driver.ts'
 import { ChunkSweeper } from './references/chunk-sweeper.driver.ts'
 import { INDEXED_KEY, IndexBackfill } from './references/index-backfill.driver.ts'
+import { ChunkCensus, type ChunkCensusOptions } from './repair/chunk-census.driver.ts'
 import { ChunkFetcher } from './repair/chunk-fetcher.driver.ts'
 import { ChunkRepair } from './repair/chunk-repair.driver.ts'
+import { ChunkScrubber } from './repair/chunk-scrubber.driver.ts'
 import { ChunkCatalog } from './repair/index.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
 
@@ -27,6 +30,7 @@ export type ChunkUpkeepOptions = {
   readonly isEnabled: () => boolean
   /** Whether work that one node does for all is this one's. */
   readonly isCoordinator: () => boolean
+  readonly members: ChunkCensusOptions['members']
   readonly report: Report
   /** Shorter times, for tests. */
   readonly timing?: {
@@ -53,7 +57,7 @@ const TICK_MS = 250
 /** A chunk is sent together with its reference, so it is overdue after this time. */
 const ARRIVAL_MS = 2_000
 
-/** The background work on the chunks of this node: references, repair and sweeps. */
+/** The background work on the chunks of this node: references, repair, counts and sweeps. */
 export class ChunkUpkeep {
   readonly index: ChunkIndex
   readonly backfill: IndexBackfill
@@ -61,11 +65,15 @@ export class ChunkUpkeep {
   readonly fetcher: ChunkFetcher
   readonly repair: ChunkRepair
   readonly sweeper: ChunkSweeper
+  readonly census: ChunkCensus
+  readonly scrubber: ChunkScrubber
   readonly #options: ChunkUpkeepOptions
   readonly #tasks: readonly PeriodicTask[]
   #followed = new Set<PartitionId>()
   #kept = new Set<PartitionId>()
   #connected = 0
+  /** Partitions were lost with references in them, which the manifests have to restore. */
+  #hasLostReferences = false
 
   constructor(options: ChunkUpkeepOptions) {
     const { chunks, map, control, placement, replication, report, timing } = options
@@ -95,12 +103,23 @@ export class ChunkUpkeep {
     const peers = replication?.peers
     const pauseMs = timing?.pauseMs
     this.sweeper = new ChunkSweeper({ chunks, map, index, placement, peers, report, pauseMs })
+    const { members } = options
+    this.census = new ChunkCensus({ chunks, catalog, placement, index, peers, members, report })
+    const { backfill, repair } = this
+    this.scrubber = new ChunkScrubber({ catalog, placement, index, backfill, repair })
     this.#tasks = this.#createTasks()
   }
 
   /** Whether all blobs have their chunk references. Nothing is swept or moved before. */
   get isIndexed(): boolean {
     return this.backfill.state === 'complete'
+  }
+
+  /** The partitions in which this node has references or manifests. */
+  async usedPartitions(): Promise<ReadonlySet<PartitionId>> {
+    const { map } = this.#options
+    const spaces = [REFERENCE_SPACE, MANIFEST_SPACE]
+    return new Set((await Promise.all(spaces.map((space) => map.partitionsWith(space)))).flat())
   }
 
   start(): void {
@@ -148,6 +167,8 @@ export class ChunkUpkeep {
     if (without(this.#kept, kept).length > 0) this.sweeper.schedule()
     this.#followed = followed
     this.#kept = kept
+    this.#hasLostReferences ||= this.#hasLostPartitions()
+    this.census.tableChanged()
   }
 
   /** Resolves when the work under way has ended, which may wait for calls to other nodes. */
@@ -162,9 +183,13 @@ export class ChunkUpkeep {
     const task = (failure: string, run: (signal: AbortSignal) => Promise<void>) =>
       new PeriodicTask({ intervalMs: timing?.tickMs ?? TICK_MS, run, report, failure })
     return [
-      task('the references of chunks could not be recorded', (signal) =>
-        this.backfill.advance(signal),
-      ),
+      task('the references of chunks could not be recorded', async (signal) => {
+        await this.backfill.advance(signal)
+        if (this.isIndexed && this.#hasLostReferences) await this.#restoreReferences(signal)
+      }),
+      task('the copies of chunks could not be counted', async (signal) => {
+        if (this.isIndexed) await this.census.advance(signal)
+      }),
       task('the chunks of this node could not be checked', async (signal) => {
         if (this.backfill.state !== 'unknown') await this.repair.count(signal)
       }),
@@ -173,9 +198,25 @@ export class ChunkUpkeep {
         return this.repair.fetch(signal)
       }),
       task('chunks that nothing refers to stay for now', async (signal) => {
-        if (this.isIndexed) await this.sweeper.advance(signal)
+        if (this.isIndexed && !this.#hasLostReferences) await this.sweeper.advance(signal)
       }),
     ]
+  }
+
+  #hasLostPartitions(): boolean {
+    const { placement } = this.#options
+    return PARTITIONS.some((partition) => placement.row(partition)?.primary === LOST)
+  }
+
+  /** Once a loss is accepted. Otherwise the status would not know the files that it has broken. */
+  async #restoreReferences(signal: AbortSignal): Promise<void> {
+    const { map, placement } = this.#options
+    if (this.#hasLostPartitions()) return
+    for (const partition of await map.partitionsWith(MANIFEST_SPACE)) {
+      if (!placement.leads(partition)) continue
+      if ((await this.backfill.indexPartition(partition, signal)) === undefined) return
+    }
+    this.#hasLostReferences = this.#hasLostPartitions()
   }
 
   #invalidateAll(): void {

@@ -1,3 +1,4 @@
+export type { BlobMap } from './blob-map.ts'
 export { ChunkPlacement } from './chunk-placement.ts'
 export { REFERENCE_SPACE } from './chunk-reference.ts'
 export {

@@ -3,7 +3,8 @@ import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
 import type { ReplicationFactor } from '../partition/index.ts'
 import type { MoveStatus } from '../rebalance/index.ts'
-import type { Vitals } from '../wire/index.ts'
+import type { StorageVitals, Vitals } from '../wire/index.ts'
+import type { CopyStatus } from './copies.ts'
 import type { MemberState } from './detector.ts'
 
 /** The administrator's view of the cluster, served by any node. */
@@ -54,6 +55,8 @@ export type ClusterStatus = {
   readonly waiting: readonly WaitingNode[]
   /** Undefined until the partitions are assigned to members. */
   readonly partitions: PartitionStatus | undefined
+  /** The records and chunks that lack copies. */
+  readonly copies: CopyStatus
 }
 
 export type MemberStatus = {
@@ -89,8 +92,8 @@ export type MemberStatus = {
 /** A member's report about itself. */
 export type MemberVitals = Omit<
   Vitals,
-  'lagging' | 'uploadsBegun' | 'oldestUpload' | 'removedBlobs' | 'level'
->
+  'lagging' | 'uploadsBegun' | 'oldestUpload' | 'removedBlobs' | 'level' | 'storage'
+> & { readonly storage?: Pick<StorageVitals, 'isCatchingUp' | 'lostChunks'> }
 
 export type PartitionStatus = {
   /** Grows with every change of who holds or leads a partition. */
@@ -128,6 +131,8 @@ export type RemoveRefusal =
   | { readonly kind: 'would-lose-quorum'; readonly reachable: readonly NodeId[] }
   /** So many partitions would be left without a majority of good replicas. */
   | { readonly kind: 'would-lose-data'; readonly partitions: number }
+  /** No other member that is up has these chunks. */
+  | { readonly kind: 'would-lose-chunks'; readonly chunks: number }
   | ChangeRefusal
 
 /** `older-members`: a member runs a release that cannot move partitions. */

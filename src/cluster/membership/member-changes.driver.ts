@@ -24,6 +24,7 @@ import {
   promotion,
   removalRefusal,
 } from './change-rules.ts'
+import { lastChunkCopies } from './copies.ts'
 import type { MemberHealth } from './detector.ts'
 import type { Gate } from './gate.driver.ts'
 import type { Observations } from './view.ts'
@@ -63,6 +64,8 @@ export class MemberChanges {
     if (unwise !== undefined) return err(unwise)
     const partitions = endangeredPartitions(this.#options.table(), this.#options.health(), id)
     if (partitions > 0 && !isForced) return err({ kind: 'would-lose-data', partitions })
+    const chunks = lastChunkCopies(this.#options.health(), id)
+    if (chunks > 0 && !isForced) return err({ kind: 'would-lose-chunks', chunks })
     const refusal = await this.#change({ kind: 'remove', epoch, node: id })
     if (refusal === undefined) return ok(this.#options.status())
     return err(refusal.kind === 'refused' ? { kind: 'other-change' } : refusal)

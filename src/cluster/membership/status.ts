@@ -14,6 +14,7 @@ import type { Moves } from '../rebalance/index.ts'
 import type { Vitals } from '../wire/index.ts'
 import type { ClusterStatus, MemberStatus, MemberVitals, PartitionStatus } from './admin.ts'
 import { missingQuorum } from './change-rules.ts'
+import { copyStatus } from './copies.ts'
 import type { MemberHealth } from './detector.ts'
 import { progressOf } from './standing.ts'
 import type { Observations } from './view.ts'
@@ -31,6 +32,7 @@ export function clusterStatus(known: Known): ClusterStatus {
     members: memberStatuses(known),
     waiting: known.applicants.map(({ id, address }) => ({ id, address })),
     partitions: table && partitionStatus(table, known),
+    copies: copyStatus(table, known.health),
   }
 }
 
@@ -98,8 +100,12 @@ function lagging(id: NodeId, health: readonly MemberHealth[]): number {
 /** Leaves out what only other nodes need. */
 function shown(vitals: Vitals): MemberVitals {
   const { lagging: _lagging, uploadsBegun: _begun, oldestUpload: _oldest, ...others } = vitals
-  const { removedBlobs: _removed, level: _level, ...rest } = others
-  return rest
+  const { removedBlobs: _removed, level: _level, storage, ...rest } = others
+  if (storage === undefined) return rest
+  return {
+    ...rest,
+    storage: { isCatchingUp: storage.isCatchingUp, lostChunks: storage.lostChunks },
+  }
 }
 
 function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {

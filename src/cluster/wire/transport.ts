@@ -140,6 +140,8 @@ export const INSTANCE_CHANNEL: Channel = 7
 export const CALL_CHANNEL: Channel = 8
 /** The progress of partitions that move. */
 export const MOVE_CHANNEL: Channel = 9
+/** Checks of stored data that an administrator has asked for. */
+export const VERIFY_CHANNEL: Channel = 12
 
 /** Shorter ones could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32

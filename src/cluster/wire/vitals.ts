@@ -1,6 +1,16 @@
 import type { NodeId } from '../../base/ids.ts'
 import { FIRST_LEVEL } from '../feature.ts'
-import { type Field, flag, list, MalformedError, node, record, whole, word } from './field.ts'
+import {
+  type Field,
+  flag,
+  list,
+  MalformedError,
+  maybe,
+  node,
+  record,
+  whole,
+  word,
+} from './field.ts'
 
 /**
  * A node's report about itself, for operators and background work. Apart from `isFull` no role depends on it, and no quorum at
@@ -33,10 +43,35 @@ export type Vitals = {
   readonly removedBlobs: number
   /** The level of its program: see `FEATURES`. */
   readonly level: number
+  /** Absent from nodes up to 0.2.0. */
+  readonly storage?: StorageVitals | undefined
 }
+
+/** A node's report about its records and chunks; `ReplicationHealth` explains the fields. */
+export type StorageVitals = {
+  readonly isIndexed: boolean
+  readonly isCatchingUp: boolean
+  readonly lostChunks: number
+  readonly damagedRecords: number
+  readonly chunksByCopies: readonly number[]
+  readonly lastCopies: readonly LastCopies[]
+  readonly unreferencedBytes: number
+}
+
+type LastCopies = { readonly node: NodeId; readonly chunks: number }
 
 /** The number of partitions led by the sender in which `node` lacks writes for more than a moment. */
 export type Lagging = { readonly node: NodeId; readonly partitions: number }
+
+const storage = record<StorageVitals>({
+  isIndexed: flag,
+  isCatchingUp: flag,
+  lostChunks: whole(0),
+  damagedRecords: whole(0),
+  chunksByCopies: list(whole(0)),
+  lastCopies: list(record<LastCopies>({ node, chunks: whole(0) })),
+  unreferencedBytes: whole(0),
+})
 
 const known = record<Vitals>({
   boot: word(1, 64),
@@ -52,12 +87,14 @@ const known = record<Vitals>({
   oldestUpload: whole(0),
   removedBlobs: whole(0),
   level: whole(FIRST_LEVEL),
+  storage: maybe(storage, undefined),
 })
 
-const KNOWN_LENGTH = 13
-
-/** Nodes of the first release send this many values, without a level. */
+/** Nodes of the first release send this many values. */
 const FIRST_LENGTH = 12
+
+/** What stands for each later value when a node does not send it. */
+const LATER_DEFAULTS = [FIRST_LEVEL, null]
 
 /**
  * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is heard must not depend on its
@@ -68,8 +105,8 @@ export const vitals: Field<Vitals | undefined> = {
   unpack(packed) {
     if (!Array.isArray(packed)) return undefined
     try {
-      const said = packed.length === FIRST_LENGTH ? [...packed, FIRST_LEVEL] : packed
-      return known.unpack(said.slice(0, KNOWN_LENGTH))
+      const later = LATER_DEFAULTS.map((absent, at) => packed[FIRST_LENGTH + at] ?? absent)
+      return known.unpack([...packed.slice(0, FIRST_LENGTH), ...later])
     } catch (error) {
       if (error instanceof MalformedError) return undefined
       throw error

@@ -23,8 +23,9 @@ import {
 } from '../store/record.ts'
 import type { ArtifactStore, HeldClaims, RecordKey, StoredFile } from '../store/store.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
-import { type Content, digestOf, takeIn, tooLarge } from './intake.ts'
+import { type Content, takeIn, tooLarge } from './intake.ts'
 import { checkPrecondition } from './precondition.ts'
+import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
 
 /** Writers of one key conflict only for as long as they overlap; more rounds than this mean that something is wrong. */
@@ -94,18 +95,26 @@ export class FileUpload implements Upload {
   }
 
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
-    if (this.#before !== undefined && this.#refusal !== undefined) {
-      const digest = await digestOf(body, this.#before.record.sizeBytes)
-      if (digest.ok) return this.#compare(digest.value, this.#refusal)
-      return digest.error.kind === 'too-large' ? err(this.#refusal) : digest
-    }
-    const { sizeBytes } = this.#request
-    const content = await takeIn(body, this.#parts.store.blobs, {
-      maxBytes: this.#parts.uploadBytesMax,
+    const { store, uploadBytesMax } = this.#parts
+    const { sizeBytes, path } = this.#request
+    const before = this.#before
+    const wasLost = before !== undefined && (await isBlobLost(store, before))
+    const content = await takeIn(body, store.blobs, {
+      maxBytes: (this.#refusal && before?.record.sizeBytes) ?? uploadBytesMax,
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
     })
-    if (!content.ok) return content
-    return this.commit(content.value)
+    if (!content.ok)
+      return err((content.error.kind === 'too-large' && this.#refusal) || content.error)
+    const digest = content.value.sums.sha256
+    if (before?.record.sums.sha256 === digest) {
+      // Then the upload's reference is all that keeps the blob.
+      this.#mayBeRecorded = wasLost
+      const restored = await restoreBody(store, placeOf(this.#request, path), before, content.value)
+      if (!restored.ok) return restored
+    }
+    if (this.#refusal === undefined) return this.commit(content.value)
+    if (!this.#mayBeRecorded) await store.release(content.value)
+    return this.#compare(digest, this.#refusal)
   }
 
   async #compare(digest: Digest, why: Refusal): Promise<Result<Stored, Refusal>> {

@@ -1,7 +1,6 @@
-import { createHash } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
 import { concat } from '../../base/bytes.ts'
-import type { BlobReference, Digest } from '../../base/ids.ts'
+import type { BlobReference } from '../../base/ids.ts'
 import type { BlobStore, PartialBlob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
@@ -40,25 +39,6 @@ export async function takeIn(
   } finally {
     await iterator.return?.()
   }
-}
-
-/** The SHA-256 of a body of at most `maxBytes` that is not kept. */
-export async function digestOf(
-  body: AsyncIterable<Uint8Array>,
-  maxBytes: number,
-): Promise<Result<Digest, Refusal>> {
-  const hash = createHash('sha256')
-  let size = 0
-  try {
-    for await (const part of body) {
-      size += part.length
-      if (size > maxBytes) return err(tooLarge(maxBytes))
-      hash.update(part)
-    }
-  } catch (cause) {
-    return err(interrupted(cause))
-  }
-  return ok(hash.digest('hex') as Digest)
 }
 
 /** A whole body of at most `maxBytes`, in memory. */
@@ -100,6 +80,7 @@ async function takeFrom(
       if (next.done) return inlineContent(joined(head), limits)
       head.push(new Uint8Array(next.value))
       headBytes += next.value.length
+      if (headBytes > limits.maxBytes) return err(tooLarge(limits.maxBytes))
     }
   } catch (cause) {
     return err(interrupted(cause))

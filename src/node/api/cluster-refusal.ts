@@ -45,6 +45,13 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       const next = 'Start the voters that are down, or add a node, and try again.'
       return conflict(refusal.kind, detail, next)
     }
+    case 'would-lose-chunks': {
+      const detail = `${id} may have the last copy of ${refusal.chunks} chunks.`
+      const next =
+        `Keep ${id} running, or start it, until aether cluster status shows further copies. ` +
+        `If its disk is gone for good: aether cluster remove ${id} --force.`
+      return conflict(refusal.kind, detail, next)
+    }
     case 'would-lose-data': {
       const detail = `Without ${id}, ${refusal.partitions} partitions would have too few good copies to serve or be rebuilt.`
       const next = `Start the members that are down and let them catch up, or move the data first: aether cluster drain ${id}. If their disks are gone for good: aether cluster remove ${id} --force.`

@@ -1,5 +1,6 @@
 import type { DistributedMap } from '../../base/port.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import type { Verifier } from '../../cluster/verify/index.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import type { BackupParts } from '../backup/cluster-access.ts'
@@ -21,6 +22,7 @@ import { secretRoutes } from './routes/secrets.ts'
 import { type SelfParts, selfRoutes } from './routes/self.ts'
 import { serviceRoutes } from './routes/services.ts'
 import { sliceMapRoutes } from './routes/slice-maps.ts'
+import { verifyRoutes } from './routes/verify.ts'
 import { webhookRoutes } from './routes/webhooks.ts'
 
 export type ApiParts = NodeRouteParts &
@@ -33,6 +35,7 @@ export type ApiParts = NodeRouteParts &
     /** Whether a service runs inside the node. */
     readonly isInline: (service: string) => boolean
     readonly members: ClusterAdmin
+    readonly verifier: Verifier
     readonly restarts: RestartRequests
     /** The services that have admin methods now; asked for each request to one of them. */
     readonly adminServices: () => readonly AdminService[]
@@ -43,6 +46,7 @@ export function routeTable(parts: ApiParts): Route[] {
   return [
     ...nodeRoutes(parts),
     ...clusterRoutes(parts.members, parts.restarts),
+    ...verifyRoutes(parts.verifier),
     ...accessRoutes(parts),
     ...auditRoutes(parts.auditor.log),
     ...webhookRoutes(parts.auditor.webhooks),

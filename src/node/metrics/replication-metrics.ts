@@ -1,7 +1,8 @@
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { ReplicationHealth } from '../../cluster/index.ts'
+import type { ClusterStatus } from '../../cluster/membership/index.ts'
 
-/** Shows it under `aether_`. */
+/** Metrics of this node's replicas, chunks and records. */
 export function showReplication(registry: Registry, health: () => ReplicationHealth): void {
   const registers = [registry]
   new Gauge({
@@ -45,6 +46,50 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
     'Chunks of blobs that were missing or damaged here and were fetched from another node.',
     { registers, now: () => health().chunks.repaired },
   )
+  gauge('aether_chunks_damaged', 'Chunks on this disk that are damaged and not repaired yet.', {
+    registers,
+    now: () => health().chunks.damaged,
+  })
+  gauge('aether_records_damaged', 'Records on this disk that are damaged and not repaired yet.', {
+    registers,
+    now: () => health().records.damaged,
+  })
+  counter('aether_records_repaired_total', 'Records that were restored from another node.', {
+    registers,
+    now: () => health().records.repaired,
+  })
+  gauge(
+    'aether_scrub_finished_timestamp_seconds',
+    'When the weekly scrub last finished reading all data of this node; 0 before it has.',
+    { registers, now: () => (health().scrubbedMs ?? 0) / 1_000 },
+  )
+}
+
+/** Metrics of the whole cluster's copies, as in its status. */
+export function showCopies(registry: Registry, status: () => ClusterStatus): void {
+  const registers = [registry]
+  for (const what of ['partitions', 'chunks'] as const) {
+    new Gauge({
+      name: `aether_${what}_lacking_copies`,
+      help: `The cluster's ${what} with too few good copies, by the number that they have.`,
+      labelNames: ['copies'],
+      registers,
+      collect() {
+        this.reset()
+        // An alert needs its series before the first fault.
+        for (const copies of [0, 1, 2]) this.set({ copies }, 0)
+        for (const { copies, count } of status().copies[what]) this.set({ copies }, count)
+      },
+    })
+  }
+  gauge('aether_chunks_counted', '0 while the copies of chunks are not counted, in an upgrade.', {
+    registers,
+    now: () => Number(status().copies.isCounted),
+  })
+  gauge('aether_blobs_unreferenced_bytes', 'Size of old files whose space never comes back.', {
+    registers,
+    now: () => status().copies.unreferencedBytes,
+  })
 }
 
 type Shown = { readonly registers: Registry[]; readonly now: () => number }

@@ -1,6 +1,6 @@
 import { ok } from '../../../src/base/result.ts'
 import { createBlobStore } from '../../../src/cluster/blob/blob-store.driver.ts'
-import { ChunkPlacement, PARTITIONS } from '../../../src/cluster/blob/chunk-placement.ts'
+import { ChunkPlacement } from '../../../src/cluster/blob/chunk-placement.ts'
 import { ChunkUpkeep } from '../../../src/cluster/blob/chunk-upkeep.driver.ts'
 import { MANIFEST_SPACE, REFERENCE_SPACE } from '../../../src/cluster/blob/index.ts'
 import { entriesOf } from '../../../src/cluster/blob/manifest.ts'
@@ -93,6 +93,7 @@ export class BlobWorld {
       replication,
       isEnabled: () => this.isUpgraded,
       isCoordinator: () => [...this.nodes.keys()][0] === id,
+      members: () => this.#standings(),
       report: (level, message) => this.logged.push(`${id} ${level} ${message}`),
       timing: { tickMs: 10, pauseMs: 1, arrivalMs: 100, graceMs },
     })
@@ -148,6 +149,16 @@ export class BlobWorld {
     await this.map.close()
   }
 
+  /** What the members' heartbeats would say. */
+  #standings() {
+    const standing = (id: string) => {
+      const { missing = 0, isCatchingUp } = this.nodes.get(id)?.upkeep.repair.totals ?? {}
+      if (!this.nodes.has(id)) return { state: 'down', missing }
+      return { state: missing > 0 || isCatchingUp ? 'incomplete' : 'complete', missing }
+    }
+    return new Map([...this.members].map((id) => [id, standing(id)]))
+  }
+
   async #entries(space: string) {
     const entries = []
     for (const partition of await this.map.partitionsWith(space)) {
@@ -169,17 +180,14 @@ export class BlobWorld {
       }
     }
     const empty = ok({ entries: [], next: undefined })
-    let used = Promise.resolve(PARTITIONS)
     return {
       space: spaceView,
       entriesHere: (space, partition) => map.entriesHere(space, partition),
       partitionsWith: (space) => map.partitionsWith(space),
       transfer: {
         // Opening a thousand empty partitions would be most of a test's time.
-        page: async (partition, query) => {
-          if (partition === 0) used = map.partitionsWith(MANIFEST_SPACE)
-          return (await used).includes(partition) ? map.transfer.page(partition, query) : empty
-        },
+        page: async (partition, query) =>
+          map.replicas.opened(partition) ? map.transfer.page(partition, query) : empty,
       },
     }
   }

@@ -141,6 +141,40 @@ describe('repair', () => {
   })
 })
 
+describe('the census', () => {
+  const censusOf = (name: string) => world.node(name).upkeep.census.latest
+
+  test('counts the chunks that lack copies, and knows who has the last one', async () => {
+    await open()
+    for (const each of blobs.slice(0, 3)) await put('n1', each)
+    for (const each of blobs.slice(0, 3)) await heldOn(['n1', 'n2', 'n3'], each)
+    world.crash('n3')
+    await eventually(() => expect(censusOf('n1').byCopies).toEqual([0, 0, 3]))
+    const { disk, upkeep } = world.node('n1')
+    disk.capacityBytes = 1
+    for (const { digest } of [blob, other]) await disk.unlink(chunkPath(digest))
+    await world.node('n2').disk.unlink(chunkPath(blob.digest))
+    expect(await upkeep.census.recount(new AbortController().signal)).toEqual({
+      byCopies: [1, 1, 1],
+      lastCopies: new Map(Object.entries({ n2: 1, n3: 1 })),
+      unreadable: new Set([blob.digest]),
+    })
+  })
+
+  test('knows the files whose references were lost with their partitions', async () => {
+    await open()
+    await put('n1')
+    await heldOn(['n1', 'n2', 'n3'])
+    world.place(['(lost)'], { primary: '(lost)' })
+    const references = world.map.space('chunks')
+    const [{ sortKey }] = (await references.scan(blob.digest, '')).value.entries
+    await references.write(blob.digest, [{ kind: 'delete', sortKey }], { requestId: 'loss' })
+    for (const { disk } of world.nodes.values()) await disk.unlink(chunkPath(blob.digest))
+    world.place(['n1', 'n2', 'n3'])
+    await eventually(() => expect([...censusOf('n1').unreadable]).toEqual([blob.digest]))
+  })
+})
+
 describe('a move', () => {
   const progress = (name: string) =>
     world.node(name).upkeep.repair.partitionChunks(partitionOfChunk(blob.digest))

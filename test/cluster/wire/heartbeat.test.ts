@@ -22,6 +22,15 @@ const heartbeat = {
     oldestUpload: 9,
     removedBlobs: 5,
     level: 3,
+    storage: {
+      isIndexed: true,
+      isCatchingUp: false,
+      lostChunks: 1,
+      damagedRecords: 2,
+      chunksByCopies: [1, 0, 40],
+      lastCopies: [{ node: 'n2' as NodeId, chunks: 1 }],
+      unreferencedBytes: 2 ** 40,
+    },
   },
 }
 
@@ -42,8 +51,8 @@ test('vitals to which a newer node has added something are understood', () => {
 
 test('a node of the first release, which does not say its level, is at the first', () => {
   const packed = new Packr().unpack(encodeHeartbeat(heartbeat))
-  packed[4].pop()
-  const value = { ...heartbeat, vitals: { ...heartbeat.vitals, level: 1 } }
+  packed[4].splice(12)
+  const value = { ...heartbeat, vitals: { ...heartbeat.vitals, level: 1, storage: undefined } }
   expect(decodeHeartbeat(new Packr().pack(packed))).toEqual({ ok: true, value })
 })
 

@@ -6,11 +6,17 @@ import {
   removeMember,
   setReplicas,
 } from '../../../api-types/cluster.ts'
+import { getUnreadable } from '../../../api-types/verify.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
+import { describeUnreadable } from '../verify/unreadable.ts'
+import { hasUnreadable } from './copies.ts'
 import { formatStatus } from './status.ts'
+
+/** The status stays on one screen. */
+const UNREADABLE_LINES = 20
 
 export type RemoveFlags = { readonly force?: boolean }
 
@@ -18,7 +24,17 @@ export type RemoveFlags = { readonly force?: boolean }
 export async function clusterStatus(session: Session): Outcome {
   const status = await askStatus(session)
   if (!status.ok) return status
-  return ok({ data: status.value, text: formatStatus(status.value) })
+  const text = formatStatus(status.value)
+  // Only administrators get the names; others see the numbers.
+  const named = hasUnreadable(status.value)
+    ? await callApi(session.server, getUnreadable)
+    : undefined
+  if (!named?.ok) return ok({ data: status.value, text })
+  const lines = describeUnreadable(named.value, UNREADABLE_LINES)
+  return ok({
+    data: { ...status.value, unreadable: named.value },
+    text: [text, ...(lines.length > 0 ? ['', ...lines] : [])].join('\n'),
+  })
 }
 
 /** `aether cluster add n4`: adds a node that waits to join. */

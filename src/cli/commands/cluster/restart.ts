@@ -11,7 +11,8 @@ import {
   type VersionChange,
 } from '../infra/service-versions.ts'
 import { askStatus } from './admin.ts'
-import { memberWeakness, weakness } from './strength.ts'
+import { MissingBefore } from './missing-before.ts'
+import { memberUnreadiness, type Tolerance, unreadiness, weakness } from './strength.ts'
 
 export type RollingRestartFlags = {
   /** How long to wait for anything, in seconds. */
@@ -19,8 +20,9 @@ export type RollingRestartFlags = {
 }
 
 /**
- * `aether cluster rolling-restart`: restarts one node after the other, each only at full strength. If the command is stopped, at
- * most one node goes on restarting. Services take the version that was deployed last.
+ * `aether cluster rolling-restart`: restarts one node after the other, each when all have caught
+ * up. If the command is stopped, at most one node goes on restarting. Services take the version
+ * that was deployed last.
  */
 export async function clusterRollingRestart(flags: RollingRestartFlags, session: Session): Outcome {
   const first = await askStatus(session)
@@ -31,7 +33,10 @@ export async function clusterRollingRestart(flags: RollingRestartFlags, session:
   const restarted = await run.all(first.value, changes.value)
   if (!restarted.ok) return restarted
   const nodes = restarted.value
-  const text = `${nodes.length} nodes restarted; all are healthy, and every partition has all its replicas`
+  const text =
+    run.lastWeakness === undefined
+      ? `${nodes.length} nodes restarted; all are healthy, and every partition has all its replicas`
+      : `${nodes.length} nodes restarted; aether cluster status shows when all copies are there`
   const services = changes.value.length === 0 ? {} : { services: changes.value }
   return ok({
     data: { restarted: nodes, ...services },
@@ -47,6 +52,10 @@ export class RollingRestart {
   readonly #timeoutMs: number
   /** The last printed reason to wait, if nothing was printed since. */
   #waitsFor = ''
+  readonly #missingBefore = new MissingBefore()
+  readonly #warned = new Set<string>()
+  /** Why the cluster was not at full strength when the last wait for it ended. */
+  lastWeakness: string | undefined
 
   constructor(session: Session, { timeout = TIMEOUT_SECONDS }: RollingRestartFlags = {}) {
     this.#session = session
@@ -87,7 +96,7 @@ export class RollingRestart {
         if (!taken.ok) return err(withDone(taken.error, restarted))
       }
     }
-    const whole = await this.untilStrong()
+    const whole = await this.untilCaughtUp()
     return whole.ok ? ok(restarted) : err(withDone(whole.error, restarted))
   }
 
@@ -100,16 +109,16 @@ export class RollingRestart {
   }
 
   async restart(node: string): Promise<Result<Restarted, Failure>> {
-    const before = await this.untilStrong()
+    const before = await this.untilCaughtUp()
     if (!before.ok) return before
     const boot = bootOf(before.value, node)
     if (boot === undefined) return err(refused(`${node} is no member any more`, NEXT))
     const asked = await this.#ask(node, boot)
     if (!asked.ok) return asked
     this.say(`${node} restarts`)
-    const back = await this.#until((status) => {
+    const back = await this.#until((status, tolerance) => {
       if (bootOf(status, node) === boot) return `${node} has yet to restart`
-      return memberWeakness(status, node)
+      return memberUnreadiness(status, node, tolerance)
     })
     if (!back.ok) return err(refused(`${node} did not come back: ${back.error}`, BACK_NEXT(node)))
     const seconds = Math.round((performance.now() - asked.value) / 100) / 10
@@ -117,33 +126,43 @@ export class RollingRestart {
     return ok({ node, seconds })
   }
 
-  /** Waits until any node may be away for a moment. */
-  async untilStrong(): Promise<Result<ClusterStatus, Failure>> {
-    const strong = await this.#until((status) => {
-      const reason = weakness(status)
+  /** Waits until any node may be away for a moment, and warns of copies that stay missing. */
+  async untilCaughtUp(): Promise<Result<ClusterStatus, Failure>> {
+    const ready = await this.#until((status, tolerance) => {
+      const reason = unreadiness(status, tolerance)
       if (reason !== undefined) this.#sayWaiting(reason)
       return reason
     })
-    if (strong.ok) return strong
-    return err(refused(`the cluster is not at full strength: ${strong.error}`, NEXT))
+    if (!ready.ok) return err(refused(`the cluster is not at full strength: ${ready.error}`, NEXT))
+    this.lastWeakness = weakness(ready.value)
+    if (this.lastWeakness !== undefined) this.#warn(this.lastWeakness)
+    return ready
+  }
+
+  #warn(reason: string): void {
+    if (this.#warned.has(withoutNumbers(reason))) return
+    this.#warned.add(withoutNumbers(reason))
+    this.say(`warning: ${reason}; going on, since that was so before`)
   }
 
   #sayWaiting(reason: string): void {
     // A countdown is printed once.
-    const kind = reason.replace(/\b\d+\b/g, '')
+    const kind = withoutNumbers(reason)
     if (kind === this.#waitsFor) return
     this.say(`${reason.replace(/\.$/, '')}; waiting`)
     this.#waitsFor = kind
   }
 
-  /** Waits until `reasonIn` finds no obstacle; the error is the last one. The server may be away for a while. */
+  /** Waits until `reasonToWait` gives none; the error is its last. The server may be away. */
   async #until(
-    obstacle: (status: ClusterStatus) => string | undefined,
+    reasonToWait: (status: ClusterStatus, tolerance: Tolerance) => string | undefined,
   ): Promise<Result<ClusterStatus, string>> {
     const deadlineMs = performance.now() + this.#timeoutMs
     for (;;) {
       const status = await askStatus(this.#session)
-      const reason = status.ok ? obstacle(status.value) : status.error.message
+      const reason = status.ok
+        ? reasonToWait(status.value, this.#missingBefore.toleranceFor(status.value))
+        : status.error.message
       if (status.ok && reason === undefined) return status
       if (performance.now() > deadlineMs) {
         return err(`${reason} (after ${Math.round(this.#timeoutMs / 1_000)} s)`)
@@ -165,11 +184,15 @@ export class RollingRestart {
       if (!mayPass(asked.error) || askedMs > deadlineMs) return asked
       this.#sayWaiting(asked.error.message)
       await sleep(POLL_MS)
-      const strong = await this.untilStrong()
+      const strong = await this.untilCaughtUp()
       if (!strong.ok) return strong
       if (bootOf(strong.value, node) !== boot) return ok(askedMs)
     }
   }
+}
+
+function withoutNumbers(reason: string): string {
+  return reason.replace(/\b\d+\b/g, '')
 }
 
 /** A conflict may pass too: another node restarts, or this one is down. */

@@ -1,5 +1,6 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { table } from '../../output/table.ts'
+import { describeCopies } from './copies.ts'
 import { describeMoves } from './moves.ts'
 import { weakness } from './strength.ts'
 
@@ -8,7 +9,7 @@ export function formatStatus(status: ClusterStatus): string {
   const { cluster, self, epoch, slot, members, waiting, partitions } = status
   const lines = [`cluster ${cluster} as ${self} sees it: epoch ${epoch}, slot ${slot}`]
   lines.push(quorumOf(status), partitionsOf(status))
-  if (members.length > 0) lines.push(strengthOf(status))
+  if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
   lines.push(...describeMoves(status), '')
   const rows = members.map((member) => [
     member.id,
@@ -113,7 +114,7 @@ function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string
   return `${many} until ${behind.join(' and ')} has caught up, ${version}`
 }
 
-/** Whether any node may be away for a moment. */
+/** Whether every record and every chunk has all its copies. */
 function strengthOf(status: ClusterStatus): string {
   const reason = weakness(status)
   return reason === undefined

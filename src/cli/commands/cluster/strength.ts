@@ -1,26 +1,57 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 
-/** Why a cluster is not at full strength, in words; undefined when any node may be away for a moment. */
+type Member = ClusterStatus['members'][number]
+
+/** Under constant writes to the control state, healthy nodes are a few slots behind. */
+const BEHIND_SLOTS_MAX = 100
+
+/** Missing copies that a caller accepts. */
+export type Tolerance = {
+  /** Whether the member may go on checking, fetching or lacking chunks. */
+  readonly chunksOf: (member: Member) => boolean
+  readonly underReplicated: number
+}
+
+const NO_TOLERANCE: Tolerance = { chunksOf: () => false, underReplicated: 0 }
+
+/** Why a cluster is not at full strength; undefined when all data has all its copies. */
 export function weakness(status: ClusterStatus): string | undefined {
+  const reason = unreadiness(status, NO_TOLERANCE)
+  if (reason !== undefined) return reason
+  const { copies, members, partitions } = status
+  const lacking = copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
+  if (lacking > 0) return `${lacking} chunks lack copies`
+  if (copies?.damagedRecords) return `${copies.damagedRecords} records are damaged`
+  // Without references, only a node with all partitions knows which chunks it should have.
+  const holdsPart = ({ replicas }: Member) => replicas > 0 && replicas < (partitions?.total ?? 0)
+  if (copies?.isCounted || !members.some(holdsPart)) return undefined
+  return 'the copies of chunks are not counted yet; that begins once all members run this release'
+}
+
+/** Why no node should be away now; undefined when any may be, but for what is tolerated. */
+export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string | undefined {
   const { members, hasQuorum, partitions, self } = status
   if (members.length === 0) return `${self} does not know the members yet`
   if (!hasQuorum) return `${self} does not reach enough voters`
   const away = members.find(({ state }) => state !== 'up')
-  if (away !== undefined) return memberWeakness(status, away.id)
-  for (const { id } of members) {
-    const reason = memberWeakness(status, id)
+  for (const { id } of away === undefined ? members : [away]) {
+    const reason = memberUnreadiness(status, id, tolerance)
     if (reason !== undefined) return reason
   }
   if (partitions === undefined) return 'the partitions are not assigned to members yet'
   const { underReplicated, total, lost } = partitions
   if (lost !== undefined) return `${lost} of ${total} partitions are lost`
-  return underReplicated === 0
+  return underReplicated <= tolerance.underReplicated
     ? undefined
     : `${underReplicated} of ${total} partitions are under-replicated`
 }
 
-/** Why one member is not at full strength; undefined when it is. */
-export function memberWeakness({ members, self }: ClusterStatus, id: string): string | undefined {
+/** Why one member has not caught up; undefined when it has. */
+export function memberUnreadiness(
+  { members, self }: ClusterStatus,
+  id: string,
+  tolerance: Tolerance,
+): string | undefined {
   const member = members.find((each) => each.id === id)
   if (member === undefined) return `${id} is no longer a member`
   const { state, isConnected, vitals, behindSlots, replicasBehind } = member
@@ -31,11 +62,7 @@ export function memberWeakness({ members, self }: ClusterStatus, id: string): st
     return `${id} has not applied all decisions of the others yet`
   }
   if (replicasBehind > 0) return `${id} is behind in ${replicasBehind} partitions`
+  if (tolerance.chunksOf(member)) return undefined
   if (vitals.missingChunks > 0) return `${id} lacks ${vitals.missingChunks} chunks`
-  return vitals.hasAllChunks
-    ? undefined
-    : `${id} is checking its chunks, or still has to send some to others`
+  return vitals.hasAllChunks ? undefined : `${id} is checking its chunks`
 }
-
-/** Under constant writes to the control state, healthy nodes are a few slots behind. */
-const BEHIND_SLOTS_MAX = 100

@@ -23,6 +23,7 @@ class Cluster {
     vitals: { boot: `${id}-0`, isReady: true, missingChunks: 0, hasAllChunks: true },
   }))
   underReplicated = 0
+  removed: string[] = []
   readonly asked: string[] = []
   /** Called with each request; true when it has been answered. */
   intercept: (line: string) => number | undefined = () => undefined
@@ -56,7 +57,12 @@ class Cluster {
   }
 
   #status(): object {
-    const partitions = { tableVersion: 1, total: 1_024, underReplicated: this.underReplicated }
+    const partitions = {
+      tableVersion: 1,
+      total: 1_024,
+      underReplicated: this.underReplicated,
+      removed: this.removed,
+    }
     const log = { cluster: 'builds', epoch: 1, slot: 1 }
     return { ...log, self: 'n1', hasQuorum: true, members: this.members, waiting: [], partitions }
   }
@@ -86,13 +92,16 @@ test('with --json there is one document, and the steps are on stderr', async () 
   expect(stderr).toMatch(/^n1 restarts\n/)
 })
 
+const LACKING = { missingChunks: 4, hasAllChunks: false }
+const FETCHING = { ...LACKING, storage: { isCatchingUp: true, lostChunks: 0 } }
+
 const WEAKNESSES: readonly [string, (cluster: Cluster, member: Member) => void][] = [
   ['n2 is down', (_, member) => Object.assign(member, { state: 'down' })],
   ['n1 does not reach n2', (_, member) => Object.assign(member, { isConnected: false })],
   ['n2 is not ready', (_, { vitals }) => Object.assign(vitals, { isReady: false })],
   ['n2 has not applied all decisions', (_, member) => Object.assign(member, { behindSlots: 101 })],
   ['n2 is behind in 7 parti', (_, member) => Object.assign(member, { replicasBehind: 7 })],
-  ['n2 lacks 4 chunks', (_, { vitals }) => Object.assign(vitals, { missingChunks: 4 })],
+  ['n2 lacks 4 chunks', (_, { vitals }) => Object.assign(vitals, FETCHING)],
   ['n2 is checking its chunks', (_, { vitals }) => Object.assign(vitals, { hasAllChunks: false })],
   ['9 of 1024 partitions', (cluster) => Object.assign(cluster, { underReplicated: 9 })],
 ]
@@ -109,6 +118,40 @@ test('no node is asked while anything is missing', async () => {
     expect(cluster.asked).toEqual([])
   })
   await Promise.all(trials)
+})
+
+test('chunks that were missing before only cause a warning', async () => {
+  const cluster = new Cluster()
+  Object.assign(cluster.members[1].vitals, LACKING)
+  const { exitCode, stdout } = await cluster.run('--timeout', '1')
+  expect([exitCode, cluster.asked.length]).toEqual([0, 3])
+  expect(stdout.match(/^warning: .*/gm)).toEqual([
+    'warning: n2 lacks 4 chunks; going on, since that was so before',
+  ])
+  expect(stdout).not.toContain('all are healthy')
+})
+
+test('the replicas of a removed member only cause a warning', async () => {
+  const cluster = Object.assign(new Cluster(), { underReplicated: 600, removed: ['n4'] })
+  const { exitCode, stdout } = await cluster.run('--timeout', '1')
+  expect([exitCode, cluster.asked.length]).toEqual([0, 3])
+  expect(stdout).toContain('warning: 600 of 1024 partitions are under-replicated')
+})
+
+test('a node that lacks more chunks after its restart ends it, unless nobody has them', async () => {
+  for (const [lostChunks, asked] of [
+    [0, 1],
+    [4, 3],
+  ]) {
+    const cluster = new Cluster()
+    const { restart } = cluster
+    cluster.restart = (member) => {
+      restart(member)
+      Object.assign(member.vitals, LACKING, { storage: { isCatchingUp: false, lostChunks } })
+    }
+    await cluster.run('--timeout', '1')
+    expect(cluster.asked).toHaveLength(asked)
+  }
 })
 
 test('a node that does not come back ends it, and says who was restarted', async () => {

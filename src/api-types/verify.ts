@@ -1,0 +1,59 @@
+import * as z from 'zod/mini'
+import { endpoint, type Infer } from './endpoint.ts'
+
+/** One node's latest check; `cluster/verify/verifier.ts` explains the fields. */
+const NodeCheck = z.object({
+  state: z.enum(['none', 'records', 'chunks', 'repair', 'done']),
+  records: z.number(),
+  chunks: z.number(),
+  bytes: z.number(),
+  chunkBytes: z.number(),
+  repairedRecords: z.number(),
+  repairedChunks: z.number(),
+  damagedRecords: z.number(),
+  missingChunks: z.number(),
+  problems: z.array(z.string()),
+})
+
+const Verification = z.object({
+  /** `check` is absent for a member that does not answer. */
+  nodes: z.array(z.object({ node: z.string(), check: z.optional(NodeCheck) })),
+})
+export type Verification = Infer<typeof Verification>
+
+const Unreadable = z.object({
+  /** Each as `<repository>/<path>`. */
+  files: z.array(z.string()),
+  /** What is no file of a repository: `blob <sha256>` or `record <space> <key> <key>`. */
+  others: z.array(z.string()),
+  /** False if a member did not answer in time, or there are more than are listed. */
+  isComplete: z.boolean(),
+})
+export type Unreadable = Infer<typeof Unreadable>
+
+export const startVerification = endpoint({
+  method: 'POST',
+  path: '/cluster/verification',
+  summary: 'Have all nodes read, check and repair their data, unless they are doing so',
+  right: 'administer',
+  audit: { action: 'verify', subject: 'stored data' },
+  status: 202,
+  response: Verification,
+})
+
+export const getVerification = endpoint({
+  method: 'GET',
+  path: '/cluster/verification',
+  summary: 'Get the progress or result of the latest check on each node',
+  right: 'administer',
+  response: Verification,
+})
+
+export const getUnreadable = endpoint({
+  method: 'GET',
+  path: '/cluster/unreadable',
+  summary: 'List the files of which no node that is up has a good copy',
+  right: 'administer',
+  query: z.object({ recount: z.optional(z.stringbool()) }),
+  response: Unreadable,
+})

@@ -1,0 +1,13 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** Adds `aether verify`. `run` executes a command and prints its result. */
+export function defineVerify(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  program
+    .command('verify')
+    .description('read and check all stored data on all nodes, and repair it; for administrators')
+    .action(() => run(async (session) => (await import('./verify.ts')).verify(session)))
+}

@@ -1,0 +1,19 @@
+import type { Unreadable } from '../../../api-types/verify.ts'
+import { plain } from '../../output/plain.ts'
+
+/** What cannot be read, at most `linesMax` of it, and what mends it. Empty if there is nothing. */
+export function describeUnreadable(
+  { files, others, isComplete }: Unreadable,
+  linesMax = Number.POSITIVE_INFINITY,
+): string[] {
+  const names = [...files, ...others]
+  if (names.length === 0) return []
+  const shown = names.slice(0, linesMax).map((name) => `  ${plain(name)}`)
+  const rest = names.length - shown.length
+  return [
+    `UNREADABLE, since no node that is up has a good copy${isComplete ? '' : ' (perhaps more)'}:`,
+    ...shown,
+    ...(rest > 0 ? [`  and ${rest} more, which aether verify lists`] : []),
+    'Start the nodes that are down, if any. Otherwise deploy the same bytes again.',
+  ]
+}

@@ -1,0 +1,104 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  getUnreadable,
+  getVerification,
+  startVerification,
+  type Unreadable,
+  type Verification,
+} from '../../../api-types/verify.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import type { Failure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { table } from '../../output/table.ts'
+import { TaskProgress } from '../../output/task-progress.ts'
+import { describeUnreadable } from './unreadable.ts'
+
+type Nodes = Verification['nodes']
+
+const POLL_MS = 250
+
+/** A busy node may miss some answers; one that misses this many in a row is given up. */
+const SILENT_POLLS_MAX = 8
+
+/**
+ * `aether verify`: has all nodes read their data, and exits with 1 unless all of it was checked and
+ * is intact now. The nodes go on if the command is stopped; running it again joins them.
+ */
+export async function verify(session: Session): Outcome {
+  const nodes = await runChecks(session)
+  if (!nodes.ok) return nodes
+  const unreadable = await callApi(session.server, getUnreadable, { query: { recount: true } })
+  if (!unreadable.ok) return unreadable
+  const faults = faultsOf(nodes.value, unreadable.value)
+  const isIntact = faults.length === 0
+  const lines = [...tableOf(nodes.value), '', ...(isIntact ? [verdictOf(nodes.value)] : faults)]
+  return ok({
+    data: { isIntact, nodes: nodes.value, unreadable: unreadable.value },
+    text: lines.join('\n'),
+    exitCode: isIntact ? 0 : 1,
+  })
+}
+
+async function runChecks(session: Session): Promise<Result<Nodes, Failure>> {
+  using progress = new TaskProgress(session)
+  let answer = await callApi(session.server, startVerification)
+  if (!answer.ok) return answer
+  // What another node reports later is of an earlier check.
+  const started = new Set(answer.value.nodes.filter(({ check }) => check).map(({ node }) => node))
+  for (let silentPolls = 0; answer.ok; answer = await callApi(session.server, getVerification)) {
+    const nodes: Nodes = answer.value.nodes.map((it) =>
+      started.has(it.node) ? it : { node: it.node },
+    )
+    const running = nodes.filter(({ check }) => check && !['none', 'done'].includes(check.state))
+    silentPolls = nodes.some(({ node, check }) => started.has(node) && !check) ? silentPolls + 1 : 0
+    const isWaiting = silentPolls > 0 && silentPolls < SILENT_POLLS_MAX
+    if (running.length === 0 && !isWaiting) return ok(nodes)
+    progress.show({ message: progressOf(nodes, running) })
+    await sleep(POLL_MS)
+  }
+  return answer
+}
+
+function progressOf(nodes: Nodes, running: Nodes): string {
+  const read = showBytes(sum(nodes, 'bytes'))
+  const phases = running.map(({ node, check }) => `${node}: ${check?.state}`).join(', ')
+  return `${read} read, of ${showBytes(sum(nodes, 'chunkBytes'))} in chunks and all records; ${phases}`
+}
+
+function tableOf(nodes: Nodes): string[] {
+  const rows = nodes.map(({ node, check }) => {
+    if (check?.state !== 'done') return [node, '?', '?', '?', '?', '?']
+    const repaired = check.repairedRecords + check.repairedChunks
+    const damaged = check.damagedRecords + check.missingChunks
+    return [node, check.records, check.chunks, showBytes(check.bytes), repaired, damaged]
+  })
+  const headings = ['node', 'records', 'chunks', 'read', 'repaired', 'not repaired']
+  return [...table([headings, ...rows.map((row) => row.map((cell) => plain(`${cell}`)))])]
+}
+
+function faultsOf(nodes: Nodes, unreadable: Unreadable): string[] {
+  const faults = nodes.flatMap(({ node, check }) => {
+    if (check === undefined) return [`${node} was not checked: it does not answer.`]
+    if (check.state !== 'done') return [`${node} was not checked: it has restarted meanwhile.`]
+    const { damagedRecords, missingChunks, problems } = check
+    return [
+      ...(damagedRecords > 0 ? [`${node} has ${damagedRecords} damaged records.`] : []),
+      ...(missingChunks > 0 ? [`${node} lacks a good copy of ${missingChunks} chunks.`] : []),
+      ...problems.map((problem) => `${node} was not checked completely: ${problem}.`),
+    ]
+  })
+  return [...faults.map(plain), ...describeUnreadable(unreadable)]
+}
+
+function verdictOf(nodes: Nodes): string {
+  const repaired = sum(nodes, 'repairedRecords') + sum(nodes, 'repairedChunks')
+  if (repaired === 0) return 'All data is intact.'
+  return `All data is intact now. Check the disks of the nodes that needed repairs.`
+}
+
+function sum(nodes: Nodes, field: 'bytes' | 'chunkBytes' | `repaired${'Records' | 'Chunks'}`) {
+  return nodes.reduce((total, { check }) => total + (check?.[field] ?? 0), 0)
+}

@@ -1,0 +1,71 @@
+import { PeriodicTask } from './blob/periodic-task.driver.ts'
+import type { ReplicatedMap } from './map/map.driver.ts'
+import type { ClusterMember } from './membership/member.driver.ts'
+import type { NodeBlobs } from './node-blobs.driver.ts'
+import type { Report } from './report.ts'
+import { ClusterVerifier } from './verify/cluster-verifier.driver.ts'
+import { WeeklyScrub } from './verify/weekly-scrub.driver.ts'
+
+export type NodeChecksOptions = {
+  readonly directory: string
+  readonly isAlone: boolean
+  readonly member: ClusterMember
+  readonly map: ReplicatedMap
+  readonly blobs: NodeBlobs
+  readonly report: Report
+}
+
+/** A node that was off for a week catches up within twenty minutes, if it has little to read. */
+const SCRUB_POLL_MS = 1_000
+
+/** The checks of this node's stored data: on request, and by the weekly scrub. */
+export class NodeChecks {
+  readonly verifier: ClusterVerifier
+  readonly #scrub: WeeklyScrub
+  readonly #task: PeriodicTask
+
+  constructor({ directory, isAlone, member, map, blobs, report }: NodeChecksOptions) {
+    const { upkeep, placement } = blobs
+    this.verifier = new ClusterVerifier({
+      upkeep,
+      records: map.repair,
+      map,
+      placement,
+      network: member.network,
+      isEnabled: () => isAlone || upkeep.index.isEnabled,
+      report,
+    })
+    this.#scrub = new WeeklyScrub({
+      path: `${directory}/scrub.json`,
+      async scrub(partition, afterChunk, signal) {
+        await upkeep.scrubber.scrub(partition, { signal, afterChunk })
+      },
+      async finish(afterPage, signal) {
+        upkeep.sweeper.schedule()
+        // In a cluster the daily comparison of replicas reads all records.
+        if (isAlone) await map.repair.verify({ signal, afterPage })
+      },
+    })
+    this.#task = new PeriodicTask({
+      intervalMs: SCRUB_POLL_MS,
+      run: async (signal) => {
+        if (upkeep.isIndexed) await this.#scrub.advance(signal)
+      },
+      report,
+      failure: 'the weekly scrub could not read a partition',
+    })
+  }
+
+  /** When the weekly scrub last finished a round, in milliseconds since 1970. */
+  get scrubbedMs(): number | undefined {
+    return this.#scrub.finishedMs
+  }
+
+  start(): void {
+    this.#task.start()
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#task.close(), this.verifier.close()])
+  }
+}

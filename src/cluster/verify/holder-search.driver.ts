@@ -1,0 +1,75 @@
+import { isDamage } from '../../base/fault.ts'
+import type { Digest, PartitionId } from '../../base/ids.ts'
+import type { BlobMap, ChunkPlacement } from '../blob/index.ts'
+import type { BlobHolder } from './verifier.ts'
+import type { HolderQuery, Holders } from './verify-call.ts'
+
+/** Records are smaller. Larger values are the bytes of files, which may quote any digest. */
+const RECORD_BYTES_MAX = 16 * 1_024
+
+/** The longest keys of so many records still fit into one message. */
+const HOLDERS_MAX = 1_000
+
+/** Long enough to ask again after a time-out, and short enough for paths that change. */
+const CACHE_MS = 60_000
+
+const DIGEST = /[0-9a-f]{64}/g
+
+/**
+ * Finds the records that name blobs by their digest in hex. Nothing leads from a blob to its users,
+ * so this reads whole spaces; it is needed only when data is lost.
+ */
+export class HolderSearch {
+  readonly #map: BlobMap
+  readonly #placement: ChunkPlacement
+  #latest: { query: string; result: Promise<Holders>; expiresMs: number } | undefined
+
+  constructor(map: BlobMap, placement: ChunkPlacement) {
+    this.#map = map
+    this.#placement = placement
+  }
+
+  /** In the partitions that this node leads. Joins or reuses a search for the same blobs. */
+  find(query: HolderQuery, signal: AbortSignal): Promise<Holders> {
+    const name = JSON.stringify(query)
+    if (this.#latest?.query === name && performance.now() < this.#latest.expiresMs) {
+      return this.#latest.result
+    }
+    const result = this.#search(query, signal).finally(() => {
+      latest.expiresMs = performance.now() + CACHE_MS
+    })
+    const latest = { query: name, result, expiresMs: Number.POSITIVE_INFINITY }
+    this.#latest = latest
+    return result
+  }
+
+  async #search({ spaces, blobs }: HolderQuery, signal: AbortSignal): Promise<Holders> {
+    const wanted = new Set(blobs)
+    const holders: BlobHolder[] = []
+    let isComplete = true
+    for (const space of spaces) {
+      for (const partition of await this.#map.partitionsWith(space)) {
+        signal.throwIfAborted()
+        if (!this.#placement.leads(partition)) continue
+        try {
+          for await (const holder of this.#holdersIn(space, partition, wanted)) {
+            if (holders.push(holder) === HOLDERS_MAX) return { holders, isComplete: false }
+          }
+        } catch (error) {
+          if (!isDamage(error)) throw error
+          isComplete = false
+        }
+      }
+    }
+    return { holders, isComplete }
+  }
+
+  async *#holdersIn(space: string, partition: PartitionId, wanted: ReadonlySet<Digest>) {
+    for await (const { partitionKey, sortKey, value } of this.#map.entriesHere(space, partition)) {
+      if (value.length > RECORD_BYTES_MAX) continue
+      const named = (Buffer.from(value).toString('latin1').match(DIGEST) ?? []) as Digest[]
+      const blob = named.find((digest) => wanted.has(digest))
+      if (blob !== undefined) yield { space, partitionKey, sortKey, blob }
+    }
+  }
+}

@@ -1,0 +1,1 @@
+export type { MemberCheck, NodeCheck, RecordKey, Unreadable, Verifier } from './verifier.ts'

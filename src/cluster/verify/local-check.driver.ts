@@ -1,0 +1,157 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { concurrently } from '../../base/concurrently.ts'
+import type { ChunkUpkeep } from '../blob/chunk-upkeep.driver.ts'
+import type { RecordRepair } from '../map/repair/record-repair.driver.ts'
+import type { Report } from '../report.ts'
+import type { NodeCheck, RecordKey } from './verifier.ts'
+
+export type LocalCheckOptions = {
+  readonly upkeep: ChunkUpkeep
+  readonly records: RecordRepair
+  readonly report: Report
+}
+
+/** One is hashed while the other is read; more would take the disk from clients. */
+const PARTITIONS_AT_ONCE = 2
+
+const POLL_MS = 50
+
+/** How long the check waits for repairs or references without seeing any progress. */
+const STALLED_MS = 30_000
+
+/** They mostly have one cause. */
+const PROBLEMS_MAX = 5
+
+type Progress = { -readonly [K in keyof NodeCheck]: NodeCheck[K] }
+
+/** Reads all records and chunks of this node at full speed, and waits for their repair. */
+export class LocalCheck {
+  readonly #options: LocalCheckOptions
+  #progress = newProgress('none')
+  #damagedKeys: readonly RecordKey[] = []
+  #running: Promise<void> | undefined
+
+  constructor(options: LocalCheckOptions) {
+    this.#options = options
+  }
+
+  get progress(): NodeCheck {
+    const { repair } = this.#options.upkeep
+    const chunkBytes = repair.stocks.reduce((sum, { tally }) => sum + tally.bytes, 0)
+    return { ...this.#progress, chunkBytes, missingChunks: repair.totals.missing }
+  }
+
+  /** The first records of which the latest check found no good copy, unless all were replaced. */
+  get damagedKeys(): readonly RecordKey[] {
+    return this.#options.records.health().damaged === 0 ? [] : this.#damagedKeys
+  }
+
+  /** Does nothing while a check runs. */
+  start(signal: AbortSignal): void {
+    if (this.#running !== undefined) return
+    this.#progress = newProgress('records')
+    this.#running = this.#run(signal)
+      .catch((cause) => this.#addProblem(cause))
+      .finally(() => {
+        this.#progress.state = 'done'
+        this.#running = undefined
+        if (!signal.aborted) this.#log()
+      })
+  }
+
+  /** Resolves when no check runs; the signal ends it. */
+  async ended(): Promise<void> {
+    await this.#running
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const { upkeep } = this.#options
+    const progress = this.#progress
+    const fetchedBefore = upkeep.fetcher.fetched
+    await this.#checkRecords(signal)
+    progress.state = 'chunks'
+    if (!(await this.#waitUntil(() => upkeep.isIndexed, signal))) {
+      return this.#addProblem('the references of older chunks are still being recorded')
+    }
+    await this.#checkChunks(signal)
+    progress.state = 'repair'
+    if (!(await this.#waitUntil(() => !upkeep.repair.totals.isCatchingUp, signal))) {
+      this.#addProblem('the repair of chunks makes no progress')
+    }
+    progress.repairedChunks = upkeep.fetcher.fetched - fetchedBefore
+    upkeep.sweeper.schedule()
+  }
+
+  async #checkRecords(signal: AbortSignal): Promise<void> {
+    const progress = this.#progress
+    const afterPage = async (sizeBytes: number) => {
+      progress.bytes += sizeBytes
+    }
+    const result = await this.#options.records.verify({ signal, afterPage })
+    progress.records = result.checked
+    progress.repairedRecords = result.repaired
+    progress.damagedRecords = result.damaged
+    this.#damagedKeys = result.damagedKeys
+    if (result.uncompared > 0) {
+      this.#addProblem(`${result.uncompared} partitions were not compared with all their replicas`)
+    }
+  }
+
+  async #checkChunks(signal: AbortSignal): Promise<void> {
+    const { upkeep } = this.#options
+    const progress = this.#progress
+    const afterChunk = async (sizeBytes: number) => {
+      progress.chunks++
+      progress.bytes += sizeBytes
+    }
+    await concurrently(await upkeep.usedPartitions(), PARTITIONS_AT_ONCE, async (partition) => {
+      signal.throwIfAborted()
+      try {
+        if (await upkeep.scrubber.scrub(partition, { signal, afterChunk })) return
+        this.#addProblem('the references of some chunks could not be checked')
+      } catch (cause) {
+        this.#addProblem(cause)
+      }
+    })
+  }
+
+  /** False if it gives up, because no chunk was fetched for a long time. */
+  async #waitUntil(isDone: () => boolean, signal: AbortSignal): Promise<boolean> {
+    const { fetcher } = this.#options.upkeep
+    let fetched = fetcher.fetched
+    for (let sinceMs = performance.now(); !isDone(); ) {
+      if (fetcher.fetched > fetched) sinceMs = performance.now()
+      fetched = fetcher.fetched
+      if (performance.now() - sinceMs > STALLED_MS) return false
+      await sleep(POLL_MS, undefined, { signal })
+    }
+    return true
+  }
+
+  #addProblem(cause: unknown): void {
+    const reason = (cause instanceof Error ? cause.message : `${cause}`).slice(0, 1_000)
+    const problems = new Set([...this.#progress.problems, reason])
+    this.#progress.problems = [...problems].slice(0, PROBLEMS_MAX)
+  }
+
+  #log(): void {
+    const { state: _, ...result } = this.progress
+    const faults = result.damagedRecords + result.missingChunks + result.problems.length
+    this.#options.report(faults > 0 ? 'warn' : 'info', 'the data of this node was checked', result)
+  }
+}
+
+function newProgress(state: NodeCheck['state']): Progress {
+  return {
+    state,
+    records: 0,
+    chunks: 0,
+    bytes: 0,
+    chunkBytes: 0,
+    repairedRecords: 0,
+    repairedChunks: 0,
+    damagedRecords: 0,
+    missingChunks: 0,
+    problems: [],
+  }
+}

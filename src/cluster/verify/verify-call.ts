@@ -1,0 +1,102 @@
+/** The calls on `VERIFY_CHANNEL`, as JSON: a question is `[name, input]`. Feature `chunk-references`. */
+import { text, utf8 } from '../../base/bytes.ts'
+import { type Digest, isDigest } from '../../base/ids.ts'
+import { KEY_BYTES_MAX } from '../../base/port.ts'
+import { choice, type Field, flag, list, plain, record, whole, word } from '../wire/index.ts'
+import { type BlobHolder, CHECK_STATES, type NodeCheck, type RecordKey } from './verifier.ts'
+
+type Findings = {
+  readonly blobs: readonly Digest[]
+  readonly records: readonly RecordKey[]
+  readonly isComplete: boolean
+}
+
+export type HolderQuery = { readonly spaces: readonly string[]; readonly blobs: readonly Digest[] }
+
+export type Holders = { readonly holders: readonly BlobHolder[]; readonly isComplete: boolean }
+
+export type VerifyCalls = {
+  /** The node's latest check; with true it starts one first. */
+  readonly check: { readonly input: boolean; readonly output: NodeCheck }
+  /** What is unreadable in the partitions that it leads; with true it counts the copies first. */
+  readonly findings: { readonly input: boolean; readonly output: Findings }
+  /** The records that name these blobs, in the partitions that it leads. */
+  readonly holders: { readonly input: HolderQuery; readonly output: Holders }
+}
+
+export type CallName = keyof VerifyCalls
+
+export type Input<N extends CallName> = VerifyCalls[N]['input']
+export type Output<N extends CallName> = VerifyCalls[N]['output']
+
+const count = whole(0)
+const digest = plain<Digest>('digest', (it) => typeof it === 'string' && isDigest(it))
+const key = word(0, KEY_BYTES_MAX)
+const KEY = { space: key, partitionKey: key, sortKey: key }
+
+const CALLS: {
+  readonly [N in CallName]: { readonly input: Field<Input<N>>; readonly output: Field<Output<N>> }
+} = {
+  check: {
+    input: flag,
+    output: record<NodeCheck>({
+      state: choice(CHECK_STATES),
+      records: count,
+      chunks: count,
+      bytes: count,
+      chunkBytes: count,
+      repairedRecords: count,
+      repairedChunks: count,
+      damagedRecords: count,
+      missingChunks: count,
+      problems: list(word(0, 4_096)),
+    }),
+  },
+  findings: {
+    input: flag,
+    output: record<Findings>({
+      blobs: list(digest),
+      records: list(record<RecordKey>(KEY)),
+      isComplete: flag,
+    }),
+  },
+  holders: {
+    input: record<HolderQuery>({ spaces: list(key), blobs: list(digest) }),
+    output: record<Holders>({
+      holders: list(record<BlobHolder>({ ...KEY, blob: digest })),
+      isComplete: flag,
+    }),
+  },
+}
+
+export function encodeQuestion<N extends CallName>(name: N, input: Input<N>): Uint8Array {
+  return utf8(JSON.stringify([name, CALLS[name].input.pack(input)]))
+}
+
+/** Undefined when it is none. */
+export function decodeQuestion(bytes: Uint8Array) {
+  return attempt(() => {
+    const [name, input] = JSON.parse(text(bytes)) as [CallName, unknown]
+    return { name, input: CALLS[name].input.unpack(input) }
+  })
+}
+
+export function encodeAnswer<N extends CallName>(name: N, output: Output<N>): Uint8Array {
+  return utf8(JSON.stringify(CALLS[name].output.pack(output)))
+}
+
+/** Undefined when it is none. */
+export function decodeAnswer<N extends CallName>(
+  name: N,
+  bytes: Uint8Array,
+): Output<N> | undefined {
+  return attempt(() => CALLS[name].output.unpack(JSON.parse(text(bytes))))
+}
+
+function attempt<T>(decode: () => T): T | undefined {
+  try {
+    return decode()
+  } catch {
+    return undefined
+  }
+}
