@@ -37,7 +37,7 @@ export const getCache = adminSpec({
   readOnly: true,
   input: Named,
   output: CacheSummary,
-  aliases: [{ method: 'GET', path: '/caches/{name}' }],
+  aliases: [{ method: 'GET', path: '/caches/{name+}' }],
 })
 
 export const clearCache = adminSpec({
@@ -47,5 +47,5 @@ export const clearCache = adminSpec({
   audit: { action: 'clear', subject: 'cache {name}' },
   input: Named,
   output: z.object({ name: z.string(), cleared: z.int() }),
-  aliases: [{ method: 'DELETE', path: '/caches/{name}' }],
+  aliases: [{ method: 'DELETE', path: '/caches/{name+}' }],
 })

@@ -5,6 +5,8 @@ import { endpoint, type Infer } from './endpoint.ts'
 /** An infrastructure service as administrators see it. */
 export const Service = z.object({
   name: z.string(),
+  /** From its descriptor. */
+  description: z.optional(z.string()),
   /** What runs, or would run if a blueprint required it. */
   version: z.string(),
   state: z.enum(['ACTIVE', 'STARTING', 'FAILED', 'AVAILABLE']),

@@ -26,7 +26,7 @@ export type Audit = z.output<typeof Audit>
 const AdminAlias = z.strictObject({
   method: HttpMethod,
   /** Below `/api/v1`, such as `/repositories/{name}`. */
-  path: z.string().check(z.regex(/^(?!\/services\b)\/[a-z-]+(?:\/(?:[a-z-]+|\{\w+\}))*$/)),
+  path: z.string().check(z.regex(/^(?!\/services\b)\/[a-z-]+(?:\/(?:[a-z-]+|\{\w+\+?\}))*$/)),
   status: z.optional(z.literal([200, 201, 202])),
   /** The field of the input that gets the whole body. */
   bodyField: z.optional(z.string()),

@@ -136,9 +136,10 @@ export class Agent {
     const isReplaced = current !== undefined && buildIn(current.revision) !== slice.build
     if ((isLeaving || isReplaced) && current !== undefined && !this.#hasDrained(id)) return current
     if (isLeaving) return undefined
-    if (current !== undefined && !isReplaced) return current
-    this.#leaving.delete(id)
     const launch = this.#launches.get(launchOf(task))?.outcome
+    const isPreparedAnew = launch?.ok && launch.value.env !== current?.env
+    if (current !== undefined && !isReplaced && !isPreparedAnew) return current
+    this.#leaving.delete(id)
     if (!launch?.ok) return current
     return {
       ...launch.value,
@@ -212,9 +213,12 @@ export class Agent {
   }
 }
 
-/** Each instance is prepared by itself, since it has a working directory of its own. */
-function launchOf({ id, slice: { build } }: Task): string {
-  return `${id} ${build}`
+/**
+ * Each instance is prepared by itself, since it has a working directory of its own. A service is
+ * prepared again when its record gets the descriptor that it lacked.
+ */
+function launchOf({ id, slice: { build }, service }: Task): string {
+  return `${id} ${build} ${service?.isDeclared ?? false}`
 }
 
 type Preparation = {

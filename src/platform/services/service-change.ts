@@ -4,8 +4,10 @@
  * the current one, and the change stops there until somebody asks again. Pure: every step is one
  * write to the record, so that a change goes on wherever it was interrupted.
  */
+
 import type { Digest, NodeId } from '../../base/ids.ts'
 import { hasStayedHealthy, type InstanceHealth } from '../../blueprint/index.ts'
+import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { Jar, ServiceRecord, ServiceVersion } from '../state/records.ts'
 
 /**
@@ -52,6 +54,18 @@ export function rebuilt(record: ServiceRecord, build: ServiceVersion): ServiceRe
   const isBuild = digest !== undefined && record.current.version.startsWith(`${version}+`)
   if (!isBuild || record.left?.includes(build.version)) return record
   return completed({ ...record, next: { ...build, nodes: [] } })
+}
+
+/** The record with the descriptor of a jar that lacked it; the record itself if none did. */
+export function withDescriptor(
+  record: ServiceRecord,
+  digest: Digest,
+  descriptor: ServiceDescriptor,
+): ServiceRecord {
+  const { current, next } = record
+  const lacks = (it: ServiceVersion) => it.jar.digest === digest && it.descriptor === undefined
+  if (lacks(current)) return { ...record, current: { ...current, descriptor } }
+  return next !== undefined && lacks(next) ? { ...record, next: { ...next, descriptor } } : record
 }
 
 export type Surroundings = {

@@ -1,11 +1,13 @@
+import type { Digest } from '../../base/ids.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { requiredBy } from '../agent/tasks.ts'
 import { isLeader } from '../scheduler/leader.ts'
-import type { ServiceRecord } from '../state/records.ts'
+import type { Jar, ServiceRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { advanced, jarsIn } from './service-change.ts'
+import { advanced, withDescriptor } from './service-change.ts'
 import type { ServiceStore } from './service-store.driver.ts'
 
 export type ServiceChangesOptions = {
@@ -24,13 +26,19 @@ export class ServiceChanges {
   readonly #options: ServiceChangesOptions
   #isWorking = false
   #isClosed = false
+  /** The jars that were searched for a descriptor that their record lacks. */
+  readonly #searched = new Set<Digest>()
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: ServiceChangesOptions) {
     this.#options = options
     options.state.onChange(() => {
-      for (const { record } of options.state.records.services.values()) {
-        if (record.isInside) for (const { digest } of jarsIn(record)) void options.jars.path(digest)
+      for (const [name, { record }] of options.state.records.services) {
+        const { isInside, current, next } = record
+        for (const version of next === undefined ? [current] : [current, next]) {
+          if (isInside) void options.jars.path(version.jar.digest)
+          else if (version.descriptor === undefined) void this.#addDescriptor(name, version.jar)
+        }
       }
       void this.#work()
     })
@@ -39,6 +47,20 @@ export class ServiceChanges {
   close(): void {
     this.#isClosed = true
     clearTimeout(this.#timer)
+  }
+
+  /** An older node that has written the record has left out the descriptor of the jar. */
+  async #addDescriptor(name: string, { digest }: Jar): Promise<void> {
+    const { store, state, jars } = this.#options
+    if (this.#searched.has(digest) || !requiredBy(state.records).has(name)) return
+    this.#searched.add(digest)
+    const path = await jars.path(digest)
+    const read = path.ok ? await readServiceJar(path.value) : undefined
+    const descriptor = read?.ok ? read.value.descriptor : undefined
+    // The jar has none, so it need not be read again.
+    if (path.ok && descriptor === undefined) return
+    if (descriptor) await store.change(name, (it) => it && withDescriptor(it, digest, descriptor))
+    this.#searched.delete(digest)
   }
 
   async #work(): Promise<void> {

@@ -73,7 +73,7 @@ export class Services {
     const names = new Set([...core, ...stored, ...state.records.services.keys()])
     return ok(
       [...names].sort().map((name) => {
-        const own = bundled.flatMap((it) => (it.name === name ? it.version : []))
+        const own = bundled.filter((it) => it.name === name)
         return this.#describe(name, versions.get(name) ?? [], own)
       }),
     )
@@ -216,7 +216,8 @@ export class Services {
     return name === this.#options.inside || descriptor?.preinstalled === true
   }
 
-  #describe(name: string, stored: readonly string[], bundled: readonly string[]): Service {
+  #describe(name: string, stored: readonly string[], own: readonly Bundled[]): Service {
+    const bundled = own.map(({ version }) => version)
     const record = this.#options.state.records.services.get(name)?.record
     const { next, failure } = record ?? {}
     const lifecycle = this.lifecycleOf(name)
@@ -227,6 +228,7 @@ export class Services {
     const version = record?.current.version ?? build ?? newest
     return {
       name,
+      description: (record?.current.descriptor ?? own[0]?.descriptor)?.description,
       version,
       lifecycle,
       state: lifecycle === undefined ? 'AVAILABLE' : isFinal(lifecycle) ? lifecycle : 'STARTING',
