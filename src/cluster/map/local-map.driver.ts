@@ -191,7 +191,7 @@ export class LocalMap {
     }
   }
 
-  #repairEntry({ partition, keys }: Place, sortKey: string): Promise<void> {
+  #repairEntry({ partition, keys }: Place, sortKey: string): Promise<boolean> {
     const start = entryKey(keys, sortKey)
     return this.#parts.repair.repairRange(partition, { start, end: keyAfter(start) })
   }

@@ -51,7 +51,7 @@ export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<
     repair,
     isAlone: cluster === undefined,
   })
-  const exporter = new PartitionExport({ host, engine, isAlone: cluster === undefined })
+  const exporter = new PartitionExport({ host, engine, repair, isAlone: cluster === undefined })
   const router = cluster && new MapRouter({ self, cluster, local, exporter, waitMs })
   await host.verify()
   return new ReplicatedMap({ host, engine, local, cache, router, exporter, purger, repair })

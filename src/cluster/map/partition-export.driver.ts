@@ -7,6 +7,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { concat, hex } from '../../base/bytes.ts'
+import { isDamage } from '../../base/fault.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -21,17 +22,20 @@ import {
   keyAfter,
   parseEntryKey,
   partitionPrefix,
+  partitionRange,
   prefixEnd,
   recordKey,
   spacePrefix,
 } from './key.ts'
 import type { MapRefusal } from './map-call.ts'
 import { consistencyOf } from './partitioning.ts'
+import type { RecordRepair } from './repair/record-repair.driver.ts'
 import { decodeRecord, RECORDS_RETAINED, WHOLE_PARTITION } from './replica/index.ts'
 
 export type PartitionExportParts = {
   readonly host: ReplicaHost
   readonly engine: Engine
+  readonly repair: RecordRepair
   /** There are no other nodes, so everything on the disk is committed. */
   readonly isAlone: boolean
 }
@@ -72,8 +76,22 @@ export class PartitionExport {
     return this.#readCommitted(partition, (seq) => this.#cursorAt(partition, seq))
   }
 
-  /** Undefined when the export that `after` continues is no longer open here: start it again. */
+  /**
+   * Undefined when the export has to be started again: it is no longer open here, or has met damage
+   * that is repaired now. Rejects with `data-damaged` when that is not possible.
+   */
   async page(partition: PartitionId, query: ExportQuery): Answer<ExportPage | undefined> {
+    try {
+      return await this.#page(partition, query)
+    } catch (fault) {
+      const { repair } = this.#parts
+      if (isDamage(fault) && (await repair.repairRange(partition, partitionRange(partition))))
+        return ok(undefined)
+      throw fault
+    }
+  }
+
+  async #page(partition: PartitionId, query: ExportQuery): Answer<ExportPage | undefined> {
     if (query.after !== undefined) {
       const [id = '', suffix = ''] = query.after.split('.')
       const last = concat([partitionPrefix(partition), Buffer.from(suffix, 'hex')])
@@ -175,7 +193,10 @@ export class PartitionExport {
     const prefix = only === undefined ? all : spacePrefix(partition, only)
     const gte = from ?? prefix
     const range = { gte, lt: prefixEnd(prefix), limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES }
-    const found = await open.snapshot.scan(range)
+    const found = await open.snapshot.scan(range).catch((fault) => {
+      this.#release(id)
+      throw fault
+    })
     const last = isCut(range, found) ? found.at(-1)?.key : undefined
     if (last === undefined) this.#release(id)
     const entries = found

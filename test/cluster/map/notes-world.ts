@@ -79,11 +79,11 @@ export class NotesWorld {
     await this.nodes.engine(node).commit([operation])
   }
 
-  /** Damages the first value of 1 KiB or more that the node has stored. */
-  async rot(node: number): Promise<void> {
+  /** Damages the node's file of values from 1 KiB on; by default the first of them. */
+  async rot(node: number, position = 100): Promise<void> {
     const disk = this.nodes.disk(node)
     const [name] = await disk.list('/data/values')
-    await rot(disk, `/data/values/${name}`, 100)
+    await rot(disk, `/data/values/${name}`, position)
   }
 
   /** Empties the caches. */

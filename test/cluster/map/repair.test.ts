@@ -32,6 +32,16 @@ test('so is a listing', async () => {
   expect((await world.space().scan('p', '')).value.entries).toHaveLength(2)
 })
 
+test('an export starts again after a repair, and fails when there is no good copy', async () => {
+  const world = await withDamage(1)
+  const page = () => world.nodes.map(1).transfer.page(PARTITION, { spaces: [], isInverted: true })
+  expect(await page()).toEqual({ ok: true, value: undefined })
+  expect((await page()).value.entries).toHaveLength(2)
+  await world.rot(1, 5_200)
+  for (const node of [2, 3]) await world.rot(node)
+  await expect(page()).rejects.toMatchObject({ code: 'data-damaged' })
+})
+
 test('a conditional write waits for the repair of its entry', async () => {
   const world = await withDamage(1)
   const put = { kind: 'put', sortKey: 'large', value: utf8('other'), condition: 'absent' }

@@ -88,7 +88,7 @@ export class RecordRepair {
   readonly #closing = new AbortController()
   readonly #running = new Set<Promise<unknown>>()
   /** Repairs for reads, by range, so that all readers of a damaged key share one. */
-  readonly #onRead = new Map<string, Promise<void>>()
+  readonly #onRead = new Map<string, Promise<boolean>>()
   /** Partitions that are being searched for reported damage, or are in their back-off. */
   readonly #suspected = new Set<PartitionId>()
   readonly #damaged = new Map<string, Uint8Array>()
@@ -111,14 +111,18 @@ export class RecordRepair {
     return this.#track(this.#verify(options))
   }
 
-  /** Repairs the entries of a range in which a read has met damage. Never rejects. */
-  repairRange(partition: PartitionId, range: KeyRange): Promise<void> {
+  /** Repairs a range in which a read has met damage; resolves with whether none is left. */
+  repairRange(partition: PartitionId, range: KeyRange): Promise<boolean> {
     const name = `${hex(range.start)} ${hex(range.end)}`
+    const check = emptyCheck()
     const repairing =
       this.#onRead.get(name) ??
-      this.#track(this.#check(partition, [range], emptyCheck(), {}))
-        // The reader tries again, and gets the error then.
-        .catch(() => {})
+      this.#track(this.#check(partition, [range], check, {}))
+        // The reader has an error to report already.
+        .then(
+          () => check.damaged === 0,
+          () => false,
+        )
         .finally(() => this.#onRead.delete(name))
     this.#onRead.set(name, repairing)
     return repairing
