@@ -1,7 +1,7 @@
 /** The replicas of one life of a node: the shipped cores over an engine that keeps what was committed. */
 import type { NodeId, PartitionId } from '../../../src/base/ids.ts'
 import { decodeParcel, encodeParcel } from '../../../src/cluster/map/host/replica-codec.ts'
-import { prefixEnd, recordPrefix } from '../../../src/cluster/map/key.ts'
+import { partitionRange, prefixEnd, recordPrefix } from '../../../src/cluster/map/key.ts'
 import type { ReplicaBounds } from '../../../src/cluster/map/replica/bound.ts'
 import type {
   Answer,
@@ -30,6 +30,9 @@ export const SIMULATED_BOUNDS: ReplicaBounds = {
   outcomeTicks: 20,
   repeatTicks: 3,
 }
+
+/** In each tick of a primary. */
+const PURGE_CHANCE = 0.05
 
 export class ReplicaSet {
   readonly #options: ReplicaSetOptions
@@ -65,6 +68,7 @@ export class ReplicaSet {
   tick(): void {
     for (const hosted of this.#hosted.values()) {
       if (hosted.replica.isBusy) this.#step(hosted, { kind: 'tick' })
+      if (hosted.role === 'primary' && this.#random.chance(PURGE_CHANCE)) this.#purge(hosted)
     }
   }
 
@@ -98,6 +102,15 @@ export class ReplicaSet {
 
   get #self(): NodeId {
     return this.#options.machine.name as NodeId
+  }
+
+  /** Names live keys too, as a purger does whose keys were written again. */
+  #purge(hosted: Hosted): void {
+    const { start: gte, end: lt } = partitionRange(hosted.partition)
+    const keys = this.#options.engine.scan({ gte, lt, limit: 64 }).map(({ key }) => key)
+    const client = ++this.#clientLast
+    this.#clients.set(client, () => {})
+    this.#step(hosted, { kind: 'purge', keys, client })
   }
 
   #of(partition: PartitionId): Hosted {
