@@ -2,8 +2,8 @@ import { fnv1a } from './fnv1a.ts'
 import { isDatabase, spaceOf } from './settings.ts'
 
 /**
- * Which processes hold which caches, as it was committed. A cache has a place among the rows by its name, and its replicas are the first
- * of that row, the primary before the others.
+ * Which processes hold which caches, as it was committed. A cache has a place among the rows by its
+ * name, and its replicas are the first of that row, the primary before the others.
  */
 export type CachePlacement = {
   /** Grows with every change. An epoch and a cache name one primary for good. */
@@ -22,7 +22,10 @@ export type CachePlacement = {
   readonly features?: readonly string[] | undefined
 }
 
-/** The process of the caches on a node. Another `boot` is another process, without the entries of the one before. */
+/**
+ * The process of the caches on a node. Another `boot` is another process, without the entries of
+ * the one before.
+ */
 export type CacheMember = { readonly node: string; readonly boot: string }
 
 /** What the process of a node tells the nodes. */

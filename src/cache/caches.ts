@@ -8,7 +8,9 @@ import { UndoLog } from './undo-log.ts'
 
 /** Where persistent caches write their changes. */
 export type Journals = {
-  /** The same one for the same name, until it is deleted. `cache` answers when there are changes. */
+  /**
+   * The same one for the same name, until it is deleted. `cache` answers when there are changes.
+   */
   open(name: string, cache: () => NamedCache | undefined): Journal
   delete(name: string): void
   /** Keeps what any cache was opened with for the next process. */
@@ -51,7 +53,10 @@ export class Caches {
     return this.#memory.nowMs
   }
 
-  /** Call it often: entries expire by this time, which never goes back. True when there is more to tidy up at once. */
+  /**
+   * Call it often: entries expire by this time, which never goes back. True when there is more to
+   * tidy up at once.
+   */
   advance(nowMs: number): boolean {
     return this.#memory.advance(nowMs)
   }

@@ -1,7 +1,10 @@
 import type { Span } from './engine.ts'
 import type { NamedCache } from './named-cache.ts'
 
-/** Copies the entry under a key with its items, over any other. False, with nothing in its place, when there is no room for it. */
+/**
+ * Copies the entry under a key with its items, over any other. False, with nothing in its place,
+ * when there is no room for it.
+ */
 export function copyEntry(from: NamedCache, key: Span, to: NamedCache, next: Span): boolean {
   const { engine } = from
   const entry = engine.peek(key)

@@ -34,8 +34,9 @@ export type Counts = {
 }
 
 /**
- * The entries of one cache. `test/conformance/cache-engine.ts` holds every implementation to this text. Times are milliseconds of the
- * clock that the engine is told; an entry that has expired is never found.
+ * The entries of one cache. `test/conformance/cache-engine.ts` holds every implementation to this
+ * text. Times are milliseconds of the clock that the engine is told; an entry that has expired is
+ * never found.
  */
 export interface Engine {
   readonly count: number
@@ -43,7 +44,10 @@ export interface Engine {
   readonly sizeBytes: number
   readonly counts: Counts
   readonly expiries: Expiries
-  /** It gives no entries up, and should get no more. What is under way may still be finished: `put` goes on to work. */
+  /**
+   * It gives no entries up, and should get no more. What is under way may still be finished: `put`
+   * goes on to work.
+   */
   readonly isFull: boolean
   /** Changes when entries have come or gone, in this or other caches. */
   readonly generation: number
@@ -68,13 +72,13 @@ export interface Engine {
   /** Whether a key and a value of these sizes are within the limits. */
   canHold(keySize: number, valueSize: number): boolean
   /**
-   * Stores the value in place of any other, and evicts others when there is no room. False when the cache cannot hold an entry of this
-   * size: then nothing has changed.
+   * Stores the value in place of any other, and evicts others when there is no room. False when the
+   * cache cannot hold an entry of this size: then nothing has changed.
    */
   put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean
   /**
-   * An entry with an empty value can have items instead: keys and values, in the order of the keys' bytes. All that is done with one item takes as
-   * long for thousands as for ten.
+   * An entry with an empty value can have items instead: keys and values, in the order of the keys'
+   * bytes. All that is done with one item takes as long for thousands as for ten.
    */
   itemCountOf(entry: Entry): number
   findItem(entry: Entry, key: Span): Item
@@ -86,31 +90,40 @@ export interface Engine {
   itemKeyOf(item: Item): Uint8Array
   /** Copies the value. */
   itemValueOf(item: Item): Uint8Array
-  /** Whether the entry under this key, or a new one, may have `count` items more with so many bytes of keys and values in all. */
+  /**
+   * Whether the entry under this key, or a new one, may have `count` items more with so many bytes
+   * of keys and values in all.
+   */
   roomFor(key: Span, count: number, sizeBytes: number): Capacity
   /** Whether that is not `none`. */
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean
-  /** Stores the item in place of any other, and evicts other entries when there is no room. False when that does not help: then nothing has changed. */
+  /**
+   * Stores the item in place of any other, and evicts other entries when there is no room. False
+   * when that does not help: then nothing has changed.
+   */
   putItem(entry: Entry, key: Span, value: Span): boolean
   /** Whether there was one. */
   deleteItem(entry: Entry, key: Span): boolean
   expire(entry: Entry, expiryMs: number): void
   /**
-   * Gives the entry another key, under which nothing else is left. False, with nothing changed, when it is too large. Takes as long with a million
-   * items as with one.
+   * Gives the entry another key, under which nothing else is left. False, with nothing changed,
+   * when it is too large. Takes as long with a million items as with one.
    */
   rename(entry: Entry, key: Span): boolean
   delete(entry: Entry): void
   /** Takes as long for a million entries as for one. */
   clear(): void
   /**
-   * Visits some entries, and returns the cursor for the next ones; 0 at the end. Starts with 0. An entry that is there all the time is
-   * visited once, whatever else comes and goes.
+   * Visits some entries, and returns the cursor for the next ones; 0 at the end. Starts with 0. An
+   * entry that is there all the time is visited once, whatever else comes and goes.
    */
   scan(cursor: number, visit: (entry: Entry) => void): number
 }
 
-/** Stores what another cache has: where there is too little memory for it, nothing is left under the key. */
+/**
+ * Stores what another cache has: where there is too little memory for it, nothing is left under the
+ * key.
+ */
 export function copyInto(engine: Engine, ...[key, ...change]: Parameters<Engine['put']>): void {
   if (!engine.put(key, ...change)) deleteFrom(engine, key)
 }

@@ -5,7 +5,10 @@ import type { JournaledCache } from './persistent/index.ts'
 import type { CacheSettings, CacheUse } from './settings.ts'
 import { LimitError, type UndoLog } from './undo-log.ts'
 
-/** Hears when a key that it watches is written or deleted, or cleared away with all others, not when it expires or is evicted. */
+/**
+ * Hears when a key that it watches is written or deleted, or cleared away with all others, not when
+ * it expires or is evicted.
+ */
 export type Watcher = { touched(): void }
 
 /** Hears of every change of a cache, in order, and before anybody else can see it. */

@@ -1,7 +1,7 @@
 /**
- * A partitioned cache `prices` keeps its entries in the caches `prices.0` to `prices.31`, by the hash
- * of the key. Each is placed, replicated and saved like any other cache, with the settings of the
- * whole. The client chooses the partition, and the server refuses a client that is wrong about
+ * A partitioned cache `prices` keeps its entries in the caches `prices.0` to `prices.31`, by the
+ * hash of the key. Each is placed, replicated and saved like any other cache, with the settings of
+ * the whole. The client chooses the partition, and the server refuses a client that is wrong about
  * whether there are any.
  */
 import type { Bounds } from './engine.ts'

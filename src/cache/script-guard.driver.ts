@@ -3,7 +3,9 @@ import { runInNewContext } from 'node:vm'
 import type { Guard } from './lua/index.ts'
 
 export type ScriptLimits = {
-  /** Time of the processor, so that a busy machine stops no script that a quiet one would finish. */
+  /**
+   * Time of the processor, so that a busy machine stops no script that a quiet one would finish.
+   */
   readonly cpuMs: number
   /** What a script keeps in its variables, with what is kept to undo it. */
   readonly memoryBytes: number
@@ -17,8 +19,8 @@ export const SCRIPT_LIMITS: ScriptLimits = {
 }
 
 /**
- * Makes a guard for each script. Call it when the process has what it needs at rest: all memory that
- * it takes beyond that counts against a script, since clients and scripts share it.
+ * Makes a guard for each script. Call it when the process has what it needs at rest: all memory
+ * that it takes beyond that counts against a script, since clients and scripts share it.
  */
 export function scriptGuards(limits = SCRIPT_LIMITS): () => Guard {
   const bytesMax = memoryBytes() + limits.memoryBytes

@@ -15,7 +15,10 @@ export type Opened = {
   readonly version: number
 }
 
-/** The settings that each cache should have. Its primary applies them, and its replicas follow. A partition has those of its whole cache. */
+/**
+ * The settings that each cache should have. Its primary applies them, and its replicas follow. A
+ * partition has those of its whole cache.
+ */
 export class SettingsRegistry {
   readonly opened = new Map<string, Opened>()
   /** False while a process that does not know partitions takes part. */

@@ -6,7 +6,10 @@ export type CacheSettings = Bounds & {
   readonly defaultTtlMs?: number | undefined
   /** Whether the entries outlive all processes; `memory` if absent. */
   readonly engine?: 'memory' | 'persistent' | undefined
-  /** How many processes have its entries, the primary included; 2 if absent, as far as there are so many. */
+  /**
+   * How many processes have its entries, the primary included; 2 if absent, as far as there are so
+   * many.
+   */
   readonly replicas?: number | undefined
   /** How many must have a write before it is answered; 1 if absent. */
   readonly writeQuorum?: number | undefined

@@ -7,8 +7,9 @@ export type Visitor = {
 }
 
 /**
- * Shows all entries of a cache, some at a time, while it changes. Whoever hears of every change in between, in order, has everything in the
- * end: an entry may be shown twice, and is never out of date.
+ * Shows all entries of a cache, some at a time, while it changes. Whoever hears of every change in
+ * between, in order, has everything in the end: an entry may be shown twice, and is never out of
+ * date.
  */
 export class SnapshotCursor {
   readonly #engine: Engine
@@ -24,7 +25,10 @@ export class SnapshotCursor {
     this.#engine = engine
   }
 
-  /** An entry has got this key. It is shown under it, since it may not have been shown under the old one. */
+  /**
+   * An entry has got this key. It is shown under it, since it may not have been shown under the old
+   * one.
+   */
   renamed({ bytes, start, end }: Span): void {
     if (this.#isUnderWay) this.#renamed.push(spanOf(new Uint8Array(bytes.subarray(start, end))))
   }

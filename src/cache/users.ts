@@ -9,7 +9,9 @@ export class Users {
   readonly #isOutdated: () => boolean
   #tokens: ReadonlyMap<string, KnownToken> = new Map()
 
-  /** Where it is open, everybody on this machine may use the databases that belong to no blueprint. */
+  /**
+   * Where it is open, everybody on this machine may use the databases that belong to no blueprint.
+   */
   constructor(isOpen: boolean, isOutdated = () => false) {
     this.#isOutdated = isOutdated
     this.#isOpen = isOpen

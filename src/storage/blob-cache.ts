@@ -1,10 +1,16 @@
 import { assert } from '../base/assert.ts'
 import type { Digest } from '../base/ids.ts'
 
-/** The default size of the cache: a few thousand POMs and the jars that a build asks for again and again. */
+/**
+ * The default size of the cache: a few thousand POMs and the jars that a build asks for again and
+ * again.
+ */
 export const BLOB_CACHE_BYTES = 64 * 1_024 * 1_024
 
-/** Larger blobs are streamed: one of them would push out too many small ones, and their reads are efficient anyway. */
+/**
+ * Larger blobs are streamed: one of them would push out too many small ones, and their reads are
+ * efficient anyway.
+ */
 export const CACHED_BLOB_BYTES_MAX = 4 * 1_024 * 1_024
 
 /** Charged to each entry beside its bytes, for its key and its place in the index. */
@@ -16,12 +22,14 @@ const READ_ONCE_MAX = 8_192
 type Entry = { readonly bytes: Uint8Array; isVisited: boolean; pinCount: number }
 
 /**
- * Whole small blobs in memory, outside the V8 heap (the storage of typed arrays is), under a hard cap that includes reservations.
- * A blob is admitted at its second read; eviction is SIEVE (Zhang et al., NSDI '24): entries stay in order of arrival, a hit only
- * marks, and a hand passes from old to new and removes the unmarked.
+ * Whole small blobs in memory, outside the V8 heap (the storage of typed arrays is), under a hard
+ * cap that includes reservations. A blob is admitted at its second read; eviction is SIEVE (Zhang
+ * et al., NSDI '24): entries stay in order of arrival, a hit only marks, and a hand passes from old
+ * to new and removes the unmarked.
  *
- * Memory is not reused by the cache itself: bytes that were handed out stay valid after an eviction. Pin bytes that are used for
- * longer; otherwise what slow clients hold comes on top of the cap.
+ * Memory is not reused by the cache itself: bytes that were handed out stay valid after an
+ * eviction. Pin bytes that are used for longer; otherwise what slow clients hold comes on top of
+ * the cap.
  */
 export class BlobCache {
   readonly #capacityBytes: number
@@ -49,7 +57,10 @@ export class BlobCache {
     return entry.bytes
   }
 
-  /** Keeps the blob until the returned function is called, once. Only for a blob that `get` has just returned. */
+  /**
+   * Keeps the blob until the returned function is called, once. Only for a blob that `get` has just
+   * returned.
+   */
   pin(digest: Digest): () => void {
     const entry = this.#entries.get(digest)
     assert(entry !== undefined, 'only what is in the cache is pinned')
@@ -73,8 +84,8 @@ export class BlobCache {
   }
 
   /**
-   * Memory for a blob of this size that is about to be read, or undefined when it is too large or too much is reserved.
-   * The caller either admits it or gives it up.
+   * Memory for a blob of this size that is about to be read, or undefined when it is too large or
+   * too much is reserved. The caller either admits it or gives it up.
    */
   reserve(sizeBytes: number): Uint8Array | undefined {
     const charge = sizeBytes + ENTRY_BYTES
@@ -90,8 +101,8 @@ export class BlobCache {
   }
 
   /**
-   * Makes reserved and now filled memory an entry. From here on its bytes never change. Another read may have been first, so use
-   * what `get` returns.
+   * Makes reserved and now filled memory an entry. From here on its bytes never change. Another
+   * read may have been first, so use what `get` returns.
    */
   admit(digest: Digest, reserved: Uint8Array): void {
     const charge = reserved.length + ENTRY_BYTES

@@ -1,7 +1,10 @@
 import type { NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
-/** One group takes commits up to this size: beyond it a sync is no longer the larger part of its time. */
+/**
+ * One group takes commits up to this size: beyond it a sync is no longer the larger part of its
+ * time.
+ */
 export const GROUP_BYTES_MAX = 1_024 * 1_024
 
 /** And up to this many operations, so that one group does not hold up the event loop. */
@@ -24,7 +27,9 @@ type Commit<Operation> = {
   readonly reject: (error: unknown) => void
 }
 
-/** Group commit: while one group is written, later commits form the next one, in order of arrival. */
+/**
+ * Group commit: while one group is written, later commits form the next one, in order of arrival.
+ */
 export class CommitQueue<Operation extends Sized> {
   readonly #writeGroup: WriteGroup<Operation>
   #waiting: Commit<Operation>[] = []
@@ -64,7 +69,9 @@ export class CommitQueue<Operation extends Sized> {
   }
 }
 
-/** Takes the oldest waiting commits, as many as fit one group and at least one. No commit is split. */
+/**
+ * Takes the oldest waiting commits, as many as fit one group and at least one. No commit is split.
+ */
 export function takeGroup<T extends Grouped>(waiting: T[]): T[] {
   let count = 0
   let sizeBytes = 0

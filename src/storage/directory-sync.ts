@@ -2,7 +2,9 @@ import type { Disk } from './file-system.ts'
 
 type Syncs = { readonly running: Promise<void>; following?: Promise<void> }
 
-/** Joins concurrent syncs of one directory: callers that arrive during a sync share the next one. */
+/**
+ * Joins concurrent syncs of one directory: callers that arrive during a sync share the next one.
+ */
 export class DirectorySync {
   readonly #disk: Disk
   readonly #syncs = new Map<string, Syncs>()

@@ -2,7 +2,9 @@ import fs from 'node:fs'
 import { mkdir, readdir, rename, unlink } from 'node:fs/promises'
 import { type Disk, type DiskFile, errorCode, PAGE_BYTES } from './file-system.ts'
 
-/** The machine's own file systems. File descriptors, not FileHandle objects: half the cost per read. */
+/**
+ * The machine's own file systems. File descriptors, not FileHandle objects: half the cost per read.
+ */
 export const localDisk: Disk = {
   async open(path, mode) {
     const descriptor = await openDescriptor(path, mode === 'read' ? 'r' : 'wx+')
@@ -23,7 +25,8 @@ export const localDisk: Disk = {
     }
   },
   async syncDirectory(directory) {
-    // Opened and closed synchronously, which is faster than a hop to a thread; only the sync takes time.
+    // Opened and closed synchronously, which is faster than a hop to a thread; only the sync takes
+    // time.
     const descriptor = fs.openSync(directory, 'r')
     try {
       await settle((done) => fs.fsync(descriptor, done))
@@ -32,14 +35,18 @@ export const localDisk: Disk = {
     }
   },
   async freeSpace(path) {
-    // Synchronous: the kernel keeps these figures in memory. Blocks are counted in `frsize`, which Node 26.0 does not tell; `bsize` is the
-    // best size of a transfer, and 256 times as much for folders that a host shares with its containers.
+    // Synchronous: the kernel keeps these figures in memory. Blocks are counted in `frsize`, which
+    // Node 26.0 does not tell; `bsize` is the best size of a transfer, and 256 times as much for
+    // folders that a host shares with its containers.
     const { bavail, blocks, bsize, frsize = bsize } = fs.statfsSync(path)
     return { freeBytes: exact(bavail * frsize), totalBytes: exact(blocks * frsize) }
   },
 }
 
-/** File systems without a limit of their own say that they have 8 EiB, of which a double has no exact number. */
+/**
+ * File systems without a limit of their own say that they have 8 EiB, of which a double has no
+ * exact number.
+ */
 function exact(bytes: number): number {
   return Math.min(bytes, Number.MAX_SAFE_INTEGER)
 }
@@ -102,7 +109,10 @@ class LocalFile implements DiskFile {
     this.#closeDirect()
   }
 
-  /** Writes the whole pages of `bytes` directly and returns how many bytes that was; 0 where it is impossible. */
+  /**
+   * Writes the whole pages of `bytes` directly and returns how many bytes that was; 0 where it is
+   * impossible.
+   */
   async #writePages(bytes: Uint8Array, position: number): Promise<number> {
     const pages = bytes.subarray(0, bytes.length - (bytes.length % PAGE_BYTES))
     if (this.#direct === undefined || pages.length === 0) return 0
@@ -140,7 +150,10 @@ function writeOnce(descriptor: number, bytes: Uint8Array, position: number): Pro
   })
 }
 
-/** Undefined where direct writes are impossible. They are only an optimisation, so no error is a fault. */
+/**
+ * Undefined where direct writes are impossible. They are only an optimisation, so no error is a
+ * fault.
+ */
 function openDirect(path: string): number | undefined {
   const { O_DIRECT, O_WRONLY } = fs.constants
   if (O_DIRECT === undefined) return undefined

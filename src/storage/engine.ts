@@ -7,12 +7,17 @@ export type EngineOperation =
 
 export type EngineEntry = { readonly key: Uint8Array; readonly value: Uint8Array }
 
-/** Keys from `gte` up to and without `lt`, in the order of unsigned bytes (descending with `reverse`). */
+/**
+ * Keys from `gte` up to and without `lt`, in the order of unsigned bytes (descending with
+ * `reverse`).
+ */
 export type EngineRange = {
   readonly gte: Uint8Array
   readonly lt: Uint8Array
   readonly limit: number
-  /** Nothing more is read when keys and values are larger than this together; unbounded if absent. */
+  /**
+   * Nothing more is read when keys and values are larger than this together; unbounded if absent.
+   */
   readonly bytesMax?: number
   readonly reverse?: boolean
   /** Values are not read and come back empty, so damaged entries can be found and deleted. */
@@ -41,11 +46,14 @@ export interface EngineSnapshot {
 /**
  * An ordered, durable map from bytes to bytes, in which replicas keep their partitions.
  *
- * - `get` and `scan` show exactly the commits that have resolved, each whole: never half of one, never one in flight.
- * - Commits take effect in the order of the calls; one that resolves with ok survives power loss, and so do all before it.
- * - Every value is checksummed together with its key. A value that fails its check rejects with an AetherError `data-damaged`
- *   instead of being returned.
- * - A failed sync is final: the commit and all later ones reject with `disk-failed` and the node has to stop.
+ * - `get` and `scan` show exactly the commits that have resolved, each whole: never half of one,
+ *   never one in flight.
+ * - Commits take effect in the order of the calls; one that resolves with ok survives power loss,
+ *   and so do all before it.
+ * - Every value is checksummed together with its key. A value that fails its check rejects with an
+ *   AetherError `data-damaged` instead of being returned.
+ * - A failed sync is final: the commit and all later ones reject with `disk-failed` and the node
+ *   has to stop.
  */
 export interface Engine {
   /** Synchronous, since a replica must decide on a condition and order the write in one step. */

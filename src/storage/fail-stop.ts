@@ -1,9 +1,10 @@
 import { AetherError } from '../base/fault.ts'
 
 /**
- * Knows whether the data directory can still be trusted. After a failed write or sync nobody knows what is durable: the kernel
- * may drop the pages and report success the next time. So the first failure is final for the whole directory, and the node stops
- * and recovers from what the disk really holds.
+ * Knows whether the data directory can still be trusted. After a failed write or sync nobody knows
+ * what is durable: the kernel may drop the pages and report success the next time. So the first
+ * failure is final for the whole directory, and the node stops and recovers from what the disk
+ * really holds.
  */
 export class FailStop {
   readonly #failure = Promise.withResolvers<AetherError>()
@@ -19,7 +20,9 @@ export class FailStop {
     if (this.#error !== undefined) throw this.#error
   }
 
-  /** Records a disk failure and returns the error to reject with, always that of the first failure. */
+  /**
+   * Records a disk failure and returns the error to reject with, always that of the first failure.
+   */
   fail(cause: unknown): AetherError {
     this.#error ??= new AetherError(
       'disk-failed',

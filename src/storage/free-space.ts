@@ -1,8 +1,8 @@
 import type { Disk, FreeSpace } from './file-system.ts'
 
 /**
- * Space that is never given to data, because LevelDB cannot recover from a full disk while it runs: it needs room to
- * flush its tables and to write a compaction's output before it deletes the input.
+ * Space that is never given to data, because LevelDB cannot recover from a full disk while it runs:
+ * it needs room to flush its tables and to write a compaction's output before it deletes the input.
  */
 const RESERVE_BYTES_MAX = 256 * 1_024 * 1_024
 
@@ -10,16 +10,20 @@ const RESERVE_BYTES_MAX = 256 * 1_024 * 1_024
 const RESERVE_SHARE = 1 / 8
 
 /**
- * How many reserves each kind leaves free. A quarter of a reserve is enough to delete some 50,000 files, on a small disk
- * thousands.
+ * How many reserves each kind leaves free. A quarter of a reserve is enough to delete some 50,000
+ * files, on a small disk thousands.
  */
 const KEPT_RESERVES = { chunks: 2, records: 1, notes: 0.75, moves: 0.5 }
 
-/** With less than this many reserves free, a disk counts as full: other nodes take over before records are refused. */
+/**
+ * With less than this many reserves free, a disk counts as full: other nodes take over before
+ * records are refused.
+ */
 const FULL_RESERVES = 1.5
 
 /**
- * A full disk has room again with this many reserves free: then it takes chunks too. The gap between the two prevents flapping.
+ * A full disk has room again with this many reserves free: then it takes chunks too. The gap
+ * between the two prevents flapping.
  */
 const ROOM_RESERVES = 2
 
@@ -30,8 +34,9 @@ export function isFull(space: FreeSpace, wasFull: boolean): boolean {
 }
 
 /**
- * Decides before a write whether there is room for it. One per data directory, shared by all who write to it. What was admitted
- * and is not yet written counts as free: 512 KiB for each of `UPLOADS_OPEN_MAX` uploads, 128 MiB at most, which the reserve covers.
+ * Decides before a write whether there is room for it. One per data directory, shared by all who
+ * write to it. What was admitted and is not yet written counts as free: 512 KiB for each of
+ * `UPLOADS_OPEN_MAX` uploads, 128 MiB at most, which the reserve covers.
  */
 export class SpaceGuard {
   readonly #disk: Disk
@@ -49,10 +54,12 @@ export class SpaceGuard {
   }
 
   /**
-   * Whether `sizeBytes` more may be written. `records` may use all but the reserve; `chunks` leave a second reserve for the
-   * records, so that on a disk full of artifacts their metadata can still be changed. `notes` (small records, as a delete writes
-   * them) and `moves` of values out of a file that can then be removed may use some of the reserve, because they free space. The
-   * file system is asked each time, which takes some two microseconds, since other programs fill the disk too.
+   * Whether `sizeBytes` more may be written. `records` may use all but the reserve; `chunks` leave
+   * a second reserve for the records, so that on a disk full of artifacts their metadata can still
+   * be changed. `notes` (small records, as a delete writes them) and `moves` of values out of a
+   * file that can then be removed may use some of the reserve, because they free space. The file
+   * system is asked each time, which takes some two microseconds, since other programs fill the
+   * disk too.
    */
   async admit(sizeBytes: number, kind: keyof typeof KEPT_RESERVES): Promise<boolean> {
     const space = await this.#disk.freeSpace(this.#directory)

@@ -62,7 +62,10 @@ async function load(disk: Disk, path: string): Promise<Marks> {
   }
 }
 
-/** The file is a sealed value under this name, so its checksum and format number are those of every other value. */
+/**
+ * The file is a sealed value under this name, so its checksum and format number are those of every
+ * other value.
+ */
 const SEAL_KEY = utf8('high-water')
 
 /** Partition (2 bytes), epoch and sequence number (8 bytes each), big-endian. */

@@ -6,16 +6,17 @@ import type { Result } from '../base/result.ts'
 export type Marks = ReadonlyMap<PartitionId, Version>
 
 /**
- * A durable table beside the engine that reveals what LevelDB loses in silence: its recovery skips damaged records and
- * carries on. A partition whose newest record is older than its mark has lost records. A mark may lag behind, so save it
- * lazily, but only versions whose commit has resolved may enter it.
+ * A durable table beside the engine that reveals what LevelDB loses in silence: its recovery skips
+ * damaged records and carries on. A partition whose newest record is older than its mark has lost
+ * records. A mark may lag behind, so save it lazily, but only versions whose commit has resolved
+ * may enter it.
  */
 export interface HighWater {
   /** As they were found when the file was opened. */
   readonly marks: Marks
   /**
-   * Replaces the table; durable when it resolves with ok, and with `no-space` the table before remains. One call at a
-   * time.
+   * Replaces the table; durable when it resolves with ok, and with `no-space` the table before
+   * remains. One call at a time.
    */
   save(marks: Marks): Promise<Result<void, NoSpace>>
 }

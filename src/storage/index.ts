@@ -1,6 +1,6 @@
 /**
- * What the rest of the program uses of the storage: types, and the parts that touch no files. The others are in the `.disk.ts`
- * files, which only other files with I/O import, by their names.
+ * What the rest of the program uses of the storage: types, and the parts that touch no files. The
+ * others are in the `.disk.ts` files, which only other files with I/O import, by their names.
  */
 export { BlobCache } from './blob-cache.ts'
 export {

@@ -1,11 +1,13 @@
 /**
- * The persistent engine over a LevelDB-like store: group commit, sealed values, exact visibility, refusal instead of a
- * full disk, and fail-stop. `level.disk.ts` brings the real LevelDB.
+ * The persistent engine over a LevelDB-like store: group commit, sealed values, exact visibility,
+ * refusal instead of a full disk, and fail-stop. `level.disk.ts` brings the real LevelDB.
  *
- * Large values go to files of their own before LevelDB gets a pointer to them: see `value-files.ts`.
+ * Large values go to files of their own before LevelDB gets a pointer to them: see
+ * `value-files.ts`.
  *
- * What is left to LevelDB: its log is synced by each group, but the directory is not synced when the log is rotated. The
- * file systems that we support (ext4, XFS, btrfs) make a new file's name durable with the file's first sync.
+ * What is left to LevelDB: its log is synced by each group, but the directory is not synced when
+ * the log is rotated. The file systems that we support (ext4, XFS, btrfs) make a new file's name
+ * durable with the file's first sync.
  */
 import { assert } from '../base/assert.ts'
 import { compareBytes, concat } from '../base/bytes.ts'
@@ -21,7 +23,9 @@ import type { LevelStore } from './level-store.ts'
 import { openSealed, sealValue, type ValuePointer } from './sealed-value.ts'
 import { openValueFiles, type ValueFiles } from './value-files.ts'
 
-/** `space` and `failStop` are shared by all writers to the data directory. Both directories stay. */
+/**
+ * `space` and `failStop` are shared by all writers to the data directory. Both directories stay.
+ */
 export type LevelEngineOptions = {
   readonly disk: Disk
   /** The store locks it against a second process until `close`. */
@@ -40,7 +44,10 @@ const LARGE_VALUE_BYTES = 1_024
 /** Entries read at a time in search of garbage: a few milliseconds. */
 const COLLECT_STEP = 500
 
-/** A move needs this many times its size as free space: others write meanwhile, and a move must not stop half-way. */
+/**
+ * A move needs this many times its size as free space: others write meanwhile, and a move must not
+ * stop half-way.
+ */
 const MOVE_ROOM = 1.5
 
 /** What LevelDB writes in a compaction before it frees anything, at most: 25 of its files. */
@@ -57,7 +64,8 @@ const ABOVE_ALL = new Uint8Array(8).fill(0xff)
 export async function openLevelEngine(options: LevelEngineOptions): Promise<Engine> {
   const { disk, directory, valueDirectory, valueFileBytes } = options
   const store = await options.openStore(directory)
-  // LevelDB names its log, its manifest and CURRENT while it opens, without syncing their directory.
+  // LevelDB names its log, its manifest and CURRENT while it opens, without syncing their
+  // directory.
   await disk.syncDirectory(directory)
   const values = await openValueFiles({
     disk,
@@ -75,14 +83,22 @@ class LevelEngine implements Engine {
   readonly #queue = new CommitQueue<WriteOperation>((operations, sizeBytes) =>
     this.#write(operations, sizeBytes),
   )
-  /** LevelDB shows a group as soon as it is applied, before its sync. Until then reads go to this older state. */
+  /**
+   * LevelDB shows a group as soon as it is applied, before its sync. Until then reads go to this
+   * older state.
+   */
   #visible: unknown
-  /** Scans under way. Files whose values were moved or replaced stay until these scans have ended. */
+  /**
+   * Scans under way. Files whose values were moved or replaced stay until these scans have ended.
+   */
   readonly #scans = new Set<Promise<unknown>>()
   /** States of the store that `snapshot` has handed out, and how often. */
   readonly #pinned = new Map<unknown, number>()
   #collecting: Promise<void> | undefined
-  /** Steps that collections have read, minus the groups written since. The next collection waits until this is 0. */
+  /**
+   * Steps that collections have read, minus the groups written since. The next collection waits
+   * until this is 0.
+   */
   #readsOwed = 0
   #isClosed = false
 
@@ -93,7 +109,8 @@ class LevelEngine implements Engine {
     this.#failStop = failStop
     this.#visible = store.snapshot()
     space.whenRefused(() => {
-      // No groups are written to a full disk, so each refusal counts as one; otherwise no collection would ever be due again.
+      // No groups are written to a full disk, so each refusal counts as one; otherwise no
+      // collection would ever be due again.
       if (this.#readsOwed > 0) this.#readsOwed--
       this.#collectWhenDue({ isFull: true })
     })
@@ -213,7 +230,9 @@ class LevelEngine implements Engine {
     return ok(undefined)
   }
 
-  /** Seals the values. The large ones are durable in a file of their own when it resolves with ok. */
+  /**
+   * Seals the values. The large ones are durable in a file of their own when it resolves with ok.
+   */
   async #seal(operations: readonly EngineOperation[]): Promise<Result<EngineOperation[], NoSpace>> {
     const large = operations.flatMap((operation) => (isLarge(operation) ? [operation.value] : []))
     let pointers: readonly ValuePointer[] = []
@@ -250,8 +269,9 @@ class LevelEngine implements Engine {
   }
 
   /**
-   * Frees the space of replaced and deleted values, when there may be enough of them or the disk is full. Since this reads every
-   * key, it waits until as many groups were written as the last collection took reads.
+   * Frees the space of replaced and deleted values, when there may be enough of them or the disk is
+   * full. Since this reads every key, it waits until as many groups were written as the last
+   * collection took reads.
    */
   #collectWhenDue({ isFull }: { readonly isFull: boolean }): void {
     const isDue = this.#readsOwed <= 0 && (isFull || this.#values.needsCollection)
@@ -271,8 +291,8 @@ class LevelEngine implements Engine {
   }
 
   /**
-   * Removes files without live values, then moves live values out of files that are mostly garbage. False when it ended early:
-   * there was no room, or the engine closes.
+   * Removes files without live values, then moves live values out of files that are mostly garbage.
+   * False when it ended early: there was no room, or the engine closes.
    */
   async #removeGarbage(): Promise<boolean> {
     const { newest } = this.#values
@@ -292,7 +312,10 @@ class LevelEngine implements Engine {
     return true
   }
 
-  /** The first of the files, as many as have room for their live values elsewhere: their own space is freed only afterwards. */
+  /**
+   * The first of the files, as many as have room for their live values elsewhere: their own space
+   * is freed only afterwards.
+   */
   async #fitting(
     files: readonly number[],
     liveBytes: ReadonlyMap<number, number>,
@@ -303,7 +326,10 @@ class LevelEngine implements Engine {
     return this.#fitting(files.slice(0, files.length >> 1), liveBytes)
   }
 
-  /** Moves the live values of the files and removes each file as soon as it is empty. False when it ended early. */
+  /**
+   * Moves the live values of the files and removes each file as soon as it is empty. False when it
+   * ended early.
+   */
   async #empty(files: readonly number[], liveBytes: ReadonlyMap<number, number>): Promise<boolean> {
     const left = new Map(files.map((file) => [file, liveBytes.get(file) ?? 0]))
     for await (const { key, sealed, pointer } of this.#pointers()) {
@@ -346,7 +372,10 @@ class LevelEngine implements Engine {
     await this.#values.remove(files)
   }
 
-  /** Every key whose value is in a file, as the store has it at some moment during the iteration. Ends at `close`. */
+  /**
+   * Every key whose value is in a file, as the store has it at some moment during the iteration.
+   * Ends at `close`.
+   */
   async *#pointers(): AsyncGenerator<Pointed> {
     let gte: Uint8Array = new Uint8Array()
     while (!this.#isClosed) {

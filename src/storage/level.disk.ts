@@ -4,25 +4,33 @@ import type { EngineEntry, EngineOperation, EngineRange } from './engine.ts'
 import { errorCode } from './file-system.ts'
 import type { LevelStore } from './level-store.ts'
 
-/** LevelDB's table in memory, twice at most: large enough that flushes are rare, small beside the memory budget. */
+/**
+ * LevelDB's table in memory, twice at most: large enough that flushes are rare, small beside the
+ * memory budget.
+ */
 const WRITE_BUFFER_BYTES = 8 * 1_024 * 1_024
 
 /** Uncompressed blocks kept in memory by LevelDB. */
 const BLOCK_CACHE_BYTES = 16 * 1_024 * 1_024
 
-/** Bytes that one step of a scan reads from LevelDB; the default of 16 KiB costs a thread hop per few records. */
+/**
+ * Bytes that one step of a scan reads from LevelDB; the default of 16 KiB costs a thread hop per
+ * few records.
+ */
 const SCAN_STEP_BYTES = 256 * 1_024
 
 /**
- * The most entries that the first step of a scan asks for, and a later one. The binding takes memory for all of them at once, and
- * most scans find few: asking for 1,000 each time left hundreds of megabytes in pieces too small to be given back.
+ * The most entries that the first step of a scan asks for, and a later one. The binding takes
+ * memory for all of them at once, and most scans find few: asking for 1,000 each time left hundreds
+ * of megabytes in pieces too small to be given back.
  */
 const FIRST_STEP_ENTRIES = 16
 const STEP_ENTRIES_MAX = 1_024
 
 /**
- * Opens LevelDB in `directory`, which it locks. Rejects with `data-directory-in-use` when another process has it, with
- * `data-damaged` when LevelDB cannot make sense of it, with `disk-failed` otherwise.
+ * Opens LevelDB in `directory`, which it locks. Rejects with `data-directory-in-use` when another
+ * process has it, with `data-damaged` when LevelDB cannot make sense of it, with `disk-failed`
+ * otherwise.
  */
 export async function openLevelStore(directory: string): Promise<LevelStore<Snapshot>> {
   const database: Database = new Level(directory, {

@@ -1,16 +1,21 @@
 /**
- * The consensus log's unit on disk: a frame holds all entries of one group commit and becomes durable with one sync.
+ * The consensus log's unit on disk: a frame holds all entries of one group commit and becomes
+ * durable with one sync.
  *
- * Rule 1  A frame names its own place (log identity, segment, offset), so bytes left over from another file, another log or a
+ * Rule 1  A frame names its own place (log identity, segment, offset), so bytes left over from
+ * another file, another log or a
  *         misdirected write are never taken for a frame.
- * Rule 2  A frame carries the hash of the frame before it: a frame that vanished, or was replaced, is noticed by its successor.
- * Rule 3  The header has its own CRC, so a damaged length is known before anything of that length is read.
- * Rule 4  A frame begins at a multiple of the sector size and is padded to one: no sector that holds a durable frame is ever
+ * Rule 2  A frame carries the hash of the frame before it: a frame that vanished, or was replaced,
+ * is noticed by its successor. Rule 3  The header has its own CRC, so a damaged length is known
+ * before anything of that length is read. Rule 4  A frame begins at a multiple of the sector size
+ * and is padded to one: no sector that holds a durable frame is ever
  *         written again, so a write torn by power loss cannot hurt what was promised before.
  */
 import { crc32, sha256 } from '../base/hash.ts'
 
-/** One entry of the log. `slot` is what old segments are dropped by; the bytes are the writer's own. */
+/**
+ * One entry of the log. `slot` is what old segments are dropped by; the bytes are the writer's own.
+ */
 export type LogEntry = { readonly slot: number; readonly bytes: Uint8Array }
 
 /** The place of a frame, and what it follows. */
@@ -38,7 +43,10 @@ export const LOG_FORMAT = 1
 
 export const IDENTITY_BYTES = 16
 
-/** Entries of one frame: a torn frame of this size costs one read of it at start, and a node buffers no more. */
+/**
+ * Entries of one frame: a torn frame of this size costs one read of it at start, and a node buffers
+ * no more.
+ */
 export const FRAME_PAYLOAD_BYTES_MAX = 8 * 1_024 * 1_024
 
 export const HEADER_BYTES = 88
@@ -52,7 +60,10 @@ export const ENTRY_OVERHEAD_BYTES = 12
 /** What the first frame of a log follows. */
 export const GENESIS_HASH = new Uint8Array(32)
 
-/** The bytes of one frame: header, then each entry as slot (u64), length (u32), bytes; all big-endian; then zeros. */
+/**
+ * The bytes of one frame: header, then each entry as slot (u64), length (u32), bytes; all
+ * big-endian; then zeros.
+ */
 export function encodeFrame(place: FramePlace, entries: readonly LogEntry[]): Uint8Array {
   let payloadBytes = 0
   for (const entry of entries) payloadBytes += ENTRY_OVERHEAD_BYTES + entry.bytes.length

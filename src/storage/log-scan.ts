@@ -1,13 +1,16 @@
 /**
- * Reads a consensus log back, one bounded piece at a time: tell it which segments exist, read what `next` asks for, give it to
- * `push`, and take the end of the log from `finish`. Pure, so that every way a disk can be damaged is tested as a value.
+ * Reads a consensus log back, one bounded piece at a time: tell it which segments exist, read what
+ * `next` asks for, give it to `push`, and take the end of the log from `finish`. Pure, so that
+ * every way a disk can be damaged is tested as a value.
  *
- * Rule 1  Damage with no intact header after it is a torn tail: its sync never returned, nothing in it was promised, it is dropped.
- * Rule 2  Damage before an intact header is fatal: a header is only written after the frame before it was durable, so what is
+ * Rule 1  Damage with no intact header after it is a torn tail: its sync never returned, nothing in
+ * it was promised, it is dropped. Rule 2  Damage before an intact header is fatal: a header is only
+ * written after the frame before it was durable, so what is
  *         damaged was promised to other nodes, and a node that forgets a promise breaks agreement.
- * Rule 3  A segment may end torn when its successor continues from the last intact frame: it was left so by an earlier start.
- * Rule 4  Every start writes the last frame again, as the first of a new segment. It counts once, whichever copies are left.
- * Rule 5  A segment below the floor may be anything: with its neighbours on their way out, it may be a copy that was never durable.
+ * Rule 3  A segment may end torn when its successor continues from the last intact frame: it was
+ * left so by an earlier start. Rule 4  Every start writes the last frame again, as the first of a
+ * new segment. It counts once, whichever copies are left. Rule 5  A segment below the floor may be
+ * anything: with its neighbours on their way out, it may be a copy that was never durable.
  */
 import { compareBytes, concat } from '../base/bytes.ts'
 import { AetherError } from '../base/fault.ts'
@@ -36,7 +39,10 @@ export class LogScan {
   #frameBytes = 0
   #searching = false
   #damage: Damage | undefined
-  /** The segment of the first intact frame, if nothing shows what that follows; and what was damaged before it. */
+  /**
+   * The segment of the first intact frame, if nothing shows what that follows; and what was damaged
+   * before it.
+   */
   #first = 0
   #firstDamage: Damage | undefined
   #identity: Uint8Array | undefined
@@ -51,7 +57,10 @@ export class LogScan {
   #copies: number[] = []
   #lastSlot = -1
 
-  /** `segments` are the numbers of all files there are, in any order. `onEntry` must not keep the bytes it is shown. */
+  /**
+   * `segments` are the numbers of all files there are, in any order. `onEntry` must not keep the
+   * bytes it is shown.
+   */
   constructor(segments: readonly number[], onEntry: (entry: LogEntry) => void) {
     this.#segments = segments.toSorted((a, b) => a - b)
     this.#onEntry = onEntry
@@ -69,8 +78,8 @@ export class LogScan {
   }
 
   /**
-   * Takes bytes from the place that `next` named, none at the end of the file. They must not change. Throws `data-damaged` (Rule
-   * 2).
+   * Takes bytes from the place that `next` named, none at the end of the file. They must not
+   * change. Throws `data-damaged` (Rule 2).
    */
   push(bytes: Uint8Array): void {
     if (bytes.length === 0) this.#endSegment()
@@ -226,8 +235,9 @@ export type LogTail = {
   /** Undefined when the log holds no frame yet. */
   readonly identity: Uint8Array | undefined
   /**
-   * The segments up to the one with the last frame, ascending, each with the highest slot of its entries (-1 without any).
-   * Entries of the last frame do not count, since it will be written again.
+   * The segments up to the one with the last frame, ascending, each with the highest slot of its
+   * entries (-1 without any). Entries of the last frame do not count, since it will be written
+   * again.
    */
   readonly segments: readonly SegmentSlots[]
   readonly floor: number

@@ -1,18 +1,23 @@
 /**
- * Appends to a consensus log: decides what is written where, and what may be called durable when. Pure; `log.disk.ts` and the
- * simulator run the disk actions it asks for, one list at a time.
+ * Appends to a consensus log: decides what is written where, and what may be called durable when.
+ * Pure; `log.disk.ts` and the simulator run the disk actions it asks for, one list at a time.
  *
  * Rule 1  One frame is in flight; what is appended meanwhile goes into the next one (group commit).
- * Rule 2  `appended` is said after the sync that covers the frame, never before.
- * Rule 3  A failed write or sync is final: nothing is said to be appended any more, since the kernel may have dropped the pages it
+ * Rule 2  `appended` is said after the sync that covers the frame, never before. Rule 3  A failed
+ * write or sync is final: nothing is said to be appended any more, since the kernel may have
+ * dropped the pages it
  *         could not write and a second sync would succeed without them.
- * Rule 4  A full disk refuses the frame in flight and everything behind it, in order, until the first refused token is appended
+ * Rule 4  A full disk refuses the frame in flight and everything behind it, in order, until the
+ * first refused token is appended
  *         again; that frame begins at the same place.
- * Rule 5  Every start writes the last frame again, as the first of a new segment: its sync may never have returned, or may have
+ * Rule 5  Every start writes the last frame again, as the first of a new segment: its sync may
+ * never have returned, or may have
  *         failed and left its pages clean but not on disk. Nothing is built on it before the copy is durable.
- * Rule 6  A segment is removed after a durable frame has raised the floor, oldest first, each removal durable before the next:
+ * Rule 6  A segment is removed after a durable frame has raised the floor, oldest first, each
+ * removal durable before the next:
  *         so a gap is always damage.
- * Rule 7  Files grow by whole extents of zeros, written with the frame that needs the room: the frames after it overwrite what
+ * Rule 7  Files grow by whole extents of zeros, written with the frame that needs the room: the
+ * frames after it overwrite what
  *         is there, and their sync is one write of data instead of that and a commit of the file system's journal.
  */
 import { assert } from '../base/assert.ts'
@@ -61,7 +66,10 @@ export class LogWriter {
     return this.#place.identity
   }
 
-  /** Consumes one input. At most one `run` is outstanding; it is answered by exactly one `ran` or `failed`. */
+  /**
+   * Consumes one input. At most one `run` is outstanding; it is answered by exactly one `ran` or
+   * `failed`.
+   */
   step(input: LogInput): readonly LogEffect[] {
     if (this.#stopped) return []
     switch (input.kind) {
@@ -91,7 +99,8 @@ export class LogWriter {
   }
 
   #append(append: Append): readonly LogEffect[] {
-    // The writer does not know of the refusal yet; taking this one would put it before the refused one.
+    // The writer does not know of the refusal yet; taking this one would put it before the refused
+    // one.
     if (this.#refused !== undefined && append.token !== this.#refused)
       return [{ kind: 'refused', token: append.token }]
     this.#refused = undefined
@@ -187,12 +196,18 @@ export class LogWriter {
     }
   }
 
-  /** How far to fill a segment in which a frame ends at `end`: not beyond the offset at which the next segment begins. */
+  /**
+   * How far to fill a segment in which a frame ends at `end`: not beyond the offset at which the
+   * next segment begins.
+   */
   #extent(end: number): number {
     return Math.max(end, Math.min(Math.ceil(end / EXTENT_BYTES) * EXTENT_BYTES, this.#segmentBytes))
   }
 
-  /** The floor that `dropBelow` allows: the first segment, or the current one, with an entry that is still needed. */
+  /**
+   * The floor that `dropBelow` allows: the first segment, or the current one, with an entry that is
+   * still needed.
+   */
   #floor(): number {
     let floor = this.#place.floor
     while (floor < this.#place.segment && (this.#slotMax.get(floor) ?? -1) < this.#dropBelow)
@@ -211,8 +226,9 @@ export type LogInput =
   /** First of all, once. */
   | { readonly kind: 'open' }
   /**
-   * `entries` become durable together; at most `FRAME_PAYLOAD_BYTES_MAX` with their overhead. Ownership passes to the log.
-   * Every append has a token of its own; only a refused one may come again.
+   * `entries` become durable together; at most `FRAME_PAYLOAD_BYTES_MAX` with their overhead.
+   * Ownership passes to the log. Every append has a token of its own; only a refused one may come
+   * again.
    */
   | { readonly kind: 'append'; readonly entries: readonly LogEntry[]; readonly token: number }
   /** Entries of lower slots are no longer needed. Never decreases. */
@@ -255,7 +271,10 @@ type Flight = {
   readonly next?: FramePlace
 }
 
-/** Rare enough that the slower sync of an extension does not count, small enough that it holds up nobody for long. */
+/**
+ * Rare enough that the slower sync of an extension does not count, small enough that it holds up
+ * nobody for long.
+ */
 const EXTENT_BYTES = 512 * 1_024
 
 const SYNC_DIRECTORY = { kind: 'sync-directory' } as const

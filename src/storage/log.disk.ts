@@ -1,4 +1,7 @@
-/** The consensus log on a file system: reads it back through `LogScan`, then runs what `LogWriter` asks for. */
+/**
+ * The consensus log on a file system: reads it back through `LogScan`, then runs what `LogWriter`
+ * asks for.
+ */
 import { assert } from '../base/assert.ts'
 import { AetherError } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
@@ -15,11 +18,17 @@ export type ConsensusLogOptions = {
   readonly identity: Uint8Array
   /** A segment is followed by the next one once it is this long. */
   readonly segmentBytes?: number
-  /** Whether there is room for this many more bytes; otherwise an append is refused. Without it there always is. */
+  /**
+   * Whether there is room for this many more bytes; otherwise an append is refused. Without it
+   * there always is.
+   */
   readonly admit?: (sizeBytes: number) => Promise<boolean>
 }
 
-/** Long enough that rotation (a directory sync) is rare, short enough that dropping gives space back soon. */
+/**
+ * Long enough that rotation (a directory sync) is rare, short enough that dropping gives space back
+ * soon.
+ */
 const SEGMENT_BYTES = 16 * 1_024 * 1_024
 
 export class ConsensusLog {
@@ -34,9 +43,9 @@ export class ConsensusLog {
   #isOpen = false
 
   /**
-   * Shows every entry to `onEntry` in order (it must not keep the bytes) and resolves when all of them are durable. The entries
-   * count only then. Rejects with `data-damaged` when a promised entry is lost, with `no-space` when the disk is full, with
-   * `disk-failed` when it is broken.
+   * Shows every entry to `onEntry` in order (it must not keep the bytes) and resolves when all of
+   * them are durable. The entries count only then. Rejects with `data-damaged` when a promised
+   * entry is lost, with `no-space` when the disk is full, with `disk-failed` when it is broken.
    */
   static async open(
     disk: Disk,
@@ -66,9 +75,10 @@ export class ConsensusLog {
   }
 
   /**
-   * Resolves with ok when `entries` survive power loss; appends resolve in the order of the calls. With `no-space` nothing of it
-   * was written, and all later tokens are refused until this one is appended again. Rejects with `disk-failed` once the disk has
-   * failed; that is final. Ownership of the bytes passes to the log; together they fit `FRAME_PAYLOAD_BYTES_MAX`.
+   * Resolves with ok when `entries` survive power loss; appends resolve in the order of the calls.
+   * With `no-space` nothing of it was written, and all later tokens are refused until this one is
+   * appended again. Rejects with `disk-failed` once the disk has failed; that is final. Ownership
+   * of the bytes passes to the log; together they fit `FRAME_PAYLOAD_BYTES_MAX`.
    */
   append(token: number, entries: readonly LogEntry[]): Promise<Result<void, NoSpace>> {
     if (this.#fault !== undefined) return Promise.reject(this.#fault)
@@ -78,7 +88,10 @@ export class ConsensusLog {
     })
   }
 
-  /** Entries of lower slots are not needed any more; whole segments of them are removed in the background. */
+  /**
+   * Entries of lower slots are not needed any more; whole segments of them are removed in the
+   * background.
+   */
   dropBelow(slot: number): void {
     this.#step({ kind: 'drop-below', slot })
   }
@@ -115,7 +128,10 @@ export class ConsensusLog {
     }
   }
 
-  /** Awaits as little as possible: until the sync has begun, every answer to a client that is sent first delays the slot. */
+  /**
+   * Awaits as little as possible: until the sync has begun, every answer to a client that is sent
+   * first delays the slot.
+   */
   async #run(actions: readonly LogAction[]): Promise<void> {
     let doing: LogAction['kind'] | undefined
     try {

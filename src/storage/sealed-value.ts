@@ -21,9 +21,9 @@ export type ValuePointer = {
 }
 
 /**
- * `value`, or the pointer to it, as it is stored: under a checksum over key, format and value. It finds what LevelDB lets
- * through, since its binding neither verifies block checksums on reads nor recovers with paranoid checks. In
- * `transientBytes`.
+ * `value`, or the pointer to it, as it is stored: under a checksum over key, format and value. It
+ * finds what LevelDB lets through, since its binding neither verifies block checksums on reads nor
+ * recovers with paranoid checks. In `transientBytes`.
  */
 export function sealValue(key: Uint8Array, value: Uint8Array | ValuePointer): Uint8Array {
   if (!(value instanceof Uint8Array)) return sealPointer(key, value)
@@ -33,7 +33,10 @@ export function sealValue(key: Uint8Array, value: Uint8Array | ValuePointer): Ui
   return withChecksum(key, sealed)
 }
 
-/** What is inside `sealed`, which a value shares; throws `data-damaged` or `data-format-newer` otherwise. */
+/**
+ * What is inside `sealed`, which a value shares; throws `data-damaged` or `data-format-newer`
+ * otherwise.
+ */
 export function openSealed(key: Uint8Array, sealed: Uint8Array): Uint8Array | ValuePointer {
   if (sealed.length < SEAL_BYTES || viewOf(sealed).getUint32(0) !== checksumOf(key, sealed)) {
     throw new AetherError(

@@ -1,7 +1,9 @@
 import { assert } from '../base/assert.ts'
 import { pageMemory } from './file-system.ts'
 
-/** The unit of reading and checking: large enough for the disk, small enough for a thousand streams. */
+/**
+ * The unit of reading and checking: large enough for the disk, small enough for a thousand streams.
+ */
 export const SEGMENT_BYTES = 256 * 1_024
 
 /** Kept for reuse: enough for 32 streams. Further buffers are left to the garbage collector. */
@@ -17,7 +19,9 @@ export class SegmentPool {
     this.#sizeBytes = segments * SEGMENT_BYTES
   }
 
-  /** The content is arbitrary. The caller gives it back once nothing reads or writes it any more. */
+  /**
+   * The content is arbitrary. The caller gives it back once nothing reads or writes it any more.
+   */
   take(): Uint8Array {
     return this.#idle.pop() ?? pageMemory(this.#sizeBytes)
   }

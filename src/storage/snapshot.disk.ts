@@ -1,11 +1,13 @@
 /**
- * A file that is replaced as a whole. It holds the last content or the one before, never anything else.
+ * A file that is replaced as a whole. It holds the last content or the one before, never anything
+ * else.
  *
  *     format (1 byte)   SHA-256 of format and content (32 bytes)   content
  *
  * 1. The bytes are durable before the file is renamed, and the name before the save resolves.
- * 2. Every start makes the name that it finds durable before it is shown: the sync of the save may never have returned, and what
- *    is built on a snapshot (entries dropped from a log) must not outlive it.
+ * 2. Every start makes the name that it finds durable before it is shown: the sync of the save may
+ *    never have returned, and what is built on a snapshot (entries dropped from a log) must not
+ *    outlive it.
  */
 import { createHash } from 'node:crypto'
 import { assert } from '../base/assert.ts'
@@ -22,8 +24,9 @@ export class SnapshotFile {
   #isSaving = false
 
   /**
-   * Opens the file and returns its content, durable; undefined when nothing was ever saved. Rejects with `data-damaged` when the
-   * content is not what was saved, with `data-format-newer` when a newer Aether saved it.
+   * Opens the file and returns its content, durable; undefined when nothing was ever saved. Rejects
+   * with `data-damaged` when the content is not what was saved, with `data-format-newer` when a
+   * newer Aether saved it.
    */
   static async open(options: SnapshotFileOptions): Promise<OpenedSnapshot> {
     const { disk, path } = options
@@ -40,9 +43,9 @@ export class SnapshotFile {
   }
 
   /**
-   * Replaces the content; durable when it resolves with ok. With `no-space` nothing may be built on it: a later start finds
-   * this content or the one before. Rejects with `disk-failed`, which is final. One call at a time; the bytes must not change
-   * until it resolves.
+   * Replaces the content; durable when it resolves with ok. With `no-space` nothing may be built on
+   * it: a later start finds this content or the one before. Rejects with `disk-failed`, which is
+   * final. One call at a time; the bytes must not change until it resolves.
    */
   async save(content: Uint8Array): Promise<Result<void, NoSpace>> {
     assert(!this.#isSaving, 'one save of a snapshot at a time')

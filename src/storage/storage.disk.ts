@@ -11,27 +11,38 @@ import type { HighWater } from './high-water.ts'
 import { openLevelEngine } from './level-engine.ts'
 import type { LevelStore } from './level-store.ts'
 
-/** Everything durable of one node. `failed` resolves when the disk has failed: the node stops then. */
+/**
+ * Everything durable of one node. `failed` resolves when the disk has failed: the node stops then.
+ */
 export type Storage = {
   readonly engine: Engine
   readonly highWater: HighWater
   readonly chunks: ChunkStore
   readonly failed: Promise<AetherError>
-  /** Shared by everything that writes to the directory: its free space, and whether its disk can still be trusted. */
+  /**
+   * Shared by everything that writes to the directory: its free space, and whether its disk can
+   * still be trusted.
+   */
   readonly space: SpaceGuard
   readonly failStop: FailStop
   /** Waits for operations under way, then unlocks the directory. */
   close(): Promise<void>
 }
 
-/** `directory` is made when missing; its parent exists. A node passes `localDisk` and `openLevelStore`. */
+/**
+ * `directory` is made when missing; its parent exists. A node passes `localDisk` and
+ * `openLevelStore`.
+ */
 export type StorageOptions = {
   readonly disk: Disk
   readonly directory: string
   readonly openStore: (directory: string) => Promise<LevelStore>
 }
 
-/** Opens a data directory; rejects with `data-directory-in-use` before it changes anything that another process uses. */
+/**
+ * Opens a data directory; rejects with `data-directory-in-use` before it changes anything that
+ * another process uses.
+ */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
   const { disk, directory, openStore } = options
   const failStop = new FailStop()

@@ -1,9 +1,10 @@
 /**
- * Large values beside LevelDB: `<directory>/<number>-<kept>`, each file written from front to end and never again. Inside LevelDB
- * they would be written again with every compaction, which would be most of its work.
+ * Large values beside LevelDB: `<directory>/<number>-<kept>`, each file written from front to end
+ * and never again. Inside LevelDB they would be written again with every compaction, which would be
+ * most of its work.
  *
- * A value and its file's name are durable before LevelDB gets the pointer. Values without a pointer are garbage, in files that
- * `sparseBelow` finds and `remove` deletes.
+ * A value and its file's name are durable before LevelDB gets the pointer. Values without a pointer
+ * are garbage, in files that `sparseBelow` finds and `remove` deletes.
  */
 import { assert } from '../base/assert.ts'
 import { AetherError } from '../base/fault.ts'
@@ -11,12 +12,18 @@ import { crc32 } from '../base/hash.ts'
 import { type Disk, type DiskFile, errorCode } from './file-system.ts'
 import type { ValuePointer } from './sealed-value.ts'
 
-/** Long enough that a terabyte has few files, short enough that moving what lives in one takes little room. */
+/**
+ * Long enough that a terabyte has few files, short enough that moving what lives in one takes
+ * little room.
+ */
 export const VALUE_FILE_BYTES = 128 * 1_024 * 1_024
 
 const FILE_NAME = /^([1-9][0-9]{0,14})-([0-9]{1,15})$/
 
-/** Garbage is collected when there are twice as many files as the last collection kept, plus this many. */
+/**
+ * Garbage is collected when there are twice as many files as the last collection kept, plus this
+ * many.
+ */
 const FILES_SPARE = 4
 
 /** `directory` is never removed and holds only these files; the engine's lock guards it. */
@@ -49,7 +56,10 @@ export class ValueFiles {
   readonly #files: Map<number, ValueFile>
   /** The newest number. A file of an earlier run is never continued: its end may be garbled. */
   #number: number
-  /** Files that the last garbage collection kept. The number is part of the names, so it outlives the process. */
+  /**
+   * Files that the last garbage collection kept. The number is part of the names, so it outlives
+   * the process.
+   */
   #keptCount: number
   /** The file being written; undefined when the next value begins another. */
   #current: Current | undefined
@@ -89,7 +99,9 @@ export class ValueFiles {
     return pointers
   }
 
-  /** Reads at once, as LevelDB does. Throws `data-damaged` when the value is not what was written. */
+  /**
+   * Reads at once, as LevelDB does. Throws `data-damaged` when the value is not what was written.
+   */
   read(pointer: ValuePointer): Uint8Array {
     const value = new Uint8Array(pointer.sizeBytes)
     try {
@@ -120,8 +132,8 @@ export class ValueFiles {
   }
 
   /**
-   * The files with numbers below `number` that are less than half full of living values, the emptiest first. `liveBytes` tells how
-   * many bytes live in each file.
+   * The files with numbers below `number` that are less than half full of living values, the
+   * emptiest first. `liveBytes` tells how many bytes live in each file.
    */
   sparseBelow(number: number, liveBytes: ReadonlyMap<number, number>): number[] {
     const liveIn = (file: number) => liveBytes.get(file) ?? 0
@@ -130,7 +142,9 @@ export class ValueFiles {
       .sort((a, b) => liveIn(a) - liveIn(b))
   }
 
-  /** Removes files without pointers. If power loss brings one back, the next collection finds it. */
+  /**
+   * Removes files without pointers. If power loss brings one back, the next collection finds it.
+   */
   async remove(numbers: Iterable<number>): Promise<void> {
     for (const number of numbers) {
       const found = this.#files.get(number)
@@ -141,7 +155,10 @@ export class ValueFiles {
     }
   }
 
-  /** A collection has removed all it could; the next is needed when the number of files has doubled again. */
+  /**
+   * A collection has removed all it could; the next is needed when the number of files has doubled
+   * again.
+   */
   collected(): void {
     this.#keptCount = this.#files.size
   }

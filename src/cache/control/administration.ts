@@ -35,7 +35,10 @@ export function wholeCaches(reports: readonly CacheReport[]): readonly CacheRepo
   return all.sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** The cache of that name, where `prices` is enough if only one blueprint has such a cache. A text says why there is none. */
+/**
+ * The cache of that name, where `prices` is enough if only one blueprint has such a cache. A text
+ * says why there is none.
+ */
 export function named(all: readonly CacheReport[], name: string): CacheReport | string {
   const found = all.filter((it) => it.name === name || it.name.endsWith(`/${name}`))
   const [first, ...others] = found

@@ -15,7 +15,10 @@ export function call(run: Run, callee: Value, args: readonly Value[]): Result {
   return result
 }
 
-/** Functions of the library that call others, as `sort` does, take more of the stack than a script does itself. */
+/**
+ * Functions of the library that call others, as `sort` does, take more of the stack than a script
+ * does itself.
+ */
 const LIBRARY_LEVELS = 12
 
 /** Calls what a script calls, at the site where `run` is. */

@@ -21,7 +21,10 @@ export class Cell {
   }
 }
 
-/** The variables of a function that runs. Those that other functions use are in `cells`, under the same places. */
+/**
+ * The variables of a function that runs. Those that other functions use are in `cells`, under the
+ * same places.
+ */
 export class Frame {
   readonly run: Run
   readonly slots: Value[]

@@ -49,7 +49,10 @@ import {
   type Setter,
 } from './variable-nodes.ts'
 
-/** Makes of a script's tree functions that run it. What `library` has under a name, the name stands for. */
+/**
+ * Makes of a script's tree functions that run it. What `library` has under a name, the name stands
+ * for.
+ */
 export function compile(body: FunctionBody, library: Table): Code {
   return new FunctionCompiler(library).code(body)
 }

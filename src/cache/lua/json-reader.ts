@@ -4,7 +4,9 @@ import { type Run, TABLE_STEPS } from './run.ts'
 import { Table } from './table.ts'
 import { NULL, type Value } from './values.ts'
 
-/** Reads JSON, as `cjson.decode` does it: null is `cjson.null`, and what is escaped becomes UTF-8. */
+/**
+ * Reads JSON, as `cjson.decode` does it: null is `cjson.null`, and what is escaped becomes UTF-8.
+ */
 export class JsonReader {
   readonly #run: Run
   readonly #text: string

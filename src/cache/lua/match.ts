@@ -2,7 +2,9 @@ import type { Part } from './pattern.ts'
 import type { Run } from './run.ts'
 import type { Value } from './values.ts'
 
-/** Finds a pattern in a text. Takes no more memory than there are captures, and pays for each step. */
+/**
+ * Finds a pattern in a text. Takes no more memory than there are captures, and pays for each step.
+ */
 export class Match {
   /** Where the captures begin; they end at `#ends`, if they have ended. */
   readonly #starts: number[] = []

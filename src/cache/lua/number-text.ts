@@ -29,7 +29,10 @@ export function numberIn(text: string): number | undefined {
     : factor * hexadecimal(digits) * 2 ** (Number(power ?? 0) - shift)
 }
 
-/** What counts as a number in C, where the language has it from. Each part can match in one way only, so it takes no long time. */
+/**
+ * What counts as a number in C, where the language has it from. Each part can match in one way
+ * only, so it takes no long time.
+ */
 const NUMBER = new RegExp(
   [
     '^[\\t-\\r ]*([+-]?)(?:',

@@ -55,7 +55,10 @@ export function setIndex(run: Run, of: Value, key: Value, value: Value, place: O
 /** Where metatables refer to each other in a circle. */
 const CHAIN_MAX = 100
 
-/** Sets an entry, whatever the metatable says. Here and below the line is missing for the library, whose faults then name none. */
+/**
+ * Sets an entry, whatever the metatable says. Here and below the line is missing for the library,
+ * whose faults then name none.
+ */
 export function store(run: Run, table: Table, key: Value, value: Value, line = 0): void {
   if (table.isFrozen) throw run.fault('Attempt to modify a readonly table', line)
   if (key === undefined) throw run.fault('table index is nil', line)

@@ -5,8 +5,8 @@ import { Table } from './table.ts'
 import type { Value } from './values.ts'
 
 /**
- * Makes of a reply what a script gets. Null is false in RESP2 and nil in RESP3; words, errors, maps,
- * sets and doubles are tables that name their kind.
+ * Makes of a reply what a script gets. Null is false in RESP2 and nil in RESP3; words, errors,
+ * maps, sets and doubles are tables that name their kind.
  */
 export class ReplyReader {
   readonly #run: Run

@@ -95,7 +95,10 @@ export class Run {
     return text + end
   }
 
-  /** Begins something that nests. Whoever begins it ends it with `leave`, but for faults: who catches them resets the depth. */
+  /**
+   * Begins something that nests. Whoever begins it ends it with `leave`, but for faults: who
+   * catches them resets the depth.
+   */
   enter(levels: number): void {
     this.#depth += levels
     if (this.#depth > DEPTH_MAX) {
@@ -112,7 +115,10 @@ export class Run {
     return this.#depth
   }
 
-  /** From 0 up to 1. The same numbers in each run, as in Redis: scripts that need others get a seed as an argument. */
+  /**
+   * From 0 up to 1. The same numbers in each run, as in Redis: scripts that need others get a seed
+   * as an argument.
+   */
   random(): number {
     this.seed = (Math.imul(this.seed, 1_664_525) + 1_013_904_223) >>> 0
     return this.seed / 2 ** 32
@@ -150,7 +156,10 @@ const TEXT_PER_STEP = 12
 const SHORT = 256
 /** As large as the values of a cache. */
 const TEXT_MAX = 16 * 1_024 ** 2
-/** A level takes up to 100 bytes of the stack, of which Node has 984 KB. Commands need some of it too. */
+/**
+ * A level takes up to 100 bytes of the stack, of which Node has 984 KB. Commands need some of it
+ * too.
+ */
 const DEPTH_MAX = 6_000
 /** For a new table with some entries. */
 export const TABLE_STEPS = 32

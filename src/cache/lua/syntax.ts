@@ -2,11 +2,16 @@
 export type Variable = {
   readonly name: string
   readonly slot: number
-  /** A function inside uses it too, so that it has to outlive the call. Known when the script is parsed. */
+  /**
+   * A function inside uses it too, so that it has to outlive the call. Known when the script is
+   * parsed.
+   */
   isCaptured: boolean
 }
 
-/** A variable of a function around this one: one of its own, or one that it has from further out. */
+/**
+ * A variable of a function around this one: one of its own, or one that it has from further out.
+ */
 export type Capture = { readonly name: string; readonly from: Variable | number }
 
 export type Expression =

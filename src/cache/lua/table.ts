@@ -92,7 +92,10 @@ export class Table {
     return place <= length ? this.#list[place - 1] : this.#entries?.values[place - length - 1]
   }
 
-  /** Adds to the end of the list, and what was waiting to come after that. False when the list ends before. */
+  /**
+   * Adds to the end of the list, and what was waiting to come after that. False when the list ends
+   * before.
+   */
   #extend(value: Value): boolean {
     const list = this.#list
     if (list.length > 0 && list.at(-1) === undefined) {
@@ -112,7 +115,10 @@ export class Table {
   }
 }
 
-/** Keys and values in two lists. Removed ones leave their place until room is needed, so that loops may remove entries. */
+/**
+ * Keys and values in two lists. Removed ones leave their place until room is needed, so that loops
+ * may remove entries.
+ */
 class Entries {
   keys: Value[] = []
   values: Value[] = []

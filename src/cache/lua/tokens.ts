@@ -11,7 +11,10 @@ export type Token = {
   readonly line: number
 }
 
-/** Cuts a script into tokens. Texts have a letter for each byte. Throws a `ScriptFault` where it finds none. */
+/**
+ * Cuts a script into tokens. Texts have a letter for each byte. Throws a `ScriptFault` where it
+ * finds none.
+ */
 export class Scanner {
   readonly #source: string
   #at = 0

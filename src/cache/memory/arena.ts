@@ -1,10 +1,11 @@
 /**
- * One buffer that never grows, in which all caches of this process keep everything they need: the cap holds because there is nothing
- * else. Blocks are found by size class in constant time and joined with free neighbours (two-level segregated fit, Masmano et al.,
- * ECRTS '04).
+ * One buffer that never grows, in which all caches of this process keep everything they need: the
+ * cap holds because there is nothing else. Blocks are found by size class in constant time and
+ * joined with free neighbours (two-level segregated fit, Masmano et al., ECRTS '04).
  *
- * A block is named by the place of its first word, the tag: twice its size, and in the two lowest bits whether it and the block before
- * it are free. A free block goes on with its neighbours in the list of its class, and ends with its size.
+ * A block is named by the place of its first word, the tag: twice its size, and in the two lowest
+ * bits whether it and the block before it are free. A free block goes on with its neighbours in the
+ * list of its class, and ends with its size.
  */
 export class Arena {
   /** The same memory in words of four bytes and in bytes. Places are those of words. */
@@ -23,7 +24,8 @@ export class Arena {
     const buffer = new ArrayBuffer(size * 4)
     this.words = new Int32Array(buffer)
     this.bytes = new Uint8Array(buffer)
-    // The first and the last two words are no block: place 0 means none, and the end has no neighbour.
+    // The first and the last two words are no block: place 0 means none, and the end has no
+    // neighbour.
     this.#set(size - 2, 0)
     this.#insert(2, size - 4)
   }
@@ -95,7 +97,9 @@ export class Arena {
     return this.#at32(this.#heads, level * PARTS + lowBit(parts))
   }
 
-  /** Makes it a free block of this size. The block before it is never free: the two would be one. */
+  /**
+   * Makes it a free block of this size. The block before it is never free: the two would be one.
+   */
   #insert(block: number, size: number): void {
     const place = classOf(size)
     const head = this.#at32(this.#heads, place)
@@ -154,7 +158,10 @@ const PREVIOUS = 2
 /** A tag, two neighbours and the size at the end. */
 const BLOCK_WORDS_MIN = 4
 
-/** Blocks up to twice this many words have a class for each size, larger ones this many for each doubling. */
+/**
+ * Blocks up to twice this many words have a class for each size, larger ones this many for each
+ * doubling.
+ */
 const PARTS = 32
 /** Up to 2^30 words, which a tag can hold. */
 const LEVELS = 26

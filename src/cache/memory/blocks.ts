@@ -1,6 +1,6 @@
 /**
- * Bytes in the arena behind a head of some words. Where no free block was large enough they go on in further blocks. Word 0 of each is the
- * arena's tag, word 1 leads to the next one.
+ * Bytes in the arena behind a head of some words. Where no free block was large enough they go on
+ * in further blocks. Word 0 of each is the arena's tag, word 1 leads to the next one.
  */
 import type { Span } from '../engine.ts'
 import type { Arena } from './arena.ts'
@@ -14,7 +14,10 @@ const PIECE_WORDS_MIN = 16
 /** Of free memory that lies in pieces, some is too small and some goes into links. */
 const SCATTERED_PART = 1.25
 
-/** Blocks for a head and so many bytes, chained in order; 0 when there is too little free memory in useful pieces. */
+/**
+ * Blocks for a head and so many bytes, chained in order; 0 when there is too little free memory in
+ * useful pieces.
+ */
 export function allocateBlocks(arena: Arena, headWords: number, sizeBytes: number): number {
   const words = headWords - 1 + ((sizeBytes + 3) >> 2)
   const whole = arena.allocate(words)
@@ -101,8 +104,8 @@ export function readFrom(
 }
 
 /**
- * Compares the key with the `size` bytes after the head, as texts are compared in a dictionary: negative when it comes before them, 0 when
- * they are the same.
+ * Compares the key with the `size` bytes after the head, as texts are compared in a dictionary:
+ * negative when it comes before them, 0 when they are the same.
  */
 export function compareKey(
   arena: Arena,

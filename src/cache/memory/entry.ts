@@ -1,6 +1,6 @@
 /**
- * How an entry lies in the arena: these words, its key and its value (`blocks.ts`). Word 0 is the arena's tag, word 1 leads to the
- * next block.
+ * How an entry lies in the arena: these words, its key and its value (`blocks.ts`). Word 0 is the
+ * arena's tag, word 1 leads to the next block.
  */
 export const HASH = 2
 /** The next entry with the same place in the table of keys. */

@@ -1,9 +1,10 @@
 import { EXPIRY, KEY, LATER, SOONER } from './entry.ts'
 
 /**
- * Finds what has expired without looking at what has not (hierarchical timing wheels, Varghese and Lauck, SOSP '87). A time is read as
- * digits of five bits. An entry waits in the slot of the highest digit in which its time differs from now; when that digit comes, it moves
- * on to a slot of a lower one, or has expired.
+ * Finds what has expired without looking at what has not (hierarchical timing wheels, Varghese and
+ * Lauck, SOSP '87). A time is read as digits of five bits. An entry waits in the slot of the
+ * highest digit in which its time differs from now; when that digit comes, it moves on to a slot of
+ * a lower one, or has expired.
  */
 export class ExpiryQueue {
   readonly #words: Int32Array
@@ -46,8 +47,8 @@ export class ExpiryQueue {
   }
 
   /**
-   * Calls `expire`, which removes the entry, for what has expired until `nowMs`. Looks at `most` entries at most; the others follow
-   * next time, and then it is true.
+   * Calls `expire`, which removes the entry, for what has expired until `nowMs`. Looks at `most`
+   * entries at most; the others follow next time, and then it is true.
    */
   advance(nowMs: number, most: number, expire: (entry: number) => void): boolean {
     let left = most

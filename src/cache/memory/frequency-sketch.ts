@@ -1,8 +1,9 @@
 import type { Arena } from './arena.ts'
 
 /**
- * Estimates how often keys were used of late, up to 15 times, in four of the bits of a few words each (TinyLFU, Einziger et al., ACM ToS
- * 2017). Ages by halving all counts after a number of uses. The table lies in the arena.
+ * Estimates how often keys were used of late, up to 15 times, in four of the bits of a few words
+ * each (TinyLFU, Einziger et al., ACM ToS 2017). Ages by halving all counts after a number of uses.
+ * The table lies in the arena.
  */
 export class FrequencySketch {
   readonly #arena: Arena
@@ -16,7 +17,10 @@ export class FrequencySketch {
     this.#arena = arena
   }
 
-  /** Adapts to so many entries, of `capacity`. Without room for a larger table the smaller one goes on, and estimates worse. */
+  /**
+   * Adapts to so many entries, of `capacity`. Without room for a larger table the smaller one goes
+   * on, and estimates worse.
+   */
   fit(entryCount: number, capacity: number): void {
     this.#usesMax = Math.max(capacity, ENTRIES_MIN) * USES_PER_ENTRY
     while ((this.#mask + 1) * ENTRIES_PER_GROUP < entryCount) if (!this.#double()) return
@@ -70,7 +74,10 @@ export class FrequencySketch {
     this.#uses >>= 1
   }
 
-  /** Both halves of the new table get the old counts: one more bit of the hash tells them apart from now on. */
+  /**
+   * Both halves of the new table get the old counts: one more bit of the hash tells them apart from
+   * now on.
+   */
   #double(): boolean {
     const { words } = this.#arena
     const before = (this.#mask + 1) * GROUP_WORDS
@@ -101,7 +108,10 @@ const COUNT_MAX = 15
 const USES_PER_ENTRY = 10
 const ENTRIES_MIN = 256
 
-/** Two rounds of hash-prospector's functions, as Caffeine uses them, since the key table uses the lowest bits of the hash too. */
+/**
+ * Two rounds of hash-prospector's functions, as Caffeine uses them, since the key table uses the
+ * lowest bits of the hash too.
+ */
 function spread(hash: number): number {
   let mixed = hash ^ (hash >>> 17)
   mixed = Math.imul(mixed, 0xed5ad4bb)

@@ -12,13 +12,16 @@ export const ITEM_VALUE_SIZE = 6
 export const ITEM_HEAD_WORDS = 7
 
 /**
- * Items in the order of their keys, each with its place: a binary tree that is balanced by the number of items below each one (Nievergelt and
- * Reingold, SICOMP '73, with the parameters that Hirai and Yamamoto have proven, JFP '11). A tree is named by its root, 0 when it is empty.
+ * Items in the order of their keys, each with its place: a binary tree that is balanced by the
+ * number of items below each one (Nievergelt and Reingold, SICOMP '73, with the parameters that
+ * Hirai and Yamamoto have proven, JFP '11). A tree is named by its root, 0 when it is empty.
  */
 export class ItemTree {
   readonly #arena: Arena
   readonly #words: Int32Array
-  /** From the root to the item that was found last by its place. Empty after a change of any tree. */
+  /**
+   * From the root to the item that was found last by its place. Empty after a change of any tree.
+   */
   readonly #path: number[] = []
   #place = 0
 
@@ -93,7 +96,10 @@ export class ItemTree {
     return this.#balance(first, left, this.#withoutFirst(right))
   }
 
-  /** Takes out one item of a tree that is of no more use, and calls `free` with it. Returns the root of the rest, which is not balanced. */
+  /**
+   * Takes out one item of a tree that is of no more use, and calls `free` with it. Returns the root
+   * of the rest, which is not balanced.
+   */
   dismantle(root: number, free: (item: number) => void): number {
     this.#path.length = 0
     let item = root
@@ -154,7 +160,10 @@ export class ItemTree {
     return item
   }
 
-  /** Links an item with two trees that were in balance until one of them has changed by one item. Returns the root. */
+  /**
+   * Links an item with two trees that were in balance until one of them has changed by one item.
+   * Returns the root.
+   */
   #balance(item: number, left: number, right: number): number {
     const [leftWeight, rightWeight] = [this.#weightOf(left), this.#weightOf(right)]
     if (rightWeight > WEIGHT_RATIO * leftWeight) {

@@ -5,7 +5,9 @@ import { freeBlocks, isFitting, readFrom, wordsOf, writeInto } from './blocks.ts
 import { VALUE_SIZE } from './entry.ts'
 import { ITEM_HEAD_WORDS, ITEM_KEY_SIZE, ITEM_VALUE_SIZE, ItemTree } from './item-tree.ts'
 
-/** An entry with items has a block with these words, whose place with a minus is in `VALUE_SIZE`. */
+/**
+ * An entry with items has a block with these words, whose place with a minus is in `VALUE_SIZE`.
+ */
 const ROOT = 1
 /** Of all items and this block. */
 const WORDS = 2
@@ -60,7 +62,10 @@ export class Items {
     return this.#read(item, keySize, this.#words[item + ITEM_VALUE_SIZE] as number)
   }
 
-  /** Returns by how many words there is more now; undefined, with nothing changed, when there is no room. */
+  /**
+   * Returns by how many words there is more now; undefined, with nothing changed, when there is no
+   * room.
+   */
   put(entry: Entry, key: Span, value: Span, allocate: Allocate): number | undefined {
     const [keySize, valueSize] = [key.end - key.start, value.end - value.start]
     const known = this.find(entry, key)
@@ -98,7 +103,10 @@ export class Items {
     return before - this.wordsOf(entry)
   }
 
-  /** Takes all items from an entry, and returns how many words they have had. They are freed bit by bit. */
+  /**
+   * Takes all items from an entry, and returns how many words they have had. They are freed bit by
+   * bit.
+   */
   drop(entry: Entry): number {
     const head = this.#headOf(entry)
     if (head === 0) return 0

@@ -1,8 +1,8 @@
 import type { Span } from '../engine.ts'
 
 /**
- * HalfSipHash-1-3 (Aumasson and Bernstein) with a secret seed: whoever chooses the keys cannot make them collide. The result has 32
- * bits, with a sign.
+ * HalfSipHash-1-3 (Aumasson and Bernstein) with a secret seed: whoever chooses the keys cannot make
+ * them collide. The result has 32 bits, with a sign.
  */
 export function hashOf({ bytes, start, end }: Span, seed: number, secret: number): number {
   let v0 = seed

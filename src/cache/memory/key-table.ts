@@ -1,8 +1,9 @@
 import { CHAIN, HASH } from './entry.ts'
 
 /**
- * Finds entries by the hash of their keys. Grows by one place at a time (linear hashing, Litwin, VLDB '80), so that no request waits
- * until a table was copied. Its memory is taken when it is used.
+ * Finds entries by the hash of their keys. Grows by one place at a time (linear hashing, Litwin,
+ * VLDB '80), so that no request waits until a table was copied. Its memory is taken when it is
+ * used.
  */
 export class KeyTable {
   readonly #words: Int32Array
@@ -48,8 +49,8 @@ export class KeyTable {
   }
 
   /**
-   * Visits the entries of a place. The order is that of the hashes read backwards, which stays when the table grows: a place is split
-   * into two that follow each other.
+   * Visits the entries of a place. The order is that of the hashes read backwards, which stays when
+   * the table grows: a place is split into two that follow each other.
    */
   scan(cursor: number, visit: (entry: number) => void): number {
     const place = this.#placeOf(reversed(cursor))

@@ -15,7 +15,10 @@ export type MemoryOptions = {
   readonly seed: readonly [number, number]
 }
 
-/** The memory that the caches of this process share. When it is full, the largest one gives up entries. */
+/**
+ * The memory that the caches of this process share. When it is full, the largest one gives up
+ * entries.
+ */
 export class Memory {
   readonly arena: Arena
   readonly keys: KeyTable
@@ -84,7 +87,10 @@ export class Memory {
     this.#cleared.push(content)
   }
 
-  /** Tells the time, and removes some of what has expired by then or was cleared. True when there is more of it. */
+  /**
+   * Tells the time, and removes some of what has expired by then or was cleared. True when there is
+   * more of it.
+   */
   advance(nowMs: number): boolean {
     this.nowMs = Math.max(this.nowMs, nowMs)
     const isExpiring = this.expiries.advance(this.nowMs, STEP_ENTRIES, this.#expire)
@@ -154,11 +160,17 @@ export class Memory {
   }
 }
 
-/** What the table of keys may take: a word for each entry of 128 bytes, the smallest that are common. Smaller ones share places. */
+/**
+ * What the table of keys may take: a word for each entry of 128 bytes, the smallest that are
+ * common. Smaller ones share places.
+ */
 const TABLE_PART = 32
 /** So that one entry never displaces nearly all others. */
 const ENTRY_PART = 8
-/** So that there is always something else to evict. Caches that give nothing up have as much together. */
+/**
+ * So that there is always something else to evict. Caches that give nothing up have as much
+ * together.
+ */
 const ITEMS_PART = 2
 
 /** Some 100 µs of work, while requests wait. */

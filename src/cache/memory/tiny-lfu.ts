@@ -6,8 +6,9 @@ import { UseOrder } from './use-order.ts'
 import { WindowClimber } from './window-climber.ts'
 
 /**
- * W-TinyLFU (Einziger et al., ACM ToS 2017), as in Caffeine. New entries pass through a window. What leaves it stays only if it is used more
- * often than the entry that would go otherwise, so that a scan does not displace what is needed again and again.
+ * W-TinyLFU (Einziger et al., ACM ToS 2017), as in Caffeine. New entries pass through a window.
+ * What leaves it stays only if it is used more often than the entry that would go otherwise, so
+ * that a scan does not displace what is needed again and again.
  */
 export class WindowTinyLfu implements Eviction {
   readonly #words: Int32Array

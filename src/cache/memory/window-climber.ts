@@ -1,6 +1,7 @@
 /**
- * Finds out how much of a cache its window should have: the part whose entries bring more hits each gets more of them. Where old entries
- * keep their worth the window shrinks to nearly nothing, and where only the latest ones are used it takes over.
+ * Finds out how much of a cache its window should have: the part whose entries bring more hits each
+ * gets more of them. Where old entries keep their worth the window shrinks to nearly nothing, and
+ * where only the latest ones are used it takes over.
  */
 export class WindowClimber {
   #windowHits = 0
@@ -32,11 +33,14 @@ export class WindowClimber {
 }
 
 /**
- * Chosen by the hit ratios of `test/cache/memory/hit-ratio.test.ts` and of Zipf's distribution, which differ by less than one point
- * with half or twice these values.
+ * Chosen by the hit ratios of `test/cache/memory/hit-ratio.test.ts` and of Zipf's distribution,
+ * which differ by less than one point with half or twice these values.
  */
 const USES_PER_ENTRY = 5
 const STEP_SHARE = 0.03
 const STEP_MAX = 0.1
-/** The window adapts at once when other entries come into use: it may have half the worth of the rest. */
+/**
+ * The window adapts at once when other entries come into use: it may have half the worth of the
+ * rest.
+ */
 const WINDOW_BONUS = Math.LN2

@@ -74,8 +74,8 @@ export class FrameFile {
   }
 
   /**
-   * Resolves when what was written until now survives a power cut, or the file is closed. Writes it once more: Node's permission model allows no
-   * `fdatasync`.
+   * Resolves when what was written until now survives a power cut, or the file is closed. Writes it
+   * once more: Node's permission model allows no `fdatasync`.
    */
   sync(): Promise<void> {
     const synced = this.#lastSync.then(() => this.#writeAgain())

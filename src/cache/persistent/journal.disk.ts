@@ -17,8 +17,9 @@ export type JournalOptions = {
 type Said = Pick<NamedCache, 'settings' | 'uses' | 'epoch' | 'number' | 'isPartial'>
 
 /**
- * The file of a cache. Changes are written when the requests that came together are answered, and synced every second. A file that has
- * become much larger than its cache is replaced: the next one gets all entries, and meanwhile every change too.
+ * The file of a cache. Changes are written when the requests that came together are answered, and
+ * synced every second. A file that has become much larger than its cache is replaced: the next one
+ * gets all entries, and meanwhile every change too.
  */
 export class CacheJournal implements Journal {
   readonly #options: JournalOptions
@@ -40,7 +41,9 @@ export class CacheJournal implements Journal {
     this.#options = options
   }
 
-  /** Fills the cache, which has no entries, from its file. It stays empty when that cannot be read. */
+  /**
+   * Fills the cache, which has no entries, from its file. It stays empty when that cannot be read.
+   */
   restore(cache: NamedCache): void {
     this.#isRestoring = true
     this.#attempt(() => {
@@ -235,7 +238,10 @@ function isSaid(said: Said | undefined, cache: NamedCache): boolean {
 /** Ends the name of a file that is not complete. */
 export const NEXT = '.next'
 
-/** A small file is not worth the work; a large one may have twice the size of its cache, as with Redis. */
+/**
+ * A small file is not worth the work; a large one may have twice the size of its cache, as with
+ * Redis.
+ */
 const FILE_BYTES_MIN = 16 * 1_024 ** 2
 const FILE_PER_CACHE = 2
 

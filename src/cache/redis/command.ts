@@ -4,7 +4,10 @@ import type { Client } from './server/client.ts'
 export type Command = {
   /** How many arguments it takes with its name; negative: at least so many. */
   readonly arity: number
-  /** Where its keys are: the first, the last (negative: from the end), and the distance between them. */
+  /**
+   * Where its keys are: the first, the last (negative: from the end), and the distance between
+   * them.
+   */
   readonly keys?: readonly [first: number, last: number, step: number]
   readonly isWrite?: true
   /** For clients that have not authenticated themselves too. */

@@ -3,8 +3,9 @@ import { Collection, EMPTY } from './collections/collection.ts'
 import type { Client } from './server/client.ts'
 
 /**
- * Puts a collection for these items in place of whatever is under the key, for the caller to fill; without items nothing is there any more. Undefined, and
- * answered, when there is no room for them: then nothing has changed.
+ * Puts a collection for these items in place of whatever is under the key, for the caller to fill;
+ * without items nothing is there any more. Undefined, and answered, when there is no room for them:
+ * then nothing has changed.
  */
 export function replacementFor(
   client: Client,

@@ -1,7 +1,9 @@
 import type { Span } from '../engine.ts'
 import { decimalIn } from './protocol/number.ts'
 
-/** How long a request waits, from seconds as clients give them; 0 for ever. Or why these are none. */
+/**
+ * How long a request waits, from seconds as clients give them; 0 for ever. Or why these are none.
+ */
 export function timeoutIn(span: Span): number | string {
   const seconds = decimalIn(span)
   if (seconds === undefined || !Number.isFinite(seconds) || seconds * 1_000 >= 2 ** 63) {

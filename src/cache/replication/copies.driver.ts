@@ -8,7 +8,10 @@ import { SnapshotCursor, type Visitor } from '../snapshot-cursor.ts'
 
 type Clock = { readonly nowMs: number }
 
-/** Keeps the replicas of a cache that this process leads like the original: first they get all entries, then every change. */
+/**
+ * Keeps the replicas of a cache that this process leads like the original: first they get all
+ * entries, then every change.
+ */
 export class Copies implements Changes {
   readonly #cache: NamedCache
   readonly #clock: Clock
@@ -16,7 +19,10 @@ export class Copies implements Changes {
   #epoch = 0
   /** The replicas are known. */
   #isUsed = false
-  /** The changes so far, and how many of them nobody waits for any more: replicas have them, or too few have taken them in time. */
+  /**
+   * The changes so far, and how many of them nobody waits for any more: replicas have them, or too
+   * few have taken them in time.
+   */
   #made = 0
   #decided = 0
   /** Called when a copy has got something. */
@@ -63,8 +69,8 @@ export class Copies implements Changes {
   }
 
   /**
-   * Resolves with whether `count` replicas have all that was written until now, and not only the last of it. Undefined when there is
-   * nothing to wait for.
+   * Resolves with whether `count` replicas have all that was written until now, and not only the
+   * last of it. Undefined when there is nothing to wait for.
    */
   confirm(count: number): Promise<boolean> | undefined {
     const made = this.#made
@@ -86,8 +92,8 @@ export class Copies implements Changes {
   }
 
   /**
-   * Resolves when every replica has what was written until now, also while it does not have all entries yet. Goes on without one that is not
-   * reached in time.
+   * Resolves when every replica has what was written until now, also while it does not have all
+   * entries yet. Goes on without one that is not reached in time.
    */
   async spread(): Promise<true> {
     const sent = this.#sent()
@@ -282,8 +288,8 @@ export class Copy {
   }
 
   /**
-   * Sends all entries as they are now, some at a time. Changes to them follow in order, so an entry may be sent twice and is never out of
-   * date.
+   * Sends all entries as they are now, some at a time. Changes to them follow in order, so an entry
+   * may be sent twice and is never out of date.
    */
   #fill(): void {
     const { link } = this
@@ -320,9 +326,15 @@ function leftOf(expiryMs: number, { nowMs }: Clock): number {
 /** A write that has not reached its quorum by then has an unknown outcome. */
 const CONFIRM_MS = 2_000
 
-/** Changes that a replica has not taken: several of the largest. One that is further behind gets all entries anew. */
+/**
+ * Changes that a replica has not taken: several of the largest. One that is further behind gets all
+ * entries anew.
+ */
 const BACKLOG_BYTES_MAX = 128 * 1_024 ** 2
 
-/** As much as a connection between machines carries in some milliseconds, so that changes are not held up behind it. */
+/**
+ * As much as a connection between machines carries in some milliseconds, so that changes are not
+ * held up behind it.
+ */
 const FILL_BYTES = 1_024 * 1_024
 const FILL_MS = 5

@@ -14,15 +14,18 @@ export type CopyParts = {
   /** The caches that this process leads. */
   readonly led: () => readonly NamedCache[]
   readonly heardFrom: (node: string, epoch: number) => number
-  /** Sends a process what this one has of a cache. False when that is nothing, or it is not reached. */
+  /**
+   * Sends a process what this one has of a cache. False when that is nothing, or it is not reached.
+   */
   readonly copyTo: (cache: string, node: string) => boolean
 }
 
 type Change = (client: Client, cache: NamedCache) => unknown
 
 /**
- * What the leader of a cache tells its replicas, in order. `aether.begin` is followed by all entries and `aether.end`, unless the replica
- * has everything already. Each change has its epoch and number.
+ * What the leader of a cache tells its replicas, in order. `aether.begin` is followed by all
+ * entries and `aether.end`, unless the replica has everything already. Each change has its epoch
+ * and number.
  */
 export function copyCommands(parts: CopyParts): Commands {
   const change = (apply: Change) => changeOf(parts.caches, apply)

@@ -26,7 +26,10 @@ export type GroupOptions = {
   readonly loadedScripts: ReadonlyMap<string, Uint8Array>
 }
 
-/** The part of this process in the caches of the cluster: which it leads, and which it keeps copies of. */
+/**
+ * The part of this process in the caches of the cluster: which it leads, and which it keeps copies
+ * of.
+ */
 export class Group implements Locations {
   readonly boot = randomBytes(8).toString('hex')
   readonly #options: GroupOptions
@@ -245,7 +248,9 @@ export class Group implements Locations {
     this.#spread(cache)
   }
 
-  /** When the databases are regrouped, a leader may have none of a blueprint's, and not know them. */
+  /**
+   * When the databases are regrouped, a leader may have none of a blueprint's, and not know them.
+   */
   #announce(): void {
     for (const { name, epoch } of this.#options.caches.list()) {
       const link = this.#peers.get(this.#leaderOf(name) ?? '')?.link
@@ -268,7 +273,9 @@ export class Group implements Locations {
     if (table.target === undefined && areComplete) this.#release(cache.name, others)
   }
 
-  /** Lets the others forget what they have of a cache, so that it does not come back as it was once. */
+  /**
+   * Lets the others forget what they have of a cache, so that it does not come back as it was once.
+   */
   #release(cache: string, holders: readonly string[]): void {
     const { epoch = 0 } = this.table ?? {}
     const last = this.#released.get(cache)
@@ -300,7 +307,10 @@ export class Group implements Locations {
     this.#options.changed()
   }
 
-  /** One connection to each other process that is known, and to those that have left while they may still answer. */
+  /**
+   * One connection to each other process that is known, and to those that have left while they may
+   * still answer.
+   */
   #connect(): void {
     const { self, secret } = this.#view
     const known = new Set(

@@ -6,8 +6,8 @@ export type History = {
 }
 
 /**
- * Whether to take over `other` in place of `own`. A write that was promised is on whole copies, so one of them is better than some entries,
- * unless it is from an earlier epoch.
+ * Whether to take over `other` in place of `own`. A write that was promised is on whole copies, so
+ * one of them is better than some entries, unless it is from an earlier epoch.
  */
 export function isLater(other: History, own: History): boolean {
   if (other.isPartial) return false

@@ -1,16 +1,21 @@
 import type { CacheMember, CachePlacement } from '../cache-placement.ts'
 
 /**
- * Whether this process may answer for the caches that it leads. Pure; times are of any clock that never goes back.
+ * Whether this process may answer for the caches that it leads. Pure; times are of any clock that
+ * never goes back.
  *
- * 1. It has heard from a majority of the members within `LEASE_MS`, and none of them knew a newer table.
- * 2. What another process led before it takes over only when all members have confirmed its table, so that nothing is under way any more,
- *    and when those that have left the table answer nothing any more: they are known to have ended, or a lease has passed.
+ * 1. It has heard from a majority of the members within `LEASE_MS`, and none of them knew a newer
+ *    table.
+ * 2. What another process led before it takes over only when all members have confirmed its table,
+ *    so that nothing is under way any more, and when those that have left the table answer nothing
+ *    any more: they are known to have ended, or a lease has passed.
  */
 export class Leadership {
   readonly #self: string
   #table: CachePlacement | undefined
-  /** For each node, when the last question was asked that it has answered without knowing better. */
+  /**
+   * For each node, when the last question was asked that it has answered without knowing better.
+   */
   readonly #heardMs = new Map<string, number>()
   readonly #confirmed = new Map<string, number>()
   /** Who may still believe to lead something. */
@@ -39,7 +44,10 @@ export class Leadership {
     return true
   }
 
-  /** The process of `node` uses the table of this epoch; all that it has sent as a leader before has arrived. */
+  /**
+   * The process of `node` uses the table of this epoch; all that it has sent as a leader before has
+   * arrived.
+   */
   confirmed(node: string, epoch: number, nowMs: number): void {
     this.#confirmed.set(node, epoch)
     this.#agree(nowMs)

@@ -19,7 +19,10 @@ export type PeerOptions = {
   readonly met: (link: RedisConnection) => void
 }
 
-/** The connection to the process of another node: connects again when it is lost, and asks regularly whether it is there. */
+/**
+ * The connection to the process of another node: connects again when it is lost, and asks regularly
+ * whether it is there.
+ */
 export class Peer {
   readonly address: PeerAddress
   readonly #options: PeerOptions
@@ -46,7 +49,10 @@ export class Peer {
     return performance.now() - this.#heardMs < LEASE_MS
   }
 
-  /** Whether the process with this name is certainly gone: nobody listens in its place, or another one does. */
+  /**
+   * Whether the process with this name is certainly gone: nobody listens in its place, or another
+   * one does.
+   */
   hasEnded(boot: string): boolean {
     return this.#isRefused || (this.#boot !== '' && this.#boot !== boot)
   }

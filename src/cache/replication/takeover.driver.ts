@@ -17,8 +17,8 @@ type Taker = {
 type Found = { readonly peer: Peer; readonly history: History }
 
 /**
- * Gives a cache, which this process is about to lead, the most recent history that it or one of the others has. Who has not answered after
- * `ANSWER_MS` is left out.
+ * Gives a cache, which this process is about to lead, the most recent history that it or one of the
+ * others has. Who has not answered after `ANSWER_MS` is left out.
  */
 export async function adoptLatest(name: string, taker: Taker): Promise<void> {
   const { caches, self, epoch, peers } = taker
@@ -49,7 +49,9 @@ async function historyOf(name: string, epoch: number, peer: Peer): Promise<Found
   return undefined
 }
 
-/** Whether this process has everything that the other one has. Waits as long as more keeps coming. */
+/**
+ * Whether this process has everything that the other one has. Waits as long as more keeps coming.
+ */
 async function fetchFrom(peer: Peer, cache: NamedCache, self: string): Promise<boolean> {
   const reply = await Promise.race([
     peer.link?.ask('aether.copy', cache.name, self),

@@ -2,7 +2,10 @@ import type { Entry, Kind, Span } from '../../engine.ts'
 import type { NamedCache } from '../../named-cache.ts'
 import { spanOf } from '../command.ts'
 
-/** The items under one key, in the order of their bytes. The entry comes with its first item and goes with the last one. */
+/**
+ * The items under one key, in the order of their bytes. The entry comes with its first item and
+ * goes with the last one.
+ */
 export class Collection {
   readonly #cache: NamedCache
   readonly #key: Span

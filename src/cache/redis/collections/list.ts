@@ -5,8 +5,9 @@ import type { Collection } from './collection.ts'
 export type End = 'left' | 'right'
 
 /**
- * The elements under a key. Each is an item whose key says only where it is: eight bytes with a number that counts on at both ends, and more
- * bytes where an element was inserted between two others.
+ * The elements under a key. Each is an item whose key says only where it is: eight bytes with a
+ * number that counts on at both ends, and more bytes where an element was inserted between two
+ * others.
  */
 export class List {
   readonly #items: Collection

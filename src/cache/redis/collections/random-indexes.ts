@@ -1,6 +1,6 @@
 /**
- * Places below `count` by chance: `wanted` different ones, or all when there are fewer; when it is negative, so many of which some may be the
- * same. `random` is below 2^32.
+ * Places below `count` by chance: `wanted` different ones, or all when there are fewer; when it is
+ * negative, so many of which some may be the same. `random` is below 2^32.
  */
 export function randomIndexes(count: number, wanted: number, random: () => number): number[] {
   const below = (end: number) => Math.floor((random() / 2 ** 32) * end)

@@ -13,8 +13,8 @@ export type Choice = {
 }
 
 /**
- * Answers SRANDMEMBER or HRANDFIELD, whose third argument is how many items there shall be: all different, or, when it is negative, each
- * chosen anew. Without it there is one.
+ * Answers SRANDMEMBER or HRANDFIELD, whose third argument is how many items there shall be: all
+ * different, or, when it is negative, each chosen anew. Without it there is one.
  */
 export function replyRandom(client: Client, { count, tell, width }: Choice): undefined {
   const { reply, service } = client

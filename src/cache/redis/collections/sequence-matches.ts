@@ -2,8 +2,8 @@
 export type Match = { readonly a: number; readonly b: number; readonly size: number }
 
 /**
- * The longest sequence of bytes that both have in this order, with others between them: its runs, the last one first. Each pair of bytes takes a bit of
- * memory, and 30 pairs a step.
+ * The longest sequence of bytes that both have in this order, with others between them: its runs,
+ * the last one first. Each pair of bytes takes a bit of memory, and 30 pairs a step.
  */
 export function matchesOf(a: Uint8Array, b: Uint8Array): readonly Match[] {
   const isLongerAbove = directionsFor(a, b)
@@ -28,9 +28,10 @@ function commonEnd(a: Uint8Array, i: number, b: Uint8Array, j: number): number {
 }
 
 /**
- * Whether the first `i - 1` bytes of one and `j` of the other have more in common than `i` and `j - 1`, where the bytes before `i` and `j` are
- * different. This is so when byte `j - 1` of the other makes the common sequence of the first `i` longer. A row has a zero for each byte that does,
- * and Hyyrö's formula makes it from the row before, all bits of a word at once.
+ * Whether the first `i - 1` bytes of one and `j` of the other have more in common than `i` and
+ * `j - 1`, where the bytes before `i` and `j` are different. This is so when byte `j - 1` of the
+ * other makes the common sequence of the first `i` longer. A row has a zero for each byte that
+ * does, and Hyyrö's formula makes it from the row before, all bits of a word at once.
  */
 function directionsFor(a: Uint8Array, b: Uint8Array): (i: number, j: number) => boolean {
   const width = Math.ceil(b.length / WORD_BITS)

@@ -8,8 +8,9 @@ import { Collection } from './collection.ts'
 export type Lookup = (element: Uint8Array) => Uint8Array | undefined
 
 /**
- * `weight_*` is the string under the key that has the element instead of the star, `object_*->weight` the field of a hash, and `#` the element
- * itself. Undefined for other patterns, which say nothing of the element.
+ * `weight_*` is the string under the key that has the element instead of the star,
+ * `object_*->weight` the field of a hash, and `#` the element itself. Undefined for other patterns,
+ * which say nothing of the element.
  */
 export function lookupOf(client: Client, pattern: Span): Lookup | undefined {
   const text = textOf(pattern)

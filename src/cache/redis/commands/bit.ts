@@ -33,7 +33,10 @@ function placeIn(client: Client): number | undefined {
   return isPossible ? Number(place) : undefined
 }
 
-/** A copy of a string, without bytes if there is none. Undefined, and answered, when it is something else. */
+/**
+ * A copy of a string, without bytes if there is none. Undefined, and answered, when it is something
+ * else.
+ */
 function valueAt(client: Client, arg: number): Uint8Array | undefined {
   const entry = client.find(client.arg(arg))
   if (entry === undefined) return undefined

@@ -87,7 +87,10 @@ function fieldIn(client: Client, at: number): Field | string {
 
 const HASH_SIGN = 0x23
 
-/** Changes the value, and returns the answer; undefined, with nothing changed, when a number does not fit and has to. */
+/**
+ * Changes the value, and returns the answer; undefined, with nothing changed, when a number does
+ * not fit and has to.
+ */
 function take(value: Uint8Array, step: Step): bigint | undefined {
   const { word, given, overflow, isSigned, bits } = step
   const before = numberAt(value, step)

@@ -77,7 +77,10 @@ export const CONNECTION_COMMANDS: Commands = {
   },
 }
 
-/** Stands for a request that was too large to read. So the refusal comes in its turn, and fails a transaction on whichever node has it. */
+/**
+ * Stands for a request that was too large to read. So the refusal comes in its turn, and fails a
+ * transaction on whichever node has it.
+ */
 export const TOO_LARGE_REQUEST = { args: [spanOf(utf8('aether.too-large'))], count: 1 }
 
 const DEFAULT_USER = 'default'

@@ -232,7 +232,10 @@ function move(client: Client): undefined {
   client.reply.isTrue(true)
 }
 
-/** Where an entry goes: the chosen database if none is given. Undefined, and answered, when it cannot go there. */
+/**
+ * Where an entry goes: the chosen database if none is given. Undefined, and answered, when it
+ * cannot go there.
+ */
 function targetIn(client: Client, number: Span | undefined): NamedCache | undefined {
   if (number === undefined) return client.cache
   const database = textOf(number)

@@ -7,7 +7,10 @@ import { timeoutIn } from '../timeout.ts'
 
 const TWO_KEYS = [1, 2, 1] as const
 
-/** What takes elements from one of several lists, or from one to another. Those that begin with a B wait for one. */
+/**
+ * What takes elements from one of several lists, or from one to another. Those that begin with a B
+ * wait for one.
+ */
 export const MOVING_COMMANDS: Commands = {
   blpop: { arity: -3, keys: [1, -2, 1], isWrite: true, run: (it) => popAndWait(it, 'left') },
   brpop: { arity: -3, keys: [1, -2, 1], isWrite: true, run: (it) => popAndWait(it, 'right') },
@@ -34,7 +37,10 @@ export const MOVING_COMMANDS: Commands = {
   },
 }
 
-/** The first of the lists that has elements; null without one. Undefined, and answered, when one of them is no list. */
+/**
+ * The first of the lists that has elements; null without one. Undefined, and answered, when one of
+ * them is no list.
+ */
 function firstFilled(
   client: Client,
   keys: readonly Span[],
@@ -116,7 +122,10 @@ function moveGiven(client: Client, timeout?: Span): undefined {
   move(client, from, to, timeout)
 }
 
-/** Takes an element from one end of the first list to one of the second, which may be the same. Waits for one if there is a time-out. */
+/**
+ * Takes an element from one end of the first list to one of the second, which may be the same.
+ * Waits for one if there is a time-out.
+ */
 function move(client: Client, from: End, to: End, timeout?: Span): undefined {
   const timeoutMs = timeout === undefined ? 0 : timeoutIn(timeout)
   if (typeof timeoutMs === 'string') return client.reply.error(timeoutMs)

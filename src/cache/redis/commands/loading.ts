@@ -7,8 +7,8 @@ import type { Client } from '../server/client.ts'
 /** For `getOrSet` of slices: one of all who miss a value loads it. */
 export const LOADING_COMMANDS: Commands = {
   /**
-   * `aether.claim tea <owner>` answers with the value; without one with 1 for the owner who is to load it, and with 0 while another one does.
-   * The owner asks again for as long as that takes.
+   * `aether.claim tea <owner>` answers with the value; without one with 1 for the owner who is to
+   * load it, and with 0 while another one does. The owner asks again for as long as that takes.
    */
   'aether.claim': { arity: 3, keys: [1, 1, 1], isWrite: true, run: claim },
   /** `aether.loaded tea <owner> <value> px 5000` ends a claim, with the value if there is one. */
@@ -49,7 +49,7 @@ function loaded(client: Client): undefined {
 }
 
 /**
- * Longer than another node needs to take over a cache, and its clients to ask again: a claim outlives the death of a node. An owner that has
- * died holds others up for so long.
+ * Longer than another node needs to take over a cache, and its clients to ask again: a claim
+ * outlives the death of a node. An owner that has died holds others up for so long.
  */
 const CLAIM_MS = 10_000

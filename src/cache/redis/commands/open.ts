@@ -14,7 +14,10 @@ import type { Client } from '../server/client.ts'
 
 /** For slices, which name their caches and say how they should be. */
 export const OPEN_COMMANDS: Commands = {
-  /** `aether.open prices {"eviction":"lfu","defaultTtl":"5m"} com.acme:shop <digest>`, after which `select prices` chooses it. */
+  /**
+   * `aether.open prices {"eviction":"lfu","defaultTtl":"5m"} com.acme:shop <digest>`, after which
+   * `select prices` chooses it.
+   */
   'aether.open': {
     arity: 5,
     run: (client) => {
@@ -71,8 +74,9 @@ function contradiction(
 }
 
 /**
- * Returns why the cache cannot be used like that: something else uses it with other settings. Only a newer version of the one slice that
- * uses it may change them; the older one may go on for a while.
+ * Returns why the cache cannot be used like that: something else uses it with other settings. Only
+ * a newer version of the one slice that uses it may change them; the older one may go on for a
+ * while.
  */
 function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): string | undefined {
   const { caches, places } = service

@@ -5,7 +5,10 @@ import { integerIn } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
 
-/** What the processes of the caches ask of each other. For everybody else these commands do not exist. */
+/**
+ * What the processes of the caches ask of each other. For everybody else these commands do not
+ * exist.
+ */
 export const PEER_COMMANDS: Commands = {
   /**
    * Without an argument it returns a challenge; with the proof of the secret for it, the boot. Over
@@ -42,7 +45,10 @@ export const PEER_COMMANDS: Commands = {
       )
     },
   },
-  /** Goes on as the client of another process: its space, name, database and version of the protocol. */
+  /**
+   * Goes on as the client of another process: its space, name, database and version of the
+   * protocol.
+   */
   'aether.as': {
     arity: 6,
     isLocal: true,

@@ -16,7 +16,9 @@ export const CHANNEL_COMMANDS: Commands = {
   pubsub: { arity: -2, isForAll: true, run: (client) => answerPart(client, 'pubsub', PUBSUB) },
 }
 
-/** A script or transaction may run where nobody listens. How many get its message is not known then. */
+/**
+ * A script or transaction may run where nobody listens. How many get its message is not known then.
+ */
 function publish(client: Client, command: 'publish' | 'spublish'): undefined {
   const { service, space, reply } = client
   const { places, channels } = service

@@ -148,7 +148,9 @@ function keep({ service }: Client, source: Span, digest: string): Script | strin
   }
 }
 
-/** Several times the longest script of a queue. Compiled ones take up to 200 bytes for each letter. */
+/**
+ * Several times the longest script of a queue. Compiled ones take up to 200 bytes for each letter.
+ */
 const LETTERS_MAX = 256 * 1_024
 /** Twice all those of a queue. */
 const KEPT_LETTERS_MAX = 3 * LETTERS_MAX

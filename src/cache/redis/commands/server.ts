@@ -32,7 +32,10 @@ export const SERVER_COMMANDS: Commands = {
       reply.array(0)
     },
   },
-  /** How many replicas have all that this client has written: a write is answered when as many have it as its cache asks for. */
+  /**
+   * How many replicas have all that this client has written: a write is answered when as many have
+   * it as its cache asks for.
+   */
   wait: {
     arity: 3,
     run: ({ reply, service, cache }) => {
@@ -88,7 +91,8 @@ function getConfig(client: Client): undefined {
 const SETTINGS = {
   databases: '16',
   maxclients: `${CONNECTIONS_MAX}`,
-  // Events of keys that were deleted, have expired or were evicted. Spring asks for them, unless they are on.
+  // Events of keys that were deleted, have expired or were evicted. Spring asks for them, unless
+  // they are on.
   'notify-keyspace-events': 'gxeE',
   save: '',
   timeout: '0',

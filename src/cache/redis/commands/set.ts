@@ -143,7 +143,10 @@ function smove(client: Client): undefined {
   client.reply.isTrue(isThere)
 }
 
-/** The sets under the keys that are given from `first` to before `end`. Undefined, and answered, when one is something else. */
+/**
+ * The sets under the keys that are given from `first` to before `end`. Undefined, and answered,
+ * when one is something else.
+ */
 function setsIn(client: Client, first: number, end: number): Collection[] | undefined {
   const sets: Collection[] = []
   for (let at = first; at < end; at++) {

@@ -107,7 +107,10 @@ function get(client: Client): undefined {
   tell(client)
 }
 
-/** Answers with the value under the first key, or null. Returns its entry, 0 without one, and undefined after an error. */
+/**
+ * Answers with the value under the first key, or null. Returns its entry, 0 without one, and
+ * undefined after an error.
+ */
 function tell(client: Client): number | undefined {
   const entry = client.find(client.arg(1))
   if (entry === undefined) return undefined

@@ -17,7 +17,10 @@ export type ConnectionOptions = {
   readonly pushed?: (value: ReplyValue) => void
 }
 
-/** A connection to a Redis server. What is asked in one turn leaves together, and the replies come in order. */
+/**
+ * A connection to a Redis server. What is asked in one turn leaves together, and the replies come
+ * in order.
+ */
 export class RedisConnection {
   readonly #socket: Socket
   readonly #options: ConnectionOptions
@@ -63,7 +66,10 @@ export class RedisConnection {
     return this.#socket.writableNeedDrain
   }
 
-  /** Resolves with the reply, which is a `ReplyError` that begins with LOST when the connection ends before it. */
+  /**
+   * Resolves with the reply, which is a `ReplyError` that begins with LOST when the connection ends
+   * before it.
+   */
   ask(...args: readonly Argument[]): Promise<ReplyValue> {
     return new Promise((resolve) => this.request(args, resolve))
   }
@@ -131,7 +137,10 @@ export class RedisConnection {
     }
   }
 
-  /** All that was not read yet; undefined until a reply that was cut off is whole, so that it is joined and read once. */
+  /**
+   * All that was not read yet; undefined until a reply that was cut off is whole, so that it is
+   * joined and read once.
+   */
   #join(bytes: Buffer): Buffer | undefined {
     if (this.#partial === undefined) return bytes
     const { pieces, counter } = this.#partial

@@ -1,7 +1,10 @@
 import { textOfBytes } from '../../byte-text.ts'
 import type { Span } from '../../engine.ts'
 
-/** The whole number that the bytes write, as Redis reads it: 64 bits, no blanks, no plus. Undefined when they are none. */
+/**
+ * The whole number that the bytes write, as Redis reads it: 64 bits, no blanks, no plus. Undefined
+ * when they are none.
+ */
 export function integerIn(span: Span): number | bigint | undefined {
   const { bytes, start, end } = span
   const isNegative = bytes[start] === MINUS
@@ -43,7 +46,9 @@ export function decimalText(number: number): string {
   return Math.abs(number) >= 1 ? `${BigInt(number)}` : number.toFixed(20).replace(/\.?0+$/, '')
 }
 
-/** The fewest digits that are read as the same number, and an exponent where Redis 7.2 writes one. */
+/**
+ * The fewest digits that are read as the same number, and an exponent where Redis 7.2 writes one.
+ */
 export function doubleText(number: number): string {
   if (Number.isSafeInteger(number)) return `${number}`
   if (!Number.isFinite(number)) return Number.isNaN(number) ? 'nan' : number > 0 ? 'inf' : '-inf'

@@ -2,7 +2,9 @@ import { textOfBytes } from '../../byte-text.ts'
 import { textIn } from '../command.ts'
 import { doubleIn } from './number.ts'
 
-/** A reply of a Redis server: bytes, a number, a single word, null, an error, or several of these. */
+/**
+ * A reply of a Redis server: bytes, a number, a single word, null, an error, or several of these.
+ */
 export type ReplyValue =
   | Uint8Array
   | number
@@ -27,7 +29,8 @@ export type ReadReply = {
 }
 
 /**
- * The reply that begins at `start`; undefined while it is not whole. Bytes are views of `bytes`. Maps are lists of keys and values.
+ * The reply that begins at `start`; undefined while it is not whole. Bytes are views of `bytes`.
+ * Maps are lists of keys and values.
  */
 export function readReply(bytes: Uint8Array, start: number): ReadReply | undefined {
   const size = bytes.length

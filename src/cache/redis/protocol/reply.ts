@@ -2,7 +2,10 @@ import { bytesOfText } from '../../byte-text.ts'
 import type { Engine, Entry, Span } from '../../engine.ts'
 import { doubleText } from './number.ts'
 
-/** Replies in the form that the client understands, RESP2 or RESP3, one after the other in one buffer. */
+/**
+ * Replies in the form that the client understands, RESP2 or RESP3, one after the other in one
+ * buffer.
+ */
 export class Reply {
   version: 2 | 3 = 2
   /** What was written: the first `size` bytes. */
@@ -12,7 +15,10 @@ export class Reply {
   #start = -1
   #isTooLarge = false
 
-  /** What follows is the reply to one request. A few words can ask for gigabytes, so its size is limited. */
+  /**
+   * What follows is the reply to one request. A few words can ask for gigabytes, so its size is
+   * limited.
+   */
   begin(): undefined {
     this.#start = this.size
   }

@@ -1,7 +1,10 @@
 import type { Span } from '../../engine.ts'
 import { textIn } from '../command.ts'
 
-/** Of the next request: it is whole, its other bytes have yet to come, a part of it is too large, or these are no requests. */
+/**
+ * Of the next request: it is whole, its other bytes have yet to come, a part of it is too large, or
+ * these are no requests.
+ */
 export type Reading = 'request' | 'more' | 'too-large' | 'nonsense'
 
 export type ReaderLimits = {
@@ -12,11 +15,14 @@ export type ReaderLimits = {
 }
 
 /**
- * Reads requests as Redis clients send them: arrays of byte strings, or a line of words. Copies only what is cut off at the end of the
- * received bytes.
+ * Reads requests as Redis clients send them: arrays of byte strings, or a line of words. Copies
+ * only what is cut off at the end of the received bytes.
  */
 export class RequestReader {
-  /** The last request. Valid until the next call of `next` or `feed`; only the first `count` belong to it. */
+  /**
+   * The last request. Valid until the next call of `next` or `feed`; only the first `count` belong
+   * to it.
+   */
   readonly args: Span[] = []
   count = 0
   /** Why it is nonsense. */
@@ -26,7 +32,10 @@ export class RequestReader {
   #end = 0
   /** What has been read of them. */
   #at = 0
-  /** Where the current request begins, and how many of its arguments have yet to come; -1 before it begins. */
+  /**
+   * Where the current request begins, and how many of its arguments have yet to come; -1 before it
+   * begins.
+   */
   #start = 0
   #missing = -1
   /** The size of the argument that comes next; -1 before it is known. */
@@ -173,7 +182,8 @@ export class RequestReader {
       start = at + 1
     }
     this.#at = end + 1
-    // Any page in a browser may post to loopback, and the lines of its body would be taken for commands.
+    // Any page in a browser may post to loopback, and the lines of its body would be taken for
+    // commands.
     const isHttp = this.count === 3 && /^HTTP\/\d/.test(textIn(this.args[2] as Span))
     return isHttp ? this.#refuse('this port is for Redis clients, not for HTTP') : undefined
   }
@@ -195,7 +205,10 @@ export class RequestReader {
     return 'nonsense'
   }
 
-  /** Joins the unread bytes and `more`, in memory of our own with room for the argument that is under way. */
+  /**
+   * Joins the unread bytes and `more`, in memory of our own with room for the argument that is
+   * under way.
+   */
   #keep(more: Uint8Array): void {
     const left = this.#end - this.#start
     const needed = left + more.length

@@ -6,7 +6,10 @@ import { copyOf, spanOf } from '../command.ts'
 import { globOf } from '../glob.ts'
 import type { Client } from './client.ts'
 
-/** The database whose leader has all who listen to a channel. Messages about the entries of a database are its own. */
+/**
+ * The database whose leader has all who listen to a channel. Messages about the entries of a
+ * database are its own.
+ */
 export function databaseOf(channel: string): string {
   return /^__key(?:event|space)@([\w.-]+)__:/.exec(channel)?.[1] ?? '0'
 }

@@ -15,7 +15,9 @@ export type ConnectionParts = {
   readonly service: Service
   readonly caches: Caches
   readonly limits: ReaderLimits
-  /** The user of a connection from this address that shows no token; undefined when it needs one. */
+  /**
+   * The user of a connection from this address that shows no token; undefined when it needs one.
+   */
   readonly anonymous: (address: string) => User | undefined
   readonly nowMs: () => number
 }
@@ -80,8 +82,9 @@ export class ClientConnection {
   }
 
   /**
-   * Leaves a process that does not lead the client's cache any more, or is not reached: when a machine has lost its power or is cut off, its
-   * connections stay as they are for minutes. Who listens for messages has to connect again.
+   * Leaves a process that does not lead the client's cache any more, or is not reached: when a
+   * machine has lost its power or is cut off, its connections stay as they are for minutes. Who
+   * listens for messages has to connect again.
    */
   check(): void {
     if (this.#client.user?.isRevoked?.()) this.cut()
@@ -112,7 +115,10 @@ export class ClientConnection {
     if (isStranger && this.heldBytes > STRANGER_BYTES_MAX) this.cut()
   }
 
-  /** Answers what has come, until a request has to wait, or the client or the next process does not keep up. */
+  /**
+   * Answers what has come, until a request has to wait, or the client or the next process does not
+   * keep up.
+   */
   #work(): void {
     const client = this.#client
     const socket = this.#socket
@@ -164,7 +170,10 @@ export class ClientConnection {
     return false
   }
 
-  /** Serves a request once more, since a key that it waits for has changed. False when it goes on waiting. */
+  /**
+   * Serves a request once more, since a key that it waits for has changed. False when it goes on
+   * waiting.
+   */
   #retry(): boolean {
     const wait = this.#wait
     // Who has left takes nothing away from the next one.

@@ -8,7 +8,10 @@ export type SocketEvents = {
   readonly closed: () => void
 }
 
-/** The bytes to and from one client. Requests wait here until they are asked for, and replies until they are sent. */
+/**
+ * The bytes to and from one client. Requests wait here until they are asked for, and replies until
+ * they are sent.
+ */
 export class ClientSocket {
   readonly reader: RequestReader
   readonly reply = new Reply()
@@ -99,13 +102,19 @@ export class ClientSocket {
   }
 }
 
-/** As much as the system takes in one write without waiting. Larger buffers are not kept for later replies. */
+/**
+ * As much as the system takes in one write without waiting. Larger buffers are not kept for later
+ * replies.
+ */
 const BATCH_BYTES = 64 * 1_024
 
 /** Read on behind a request that waits, since only reading shows that its client has left. */
 const UNREAD_BYTES_MAX = 64 * 1_024
 
-/** Jedis and redis-py send a whole pipeline before they read a reply. This holds a million small requests. */
+/**
+ * Jedis and redis-py send a whole pipeline before they read a reply. This holds a million small
+ * requests.
+ */
 const PIPELINE_BYTES_MAX = 64 * 1_024 ** 2
 
 const END_MS = 1_000

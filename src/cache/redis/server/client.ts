@@ -30,7 +30,9 @@ export type BlockingRead = {
   readonly keys: readonly Span[]
   /** 0: for ever. */
   readonly timeoutMs: number
-  /** Equal for requests of which none finds something when one has not; the whole request if absent. */
+  /**
+   * Equal for requests of which none finds something when one has not; the whole request if absent.
+   */
   readonly about?: string | undefined
   /** Answers when the time is up. */
   readonly giveUp: () => undefined
@@ -152,7 +154,10 @@ export class Client {
     return this.#cache
   }
 
-  /** Whether there is a database of this number, or may be a cache of this name: this process has not heard of those that others lead. */
+  /**
+   * Whether there is a database of this number, or may be a cache of this name: this process has
+   * not heard of those that others lead.
+   */
   mayChoose(database: string): boolean {
     const { caches, places } = this.service
     if (/^-?[\d.]+$/.test(database)) return DATABASES.includes(database)
@@ -185,7 +190,10 @@ export class Client {
     this.#cache = undefined
   }
 
-  /** It stays in its database, as in Redis: clients authenticate again when their credentials are renewed. */
+  /**
+   * It stays in its database, as in Redis: clients authenticate again when their credentials are
+   * renewed.
+   */
   become(user: User | undefined): void {
     this.user = user
     this.select(this.mayChoose(this.#database) ? this.#database : '0')
@@ -197,7 +205,10 @@ export class Client {
     return arg
   }
 
-  /** The entry of that kind under a key; 0 without one. Undefined, and answered, when it is of another kind. */
+  /**
+   * The entry of that kind under a key; 0 without one. Undefined, and answered, when it is of
+   * another kind.
+   */
   find(key: Span, kind = STRING): Entry | undefined {
     const { engine } = this.cache
     const entry = engine.find(key)
@@ -213,8 +224,8 @@ export class Client {
   }
 
   /**
-   * The same, for items that are added from `sizeBytes` in so many arguments. Undefined, and answered, when there is no room for them
-   * either.
+   * The same, for items that are added from `sizeBytes` in so many arguments. Undefined, and
+   * answered, when there is no room for them either.
    */
   growing(
     key: Span,
@@ -228,7 +239,9 @@ export class Client {
     return this.hasRoomFor(key, 2 * count, 2 * sizeBytes) ? collection : undefined
   }
 
-  /** Whether a key may have so many items more. False, and answered, when there is no room for them. */
+  /**
+   * Whether a key may have so many items more. False, and answered, when there is no room for them.
+   */
   hasRoomFor(key: Span, count: number, sizeBytes: number): boolean {
     const room = this.cache.engine.roomFor(key, count, sizeBytes)
     if (room === 'likely') this.service.beginUndoable()
@@ -239,7 +252,10 @@ export class Client {
     return false
   }
 
-  /** Whether a request that waits goes on waiting for this key, since it has something of another kind now. */
+  /**
+   * Whether a request that waits goes on waiting for this key, since it has something of another
+   * kind now.
+   */
   isPassedOver(key: Span, kind: number): boolean {
     const { engine } = this.cache
     const entry = this.isAwoken ? engine.peek(key) : 0

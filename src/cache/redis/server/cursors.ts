@@ -1,4 +1,7 @@
-/** Where scans of large collections go on. Items have no numbers that stay the same, so the last one is remembered under a random one. */
+/**
+ * Where scans of large collections go on. Items have no numbers that stay the same, so the last one
+ * is remembered under a random one.
+ */
 export class Cursors {
   readonly #last = new Map<string, Uint8Array>()
 
@@ -13,7 +16,10 @@ export class Cursors {
     return cursor
   }
 
-  /** The last item that was shown. Undefined when the scan begins, or has to begin anew: it may show an item twice, and never leaves one out. */
+  /**
+   * The last item that was shown. Undefined when the scan begins, or has to begin anew: it may show
+   * an item twice, and never leaves one out.
+   */
   take(cursor: string): Uint8Array | undefined {
     return this.#last.get(cursor)
   }

@@ -27,7 +27,10 @@ export type ForwardingConnectionOptions = {
   readonly lost: (unanswered: number, isWhole: boolean) => void
 }
 
-/** Passes the requests of one client on to the process that leads its cache, and the replies back as they are. */
+/**
+ * Passes the requests of one client on to the process that leads its cache, and the replies back as
+ * they are.
+ */
 export class ForwardingConnection {
   /** Whom and what it was made for: a client that changes needs another one. */
   readonly key: string
@@ -40,7 +43,10 @@ export class ForwardingConnection {
   #isFlushing = false
   /** Requests without a reply yet. */
   waiting = 0
-  /** The request without a reply, if there is one alone, and it can be sent again: it only reads, or waits for something to come. */
+  /**
+   * The request without a reply, if there is one alone, and it can be sent again: it only reads, or
+   * waits for something to come.
+   */
   repeatable: readonly Span[] | undefined
   #isListening = false
   #isWatching = false
@@ -60,7 +66,10 @@ export class ForwardingConnection {
     void this.#open()
   }
 
-  /** The other process knows something of the client that counts for its next requests: a transaction, or what it listens to. */
+  /**
+   * The other process knows something of the client that counts for its next requests: a
+   * transaction, or what it listens to.
+   */
   get isBound(): boolean {
     return this.#hasState || this.#isListening || this.#isWatching || this.#hasBegun
   }
@@ -164,7 +173,10 @@ export function keyOf({ host, port, tls }: PeerAddress, client: Client): string 
 /** A process that is there needs some milliseconds. */
 const OPEN_MS = 2_000
 
-/** What they took before the other process was lost is lost too, as when a client's own connection is. */
+/**
+ * What they took before the other process was lost is lost too, as when a client's own connection
+ * is.
+ */
 const WAITING = new Set([
   ...['blpop', 'brpop', 'blmpop', 'blmove', 'brpoplpush', 'bzpopmin', 'bzpopmax', 'bzmpop'],
   ...['xread', 'xreadgroup'],

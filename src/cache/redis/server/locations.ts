@@ -13,7 +13,10 @@ export type PeerAddress = {
   readonly tls?: NodeTls['cluster']
 }
 
-/** The processes that keep caches together, as the connections of clients and of these processes need to know them. */
+/**
+ * The processes that keep caches together, as the connections of clients and of these processes
+ * need to know them.
+ */
 export type Locations = {
   /** Known to all of them. */
   readonly secret: string
@@ -26,13 +29,19 @@ export type Locations = {
   placeOf(cache: string): Location
   /** Whether this process answers for all databases of a blueprint. */
   leadsDatabasesOf(space: string): boolean
-  /** Sends a message (PUBLISH or SPUBLISH) to the listeners of a blueprint who are with the leader of its cache. It is lost when that is not reached. */
+  /**
+   * Sends a message (PUBLISH or SPUBLISH) to the listeners of a blueprint who are with the leader
+   * of its cache. It is lost when that is not reached.
+   */
   publish(cache: string, command: string, channel: string, message: Uint8Array): void
   /** Sends a request to all other processes that are reached, and waits for no reply. */
   broadcast(...request: readonly Argument[]): void
   /** The texts that the other processes answer. Those that do not answer in time are missing. */
   askAll(...request: readonly string[]): Promise<readonly string[]>
-  /** Whether enough replicas have all that was written to the cache; undefined when none is waited for. */
+  /**
+   * Whether enough replicas have all that was written to the cache; undefined when none is waited
+   * for.
+   */
   confirm(cache: NamedCache): Promise<boolean> | undefined
 }
 

@@ -1,7 +1,9 @@
 import { isPartition, PARTITIONED, UNPARTITIONED, wholeCacheOf } from '../../partitions.ts'
 import type { Client } from './client.ts'
 
-/** Why the chosen cache has no entries: they are in its partitions, or it is an unused partition. */
+/**
+ * Why the chosen cache has no entries: they are in its partitions, or it is an unused partition.
+ */
 export function refusalOfPartitioning({ database, cache }: Client): string | undefined {
   const isPartitioned = cache.settings.partitioned === true
   if (isPartitioned === isPartition(database)) return undefined

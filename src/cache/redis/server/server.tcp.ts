@@ -59,7 +59,10 @@ export class RedisServer {
     clearTimeout(cut)
   }
 
-  /** Closes the connections that take most, until the others fit. Otherwise the process would be ended, with all its caches. */
+  /**
+   * Closes the connections that take most, until the others fit. Otherwise the process would be
+   * ended, with all its caches.
+   */
   #shed(): void {
     const all = [...this.#connections]
     let bytes = all.reduce((sum, { heldBytes }) => sum + heldBytes, 0)
@@ -72,7 +75,9 @@ export class RedisServer {
   }
 }
 
-/** For requests and replies of all clients: half of what the process may take beside its entries. */
+/**
+ * For requests and replies of all clients: half of what the process may take beside its entries.
+ */
 const HELD_BYTES_MAX = 256 * 1_024 ** 2
 
 /** Often it is the redis-server that Aether is to replace. */

@@ -70,7 +70,10 @@ export class Service {
   peerCommands: Commands = {}
   /** By their SHA-1. */
   readonly scripts = new Map<string, Script>()
-  /** The texts of those that clients have loaded, which all processes have: clients go on with the digest when another one answers. */
+  /**
+   * The texts of those that clients have loaded, which all processes have: clients go on with the
+   * digest when another one answers.
+   */
   readonly loadedScripts = new Map<string, Uint8Array>()
   /** Clients take from it what they may use. */
   readonly redisVersion = '7.2.0'
@@ -128,8 +131,8 @@ export class Service {
   }
 
   /**
-   * The cache without which the client's request cannot be answered; undefined when it is about something else, or nonsense. Messages go
-   * through the first database, whichever is chosen.
+   * The cache without which the client's request cannot be answered; undefined when it is about
+   * something else, or nonsense. Messages go through the first database, whichever is chosen.
    */
   cacheFor(client: Client): string | undefined {
     const command = commandOf(client)
@@ -172,7 +175,10 @@ export class Service {
     this.waiters.serve()
   }
 
-  /** Answers a command of a script, which has to be about keys, or is one of the others that scripts use. */
+  /**
+   * Answers a command of a script, which has to be about keys, or is one of the others that scripts
+   * use.
+   */
   serveInScript(client: Client): void {
     const command = commandOf(client)
     const isPossible = command?.keys !== undefined || command?.isForScripts === true

@@ -2,7 +2,10 @@ import { textOf } from '../protocol/number.ts'
 import type { BlockingRead, Client } from './client.ts'
 import type { Waiter } from './waiters.ts'
 
-/** Tries a request again whenever one of its keys has changed, until it is answered or its time is up. */
+/**
+ * Tries a request again whenever one of its keys has changed, until it is answered or its time is
+ * up.
+ */
 export class Wait {
   readonly #client: Client
   readonly #waiter: Waiter

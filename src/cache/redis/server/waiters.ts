@@ -6,7 +6,10 @@ export type Waiter = {
   retry(): boolean
 }
 
-/** The requests whose keys have changed, in the order in which they will be tried again: who has waited for longest comes first. */
+/**
+ * The requests whose keys have changed, in the order in which they will be tried again: who has
+ * waited for longest comes first.
+ */
 export class Waiters {
   readonly #awoken = new Set<Waiter>()
   #isAtWork = false

@@ -49,7 +49,10 @@ function store(client: Client, combination: Combination): undefined {
   storeMembers(client, client.arg(1), found.members)
 }
 
-/** The members of the sets whose number is the argument with this place. Undefined, and answered, when there is something wrong. */
+/**
+ * The members of the sets whose number is the argument with this place. Undefined, and answered,
+ * when there is something wrong.
+ */
 function combine(
   client: Client,
   place: 1 | 2,

@@ -9,8 +9,9 @@ export const LATITUDE_MAX = 85.05112878
 export const LONGITUDE_MAX = 180
 
 /**
- * The number of the cell with a position. The map is halved from west to east and from south to north in turn, 26 times each, and every half
- * gives a bit. So neighbours often have numbers near to each other.
+ * The number of the cell with a position. The map is halved from west to east and from south to
+ * north in turn, 26 times each, and every half gives a bit. So neighbours often have numbers near
+ * to each other.
  */
 export function cellOf(position: Position, latitudeMax = LATITUDE_MAX): number {
   const across = partOf(position.longitude, LONGITUDE_MAX)

@@ -9,7 +9,9 @@ import { type Scored, SortedSet } from './sorted-set.ts'
 const KEY = [1, 1, 1] as const
 const KEYS_AND_TIMEOUT = [1, -2, 1] as const
 
-/** What takes the members with the lowest or highest scores. Those that begin with a B wait for one. */
+/**
+ * What takes the members with the lowest or highest scores. Those that begin with a B wait for one.
+ */
 export const SORTED_SET_POP_COMMANDS: Commands = {
   zpopmin: { arity: -2, keys: KEY, isWrite: true, run: (client) => pop(client, 'min') },
   zpopmax: { arity: -2, keys: KEY, isWrite: true, run: (client) => pop(client, 'max') },
@@ -57,7 +59,10 @@ function pop(client: Client, end: End): undefined {
   for (const member of taken) replyMember(client.reply, member)
 }
 
-/** The first of the sets that has members; null without one. Undefined, and answered, when one of them is no sorted set. */
+/**
+ * The first of the sets that has members; null without one. Undefined, and answered, when one of
+ * them is no sorted set.
+ */
 function firstFilled(
   client: Client,
   keys: readonly Span[],

@@ -34,8 +34,8 @@ export function replyMember(reply: Reply, { member, score }: Scored): undefined 
 }
 
 /**
- * Gives members of the request's key their scores, or more of it with the option `incr`. Answers how many are new, with `ch` also how many have changed, and
- * with `incr` the new score.
+ * Gives members of the request's key their scores, or more of it with the option `incr`. Answers
+ * how many are new, with `ch` also how many have changed, and with `incr` the new score.
  */
 export function addMembers(
   client: Client,
@@ -74,7 +74,10 @@ function isWanted(
   return !options.has('lt') || score < before
 }
 
-/** Makes them the sorted set under a key, in place of whatever is there, and answers how many they are. */
+/**
+ * Makes them the sorted set under a key, in place of whatever is there, and answers how many they
+ * are.
+ */
 export function storeMembers(client: Client, key: Span, members: readonly Scored[]): undefined {
   const { cache, reply } = client
   const { engine } = cache

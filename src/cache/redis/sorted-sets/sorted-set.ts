@@ -5,8 +5,9 @@ import { spanOf } from '../command.ts'
 export type Scored = { readonly member: Span; readonly score: number }
 
 /**
- * Members in the order of their scores, and of their bytes where these are equal. A collection has two items for each: `m` and the member, with
- * the score as its value, and `s`, the score and the member. So the first half of the items is in the order of names.
+ * Members in the order of their scores, and of their bytes where these are equal. A collection has
+ * two items for each: `m` and the member, with the score as its value, and `s`, the score and the
+ * member. So the first half of the items is in the order of names.
  */
 export class SortedSet {
   readonly #items: Collection
@@ -100,7 +101,10 @@ function scoreIn(value: Uint8Array): number {
   return VIEW.getFloat64(0)
 }
 
-/** The bytes of positive numbers have the order of these but for the sign, and those of negative ones the opposite order. */
+/**
+ * The bytes of positive numbers have the order of these but for the sign, and those of negative
+ * ones the opposite order.
+ */
 function turn(isNegative: boolean): void {
   VIEW.setUint32(0, VIEW.getUint32(0) ^ (isNegative ? 0xffff_ffff : 0x8000_0000))
   if (isNegative) VIEW.setUint32(4, ~VIEW.getUint32(4))
@@ -129,6 +133,9 @@ const RANKED = 0x73
 /** In front of the member: the letter and the score. */
 const RANKED_BYTES = 9
 
-/** For the score that is being read or written: a buffer for each would take longer than everything else. */
+/**
+ * For the score that is being read or written: a buffer for each would take longer than everything
+ * else.
+ */
 const SCORE = new Uint8Array(8)
 const VIEW = new DataView(SCORE.buffer)

@@ -19,7 +19,9 @@ type Claiming = {
   readonly idleMsMin: number
   /** When it counts as delivered. */
   readonly timeMs: number
-  /** How often it counts as delivered; undefined: once more, or with `isOnlyId` as often as before. */
+  /**
+   * How often it counts as delivered; undefined: once more, or with `isOnlyId` as often as before.
+   */
   readonly count: number | undefined
   readonly isOnlyId: boolean
   /** Also what nobody has got. */

@@ -80,7 +80,10 @@ function xadd(client: Client): undefined {
   reply.text(idText(id))
 }
 
-/** Finds the id that a request wishes for when it knows the last one: `*`, `ms-*`, or an id. A text says what is wrong. */
+/**
+ * Finds the id that a request wishes for when it knows the last one: `*`, `ms-*`, or an id. A text
+ * says what is wrong.
+ */
 function requestedId(
   requested: Span,
   nowMs: number,

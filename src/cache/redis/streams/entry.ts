@@ -8,7 +8,10 @@ import type { Stream } from './stream.ts'
 /** An entry as clients are told of it; without fields it was deleted. */
 export type StreamEntry = { readonly id: StreamId; readonly fields: Uint8Array | undefined }
 
-/** The fields and values in a request from an argument on: each with its size before it, seven bits in a byte. */
+/**
+ * The fields and values in a request from an argument on: each with its size before it, seven bits
+ * in a byte.
+ */
 export function fieldsIn(client: Client, first: number): Span {
   let size = 0
   for (let at = first; at < client.count; at++) {

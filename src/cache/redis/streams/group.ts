@@ -24,14 +24,17 @@ export type Delivery = {
 }
 
 /**
- * The consumers that share the entries of a stream, and what they have still to acknowledge. When this process dies between two changes, a
- * delivery may be missing among those of its consumer, never among those of the group, from which others take it over.
+ * The consumers that share the entries of a stream, and what they have still to acknowledge. When
+ * this process dies between two changes, a delivery may be missing among those of its consumer,
+ * never among those of the group, from which others take it over.
  */
 export class Group {
   readonly name: Uint8Array
   /** The last entry that was given to anybody. */
   last: StreamId
-  /** How many were, of all that there ever were; `READ_UNKNOWN` when some have been deleted between. */
+  /**
+   * How many were, of all that there ever were; `READ_UNKNOWN` when some have been deleted between.
+   */
   read: number
   /** The deliveries by the ids of their entries. */
   readonly pending: Section<StreamId>

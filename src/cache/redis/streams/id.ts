@@ -3,7 +3,10 @@ import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import type { KeyForm } from './section.ts'
 
-/** Of an entry: 128 bits, the upper half milliseconds, the lower half a number among those of the same one. The next id is one more. */
+/**
+ * Of an entry: 128 bits, the upper half milliseconds, the lower half a number among those of the
+ * same one. The next id is one more.
+ */
 export type StreamId = bigint
 
 export const ID_MAX: StreamId = 2n ** 128n - 1n
@@ -18,7 +21,10 @@ export function idIn(span: Span, missing = 0n): StreamId | undefined {
   return idOf(BigInt(ms), number === undefined ? missing : BigInt(number))
 }
 
-/** The ids from an argument on. Undefined, and answered, when one is none: then nothing is done for the others. */
+/**
+ * The ids from an argument on. Undefined, and answered, when one is none: then nothing is done for
+ * the others.
+ */
 export function idsIn(client: Client, first: number): readonly StreamId[] | undefined {
   const ids: StreamId[] = []
   for (let at = first; at < client.count; at++) {
@@ -34,7 +40,10 @@ export function idOf(ms: bigint, number: bigint): StreamId | undefined {
   return ms > HALF_MAX || number > HALF_MAX ? undefined : (ms << 64n) | number
 }
 
-/** The first id of a range: also `-`, or with a bracket the one before it. A text says what is wrong. */
+/**
+ * The first id of a range: also `-`, or with a bracket the one before it. A text says what is
+ * wrong.
+ */
 export function lowestIn(span: Span): StreamId | string {
   if (!isExclusive(span)) return edgeIn(span, 0n) ?? INVALID_ID
   const id = idIn(insideOf(span))

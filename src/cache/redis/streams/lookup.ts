@@ -14,7 +14,8 @@ export function streamAt(client: Client, key = client.arg(1)): Stream | undefine
 export type GroupedStream = { readonly stream: Stream; readonly group: Group }
 
 /**
- * The group with the name after the key; undefined, and answered, when there is none. Without items that was answered before.
+ * The group with the name after the key; undefined, and answered, when there is none. Without items
+ * that was answered before.
  */
 export function groupAt(client: Client, items: Collection | undefined): GroupedStream | undefined {
   if (items === undefined) return undefined

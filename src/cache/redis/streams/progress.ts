@@ -3,8 +3,8 @@ import type { StreamId } from './id.ts'
 import type { Stream } from './stream.ts'
 
 /**
- * How many entries there ever were up to this id, or `READ_UNKNOWN`: those that were deleted between others leave only the greatest of
- * their ids.
+ * How many entries there ever were up to this id, or `READ_UNKNOWN`: those that were deleted
+ * between others leave only the greatest of their ids.
  */
 function countUpTo({ entries, last, added, greatestDeleted }: Stream, id: StreamId): number {
   if (added === 0) return 0
@@ -16,7 +16,9 @@ function countUpTo({ entries, last, added, greatestDeleted }: Stream, id: Stream
   return added - count + (id === first ? 1 : 0)
 }
 
-/** Whether the group's count goes on from the last entry that it has got: none after it was deleted. */
+/**
+ * Whether the group's count goes on from the last entry that it has got: none after it was deleted.
+ */
 function isCounted({ read, last }: Group, stream: Stream): boolean {
   if (read === READ_UNKNOWN || hasGapFrom(stream, last)) return false
   const first = stream.entries.keyAt(stream.entries.start)

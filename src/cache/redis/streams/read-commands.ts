@@ -69,8 +69,8 @@ function xreadgroup(client: Client): undefined {
 }
 
 /**
- * Of how many streams there is something to tell. Undefined, and answered, when a stream or its group is missing, an id is none, or there is
- * no room for what would be pending.
+ * Of how many streams there is something to tell. Undefined, and answered, when a stream or its
+ * group is missing, an id is none, or there is no room for what would be pending.
  */
 function countReady(client: Client, reading: Reading, name: Span): number | undefined {
   const { reply } = client
@@ -106,7 +106,10 @@ function reasonOf(client: Client, key: Span, name: Span): string {
   return client.cache.engine.peek(key) === 0 ? noGroup(key, name) : WRONG_TYPE
 }
 
-/** What nobody in the group has got yet: as much as can become pending now. The rest is for the next request. */
+/**
+ * What nobody in the group has got yet: as much as can become pending now. The rest is for the next
+ * request.
+ */
 function next(
   client: Client,
   key: Span,
@@ -122,7 +125,8 @@ function next(
   }
   const entries = entriesAt(stream, start, count)
   const ids = entries.map(({ id }) => id)
-  // Entries are pending before they count as given: when this process dies between, they are given again.
+  // Entries are pending before they count as given: when this process dies between, they are given
+  // again.
   if (isPending) {
     for (const id of ids) group.deliver(id, { consumer: consumer.number, timeMs: nowMs, count: 1 })
   }

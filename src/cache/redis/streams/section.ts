@@ -10,8 +10,9 @@ export type KeyForm<Key> = {
 }
 
 /**
- * The items of a collection whose keys begin with the same bytes. Their keys are given and returned without these; their places are those
- * in the whole collection, and change with every item that comes or goes before them.
+ * The items of a collection whose keys begin with the same bytes. Their keys are given and returned
+ * without these; their places are those in the whole collection, and change with every item that
+ * comes or goes before them.
  */
 export class Section<Key> {
   readonly #items: Collection

@@ -5,8 +5,9 @@ import { RecordReader, recordOf } from './record.ts'
 import { headOf, NAME, Section } from './section.ts'
 
 /**
- * The entries under a key by their ids, and what is remembered of them all. It is there without entries too, after `save`. What other processes
- * have when this one dies ends with any item: so the last id comes before the entry, and no id is given twice.
+ * The entries under a key by their ids, and what is remembered of them all. It is there without
+ * entries too, after `save`. What other processes have when this one dies ends with any item: so
+ * the last id comes before the entry, and no id is given twice.
  */
 export class Stream {
   readonly items: Collection

@@ -66,7 +66,10 @@ export function trim(stream: Stream, { surplusOf, isRough, limit }: Trimming): n
   return surplus
 }
 
-/** Redis keeps so many entries together, and can delete them as quickly as one. Clients may count on it. */
+/**
+ * Redis keeps so many entries together, and can delete them as quickly as one. Clients may count on
+ * it.
+ */
 export const BLOCK_ENTRIES = 100
 
 function ruleIn(client: Client, at: number, isLength: boolean, isRough: boolean): Rule | string {
