@@ -43,8 +43,8 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
   mutant(
     'wait for the answer of a primary that is none any more',
     ROUTER,
-    'if (this.#row(place)?.primary !== row.primary) giveUp',
-    'if (this.#row(place) === undefined && row.primary) giveUp',
+    'if (this.#row(location)?.primary !== row.primary)',
+    'if (this.#row(location) === undefined && row.primary)',
   ),
   mutant(
     'show what may yet be taken back',

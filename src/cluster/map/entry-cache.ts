@@ -1,7 +1,7 @@
 /**
- * Results of reads by entry name, at most `bytesMax` of them. When it is full the oldest is evicted, unless it was used since it
- * last came up (second chance): a hit then writes one flag instead of moving the entry, and a burst of entries read once does not
- * drive out those in use.
+ * Results of reads by entry name, at most `bytesMax` of them. When it is full the oldest is
+ * evicted, unless it was used since it last came up (second chance): a hit then writes one flag
+ * instead of moving the entry, and a burst of entries read once does not drive out those in use.
  */
 export class EntryCache<T> {
   readonly #bytesMax: number

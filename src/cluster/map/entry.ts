@@ -5,7 +5,10 @@ import { transientBytes } from '../../base/transient.ts'
 /** The engine's value for an entry's key. Without a value it is a tombstone, until it is purged. */
 export type Entry = { readonly version: Version; readonly value: Uint8Array | undefined }
 
-/** Layout: format, live (1) or deleted (0), epoch in 4 bytes, seq in 6, the value's bytes. In `transientBytes`. */
+/**
+ * Layout: format, live (1) or deleted (0), epoch in 4 bytes, seq in 6, the value's bytes. In
+ * `transientBytes`.
+ */
 export function encodeEntry({ version, value }: Entry): Uint8Array {
   const bytes = transientBytes(HEADER_BYTES + (value?.length ?? 0))
   const view = new DataView(bytes.buffer, bytes.byteOffset)

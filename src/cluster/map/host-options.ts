@@ -34,8 +34,8 @@ export type HostCluster = {
   /** As in `ReplicaOptions`. */
   readonly isFirstDisk: boolean
   /**
-   * Reports whether this node's replica of a partition is known to be behind. Called for every row with this node, before
-   * `follow` returns.
+   * Reports whether this node's replica of a partition is known to be behind. Called for every row
+   * with this node, before `follow` returns.
    */
   setBehind(partition: PartitionId, isBehind: boolean): void
 }

@@ -1,14 +1,14 @@
 /**
- * The keys in the engine. The first byte is the kind, the next two are the partition, so that a partition's entries and records
- * are two ranges that can be scanned, moved and deleted whole.
+ * The keys in the engine. The first byte is the kind, the next two are the partition, so that a
+ * partition's entries and records are two ranges that can be scanned, moved and deleted whole.
  *
  *     entry   01 partition sized(space) sized(partitionKey) sortKey    → entry.ts
  *             02                                                       → record-upgrade.ts
  *             03 and 04                                                → promise.ts
- *     record  05 partition place                                       → record.ts
+ *     record  05 partition slot                                        → record.ts
  *
- * Every part but the last has a known size or carries it, so no two keys encode alike; the sort key is last and bare, so that
- * entries lie in the order of its UTF-8 bytes.
+ * Every part but the last has a known size or carries it, so no two keys encode alike; the sort key
+ * is last and bare, so that entries lie in the order of its UTF-8 bytes.
  */
 import { assert } from '../../base/assert.ts'
 import { BinaryReader, encodeBinary, encodeTransient } from '../../base/binary.ts'
@@ -101,16 +101,16 @@ export function tryParseEntryKey(key: Uint8Array): ReturnType<typeof parseEntryK
 }
 
 /**
- * A unique name of an entry, for tables in memory. Space names have no slash and the length ends at the next one, so the parts
- * cannot run into each other.
+ * A unique name of an entry, for tables in memory. Space names have no slash and the length ends at
+ * the next one, so the parts cannot run into each other.
  */
 export function entryName(space: string, partitionKey: string, sortKey: string): string {
   return `${space}/${partitionKey.length}/${partitionKey}${sortKey}`
 }
 
 /**
- * The engine key of the record of a write. A partition keeps the latest `retained` records: each overwrites the one that is
- * `retained` writes older. In `transientBytes`.
+ * The engine key of the record of a write. A partition keeps the latest `retained` records: each
+ * overwrites the one that is `retained` writes older. In `transientBytes`.
  */
 export function recordKey(partition: PartitionId, seq: number, retained: number): Uint8Array {
   return encodeTransient((writer) =>

@@ -1,7 +1,8 @@
 /**
  * The part of the map on this node: reads and writes at its primaries, and lookups in its replicas.
  *
- * Cached entries are committed and equal to those in the engine: every change of the engine removes them from the cache.
+ * Cached entries are committed and equal to those in the engine: every change of the engine removes
+ * them from the cache.
  */
 import { compareBytes } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
@@ -20,8 +21,8 @@ import type { EntryCache } from './entry-cache.ts'
 import type { ExportCall } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
 import { entryKey, entryName, keyAfter, prefixEnd, sortKeyOf } from './key.ts'
+import type { KeyLocation } from './key-location.ts'
 import type { MapAnswers, MapCall, MapRefusal, ScanRange } from './map-call.ts'
-import type { Place } from './place.ts'
 import type { RecordRepair } from './repair/record-repair.driver.ts'
 import type { MapWrite, NotServing, Replica } from './replica/index.ts'
 import type { TombstonePurger } from './tombstone-purger.driver.ts'
@@ -33,57 +34,63 @@ export class LocalMap {
     this.#parts = parts
   }
 
-  /** Repairs a damaged entry from other replicas first; rejects with `data-damaged` if it cannot. */
-  async get(place: Place, sortKey: string): LocalAnswer<'get'> {
+  /**
+   * Repairs a damaged entry from other replicas first; rejects with `data-damaged` if it cannot.
+   */
+  async get(location: KeyLocation, sortKey: string): LocalAnswer<'get'> {
     try {
-      return await this.#get(place, sortKey)
+      return await this.#get(location, sortKey)
     } catch (fault) {
       if (!isDamage(fault)) throw fault
-      await this.#repairEntry(place, sortKey)
-      return this.#get(place, sortKey)
+      await this.#repairEntry(location, sortKey)
+      return this.#get(location, sortKey)
     }
   }
 
   /** Treats damage as `get` does. */
-  async scan(place: Place, wanted: ScanRange): LocalAnswer<'scan'> {
+  async scan(location: KeyLocation, wanted: ScanRange): LocalAnswer<'scan'> {
     try {
-      return await this.#scan(place, wanted)
+      return await this.#scan(location, wanted)
     } catch (fault) {
-      const range = scanRange(place.keys, wanted.prefix, wanted.after)
+      const range = scanRange(location.keys, wanted.prefix, wanted.after)
       if (!isDamage(fault) || range === undefined) throw fault
-      await this.#parts.repair.repairRange(place.partition, { start: range.gte, end: range.lt })
-      return this.#scan(place, wanted)
+      await this.#parts.repair.repairRange(location.partition, { start: range.gte, end: range.lt })
+      return this.#scan(location, wanted)
     }
   }
 
-  async #get(place: Place, sortKey: string): LocalAnswer<'get'> {
-    const replica = await this.#parts.host.replica(place.partition)
-    const confirmed = this.#confirm(place, replica, sortKey)
-    const entry = this.#lookUp(place, sortKey, replica)
+  async #get(location: KeyLocation, sortKey: string): LocalAnswer<'get'> {
+    const replica = await this.#parts.host.replica(location.partition)
+    const confirmed = this.#confirm(location, replica, sortKey)
+    const entry = this.#lookUp(location, sortKey, replica)
     const outcome = await confirmed
     return outcome.ok ? ok(entry) : outcome
   }
 
-  async #scan(place: Place, { prefix, after, limit: wanted }: ScanRange): LocalAnswer<'scan'> {
-    const replica = await this.#parts.host.replica(place.partition)
-    const range = scanRange(place.keys, prefix, after)
-    // One more than wanted shows whether a page follows. Tombstones and keys take room too; then the range is read again
-    // with room for more of these, and not continued, because a page shows one state.
+  async #scan(
+    location: KeyLocation,
+    { prefix, after, limit: wanted }: ScanRange,
+  ): LocalAnswer<'scan'> {
+    const replica = await this.#parts.host.replica(location.partition)
+    const range = scanRange(location.keys, prefix, after)
+    // One more than wanted shows whether a page follows. Tombstones and keys take room too; then
+    // the range is read again with room for more of these, and not continued, because a page shows
+    // one state.
     let limit = wanted + 1
     let bytesMax = 2 * SCAN_BYTES_MAX
     for (;;) {
-      const confirmed = this.#confirm(place, replica)
-      const version = replica.versionOf(place.space, place.partitionKey)
+      const confirmed = this.#confirm(location, replica)
+      const version = replica.versionOf(location.space, location.partitionKey)
       const bounded = range && { ...range, limit, bytesMax }
       const found = bounded === undefined ? [] : await this.#parts.engine.scan(bounded)
       const outcome = await confirmed
       if (!outcome.ok) return outcome
-      const entries = found.flatMap((entry) => living(place.keys, entry))
+      const entries = found.flatMap((entry) => living(location.keys, entry))
       const valueBytes = entries.reduce((sum, { value }) => sum + value.length, 0)
       const isFull = entries.length > wanted || valueBytes > SCAN_BYTES_MAX
       if (isFull || bounded === undefined || !isCut(bounded, found)) {
         const tombstones = found.filter(({ value }) => isTombstone(value)).map(({ key }) => key)
-        this.#parts.purger.add(place.partition, tombstones)
+        this.#parts.purger.add(location.partition, tombstones)
         return ok(pageOf(entries, wanted, version))
       }
       limit = wanted + 1 + 4 * (found.length - entries.length)
@@ -91,77 +98,77 @@ export class LocalMap {
     }
   }
 
-  async version(place: Place): LocalAnswer<'version'> {
-    const replica = await this.#parts.host.replica(place.partition)
-    const confirmed = this.#confirm(place, replica)
-    const version = replica.versionOf(place.space, place.partitionKey)
+  async version(location: KeyLocation): LocalAnswer<'version'> {
+    const replica = await this.#parts.host.replica(location.partition)
+    const confirmed = this.#confirm(location, replica)
+    const version = replica.versionOf(location.space, location.partitionKey)
     const outcome = await confirmed
     return outcome.ok ? ok(version) : outcome
   }
 
-  async write(place: Place, write: MapWrite): LocalAnswer<'write'> {
+  async write(location: KeyLocation, write: MapWrite): LocalAnswer<'write'> {
     const { host, cache, purger } = this.#parts
-    const opened = host.replica(place.partition)
+    const opened = host.replica(location.partition)
     const replica = opened instanceof Promise ? await opened : opened
     for (const { kind, sortKey } of write.operations) {
-      if (kind !== 'check') cache.delete(nameOf(place, sortKey))
+      if (kind !== 'check') cache.delete(nameOf(location, sortKey))
     }
-    const previous = replica.orderedVersionOf(place.space, place.partitionKey)
-    const outcome = await host.write(place.partition, replica, write)
+    const previous = replica.orderedVersionOf(location.space, location.partitionKey)
+    const outcome = await host.write(location.partition, replica, write)
     if (!outcome.ok) return outcome
     const version = outcome.value
     for (const { kind, sortKey } of write.operations) {
-      if (kind === 'delete') purger.add(place.partition, [entryKey(place.keys, sortKey)])
+      if (kind === 'delete') purger.add(location.partition, [entryKey(location.keys, sortKey)])
     }
     // Otherwise it was a repeated write, or another one has replaced it already or is about to.
     const isLast =
       !isSameVersion(previous, version) &&
-      isSameVersion(replica.orderedVersionOf(place.space, place.partitionKey), version)
-    if (isLast) this.#keepWritten(place, write, version)
+      isSameVersion(replica.orderedVersionOf(location.space, location.partitionKey), version)
+    if (isLast) this.#keepWritten(location, write, version)
     return ok({ version, previous })
   }
 
   /** Performs a call of another node at a primary here. */
-  perform(place: Place, call: Exclude<MapCall, ExportCall>): LocalAnswer<MapCall['kind']> {
+  perform(location: KeyLocation, call: Exclude<MapCall, ExportCall>): LocalAnswer<MapCall['kind']> {
     switch (call.kind) {
       case 'get':
-        return this.get(place, call.sortKey)
+        return this.get(location, call.sortKey)
       case 'scan':
-        return this.scan(place, call)
+        return this.scan(location, call)
       case 'version':
-        return this.version(place)
+        return this.version(location)
       case 'write':
-        return this.write(place, call)
+        return this.write(location, call)
     }
   }
 
   /** The latest write of the partition that this node knows to be committed. */
-  committed({ partition }: Place): Version {
+  committed({ partition }: KeyLocation): Version {
     return this.#parts.host.opened(partition)?.committed ?? VERSION_NONE
   }
 
   /** As `MapSpace.peek`. Opens the replica if necessary; until then the answer is undefined. */
-  peek(place: Place, sortKey: string): Versioned | undefined {
-    const replica = this.#open(place)
-    const entry = replica && this.#lookUpIntact(place, sortKey, replica)
+  peek(location: KeyLocation, sortKey: string): Versioned | undefined {
+    const replica = this.#open(location)
+    const entry = replica && this.#lookUpIntact(location, sortKey, replica)
     return entry !== undefined && replica?.isCommitted(entry.version) ? entry : undefined
   }
 
   /**
-   * Call it with an entry that the primary has returned. If the local replica has the same one, it is known to be committed from
-   * now on, and that object is returned.
+   * Call it with an entry that the primary has returned. If the local replica has the same one, it
+   * is known to be committed from now on, and that object is returned.
    */
-  learn(place: Place, sortKey: string, entry: Versioned): Versioned {
-    const replica = this.#open(place)
-    const own = replica && this.#lookUpIntact(place, sortKey, replica)
+  learn(location: KeyLocation, sortKey: string, entry: Versioned): Versioned {
+    const replica = this.#open(location)
+    const own = replica && this.#lookUpIntact(location, sortKey, replica)
     if (own === undefined || !isSameVersion(own.version, entry.version)) return entry
-    const name = nameOf(place, sortKey)
+    const name = nameOf(location, sortKey)
     if (!replica?.isPending(name)) this.#keep(name, own)
     return own
   }
 
   /** The replica of the partition if it is open; otherwise starts to open it. */
-  #open({ partition }: Place): Replica | undefined {
+  #open({ partition }: KeyLocation): Replica | undefined {
     const replica = this.#parts.host.replica(partition)
     if (!(replica instanceof Promise)) return replica
     // Errors are reported to calls that need a definite answer.
@@ -170,9 +177,13 @@ export class LocalMap {
   }
 
   /** On a single node everything on the disk is committed. */
-  #confirm(place: Place, replica: Replica, sortKey?: string): Confirmed | Promise<Confirmed> {
+  #confirm(
+    location: KeyLocation,
+    replica: Replica,
+    sortKey?: string,
+  ): Confirmed | Promise<Confirmed> {
     const { host, isAlone } = this.#parts
-    const { space, partitionKey, partition } = place
+    const { space, partitionKey, partition } = location
     const refusal = host.refusal()
     if (refusal !== undefined) return err(refusal)
     if (isAlone) return CONFIRMED
@@ -181,28 +192,28 @@ export class LocalMap {
   }
 
   /** Undefined too for a damaged entry, whose repair begins. */
-  #lookUpIntact(place: Place, sortKey: string, replica: Replica): Versioned | undefined {
+  #lookUpIntact(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
     try {
-      return this.#lookUp(place, sortKey, replica)
+      return this.#lookUp(location, sortKey, replica)
     } catch (fault) {
       if (!isDamage(fault)) throw fault
-      void this.#repairEntry(place, sortKey)
+      void this.#repairEntry(location, sortKey)
       return undefined
     }
   }
 
-  #repairEntry({ partition, keys }: Place, sortKey: string): Promise<boolean> {
+  #repairEntry({ partition, keys }: KeyLocation, sortKey: string): Promise<boolean> {
     const start = entryKey(keys, sortKey)
     return this.#parts.repair.repairRange(partition, { start, end: keyAfter(start) })
   }
 
   /** The engine's current entry, committed or not. */
-  #lookUp(place: Place, sortKey: string, replica: Replica): Versioned | undefined {
+  #lookUp(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
     const { engine, cache } = this.#parts
-    const name = nameOf(place, sortKey)
+    const name = nameOf(location, sortKey)
     const cached = cache.get(name)
     if (cached !== undefined) return cached.entry
-    const bytes = engine.get(entryKey(place.keys, sortKey))
+    const bytes = engine.get(entryKey(location.keys, sortKey))
     if (bytes === undefined) return undefined
     const { version, value } = decodeEntry(bytes)
     if (value === undefined) return undefined
@@ -213,12 +224,12 @@ export class LocalMap {
   }
 
   /** Caches a written entry, unless it is large: writers mostly read it soon. */
-  #keepWritten(place: Place, write: MapWrite, version: Version): void {
+  #keepWritten(location: KeyLocation, write: MapWrite, version: Version): void {
     for (const operation of write.operations) {
       if (operation.kind !== 'put' || operation.value.length > KEPT_BYTES_MAX) continue
       // A copy, since the value may be a piece of a message.
       const entry = { value: new Uint8Array(operation.value), version }
-      this.#keep(nameOf(place, operation.sortKey), entry)
+      this.#keep(nameOf(location, operation.sortKey), entry)
     }
   }
 
@@ -253,7 +264,7 @@ const CONFIRMED: Confirmed = ok(undefined)
 /** Records are smaller, bodies are larger. */
 const KEPT_BYTES_MAX = 1_024
 
-function nameOf({ space, partitionKey }: Place, sortKey: string): string {
+function nameOf({ space, partitionKey }: KeyLocation, sortKey: string): string {
   return entryName(space, partitionKey, sortKey)
 }
 
@@ -280,9 +291,9 @@ function living(keys: Uint8Array, { key, value: bytes }: EngineEntry): [] | [Pag
 /** As many of the entries as a page may hold, at least one if there is any. */
 function pageOf(entries: readonly PageEntry[], wanted: number, version: Version): Page {
   let sizeBytes = 0
-  const isBeyond = ({ value }: PageEntry, place: number) => {
+  const isBeyond = ({ value }: PageEntry, index: number) => {
     sizeBytes += value.length
-    return place >= wanted || (place > 0 && sizeBytes > SCAN_BYTES_MAX)
+    return index >= wanted || (index > 0 && sizeBytes > SCAN_BYTES_MAX)
   }
   const end = entries.findIndex(isBeyond)
   if (end < 0) return { entries, next: undefined, version }

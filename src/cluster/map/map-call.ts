@@ -1,6 +1,6 @@
 /**
- * Encodes the calls to primaries on other nodes and their answers, and checks them strictly. Writes are in `write-call.ts`,
- * everything else is msgpack lists.
+ * Encodes the calls to primaries on other nodes and their answers, and checks them strictly. Writes
+ * are in `write-call.ts`, everything else is msgpack lists.
  */
 import { Packr } from 'msgpackr'
 import type { PartitionId } from '../../base/ids.ts'
@@ -88,7 +88,10 @@ export function encodeCall(call: MapCall): Uint8Array {
   return packr.pack([call.kind, field.pack(call)])
 }
 
-/** The inverse; undefined for bytes that are no call, and for calls beyond the limits of the port. Values written are views. */
+/**
+ * The inverse; undefined for bytes that are no call, and for calls beyond the limits of the port.
+ * Values written are views.
+ */
 export function decodeCall(bytes: Uint8Array): MapCall | undefined {
   return attempt(() => {
     if (isWriteBytes(bytes)) return checkedWrite(decodeWriteCall(bytes))

@@ -1,14 +1,15 @@
 /**
  * Brings each call of the map to the primary of its partition: here, or on another node.
  *
- * 1. While a partition has no reachable primary, a call waits for another table or a moment and is repeated, until its time is
- *    up. So a failover looks like a slow answer.
- * 2. A write is repeated with its request id and the version that it was first sent with, so it takes effect once at most, even
- *    if an attempt arrives late. Its outcome is unknown when an attempt may have succeeded and no later one can tell: when the
- *    time is up, or when the retained records no longer reach back far enough.
+ * 1. While a partition has no reachable primary, a call waits for another table or a moment and is
+ *    repeated, until its time is up. So a failover looks like a slow answer.
+ * 2. A write is repeated with its request id and the version that it was first sent with, so it
+ *    takes effect once at most, even if an attempt arrives late. Its outcome is unknown when an
+ *    attempt may have succeeded and no later one can tell: when the time is up, or when the
+ *    retained records no longer reach back far enough.
  * 3. A call under way is repeated at once when its partition gets another primary.
- * 4. A node that is not the primary says so; then the other replicas are asked in turn. The table here may be outdated, for
- *    instance while this node's disk has no room for the log.
+ * 4. A node that is not the primary says so; then the other replicas are asked in turn. The table
+ *    here may be outdated, for instance while this node's disk has no room for the log.
  */
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type {
@@ -24,6 +25,7 @@ import { laterOf, VERSION_NONE } from '../../base/write-version.ts'
 import { LOST, type PartitionRow } from '../partition/index.ts'
 import type { HostCluster } from './host-options.ts'
 import { entryPrefix } from './key.ts'
+import type { KeyLocation } from './key-location.ts'
 import type { LocalAnswer, LocalMap } from './local-map.driver.ts'
 import {
   decodeAnswer,
@@ -36,17 +38,16 @@ import {
 } from './map-call.ts'
 import type { PartitionExport } from './partition-export.driver.ts'
 import { rowNumberOf } from './partitioning.ts'
-import type { Place } from './place.ts'
 import { PrimaryCalls, type RelaysTo } from './primary-calls.driver.ts'
 import type { Forgotten, MapWrite } from './replica/index.ts'
 
 export class MapRouter {
   readonly #options: MapRouterOptions
   readonly #calls: PrimaryCalls
-  readonly #asking = new Set<Asking>()
+  readonly #openCalls = new Set<OpenCall>()
   /** The last version of each partition that a primary has reported. */
   readonly #known = new Map<PartitionId, Version>()
-  #moment: Moment | undefined
+  #sharedPause: SharedPause | undefined
   #waiting = 0
   #isClosed = false
 
@@ -59,32 +60,38 @@ export class MapRouter {
     directory.follow(() => this.#changed())
   }
 
-  /** `here` makes the call at this node's replica. For reads, which are refused only with `unavailable`. */
+  /**
+   * `here` makes the call at this node's replica. For reads, which are refused only with
+   * `unavailable`.
+   */
   async route<K extends MapCall['kind']>(
-    place: Destination,
+    location: Destination,
     call: Extract<MapCall, { kind: K }>,
     here: () => LocalAnswer<K>,
   ): Promise<Result<MapAnswers[K], RoutedRefusal>> {
-    return settled(await this.#route(place, call, here, performance.now() + this.#options.waitMs))
+    return settled(
+      await this.#route(location, call, here, performance.now() + this.#options.waitMs),
+    )
   }
 
   /** As `MapSpace.write`. */
-  async write(place: Place, write: MapWrite): Promise<Result<Written, RoutedRefusal>> {
+  async write(location: KeyLocation, write: MapWrite): Promise<Result<Written, RoutedRefusal>> {
     const { local, waitMs } = this.#options
-    const { partition } = place
+    const { partition } = location
     const deadlineMs = performance.now() + waitMs
     for (;;) {
-      const since = laterOf(this.#known.get(partition) ?? VERSION_NONE, local.committed(place))
+      const since = laterOf(this.#known.get(partition) ?? VERSION_NONE, local.committed(location))
       const call = { ...write, kind: 'write', partition, since } as const
-      const here = () => local.write(place, call)
-      const outcome = await this.#route(place, call, here, deadlineMs)
+      const here = () => local.write(location, call)
+      const outcome = await this.#route(location, call, here, deadlineMs)
       if (outcome.ok) {
         this.#known.set(partition, outcome.value.version)
         return outcome
       }
       const { error } = outcome
       if (error.kind !== 'forgotten') return err(error)
-      // No attempt can have succeeded yet: start over with a later `since`, to which the retained records reach back.
+      // No attempt can have succeeded yet: start over with a later `since`, to which the retained
+      // records reach back.
       this.#known.set(partition, error.committed)
     }
   }
@@ -101,7 +108,9 @@ export class MapRouter {
     return call && this.#answer(call)
   }
 
-  /** Never forwarded: the asking node has the same table, an older or a newer one, and asks again. */
+  /**
+   * Never forwarded: the asking node has the same table, an older or a newer one, and asks again.
+   */
   async #answer(call: MapCall): Promise<Uint8Array> {
     const { exporter } = this.#options
     if (call.kind === 'cursor') return encodeAnswer('cursor', await exporter.cursor(call.partition))
@@ -110,12 +119,12 @@ export class MapRouter {
     }
     const { space, partitionKey, partition, kind } = call
     const keys = entryPrefix(partition, space, partitionKey)
-    const place = { space, partitionKey, partition, keys }
-    return encodeAnswer<MapCall['kind']>(kind, await this.#options.local.perform(place, call))
+    const location = { space, partitionKey, partition, keys }
+    return encodeAnswer<MapCall['kind']>(kind, await this.#options.local.perform(location, call))
   }
 
   async #route<K extends MapCall['kind']>(
-    place: Destination,
+    location: Destination,
     call: Extract<MapCall, { kind: K }>,
     here: () => LocalAnswer<K>,
     deadlineMs: number,
@@ -123,25 +132,25 @@ export class MapRouter {
     let refusal: Unavailable | OutcomeUnknown = NO_TIME
     let question: Uint8Array | undefined
     let asked: PartitionRow | undefined
-    let astray = 0
+    let misses = 0
     for (;;) {
       const leftMs = deadlineMs - performance.now()
       if (leftMs <= 0 || this.#isClosed) return err(refusal)
-      const row = this.#row(place)
+      const row = this.#row(location)
       if (row?.primary === LOST) return DATA_LOST
-      if (row !== asked) astray = 0
+      if (row !== asked) misses = 0
       asked = row
-      const to = row && leaderOf(row, astray)
+      const to = row && leaderOf(row, misses)
       let outcome: Result<MapAnswers[K], MapRefusal>
       if (row === undefined || to === undefined) outcome = NO_ROW
       else if (to === this.#options.self) outcome = await here()
       else {
         question ??= encodeCall(call)
-        outcome = await this.#ask({ place, row, to }, call.kind, question, leftMs)
+        outcome = await this.#ask({ location, row, to }, call.kind, question, leftMs)
       }
       if (outcome.ok) return outcome
       const { error } = outcome
-      if (error.kind === 'not-primary' || to !== row?.primary) astray++
+      if (error.kind === 'not-primary' || to !== row?.primary) misses++
       const isUnknown = refusal.kind === 'outcome-unknown'
       // The refusal is about this attempt; an earlier one may have succeeded.
       if (isFinal(error)) return err(isUnknown ? refusal : error)
@@ -153,15 +162,15 @@ export class MapRouter {
   }
 
   #ask<K extends MapCall['kind']>(
-    { place, row, to }: Pick<Asking, 'place' | 'row'> & { readonly to: NodeId },
+    { location, row, to }: Pick<OpenCall, 'location' | 'row'> & { readonly to: NodeId },
     kind: K,
     question: Uint8Array,
     leftMs: number,
   ): Promise<Result<MapAnswers[K], MapRefusal>> {
     const { promise, resolve } = Promise.withResolvers<Result<MapAnswers[K], MapRefusal>>()
     const giveUp = (reason: string) => resolve(err({ kind: 'outcome-unknown', reason }))
-    const asking: Asking = { place, row, giveUp }
-    this.#asking.add(asking)
+    const openCall: OpenCall = { location, row, giveUp }
+    this.#openCalls.add(openCall)
     const decode = (bytes: Uint8Array) => decodeAnswer(kind, bytes)
     const timeoutMs = Math.min(leftMs, ATTEMPT_MS)
     void this.#calls.call(to, question, { timeoutMs, decode }).then((called) => {
@@ -169,7 +178,7 @@ export class MapRouter {
       else if (called.error.kind === 'no-answer') giveUp(called.error.reason)
       else resolve(err({ kind: 'unavailable', reason: called.error.reason }))
     })
-    return promise.finally(() => this.#asking.delete(asking))
+    return promise.finally(() => this.#openCalls.delete(openCall))
   }
 
   #row({ partition }: Destination): PartitionRow | undefined {
@@ -177,8 +186,9 @@ export class MapRouter {
   }
 
   #changed(): void {
-    for (const { place, row, giveUp } of this.#asking) {
-      if (this.#row(place)?.primary !== row.primary) giveUp('another node has become the primary')
+    for (const { location, row, giveUp } of this.#openCalls) {
+      if (this.#row(location)?.primary !== row.primary)
+        giveUp('another node has become the primary')
     }
     this.#wake()
   }
@@ -186,19 +196,19 @@ export class MapRouter {
   /** Waits until the table changes, or for a moment. All waiting calls share it. */
   async #pause(): Promise<void> {
     if (this.#isClosed) return
-    if (this.#moment === undefined) {
+    if (this.#sharedPause === undefined) {
       const { promise, resolve } = Promise.withResolvers<void>()
-      this.#moment = { promise, resolve, timer: setTimeout(() => this.#wake(), PAUSE_MS) }
+      this.#sharedPause = { promise, resolve, timer: setTimeout(() => this.#wake(), PAUSE_MS) }
     }
     this.#waiting++
-    await this.#moment.promise
+    await this.#sharedPause.promise
     this.#waiting--
   }
 
   #wake(): void {
-    clearTimeout(this.#moment?.timer)
-    this.#moment?.resolve()
-    this.#moment = undefined
+    clearTimeout(this.#sharedPause?.timer)
+    this.#sharedPause?.resolve()
+    this.#sharedPause = undefined
   }
 }
 
@@ -215,11 +225,15 @@ export type MapCluster = HostCluster & { readonly relaysTo: RelaysTo }
 
 export type RoutedRefusal = Conflict | NoSpace | Unavailable | OutcomeUnknown
 
-/** The last attempt of a call begins within this time: a failover takes less, and clients wait that long. */
+/**
+ * The last attempt of a call begins within this time: a failover takes less, and clients wait that
+ * long.
+ */
 export const WAIT_MS = 5_000
 
 /**
- * Time after which a lost answer is requested again. Most answers take milliseconds, and a repetition costs as much as a call.
+ * Time after which a lost answer is requested again. Most answers take milliseconds, and a
+ * repetition costs as much as a call.
  */
 const ATTEMPT_MS = 2_000
 
@@ -229,16 +243,16 @@ const PAUSE_MS = 50
 /** Calls that wait for a primary, some kilobytes each; one more is refused at once. */
 const WAITING_MAX = 4_096
 
-type Destination = Pick<Place, 'partition'>
+type Destination = Pick<KeyLocation, 'partition'>
 
-type Asking = {
-  readonly place: Destination
+type OpenCall = {
+  readonly location: Destination
   /** The row at the time of the call. */
   readonly row: PartitionRow
   giveUp(reason: string): void
 }
 
-type Moment = {
+type SharedPause = {
   readonly promise: Promise<void>
   readonly resolve: () => void
   readonly timer: NodeJS.Timeout
@@ -256,11 +270,11 @@ const DATA_LOST = err({
   reason: 'the cluster was recovered without this data; see aether cluster status',
 } as const)
 
-/** The primary, or after `astray` vain attempts one of the other replicas in turn. */
-function leaderOf({ primary, replicas }: PartitionRow, astray: number): NodeId | undefined {
-  if (astray === 0) return primary
+/** The primary, or after `misses` failed attempts one of the other replicas in turn. */
+function leaderOf({ primary, replicas }: PartitionRow, misses: number): NodeId | undefined {
+  if (misses === 0) return primary
   const all = [primary, ...replicas.filter((id) => id !== primary)]
-  return all[astray % all.length]
+  return all[misses % all.length]
 }
 
 /** The outcome of a call that is not repeated. */

@@ -18,8 +18,8 @@ import { entriesIn, partitionsWith, type StoredEntry } from './stored-values.ts'
 import { TombstonePurger } from './tombstone-purger.driver.ts'
 
 /**
- * The map over this node's engine. Rejects with an AetherError when the engine has lost durable writes (`data-damaged`) or was
- * written by a newer Aether (`data-format-newer`).
+ * The map over this node's engine. Rejects with an AetherError when the engine has lost durable
+ * writes (`data-damaged`) or was written by a newer Aether (`data-format-newer`).
  */
 export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<ReplicatedMap> {
   const { engine, self, cluster, cacheBytes = CACHE_BYTES, waitMs = WAIT_MS } = options

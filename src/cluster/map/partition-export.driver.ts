@@ -50,7 +50,7 @@ const SNAPSHOTS_MAX = 64
 /** An open snapshot keeps deleted values on the disk, so one whose reader has gone is released. */
 const SNAPSHOT_IDLE_MS = 60_000
 
-type Answer<T> = Promise<Result<T, MapRefusal>>
+type ExportResult<T> = Promise<Result<T, MapRefusal>>
 
 /** An export whose last page has not been read. */
 type OpenExport = {
@@ -70,7 +70,7 @@ export class PartitionExport {
   }
 
   /** The cursor of the partition's committed state. */
-  async cursor(partition: PartitionId): Answer<string> {
+  async cursor(partition: PartitionId): ExportResult<string> {
     const { host, engine } = this.#parts
     if (host.opened(partition) === undefined && isUnused(engine, partition)) return ok(CURSOR_EMPTY)
     return this.#readCommitted(partition, (seq) => this.#cursorAt(partition, seq))
@@ -80,7 +80,7 @@ export class PartitionExport {
    * Undefined when the export has to be started again: it is no longer open here, or has met damage
    * that is repaired now. Rejects with `data-damaged` when that is not possible.
    */
-  async page(partition: PartitionId, query: ExportQuery): Answer<ExportPage | undefined> {
+  async page(partition: PartitionId, query: ExportQuery): ExportResult<ExportPage | undefined> {
     try {
       return await this.#page(partition, query)
     } catch (fault) {
@@ -91,7 +91,7 @@ export class PartitionExport {
     }
   }
 
-  async #page(partition: PartitionId, query: ExportQuery): Answer<ExportPage | undefined> {
+  async #page(partition: PartitionId, query: ExportQuery): ExportResult<ExportPage | undefined> {
     if (query.after !== undefined) {
       const [id = '', suffix = ''] = query.after.split('.')
       const last = concat([partitionPrefix(partition), Buffer.from(suffix, 'hex')])
@@ -121,7 +121,7 @@ export class PartitionExport {
   }
 
   /** Calls `read` with the engine's last seq, and resolves once that state is committed. */
-  async #readCommitted<T>(partition: PartitionId, read: (seq: number) => T): Answer<T> {
+  async #readCommitted<T>(partition: PartitionId, read: (seq: number) => T): ExportResult<T> {
     const { host, isAlone } = this.#parts
     const replica = await host.replica(partition)
     if (this.#isClosed) return err({ kind: 'unavailable', reason: 'this node has stopped' })

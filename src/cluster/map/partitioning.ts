@@ -5,9 +5,10 @@ import { PARTITION_COUNT } from '../partition/index.ts'
 import type { Consistency } from './quorum.ts'
 
 /**
- * The partition that holds all entries of `partitionKey`: the first 10 bits of the SHA-256 of the two names, each behind its
- * length in four bytes. `test/cluster/map/partitioning.test.ts` has test vectors for every implementation. Eventual spaces have
- * partitions of their own, after the strong ones, since a partition has one consistency.
+ * The partition that holds all entries of `partitionKey`: the first 10 bits of the SHA-256 of the
+ * two names, each behind its length in four bytes. `test/cluster/map/partitioning.test.ts` has test
+ * vectors for every implementation. Eventual spaces have partitions of their own, after the strong
+ * ones, since a partition has one consistency.
  */
 export function partitionOf(
   space: string,

@@ -1,12 +1,14 @@
 /**
- * Calls to primaries on other nodes, made directly or through a node that reaches both ends of a broken link.
+ * Calls to primaries on other nodes, made directly or through a node that reaches both ends of a
+ * broken link.
  *
  *     relayed question   sized(name of the primary)  question
  *     relayed answer     the answer; nothing when the primary was not asked
  *
  * 1. A relay asks the primary itself or nobody. So there is at most one relay, and no circle.
- * 2. A question is relayed only while this node has no contact with the primary and others report that they hear it. Nobody hears
- *    a dead node, so its callers wait for the next primary instead of flooding the remaining nodes.
+ * 2. A question is relayed only while this node has no contact with the primary and others report
+ *    that they hear it. Nobody hears a dead node, so its callers wait for the next primary instead
+ *    of flooding the remaining nodes.
  */
 import { BinaryReader, encodeTransient } from '../../base/binary.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -37,7 +39,10 @@ export class PrimaryCalls {
     })
   }
 
-  /** As `Calls.call`; `not-sent` means that the primary has not seen the question, directly or through a relay. */
+  /**
+   * As `Calls.call`; `not-sent` means that the primary has not seen the question, directly or
+   * through a relay.
+   */
   call<T>(
     primary: NodeId,
     question: Uint8Array,
@@ -98,12 +103,15 @@ export type PrimaryCallsOptions = {
   readonly relaysTo: RelaysTo
 }
 
-/** The nodes that can relay to `peer`. Empty while this node has contact with it, and when no other has. */
+/**
+ * The nodes that can relay to `peer`. Empty while this node has contact with it, and when no other
+ * has.
+ */
 export type RelaysTo = (peer: NodeId) => readonly NodeId[]
 
 /**
- * The most questions that a node relays for another at a time. An eighth of what it may ask a primary, so that most of that is
- * left for its own calls.
+ * The most questions that a node relays for another at a time. An eighth of what it may ask a
+ * primary, so that most of that is left for its own calls.
  */
 const RELAYED_MAX = 128
 

@@ -13,11 +13,11 @@ import {
 import { err, ok, type Result } from '../../base/result.ts'
 import type { EntryCache } from './entry-cache.ts'
 import { entryName } from './key.ts'
+import { type KeyLocation, locationOf } from './key-location.ts'
 import { assertKey, assertWrite } from './limit.ts'
 import type { CachedEntry, LocalAnswer, LocalMap } from './local-map.driver.ts'
 import type { MapAnswers, MapCall, Target } from './map-call.ts'
 import { type MapRouter, type RoutedRefusal, settled } from './map-router.driver.ts'
-import { type Place, placeOf } from './place.ts'
 import type { Consistency } from './quorum.ts'
 
 /** One space of the map, wherever its primaries are. */
@@ -25,8 +25,8 @@ export class Space implements MapSpace {
   readonly consistency: Consistency
   readonly #name: string
   readonly #parts: SpaceParts
-  /** Cached, since finding a place takes a hash and few keys are in use at a time. */
-  readonly #places = new Map<string, Place>()
+  /** Cached, since finding a location takes a hash and few keys are in use at a time. */
+  readonly #locations = new Map<string, KeyLocation>()
 
   constructor(name: string, consistency: Consistency, parts: SpaceParts) {
     this.#name = name
@@ -46,7 +46,7 @@ export class Space implements MapSpace {
     if (cached !== undefined) return cached.entry
     assertKey(partitionKey)
     assertKey(sortKey)
-    return this.#parts.local.peek(this.#placeOf(partitionKey), sortKey)
+    return this.#parts.local.peek(this.#locationOf(partitionKey), sortKey)
   }
 
   async scan(
@@ -59,18 +59,18 @@ export class Space implements MapSpace {
     assertKey(prefix)
     if (after !== undefined) assertKey(after)
     const { local } = this.#parts
-    const place = this.#placeOf(partitionKey)
+    const location = this.#locationOf(partitionKey)
     const range = { prefix, after, limit: Math.min(wanted, SCAN_LIMIT_MAX) }
-    const call = { kind: 'scan', ...targetOf(place), ...range } as const
-    return readResult(await this.#route(place, call, () => local.scan(place, range)))
+    const call = { kind: 'scan', ...targetOf(location), ...range } as const
+    return readResult(await this.#route(location, call, () => local.scan(location, range)))
   }
 
   async version(partitionKey: string): Promise<Result<Version, Unavailable>> {
     assertKey(partitionKey)
     const { local } = this.#parts
-    const place = this.#placeOf(partitionKey)
-    const call = { kind: 'version', ...targetOf(place) } as const
-    return readResult(await this.#route(place, call, () => local.version(place)))
+    const location = this.#locationOf(partitionKey)
+    const call = { kind: 'version', ...targetOf(location) } as const
+    return readResult(await this.#route(location, call, () => local.version(location)))
   }
 
   async write(
@@ -81,9 +81,9 @@ export class Space implements MapSpace {
     const write = { space: this.#name, partitionKey, operations, requestId }
     assertWrite(write)
     const { local, router } = this.#parts
-    const place = this.#placeOf(partitionKey)
-    if (router !== undefined) return await router.write(place, write)
-    return settled(await local.write(place, write))
+    const location = this.#locationOf(partitionKey)
+    if (router !== undefined) return await router.write(location, write)
+    return settled(await local.write(location, write))
   }
 
   async #get(
@@ -93,31 +93,31 @@ export class Space implements MapSpace {
     assertKey(partitionKey)
     assertKey(sortKey)
     const { local } = this.#parts
-    const place = this.#placeOf(partitionKey)
-    const call = { kind: 'get', ...targetOf(place), sortKey } as const
-    const found = readResult(await this.#route(place, call, () => local.get(place, sortKey)))
+    const location = this.#locationOf(partitionKey)
+    const call = { kind: 'get', ...targetOf(location), sortKey } as const
+    const found = readResult(await this.#route(location, call, () => local.get(location, sortKey)))
     return found.ok && found.value !== undefined
-      ? ok(local.learn(place, sortKey, found.value))
+      ? ok(local.learn(location, sortKey, found.value))
       : found
   }
 
   /** A single node has everything here. */
   async #route<K extends MapCall['kind']>(
-    place: Place,
+    location: KeyLocation,
     call: Extract<MapCall, { kind: K }>,
     here: () => LocalAnswer<K>,
   ): Promise<Result<MapAnswers[K], RoutedRefusal>> {
     const { router } = this.#parts
-    return router === undefined ? settled(await here()) : router.route(place, call, here)
+    return router === undefined ? settled(await here()) : router.route(location, call, here)
   }
 
-  #placeOf(partitionKey: string): Place {
-    const known = this.#places.get(partitionKey)
+  #locationOf(partitionKey: string): KeyLocation {
+    const known = this.#locations.get(partitionKey)
     if (known !== undefined) return known
-    const place = placeOf(this.#name, partitionKey, this.consistency)
-    if (this.#places.size >= PLACES_MAX) this.#places.clear()
-    this.#places.set(partitionKey, place)
-    return place
+    const location = locationOf(this.#name, partitionKey, this.consistency)
+    if (this.#locations.size >= LOCATIONS_MAX) this.#locations.clear()
+    this.#locations.set(partitionKey, location)
+    return location
   }
 }
 
@@ -133,9 +133,9 @@ export type SpaceParts = {
 }
 
 /** A few hundred bytes each. */
-const PLACES_MAX = 4_096
+const LOCATIONS_MAX = 4_096
 
-function targetOf({ space, partitionKey, partition }: Place): Target {
+function targetOf({ space, partitionKey, partition }: KeyLocation): Target {
   return { space, partitionKey, partition }
 }
 

@@ -26,7 +26,9 @@ const BATCH_BYTES = 64 * 1_024
 /** Keys that wait, in all partitions: some 30 MB with the keys of Maven files. */
 const WAITING_BYTES_MAX = 8 * 1_024 * 1_024
 
-/** Purged keys of a partition that make a compaction worthwhile: a scan skips them in a millisecond. */
+/**
+ * Purged keys of a partition that make a compaction worthwhile: a scan skips them in a millisecond.
+ */
 const COMPACTION_KEYS = 4_096
 
 /** After a compaction, the next one waits this many times as long as it took. */

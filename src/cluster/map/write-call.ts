@@ -1,11 +1,13 @@
 /**
- * A write for a primary, and its successful answer. Most calls are writes, so these are encoded by hand instead of with msgpack:
+ * A write for a primary, and its successful answer. Most calls are writes, so these are encoded by
+ * hand instead of with msgpack:
  *
  *     write    01 partition (2) since sized(request id) sized(space) sized(partition key) count (2) { operation }
  *     written  01 version previous
  *
- * An operation is its kind (1), the kind of its condition (1), the sized sort key, the version of the condition if it has one,
- * and for a put the sized value. A version has 10 bytes: epoch and seq.
+ * An operation is its kind (1), the kind of its condition (1), the sized sort key, the version of
+ * the condition if it has one, and for a put the sized value. A version has 10 bytes: epoch and
+ * seq.
  */
 import { BinaryReader, type BinaryWriter, encodeTransient } from '../../base/binary.ts'
 import type { PartitionId, RequestId } from '../../base/ids.ts'
@@ -35,7 +37,9 @@ export function encodeWriteCall(call: WriteCall): Uint8Array {
   })
 }
 
-/** The inverse; throws when the bytes are no write. Values are views; limits are left to the caller. */
+/**
+ * The inverse; throws when the bytes are no write. Values are views; limits are left to the caller.
+ */
 export function decodeWriteCall(bytes: Uint8Array): WriteCall {
   const reader = new BinaryReader(bytes.subarray(1))
   const partition = reader.uint16() as PartitionId

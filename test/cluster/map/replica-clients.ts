@@ -5,7 +5,7 @@ import type { MapOperation, Version } from '../../../src/base/port.ts'
 import { laterOf, VERSION_NONE } from '../../../src/base/write-version.ts'
 import { decodeEntry } from '../../../src/cluster/map/entry.ts'
 import { entryPrefix, prefixEnd, sortKeyOf } from '../../../src/cluster/map/key.ts'
-import type { Answer } from '../../../src/cluster/map/replica/effect.ts'
+import type { ClientReply } from '../../../src/cluster/map/replica/effect.ts'
 import { checkLinearizability, type Operation } from '../../sim/linearizability.ts'
 import type { Random } from '../../sim/random.ts'
 import {
@@ -101,7 +101,7 @@ export class ReplicaClients {
     this.#attempt(node, asked)
   }
 
-  reply({ client, result }: Answer): void {
+  reply({ client, result }: ClientReply): void {
     const asked = this.#waiting.get(client)
     if (asked === undefined) throw new Error('a client is answered twice')
     this.#waiting.delete(client)

@@ -5,7 +5,7 @@ import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { MapOperation, Version } from '../../../src/base/port.ts'
 import type { Consistency } from '../../../src/cluster/map/quorum.ts'
 import { BOUNDS } from '../../../src/cluster/map/replica/bound.ts'
-import type { Answer } from '../../../src/cluster/map/replica/effect.ts'
+import type { ClientReply } from '../../../src/cluster/map/replica/effect.ts'
 import type { ReplicaMessage } from '../../../src/cluster/map/replica/message.ts'
 import { ReplicaNode } from './replica-node.ts'
 
@@ -16,7 +16,7 @@ let nodes: ReadonlyMap<NodeId, ReplicaNode>
 /** Sent and not delivered yet, oldest first. */
 export const packets: { from: NodeId; to: NodeId; message: ReplicaMessage }[] = []
 /** By client. */
-export const answers = new Map<number, Answer['result']>()
+export const answers = new Map<number, ClientReply['result']>()
 let clientLast = 0
 
 /** Begins anew, with empty disks. */

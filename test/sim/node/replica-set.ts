@@ -4,7 +4,7 @@ import { decodeParcel, encodeParcel } from '../../../src/cluster/map/host/replic
 import { partitionRange, prefixEnd, recordPrefix } from '../../../src/cluster/map/key.ts'
 import type { ReplicaBounds } from '../../../src/cluster/map/replica/bound.ts'
 import type {
-  Answer,
+  ClientReply,
   Placement,
   ReplicaEffect,
   ReplicaInput,
@@ -37,7 +37,7 @@ const PURGE_CHANCE = 0.05
 export class ReplicaSet {
   readonly #options: ReplicaSetOptions
   readonly #hosted = new Map<PartitionId, Hosted>()
-  readonly #clients = new Map<number, (result: Answer['result']) => void>()
+  readonly #clients = new Map<number, (result: ClientReply['result']) => void>()
   readonly #random: Random
   #clientLast = 0
   #queue: Persisting[] = []
@@ -76,7 +76,7 @@ export class ReplicaSet {
   ask(
     partition: PartitionId,
     input: Ask,
-    reply: (result: Answer['result']) => void,
+    reply: (result: ClientReply['result']) => void,
     look = () => {},
   ): void {
     const hosted = this.#of(partition)

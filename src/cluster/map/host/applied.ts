@@ -11,7 +11,10 @@ export type AppliedEntry = {
   readonly value: Uint8Array | undefined
 }
 
-/** Called with entries of any space that are durable and visible from now on, perhaps not committed yet. */
+/**
+ * Called with entries of any space that are durable and visible from now on, perhaps not committed
+ * yet.
+ */
 export type AppliedListener = (partition: PartitionId, entries: readonly AppliedEntry[]) => void
 
 /** The entries among the operations of a commit. */

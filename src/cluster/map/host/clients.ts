@@ -1,13 +1,15 @@
 import type { Unavailable, Version } from '../../../base/port.ts'
 import type { Result } from '../../../base/result.ts'
-import type { Answer, NotServing } from '../replica/index.ts'
+import type { ClientReply, NotServing } from '../replica/index.ts'
 
 /** The callers that wait for an answer of a replica, by their numbers. */
 export class Clients {
   readonly #waiting = new Map<number, (result: ClientResult) => void>()
   #last = 0
 
-  /** Calls `ask` with a new number. Returns the answer directly if it comes before `ask` returns. */
+  /**
+   * Calls `ask` with a new number. Returns the answer directly if it comes before `ask` returns.
+   */
   ask(ask: (client: number) => void): ClientResult | Promise<ClientResult> {
     const client = ++this.#last
     let early: ClientResult | undefined
@@ -21,7 +23,7 @@ export class Clients {
     return promise
   }
 
-  answer({ client, result }: Answer): void {
+  answer({ client, result }: ClientReply): void {
     this.#waiting.get(client)?.(result)
     this.#waiting.delete(client)
   }
@@ -33,7 +35,7 @@ export class Clients {
   }
 }
 
-export type ClientResult = Answer['result']
+export type ClientResult = ClientReply['result']
 
 export type WriteOutcome = ClientResult
 

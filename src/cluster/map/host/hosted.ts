@@ -10,7 +10,8 @@ export type Hosted = {
   role: Role
   placement?: Placement
   /**
-   * Since the start of the process it was level with its primary at some point, and has missed nothing since, as far as it knows.
+   * Since the start of the process it was level with its primary at some point, and has missed
+   * nothing since, as far as it knows.
    */
   isCurrent: boolean
 }

@@ -3,8 +3,8 @@ import type { Version } from '../../../base/port.ts'
 import type { HighWater } from '../../../storage/index.ts'
 
 /**
- * The high-water marks in memory, saved soon after they change. Losses among the writes since the last save go unnoticed, so the
- * delay is short.
+ * The high-water marks in memory, saved soon after they change. Losses among the writes since the
+ * last save go unnoticed, so the delay is short.
  */
 export class MarkTable {
   readonly #highWater: HighWater

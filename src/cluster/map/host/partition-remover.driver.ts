@@ -26,7 +26,9 @@ const RETRY_MS = 1_000
 /** Deletes this node's copies of the partitions that have moved away, one at a time. */
 export class PartitionRemover {
   readonly #options: PartitionRemoverOptions
-  /** Partitions that the table does not give this node, with the epoch in which it first said so. */
+  /**
+   * Partitions that the table does not give this node, with the epoch in which it first said so.
+   */
   readonly #unwanted = new Map<PartitionId, number>()
   readonly #queue = new Set<PartitionId>()
   #current: { readonly partition: PartitionId; readonly ended: Promise<unknown> } | undefined

@@ -1,8 +1,9 @@
 import { type Engine, type EngineOperation, takeGroup } from '../../../storage/index.ts'
 
 /**
- * Commits what this node's replicas persist. Everything that comes while a commit is under way shares the next one. When a commit
- * finds no space, everything queued behind it is refused too, since it builds on that commit.
+ * Commits what this node's replicas persist. Everything that comes while a commit is under way
+ * shares the next one. When a commit finds no space, everything queued behind it is refused too,
+ * since it builds on that commit.
  */
 export class PersistQueue<T extends Persist> {
   readonly #engine: Engine
@@ -65,8 +66,8 @@ export type Persist = {
 
 export type PersistListener<T> = {
   /**
-   * Resolves when all received input was processed. Everything pushed until then joins the same commit, since each commit costs a
-   * sync or two.
+   * Resolves when all received input was processed. Everything pushed until then joins the same
+   * commit, since each commit costs a sync or two.
    */
   turn(): Promise<void>
   committed(item: T): void

@@ -26,7 +26,10 @@ import {
 /** A message to the replica of a partition. */
 export type Parcel = { readonly partition: PartitionId; readonly message: ReplicaMessage }
 
-/** Encodes as `write-codec.ts` does, or as the msgpack list of partition, kind and parts. The caller owns the bytes. */
+/**
+ * Encodes as `write-codec.ts` does, or as the msgpack list of partition, kind and parts. The caller
+ * owns the bytes.
+ */
 export function encodeParcel({ partition, message }: Parcel): Uint8Array {
   if (isWriteMessage(message)) return encodeWriteMessage(partition, message)
   const field = FIELDS[message.kind] as Field<ReplicaMessage>
@@ -34,8 +37,8 @@ export function encodeParcel({ partition, message }: Parcel): Uint8Array {
 }
 
 /**
- * The inverse; undefined for anything else. Checks every type, range and length, and that keys belong to the partition, so the
- * result is safe for the core. Bytes are views of `bytes`.
+ * The inverse; undefined for anything else. Checks every type, range and length, and that keys
+ * belong to the partition, so the result is safe for the core. Bytes are views of `bytes`.
  */
 export function decodeParcel(bytes: Uint8Array): Parcel | undefined {
   try {
@@ -143,7 +146,9 @@ const FIELDS: { readonly [K in ListKind]: Field<Parts<K>> } = {
   fenced: record<Parts<'fenced'>>({ epoch, by: epoch }),
 }
 
-/** Leaves out the last of `count` parts when it is absent, so that older nodes can read the rest. */
+/**
+ * Leaves out the last of `count` parts when it is absent, so that older nodes can read the rest.
+ */
 function withOptionalLast<T>(count: number, field: Field<T>): Field<T> {
   return {
     pack(value) {

@@ -14,10 +14,9 @@ import type {
   ReplicaEffect,
   ReplicaInput,
 } from '../replica/index.ts'
-import { isForDisk, isQuestion, Replica, type ReplicaMessage } from '../replica/index.ts'
+import { isForDisk, Replica, type ReplicaMessage, readsBeforeChanging } from '../replica/index.ts'
 import { type AppliedListener, appliedEntries } from './applied.ts'
 import { type ClientResult, Clients, type ReadOutcome, type WriteOutcome } from './clients.ts'
-import { Courier } from './courier.ts'
 import type { Hosted, Persisting } from './hosted.ts'
 import { MarkTable } from './mark-table.driver.ts'
 import { type Held, Openings } from './openings.ts'
@@ -27,16 +26,21 @@ import { hasFollowers, Placements } from './placements.ts'
 import { PULLS_MAX, Pulls } from './pulls.ts'
 import { decodeParcel } from './replica-codec.ts'
 import { HealthCounts, type ReplicaHealth } from './replica-health.ts'
+import { ReplicaSender } from './replica-sender.ts'
 import { Scans } from './scans.driver.ts'
 import { hasRecord, openHistory } from './stored-history.driver.ts'
 import { Ticker } from './ticker.driver.ts'
 
 /**
- * Runs the replicas of this node: takes an input, steps the replica, performs the effects. A replica is opened when it is used,
- * when another node sends it a message, and when the table makes this node the primary of a replicated partition.
+ * Runs the replicas of this node: takes an input, steps the replica, performs the effects. A
+ * replica is opened when it is used, when another node sends it a message, and when the table makes
+ * this node the primary of a replicated partition.
  */
 export class ReplicaHost {
-  /** Resolves with the error when the engine or a replica has failed: nothing is served then, and the node has to stop. */
+  /**
+   * Resolves with the error when the engine or a replica has failed: nothing is served then, and
+   * the node has to stop.
+   */
   readonly failed: Promise<unknown>
   readonly #options: ReplicaHostOptions
   readonly #placements: Placements
@@ -48,9 +52,9 @@ export class ReplicaHost {
   readonly #ticker: Ticker
   readonly #openings = new Openings((partition, held) => this.#recover(partition, held))
   readonly #clients = new Clients()
-  readonly #courier: Courier
+  readonly #sender: ReplicaSender
   readonly #pulls = new Pulls<Hosted>(PULLS_MAX, ({ partition }, { to, pull }) =>
-    this.#courier.send(to, partition, pull),
+    this.#sender.send(to, partition, pull),
   )
   readonly #scans: Scans
   readonly #applied: AppliedListener[] = []
@@ -63,7 +67,7 @@ export class ReplicaHost {
     const { engine, highWater, cluster } = options
     this.#options = options
     this.#placements = new Placements(options)
-    this.#courier = new Courier(cluster?.network)
+    this.#sender = new ReplicaSender(cluster?.network)
     this.failed = promise
     this.#fail = resolve
     this.#marks = new MarkTable(highWater, (fault) => this.#stop(fault))
@@ -114,7 +118,10 @@ export class ReplicaHost {
     return this.#refusal
   }
 
-  /** The replica of a partition, its history proved complete; rejects with `data-damaged` when it is not. */
+  /**
+   * The replica of a partition, its history proved complete; rejects with `data-damaged` when it is
+   * not.
+   */
   replica(partition: PartitionId): Replica | Promise<Replica> {
     return this.#hosted[partition]?.replica ?? this.#openings.open(partition)
   }
@@ -150,8 +157,9 @@ export class ReplicaHost {
   }
 
   /**
-   * Asks whether the engine's state right after this call may be returned to a client. Read the engine synchronously after the
-   * call, and use the result when the outcome is ok. The outcome is synchronous where no other replica has to be asked.
+   * Asks whether the engine's state right after this call may be returned to a client. Read the
+   * engine synchronously after the call, and use the result when the outcome is ok. The outcome is
+   * synchronous where no other replica has to be asked.
    */
   read(
     partition: PartitionId,
@@ -295,12 +303,15 @@ export class ReplicaHost {
     try {
       this.#perform(hosted, hosted.replica.step(input))
     } catch (fault) {
-      if (isDamage(fault) && isQuestion(input)) this.#answerDamage(hosted, input, fault)
+      if (isDamage(fault) && readsBeforeChanging(input)) this.#answerDamage(hosted, input, fault)
       else this.#stop(fault)
     }
   }
 
-  /** A question that finds damaged data has changed nothing. Another node gets no answer to it, and stays behind. */
+  /**
+   * A question that finds damaged data has changed nothing. Another node gets no answer to it, and
+   * stays behind.
+   */
   #answerDamage(
     { partition }: Hosted,
     input: ReplicaInput,
@@ -352,7 +363,7 @@ export class ReplicaHost {
       return
     }
     if (message.kind === 'appended') this.#setCurrent(hosted, true)
-    this.#courier.send(to, hosted.partition, message)
+    this.#sender.send(to, hosted.partition, message)
   }
 
   #committed({ hosted, operations, token, version, isOwn }: Persisting): void {
@@ -383,5 +394,8 @@ export class ReplicaHost {
   }
 }
 
-/** Bounds the memory of waiting writes; far more than a disk writes while a client is willing to wait. */
+/**
+ * Bounds the memory of waiting writes; far more than a disk writes while a client is willing to
+ * wait.
+ */
 const WAITING_BYTES_MAX = 64 * 1_024 * 1_024

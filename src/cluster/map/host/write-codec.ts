@@ -1,12 +1,12 @@
 /**
- * The two messages of every write. A node handles thousands of them in a second, so they are encoded by hand instead of with
- * msgpack:
+ * The two messages of every write. A node handles thousands of them in a second, so they are
+ * encoded by hand instead of with msgpack:
  *
  *     append     01 partition epoch committed count { run } flag [ previous sized(record) count { entry } ]
  *     appended   02 partition epoch version
  *
- * A partition has 2 bytes, an epoch 4, a version 10 (epoch and seq), a run 16 (epoch, first and last seq), a count 2, an entry is
- * sized(key) sized(value), and a size has 4.
+ * A partition has 2 bytes, an epoch 4, a version 10 (epoch and seq), a run 16 (epoch, first and
+ * last seq), a count 2, an entry is sized(key) sized(value), and a size has 4.
  */
 import { BinaryReader, type BinaryWriter, encodeTransient } from '../../../base/binary.ts'
 import type { PartitionId } from '../../../base/ids.ts'
@@ -45,8 +45,8 @@ export function encodeWriteMessage(partition: PartitionId, message: WriteMessage
 }
 
 /**
- * The inverse; throws when the bytes are no such message. Checks lengths, the order of versions and the record; partition, keys
- * and values are left to the caller. Bytes are views.
+ * The inverse; throws when the bytes are no such message. Checks lengths, the order of versions and
+ * the record; partition, keys and values are left to the caller. Bytes are views.
  */
 export function decodeWriteMessage(bytes: Uint8Array): {
   readonly partition: number

@@ -1,17 +1,21 @@
 import { RECORDS_RETAINED } from './history.ts'
 
-/** The limits of a replica's memory, messages and waiting times. Tests use smaller ones to reach them often. */
+/**
+ * The limits of a replica's memory, messages and waiting times. Tests use smaller ones to reach
+ * them often.
+ */
 export type ReplicaBounds = {
   /** Writes whose records are kept. */
   readonly retained: number
   /**
-   * Writes that wait for other replicas, per partition. Fewer than are retained, so that every write that a replica may have to
-   * drop is in its records.
+   * Writes that wait for other replicas, per partition. Fewer than are retained, so that every
+   * write that a replica may have to drop is in its records.
    */
   readonly inFlight: number
   /**
-   * The most bytes of records and entries in a page of a transfer, unless one record and what it wrote are more. Heartbeats wait
-   * behind a page: on a slow link a large one makes its sender look dead.
+   * The most bytes of records and entries in a page of a transfer, unless one record and what it
+   * wrote are more. Heartbeats wait behind a page: on a slow link a large one makes its sender look
+   * dead.
    */
   readonly pageBytes: number
   /** Entries read at a time, if they are no more than a page. */
@@ -40,8 +44,14 @@ export const BOUNDS: ReplicaBounds = {
   repeatTicks: 5,
 }
 
-/** Keys in one question of a fetch, and the entries that answer them: with the largest write they fit a page. */
+/**
+ * Keys in one question of a fetch, and the entries that answer them: with the largest write they
+ * fit a page.
+ */
 export const PULLED_BYTES_MAX = 4 * 1_024 * 1_024
 
-/** The most bytes of records and entries in any page: with what msgpack adds they fit a frame. A larger page would never arrive. */
+/**
+ * The most bytes of records and entries in any page: with what msgpack adds they fit a frame. A
+ * larger page would never arrive.
+ */
 export const PAGE_BYTES_MAX = 8.5 * 1_024 * 1_024

@@ -21,8 +21,9 @@ export function readOrEmpty(view: View, key: Uint8Array): Uint8Array | undefined
 export type Pending = { readonly version: Version; readonly live: Version | undefined }
 
 /**
- * The first condition of a write that does not hold, given the writes in flight by `entryName` and the engine below them. `basis`
- * is the write in flight that made it fail; without one, the engine's state did.
+ * The first condition of a write that does not hold, given the writes in flight by `entryName` and
+ * the engine below them. `basis` is the write in flight that made it fail; without one, the
+ * engine's state did.
  */
 export function failedCondition(
   { space, partitionKey, operations }: MapWrite,

@@ -25,8 +25,8 @@ import { planRepair, type RepairData, type RepairRequest } from './repair.ts'
 import { Source } from './source.ts'
 
 /**
- * This node's data of a partition, whatever its role: the log, the promise to accept nothing of earlier epochs, and whether it is
- * complete. Follows a primary, and fetches what it lacks.
+ * This node's data of a partition, whatever its role: the log, the promise to accept nothing of
+ * earlier epochs, and whether it is complete. Follows a primary, and fetches what it lacks.
  *
  * Everything that it reports to others is durable before.
  */
@@ -38,13 +38,16 @@ export class Copy {
   /** Nothing of an earlier epoch is accepted, and the part of this promise that is durable. */
   #promised: number
   #promisedDurably: number
-  /** The version up to which this replica had everything, or `HAD_UNKNOWN`, while it is incomplete; else undefined. */
+  /**
+   * The version up to which this replica had everything, or `HAD_UNKNOWN`, while it is incomplete;
+   * else undefined.
+   */
   #had: Version | undefined
   readonly #lostLogEpoch: number | undefined
   #fetch: Fetch | undefined
   /**
-   * A primary's question from before this node knew the table, without which a new disk cannot tell whether it replaces a lost
-   * one.
+   * A primary's question from before this node knew the table, without which a new disk cannot tell
+   * whether it replaces a lost one.
    */
   #early: { readonly from: NodeId; readonly question: Append } | undefined
   #committed: Version = VERSION_NONE
@@ -172,7 +175,8 @@ export class Copy {
       }
       return
     }
-    // A page of an earlier epoch's fetch may still be on its way to the disk, and changes what is here.
+    // A page of an earlier epoch's fetch may still be on its way to the disk, and changes what is
+    // here.
     if (this.#out.awaits(({ kind }) => kind === 'fetch')) return
     const end = endOf(history)
     const isFull = this.log.last.seq - this.log.durable.seq >= this.#options.bounds.inFlight
@@ -181,8 +185,9 @@ export class Copy {
     if (mayAppend && isSameVersion(write.previous, this.log.last)) {
       this.#accept(write, { epoch, node: from, committed })
     } else if (this.isComplete && compareWriteVersions(end, this.log.durable) <= 0) {
-      // A log that ends in the epoch of its primary is the beginning of the primary's log. A question that comes late finds more
-      // here than it asks for, and may name an end that is no longer retained.
+      // A log that ends in the epoch of its primary is the beginning of the primary's log. A
+      // question that comes late finds more here than it asks for, and may name an end that is no
+      // longer retained.
       this.learn(committed)
       this.#out.send(from, { kind: 'appended', epoch, version: end })
     } else if (this.#out.isDurable) {
@@ -198,7 +203,10 @@ export class Copy {
     if (from !== undefined && question?.epoch === this.#promised) this.follow(from, question)
   }
 
-  /** Records that everything up to `committed` is committed. Ignored until this replica has those writes on disk. */
+  /**
+   * Records that everything up to `committed` is committed. Ignored until this replica has those
+   * writes on disk.
+   */
   learn(committed: Version): void {
     if (compareWriteVersions(committed, this.log.durable) > 0) return
     this.#committed = laterOf(this.#committed, committed)
@@ -221,7 +229,10 @@ export class Copy {
     return { kind: 'sealed', epoch, history, had }
   }
 
-  /** Becomes equal to `from`, which has `history`, committed up to `committed`. Everything here must be durable. */
+  /**
+   * Becomes equal to `from`, which has `history`, committed up to `committed`. Everything here must
+   * be durable.
+   */
   fetch(
     from: NodeId,
     epoch: number,
@@ -310,8 +321,8 @@ export class Copy {
   }
 
   /**
-   * Whether this disk may have replaced a lost one. Every primary begins with a write: a replica without any after epoch 1 was
-   * never given data, or has lost what it once acknowledged.
+   * Whether this disk may have replaced a lost one. Every primary begins with a write: a replica
+   * without any after epoch 1 was never given data, or has lost what it once acknowledged.
    */
   get #isBlank(): boolean {
     const { placement, isFirstDisk } = this.#options
@@ -368,7 +379,10 @@ export type CopyOptions = {
 /** The node to tell when a write is durable here, and what is committed then. */
 type AckTo = { readonly node: NodeId; readonly epoch: number; readonly committed: Version }
 
-/** What happens when a write is durable: the primary sends it on, another replica says so to the primary. */
+/**
+ * What happens when a write is durable: the primary sends it on, another replica says so to the
+ * primary.
+ */
 type Then = {
   readonly append: AppendedWrite | undefined
   readonly ackTo: AckTo | undefined

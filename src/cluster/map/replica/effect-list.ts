@@ -1,10 +1,13 @@
 import type { NodeId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import type { EngineOperation, EngineRange } from '../../../storage/index.ts'
-import type { Answer, ReplicaEffect, Role } from './effect.ts'
+import type { ClientReply, ReplicaEffect, Role } from './effect.ts'
 import type { ReplicaMessage } from './message.ts'
 
-/** The effects of one step, in order, and the commits that wait for the disk, each with its purpose (`Pending`). */
+/**
+ * The effects of one step, in order, and the commits that wait for the disk, each with its purpose
+ * (`Pending`).
+ */
 export class EffectList<Pending> {
   #effects: ReplicaEffect[] = []
   readonly #pending: { readonly token: number; readonly item: Pending }[] = []
@@ -38,11 +41,11 @@ export class EffectList<Pending> {
 
   /** The purposes of the commit of `token` and all later ones, oldest first. */
   refused(token: number): readonly Pending[] {
-    const place = this.#pending.findIndex((pending) => pending.token === token)
-    return place === -1 ? [] : this.#pending.splice(place).map(({ item }) => item)
+    const index = this.#pending.findIndex((pending) => pending.token === token)
+    return index === -1 ? [] : this.#pending.splice(index).map(({ item }) => item)
   }
 
-  reply(answer: Answer): void {
+  reply(answer: ClientReply): void {
     this.#effects.push({ kind: 'reply', ...answer })
   }
 

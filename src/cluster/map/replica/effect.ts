@@ -19,8 +19,8 @@ export type Placement = {
   /** They get every write, and count in no quorum. */
   readonly learners?: readonly NodeId[] | undefined
   /**
-   * The node that had the data when the set first grew. An empty replica on another node proves nothing until it has fetched the
-   * data. Absent when the partition began empty everywhere.
+   * The node that had the data when the set first grew. An empty replica on another node proves
+   * nothing until it has fetched the data. Absent when the partition began empty everywhere.
    */
   readonly origin?: NodeId | undefined
 }
@@ -32,9 +32,9 @@ export type MapWrite = {
   readonly operations: readonly MapOperation[]
   readonly requestId: RequestId
   /**
-   * A version that the partition had before the first attempt to make this write; all attempts name the same. The write is made
-   * only while the records after that version are kept, since these show whether an earlier attempt was made. Absent when there is
-   * only one attempt.
+   * A version that the partition had before the first attempt to make this write; all attempts name
+   * the same. The write is made only while the records after that version are kept, since these
+   * show whether an earlier attempt was made. Absent when there is only one attempt.
    */
   readonly since?: Version
 }
@@ -50,11 +50,11 @@ export type MapRead = {
 export const WHOLE_PARTITION: MapRead = { space: '*', partitionKey: '' }
 
 /**
- * `client` names the receiver of the reply. `persisted` and `refused` answer a `persist`, in order; after `refused`, later ones
- * are dropped and get no answer of their own.
+ * `client` names the receiver of the reply. `persisted` and `refused` answer a `persist`, in order;
+ * after `refused`, later ones are dropped and get no answer of their own.
  *
- * A read has three steps: this input; then, before any other input, reading the engine; and returning the result when the reply
- * is ok.
+ * A read has three steps: this input; then, before any other input, reading the engine; and
+ * returning the result when the reply is ok.
  */
 export type ReplicaInput =
   | { readonly kind: 'write'; readonly write: MapWrite; readonly client: number }
@@ -67,7 +67,10 @@ export type ReplicaInput =
   | { readonly kind: 'unreadable'; readonly token: number; readonly fault: Error }
   | { readonly kind: 'configure'; readonly placement: Placement }
   | { readonly kind: 'message'; readonly from: NodeId; readonly message: ReplicaMessage }
-  /** Messages reach the node from now on; what was sent to it before may be lost, and it may have been restarted. */
+  /**
+   * Messages reach the node from now on; what was sent to it before may be lost, and it may have
+   * been restarted.
+   */
   | { readonly kind: 'reached'; readonly peer: NodeId }
   /** At regular intervals; repeats lost messages and gives up what takes too long. */
   | { readonly kind: 'tick' }
@@ -83,13 +86,13 @@ export type Maintenance =
   | { readonly kind: 'repair'; readonly operations: readonly EngineOperation[] }
 
 /** Whether the input reads stored data before it changes anything. */
-export function isQuestion(input: ReplicaInput): boolean {
+export function readsBeforeChanging(input: ReplicaInput): boolean {
   return input.kind === 'write' || (input.kind === 'message' && input.message.kind === 'pull')
 }
 
 /**
- * - `persist`: commit these operations as one, none of them before those of earlier tokens. Afterwards the partition's last
- *   version is `version`; undefined if that does not change.
+ * - `persist`: commit these operations as one, none of them before those of earlier tokens.
+ *   Afterwards the partition's last version is `version`; undefined if that does not change.
  * - `scan`: answer with `scanned` or `unreadable`; any state from now on is fine.
  * - `role`: the replica's role from here on.
  */
@@ -100,7 +103,7 @@ export type ReplicaEffect =
       readonly token: number
       readonly version: Version | undefined
     }
-  | ({ readonly kind: 'reply' } & Answer)
+  | ({ readonly kind: 'reply' } & ClientReply)
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: ReplicaMessage }
   | { readonly kind: 'scan'; readonly range: EngineRange; readonly token: number }
   | { readonly kind: 'role'; readonly role: Role; readonly epoch: number }
@@ -109,14 +112,15 @@ export type ReplicaEffect =
 export type Role = 'replica' | 'taking-over' | 'primary'
 
 /**
- * To a write: its version, or why there is none. To a read: ok with the version it rests on, or `unavailable`.
+ * To a write: its version, or why there is none. To a read: ok with the version it rests on, or
+ * `unavailable`.
  *
  * - `no-space`: nothing was written, nor was anything that it rests on.
  * - `unavailable`: nothing was written.
  * - `not-primary`, `taking-over`: the same; another replica may serve, or this one soon.
  * - `forgotten`: by this attempt nothing was written.
  */
-export type Answer = {
+export type ClientReply = {
   readonly client: number
   readonly result: Result<
     Version,
@@ -128,8 +132,8 @@ export type Answer = {
 export type NotServing = { readonly kind: 'not-primary' | 'taking-over' }
 
 /**
- * The retained records do not reach back to the `since` of the write, so the outcome of earlier attempts is unknown. They do
- * reach back to `committed`.
+ * The retained records do not reach back to the `since` of the write, so the outcome of earlier
+ * attempts is unknown. They do reach back to `committed`.
  */
 export type Forgotten = { readonly kind: 'forgotten'; readonly committed: Version }
 

@@ -6,8 +6,9 @@ import type { EngineEntry } from '../../../storage/index.ts'
 import { decodeRecord, type WriteRecord } from './record.ts'
 
 /**
- * How many of its latest records a partition keeps. With them it recognises retries, and updates a replica that is behind by at
- * most as many writes. Some numbers of each are in memory, so they are few.
+ * How many of its latest records a partition keeps. With them it recognises retries, and updates a
+ * replica that is behind by at most as many writes. Some numbers of each are in memory, so they are
+ * few.
  */
 export const RECORDS_RETAINED = 128
 
@@ -15,11 +16,12 @@ export const RECORDS_RETAINED = 128
 export type Retained = Omit<WriteRecord, 'sortKeys' | 'purged'>
 
 /**
- * The records of a partition in the engine, oldest first. A storage engine may lose what it had made durable and say nothing
- * (LevelDB skips damaged parts of its log), so they are proved complete before the partition serves: consecutive, exactly as many
- * as are kept, and reaching `mark`, a version known to have been durable, unless a later epoch has been `promised`: then the
- * marked write may have been replaced by a better history. Throws an AetherError `data-damaged` otherwise. The records of an
- * incomplete replica need only be consecutive.
+ * The records of a partition in the engine, oldest first. A storage engine may lose what it had
+ * made durable and say nothing (LevelDB skips damaged parts of its log), so they are proved
+ * complete before the partition serves: consecutive, exactly as many as are kept, and reaching
+ * `mark`, a version known to have been durable, unless a later epoch has been `promised`: then the
+ * marked write may have been replaced by a better history. Throws an AetherError `data-damaged`
+ * otherwise. The records of an incomplete replica need only be consecutive.
  */
 export function recoverHistory(
   partition: PartitionId,

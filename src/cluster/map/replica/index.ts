@@ -1,8 +1,11 @@
-/** The replica as the rest of the map uses it: its steps, their inputs and effects, and the reading of its records. */
+/**
+ * The replica as the rest of the map uses it: its steps, their inputs and effects, and the reading
+ * of its records.
+ */
 export { BOUNDS } from './bound.ts'
 export { readOrEmpty } from './condition.ts'
 export type {
-  Answer,
+  ClientReply,
   Forgotten,
   Maintenance,
   MapRead,
@@ -13,7 +16,7 @@ export type {
   ReplicaInput,
   Role,
 } from './effect.ts'
-export { isQuestion, WHOLE_PARTITION } from './effect.ts'
+export { readsBeforeChanging, WHOLE_PARTITION } from './effect.ts'
 export { RECORDS_RETAINED } from './history.ts'
 export type { Run } from './log.ts'
 export {

@@ -9,20 +9,21 @@ import type { Retained } from './history.ts'
 export type Run = { readonly epoch: number; readonly first: number; readonly last: number }
 
 /**
- * The latest writes of a partition as this replica has them: consecutive, durable up to a point and ordered beyond it.
+ * The latest writes of a partition as this replica has them: consecutive, durable up to a point and
+ * ordered beyond it.
  *
- * A version stands for everything before it: each epoch has one primary, which sends a write only when it is durable there. So
- * two replicas that have the same version agree up to it.
+ * A version stands for everything before it: each epoch has one primary, which sends a write only
+ * when it is durable there. So two replicas that have the same version agree up to it.
  *
- * A busy node keeps 100,000 writes for about 30 s. As objects they would slow down garbage collection, so durable writes are kept
- * as numbers; the rest is in the engine.
+ * A busy node keeps 100,000 writes for about 30 s. As objects they would slow down garbage
+ * collection, so durable writes are kept as numbers; the rest is in the engine.
  */
 export class Log {
   readonly #retained: number
   readonly #requestOf: RequestOf
   /**
-   * The epoch of each durable write kept and, in the next two, the digests of its request id and its partition key. A write has the
-   * place `seq % retained` in all three.
+   * The epoch of each durable write kept and, in the next two, the digests of its request id and
+   * its partition key. A write has the slot `seq % retained` in all three.
    */
   readonly #epochs: Uint32Array
   readonly #requests: Uint32Array
@@ -34,8 +35,8 @@ export class Log {
   readonly #ordered: Retained[] = []
 
   /**
-   * All of `history` is durable. At most `retained` durable writes are kept. `requestOf` returns the request of a durable write,
-   * undefined when the engine no longer retains it.
+   * All of `history` is durable. At most `retained` durable writes are kept. `requestOf` returns
+   * the request of a durable write, undefined when the engine no longer retains it.
    */
   constructor(history: readonly Retained[], retained: number, requestOf: RequestOf) {
     this.#retained = retained
@@ -66,8 +67,8 @@ export class Log {
   }
 
   /**
-   * The version that a request was given, if it is among those kept; `gone` when it may be one that the engine, which is ahead of
-   * this log, no longer retains.
+   * The version that a request was given, if it is among those kept; `gone` when it may be one that
+   * the engine, which is ahead of this log, no longer retains.
    */
   find(requestId: RequestId): Version | 'gone' | undefined {
     const ordered = this.#ordered.find((write) => write.requestId === requestId)
@@ -104,7 +105,10 @@ export class Log {
     this.#ordered.splice(seq - this.#durable.seq - 1)
   }
 
-  /** Replaces the writes after `common` by `newer`, and adds `older` at the front. Everything here must be durable. */
+  /**
+   * Replaces the writes after `common` by `newer`, and adds `older` at the front. Everything here
+   * must be durable.
+   */
   replace(common: Version, older: readonly Retained[], newer: readonly Retained[]): void {
     const kept = this.after(VERSION_NONE)
       .filter(({ seq }) => seq <= common.seq)
@@ -135,13 +139,16 @@ export class Log {
   /** The retained durable writes as runs. */
   runs(): readonly Run[] {
     const { epoch, seq } = this.#durable
-    // Epochs only grow, so writes that begin and end in one epoch are one run. That is the usual case, and needed for each write.
+    // Epochs only grow, so writes that begin and end in one epoch are one run. That is the usual
+    // case, and needed for each write.
     if (this.#isKept(this.#first) && this.#epochs[this.#first % this.#retained] === epoch)
       return [{ epoch, first: this.#first, last: seq }]
     return runsOf(this.after(VERSION_NONE))
   }
 
-  /** The last version in common with the log of these runs; undefined when it is no longer retained. */
+  /**
+   * The last version in common with the log of these runs; undefined when it is no longer retained.
+   */
   commonWith(runs: readonly Run[]): Version | undefined {
     const common = this.after(VERSION_NONE).findLast((version) => isWithin(runs, version))
     if (common !== undefined) return common
@@ -150,8 +157,8 @@ export class Log {
   }
 
   /**
-   * The last write to a partition key, or an upper bound if it is no longer retained. Two keys may have the same digest; then a
-   * write to one counts for both.
+   * The last write to a partition key, or an upper bound if it is no longer retained. Two keys may
+   * have the same digest; then a write to one counts for both.
    */
   lastWrite(space: string, partitionKey: string, seqMax: number): Version {
     const digest = digestText(partitionKey, digestText(space))
@@ -164,8 +171,8 @@ export class Log {
     }
     const oldest = this.#oldest
     if (oldest === undefined || oldest.seq === 1) return VERSION_NONE
-    // Rounded up to a step, so that an unchanged key keeps its version for a while when others are written. A step is less than what
-    // is kept, so that no later write gets this version.
+    // Rounded up to a step, so that an unchanged key keeps its version for a while when others are
+    // written. A step is less than what is kept, so that no later write gets this version.
     const step = this.#retained / 2
     return { epoch: oldest.epoch, seq: Math.ceil((oldest.seq - 1) / step) * step }
   }
@@ -179,26 +186,26 @@ export class Log {
     const kept = writes.slice(-this.#retained)
     this.#first = kept[0]?.version.seq ?? 1
     this.#durable = VERSION_NONE
-    for (const [place, write] of kept.entries()) {
-      const isNext = write.version.seq === this.#first + place
+    for (const [offset, write] of kept.entries()) {
+      const isNext = write.version.seq === this.#first + offset
       assert(isNext, 'the sequence of writes has no gaps')
       this.#add(write)
     }
   }
 
   #add({ version, request, key }: Digest): void {
-    const place = version.seq % this.#retained
-    this.#epochs[place] = version.epoch
-    this.#requests[place] = request
-    this.#keys[place] = key
+    const slot = version.seq % this.#retained
+    this.#epochs[slot] = version.epoch
+    this.#requests[slot] = request
+    this.#keys[slot] = key
     this.#durable = version
     this.#first = Math.max(this.#first, version.seq - this.#retained + 1)
   }
 
   #digest(version: Version): Digest {
-    const place = version.seq % this.#retained
-    const [request, key] = [this.#requests[place], this.#keys[place]]
-    assert(request !== undefined && key !== undefined, 'a write that is kept has its place')
+    const slot = version.seq % this.#retained
+    const [request, key] = [this.#requests[slot], this.#keys[slot]]
+    assert(request !== undefined && key !== undefined, 'a write that is kept has its slot')
     return { version, request, key }
   }
 
@@ -212,7 +219,7 @@ export class Log {
 
   #versions(first: number, last: number): readonly Version[] {
     const length = Math.max(0, last - first + 1)
-    return Array.from({ length }, (_, place) => this.#version(first + place))
+    return Array.from({ length }, (_, offset) => this.#version(first + offset))
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * The messages between the replicas of one partition. Every message carries the epoch of the asking primary; an answer repeats
- * it.
+ * The messages between the replicas of one partition. Every message carries the epoch of the asking
+ * primary; an answer repeats it.
  */
 import type { Version } from '../../../base/port.ts'
 import type { EngineEntry } from '../../../storage/index.ts'
@@ -20,8 +20,9 @@ export type ReplicaMessage =
   | Fenced
 
 /**
- * From the primary: `history` describes its sequence including the last write, which is committed up to `committed` as soon as
- * the receiver has that much. Without `write` it asks how far the replica has come.
+ * From the primary: `history` describes its sequence including the last write, which is committed
+ * up to `committed` as soon as the receiver has that much. Without `write` it asks how far the
+ * replica has come.
  */
 export type Append = {
   readonly kind: 'append'
@@ -47,7 +48,10 @@ export type Appended = {
   readonly version: Version
 }
 
-/** From a primary that takes over: asks the replica to accept nothing more of earlier epochs, and for its history. */
+/**
+ * From a primary that takes over: asks the replica to accept nothing more of earlier epochs, and
+ * for its history.
+ */
 export type Seal = { readonly kind: 'seal'; readonly epoch: number }
 
 /** The replica has promised durably to accept nothing of earlier epochs. */
@@ -57,8 +61,8 @@ export type Sealed = {
   /** Undefined when the replica is incomplete, so that no other can fetch from it. */
   readonly history: readonly Run[] | undefined
   /**
-   * Every history that ends here or later has everything that this replica ever acknowledged. Undefined when unknown, because its
-   * disk may have been lost.
+   * Every history that ends here or later has everything that this replica ever acknowledged.
+   * Undefined when unknown, because its disk may have been lost.
    */
   readonly had: Version | undefined
 }
@@ -74,8 +78,9 @@ export type Confirmed = {
 }
 
 /**
- * From a replica that lacks writes. `since` is the last version that both have, and `keys` are the engine keys of entries that
- * the asker wrote after it: it needs the receiver's state of them. Without `since` it has nothing and asks for every entry.
+ * From a replica that lacks writes. `since` is the last version that both have, and `keys` are the
+ * engine keys of entries that the asker wrote after it: it needs the receiver's state of them.
+ * Without `since` it has nothing and asks for every entry.
  */
 export type Pull = {
   readonly kind: 'pull'
@@ -83,7 +88,9 @@ export type Pull = {
   readonly turn: number
   readonly since: Version | undefined
   readonly keys: readonly Uint8Array[]
-  /** The first record of the asker's window; it is sent those before it that the sender still has. */
+  /**
+   * The first record of the asker's window; it is sent those before it that the sender still has.
+   */
   readonly oldest: number
   /** While a scan is under way, the last key of the page before; else undefined. */
   readonly after: Uint8Array | undefined

@@ -3,7 +3,7 @@ import type { EngineOperation } from '../../../storage/index.ts'
 import type { Consistency } from '../quorum.ts'
 import type { ReplicaBounds } from './bound.ts'
 import type { View } from './condition.ts'
-import type { Answer } from './effect.ts'
+import type { ClientReply } from './effect.ts'
 import type { Retained } from './history.ts'
 import type { Log } from './log.ts'
 import type { AppendedWrite, ReplicaMessage } from './message.ts'
@@ -16,9 +16,15 @@ export type ReplicaOptions = {
   readonly view: View
   /** 'strong' if absent. */
   readonly consistency?: Consistency
-  /** Whether this node's disk is as old as its partitions, so that an empty replica means that there never was data. */
+  /**
+   * Whether this node's disk is as old as its partitions, so that an empty replica means that there
+   * never was data.
+   */
   readonly isFirstDisk?: boolean
-  /** Greater than any number in a question from before the restart, so that no old answer matches a new question. */
+  /**
+   * Greater than any number in a question from before the restart, so that no old answer matches a
+   * new question.
+   */
   readonly turnFirst?: number
   /** Whether all nodes answer `compare`; always if absent. */
   readonly canCompare?: (() => boolean) | undefined
@@ -51,7 +57,7 @@ type PrimaryHost = {
     append: AppendedWrite | undefined,
   ): void
   send(to: NodeId, message: ReplicaMessage): void
-  reply(answer: Answer): void
+  reply(answer: ClientReply): void
   /** From here on it serves. */
   serving(epoch: number): void
 }

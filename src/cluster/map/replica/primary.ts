@@ -1,18 +1,23 @@
 /**
- * A partition's primary for one epoch: orders the writes, decides their conditions, sends them to the other replicas, and
- * answers.
+ * A partition's primary for one epoch: orders the writes, decides their conditions, sends them to
+ * the other replicas, and answers.
  *
- * 1. Writes are ordered as (epoch, seq). Seq grows by one with each write and goes on across epochs, so a gap shows.
+ * 1. Writes are ordered as (epoch, seq). Seq grows by one with each write and goes on across
+ *    epochs, so a gap shows.
  * 2. A condition sees all writes ordered before, also those in flight.
- * 3. An answer is sent when everything it depends on is committed: the write itself, the first write of a repeated request id, or
- *    the write in flight that made a condition fail. A write that was refused or lost in a crash is never reported.
- * 4. A write is sent to others when it is durable here, so that no version is ever given twice. It is committed when
- *    `writeQuorum` replicas have it, this one included, and all before it are committed.
- * 5. A request id within the retained records gets its first answer and changes nothing. Failed conditions are not recorded. A
- *    write that may be repeated names a version older than all its attempts, and is made only while that version is retained. A
- *    successful attempt, here or at an earlier primary, is then among the records, however late another one arrives.
- * 6. A committed write of this epoch commits all before it, including those of earlier primaries; nothing else does. So a primary
- *    that takes over begins with an empty write, and serves when that is committed.
+ * 3. An answer is sent when everything it depends on is committed: the write itself, the first
+ *    write of a repeated request id, or the write in flight that made a condition fail. A write
+ *    that was refused or lost in a crash is never reported.
+ * 4. A write is sent to others when it is durable here, so that no version is ever given twice. It
+ *    is committed when `writeQuorum` replicas have it, this one included, and all before it are
+ *    committed.
+ * 5. A request id within the retained records gets its first answer and changes nothing. Failed
+ *    conditions are not recorded. A write that may be repeated names a version older than all its
+ *    attempts, and is made only while that version is retained. A successful attempt, here or at an
+ *    earlier primary, is then among the records, however late another one arrives.
+ * 6. A committed write of this epoch commits all before it, including those of earlier primaries;
+ *    nothing else does. So a primary that takes over begins with an empty write, and serves when
+ *    that is committed.
  */
 import { assert } from '../../../base/assert.ts'
 import type { NodeId } from '../../../base/ids.ts'
@@ -23,7 +28,7 @@ import type { EngineOperation } from '../../../storage/index.ts'
 import { encodeEntry } from '../entry.ts'
 import { entryKey, entryName, entryPrefix } from '../key.ts'
 import { failedCondition, type Pending } from './condition.ts'
-import { type Answer, type MapRead, type MapWrite, WHOLE_PARTITION } from './effect.ts'
+import { type ClientReply, type MapRead, type MapWrite, WHOLE_PARTITION } from './effect.ts'
 import { type Log, NO_REQUEST } from './log.ts'
 import type { AppendedWrite } from './message.ts'
 import type { PrimaryOptions } from './options.ts'
@@ -42,8 +47,11 @@ export class Primary {
   readonly #overlay = new Map<string, Pending>()
   /** How far each other replica is known to have come in this epoch. */
   readonly #acks = new Map<NodeId, number>()
-  /** The same at the last tick, and for how many ticks it has not changed: a replica without progress has missed something. */
-  readonly #stands = new Map<NodeId, Stand>()
+  /**
+   * The same at the last tick, and for how many ticks it has not changed: a replica without
+   * progress has missed something.
+   */
+  readonly #ackProgress = new Map<NodeId, AckProgress>()
   /** The last durable write at the last tick, and at the one before it. */
   #durableLast = 0
   #durableBefore = 0
@@ -148,7 +156,10 @@ export class Primary {
     this.#persist(record, [], purgeOperations(partition, purged, view))
   }
 
-  /** Replies when the engine's current state is committed, and no other primary can have answered anything before this call. */
+  /**
+   * Replies when the engine's current state is committed, and no other primary can have answered
+   * anything before this call.
+   */
   read({ space, partitionKey, sortKey }: MapRead, client: number): void {
     const isSeen = (write: InFlight) =>
       space === WHOLE_PARTITION.space ||
@@ -181,7 +192,8 @@ export class Primary {
 
   /** The replica `from` has durably everything up to this write. */
   appended(from: NodeId, version: Version): void {
-    // A version of an earlier epoch proves nothing, since another primary may still drop it. See rule 6.
+    // A version of an earlier epoch proves nothing, since another primary may still drop it. See
+    // rule 6.
     if (version.epoch !== this.#options.epoch) return
     if (version.seq <= (this.#acks.get(from) ?? 0)) return
     assert(version.seq <= this.#log.durable.seq, 'a replica has only what was sent to it')
@@ -227,12 +239,13 @@ export class Primary {
   version(): Version {
     const { partition, view, bounds } = this.#options
     let shown = this.#committed
-    for (let place = 0; place < this.#inFlight.length; ) {
-      const { version } = this.#inFlight[place] as InFlight
+    for (let index = 0; index < this.#inFlight.length; ) {
+      const { version } = this.#inFlight[index] as InFlight
       const isThere = findRecord(view, partition, version, bounds.retained) !== undefined
       if (isThere) shown = version
-      // A missing record has not come yet, or was overwritten by the one `retained` writes later, which is checked next.
-      place += isThere ? 1 : bounds.retained
+      // A missing record has not come yet, or was overwritten by the one `retained` writes later,
+      // which is checked next.
+      index += isThere ? 1 : bounds.retained
     }
     return shown
   }
@@ -300,9 +313,9 @@ export class Primary {
   }
 
   #quietTicks(other: NodeId, acked: number): number {
-    const stand = this.#stands.get(other)
-    const ticks = stand?.acked === acked ? stand.ticks + 1 : 0
-    this.#stands.set(other, { acked, ticks })
+    const progress = this.#ackProgress.get(other)
+    const ticks = progress?.acked === acked ? progress.ticks + 1 : 0
+    this.#ackProgress.set(other, { acked, ticks })
     return ticks
   }
 
@@ -358,7 +371,7 @@ export class Primary {
     return best
   }
 
-  #answerAfter(first: Version, answer: Answer): void {
+  #answerAfter(first: Version, answer: ClientReply): void {
     if (first.seq <= this.#committed.seq) {
       this.#options.host.reply(answer)
       return
@@ -377,14 +390,14 @@ export class Primary {
 
 type Put = Extract<EngineOperation, { kind: 'put' }>
 
-type Stand = { readonly acked: number; readonly ticks: number }
+type AckProgress = { readonly acked: number; readonly ticks: number }
 
 type InFlight = {
   readonly version: Version
   readonly space: string
   readonly partitionKey: string
   readonly pending: readonly (readonly [string, Pending])[]
-  readonly answers: Answer[]
+  readonly answers: ClientReply[]
   age: number
 }
 

@@ -1,6 +1,6 @@
 /**
- * The promise and the *incomplete* mark of a replica, each under its own key so that they can be written independently. A
- * partition that has only ever been on one node has neither.
+ * The promise and the *incomplete* mark of a replica, each under its own key so that they can be
+ * written independently. A partition that has only ever been on one node has neither.
  *
  *     sealed      03 partition → format, epoch in 4 bytes
  *     incomplete  04 partition → format, epoch in 4 bytes, seq in 6
@@ -17,8 +17,9 @@ const INCOMPLETE = 0x04
 const FORMAT = 1
 
 /**
- * Replaces the version up to which an incomplete replica had everything, when its disk may have replaced a lost one: it may have
- * acknowledged more than any other replica has. No write has this version.
+ * Replaces the version up to which an incomplete replica had everything, when its disk may have
+ * replaced a lost one: it may have acknowledged more than any other replica has. No write has this
+ * version.
  */
 export const HAD_UNKNOWN: Version = { epoch: 2 ** 32 - 1, seq: 0 }
 

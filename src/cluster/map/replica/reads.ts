@@ -1,15 +1,15 @@
 import type { NodeId } from '../../../base/ids.ts'
 import type { Unavailable, Version } from '../../../base/port.ts'
 import { err } from '../../../base/result.ts'
-import type { Answer, NotServing } from './effect.ts'
+import type { ClientReply, NotServing } from './effect.ts'
 
 /**
- * Holds back the answers of reads until two things are certain: everything that they may have seen is committed, and this node
- * was still the primary after the read came.
+ * Holds back the answers of reads until two things are certain: everything that they may have seen
+ * is committed, and this node was still the primary after the read came.
  *
- * Before a later primary answers anything, `writeQuorum` replicas have promised its epoch. Of any `readQuorum` = N − W + 1 at
- * least one is among them and would refuse to confirm. One round of questions serves all reads that came before it began; later
- * ones share the next round.
+ * Before a later primary answers anything, `writeQuorum` replicas have promised its epoch. Of any
+ * `readQuorum` = N − W + 1 at least one is among them and would refuse to confirm. One round of
+ * questions serves all reads that came before it began; later ones share the next round.
  */
 export class Reads {
   readonly #options: ReadsOptions
@@ -22,7 +22,7 @@ export class Reads {
   }
 
   /** `basis` is the last write whose effect the answer may have seen. */
-  add(answer: Answer, basis: Version): void {
+  add(answer: ClientReply, basis: Version): void {
     if (this.#waiting.length >= WAITING_MAX) {
       const reason = 'too many reads wait for other replicas'
       this.#options.reply({ client: answer.client, result: err({ kind: 'unavailable', reason }) })
@@ -59,8 +59,8 @@ export class Reads {
   }
 
   /**
-   * The writes after `last` never happen. They were never in the engine, so no read has seen them; but a condition that failed
-   * because of one must not be reported.
+   * The writes after `last` never happen. They were never in the engine, so no read has seen them;
+   * but a condition that failed because of one must not be reported.
    */
   cancelAfter(last: Version): void {
     for (const read of this.#waiting.filter(({ basis }) => basis.seq > last.seq)) {
@@ -124,13 +124,13 @@ export type ReadsOptions = {
   readonly nextTurn: () => number
   /** The seq up to which all is committed. */
   readonly committed: () => number
-  readonly reply: (answer: Answer) => void
+  readonly reply: (answer: ClientReply) => void
 }
 
 type Round = { readonly turn: number; readonly voters: Set<NodeId> }
 
 type Waiting = {
-  answer: Answer
+  answer: ClientReply
   basis: Version
   age: number
   round: Round | undefined

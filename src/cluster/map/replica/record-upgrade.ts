@@ -14,8 +14,9 @@ import { RECORDS_RETAINED } from './history.ts'
 import { RECORD_FORMAT } from './record.ts'
 
 /**
- * Moves the records of an older Aether in this engine to their new keys; nothing else may use the engine meanwhile. The next call
- * continues after a crash. Rejects with `no-space` when the disk is full.
+ * Moves the records of an older Aether in this engine to their new keys; nothing else may use the
+ * engine meanwhile. The next call continues after a crash. Rejects with `no-space` when the disk is
+ * full.
  */
 export async function upgradeRecords(engine: Engine): Promise<void> {
   const range = { gte: Uint8Array.of(OLD_RECORD), lt: Uint8Array.of(OLD_RECORD + 1), limit: STEP }

@@ -7,12 +7,13 @@ import { entryKey, entryPrefix, keyInPartition, recordKey } from '../key.ts'
 import { readOrEmpty, type View } from './condition.ts'
 
 /**
- * One write of a partition. A record names the entries that the write put or deleted; values and tombstones are in the entries,
- * so no value is stored twice. Both are one engine commit.
+ * One write of a partition. A record names the entries that the write put or deleted; values and
+ * tombstones are in the entries, so no value is stored twice. Both are one engine commit.
  *
- * A partition keeps its latest records under as many keys: a new record takes the key of the one that leaves the window. The
- * request id is in no index: opening a partition reads the window anyway, and keeps a digest of each id in memory. Seq goes on across
- * epochs, so a gap shows without knowing where epochs began.
+ * A partition keeps its latest records under as many keys: a new record takes the key of the one
+ * that leaves the window. The request id is in no index: opening a partition reads the window
+ * anyway, and keeps a digest of each id in memory. Seq goes on across epochs, so a gap shows
+ * without knowing where epochs began.
  */
 export type WriteRecord = {
   readonly version: Version
@@ -28,8 +29,9 @@ export type WriteRecord = {
 export type Purged = { readonly suffix: Uint8Array; readonly version: Version }
 
 /**
- * Layout: format, version, sized request id, sized space, sized partition key, count in 2 bytes, sized
- * sort keys. A purge goes on with sized suffixes and their versions; older programs ignore that.
+ * Layout: format, version, sized request id, sized space, sized partition key, count in 2 bytes,
+ * sized sort keys. A purge goes on with sized suffixes and their versions; older programs ignore
+ * that.
  */
 export function encodeRecord(record: WriteRecord): Uint8Array {
   const { version, requestId, space, partitionKey, sortKeys } = record

@@ -7,8 +7,8 @@ import { HAD_UNKNOWN, incompleteOperation, readPromise, sealOperation } from './
 import { decodeRecord } from './record.ts'
 
 /**
- * The history of a partition from the engine, proved complete; rejects with `data-damaged` when it is not. `mark`: a version
- * known to have been durable.
+ * The history of a partition from the engine, proved complete; rejects with `data-damaged` when it
+ * is not. `mark`: a version known to have been durable.
  */
 export async function readHistory(
   engine: Engine,

@@ -1,13 +1,15 @@
 /**
- * One partition on one node: as primary, as another replica, or changing between the two. Sans-IO: synchronous, no clock, no
- * randomness; equal inputs give equal effects.
+ * One partition on one node: as primary, as another replica, or changing between the two. Sans-IO:
+ * synchronous, no clock, no randomness; equal inputs give equal effects.
  *
- * 1. A replica promises the highest epoch that it knows and refuses everything of an earlier one, reads as well as writes. The
- *    promise is durable, in a record or by itself, before it is reported.
- * 2. A replica accepts a write only right after the write that precedes it at the primary. Otherwise it fetches what it lacks and
- *    drops what the primary lacks.
- * 3. A new primary asks all replicas for their promise, adopts the most recent history of enough complete ones, and begins its
- *    epoch with an empty write (`takeover.ts`, `primary.ts`). It does the same after a restart in its own epoch.
+ * 1. A replica promises the highest epoch that it knows and refuses everything of an earlier one,
+ *    reads as well as writes. The promise is durable, in a record or by itself, before it is
+ *    reported.
+ * 2. A replica accepts a write only right after the write that precedes it at the primary.
+ *    Otherwise it fetches what it lacks and drops what the primary lacks.
+ * 3. A new primary asks all replicas for their promise, adopts the most recent history of enough
+ *    complete ones, and begins its epoch with an empty write (`takeover.ts`, `primary.ts`). It does
+ *    the same after a restart in its own epoch.
  * 4. A partition with one replica needs none of this: everything durable is committed.
  * 5. A learner behaves like any other replica, but nobody asks for its promise or counts it.
  */
@@ -132,7 +134,10 @@ export class Replica {
     return this.#primary?.isPending(name) ?? false
   }
 
-  /** Whether this write is known here to be committed. Then its entries may be returned where an outdated state is acceptable. */
+  /**
+   * Whether this write is known here to be committed. Then its entries may be returned where an
+   * outdated state is acceptable.
+   */
   isCommitted(version: Version): boolean {
     return compareWriteVersions(version, this.committed) <= 0
   }
@@ -153,7 +158,10 @@ export class Replica {
     return this.#copy.isFetching
   }
 
-  /** The other replicas that lack a write that was here a tick ago; empty unless this is the primary. */
+  /**
+   * The other replicas that lack a write that was here a tick ago; empty unless this is the
+   * primary.
+   */
   lagging(): readonly NodeId[] {
     return this.#primary?.lagging() ?? []
   }
@@ -321,8 +329,8 @@ export class Replica {
   }
 
   /**
-   * Whether a primary's history is final. Until the first write of its epoch is durable, it could restart, take over again and
-   * choose another history than the one it has given to others.
+   * Whether a primary's history is final. Until the first write of its epoch is durable, it could
+   * restart, take over again and choose another history than the one it has given to others.
    */
   get #isSettled(): boolean {
     return this.#primary === undefined || this.#copy.log.durable.epoch === this.#epoch()

@@ -74,8 +74,9 @@ export class Source {
   }
 
   /**
-   * 'trimmed' when the engine is a commit ahead of the log and has dropped a record; the replica asks again. 'too-large' when the
-   * requested entries, or those of one record, no longer fit one page; then the replica resyncs.
+   * 'trimmed' when the engine is a commit ahead of the log and has dropped a record; the replica
+   * asks again. 'too-large' when the requested entries, or those of one record, no longer fit one
+   * page; then the replica resyncs.
    */
   #records(
     { epoch, turn, keys, oldest }: Pull,

@@ -5,11 +5,12 @@ import { endOf, type Run } from './log.ts'
 import type { Sealed } from './message.ts'
 
 /**
- * The answers of replicas that a new primary has asked to promise its epoch. They accept nothing more of earlier epochs. An
- * acknowledged write is on `write` replicas, so at least one of any `seal` replicas had it. The most recent history has it too,
- * if none of these ever had more. An incomplete replica counts, but its history is never chosen. A replica whose disk may have
- * been replaced counts only when all replicas have answered and none ever had more than the best history. Otherwise acknowledged
- * writes may be missing, and nobody leads until they are found.
+ * The answers of replicas that a new primary has asked to promise its epoch. They accept nothing
+ * more of earlier epochs. An acknowledged write is on `write` replicas, so at least one of any
+ * `seal` replicas had it. The most recent history has it too, if none of these ever had more. An
+ * incomplete replica counts, but its history is never chosen. A replica whose disk may have been
+ * replaced counts only when all replicas have answered and none ever had more than the best
+ * history. Otherwise acknowledged writes may be missing, and nobody leads until they are found.
  */
 export class Takeover {
   readonly epoch: number
@@ -42,8 +43,8 @@ export class Takeover {
   }
 
   /**
-   * The history to adopt, preferably that of `self` among equal ones; undefined while too few have answered. Where one answer is
-   * enough, all have `patienceTicks` to answer.
+   * The history to adopt, preferably that of `self` among equal ones; undefined while too few have
+   * answered. Where one answer is enough, all have `patienceTicks` to answer.
    */
   choose(self: NodeId, patienceTicks: number): Adoption | undefined {
     if (!this.#answers.has(self)) return undefined

@@ -3,15 +3,19 @@ import { entryPrefix } from './key.ts'
 import { partitionOf } from './partitioning.ts'
 import type { Consistency } from './quorum.ts'
 
-/** The place of a partition key's entries: `keys` is the prefix of their engine keys. */
-export type Place = {
+/** The location of a partition key's entries: `keys` is the prefix of their engine keys. */
+export type KeyLocation = {
   readonly space: string
   readonly partitionKey: string
   readonly partition: PartitionId
   readonly keys: Uint8Array
 }
 
-export function placeOf(space: string, partitionKey: string, consistency: Consistency): Place {
+export function locationOf(
+  space: string,
+  partitionKey: string,
+  consistency: Consistency,
+): KeyLocation {
   const partition = partitionOf(space, partitionKey, consistency)
   return { space, partitionKey, partition, keys: entryPrefix(partition, space, partitionKey) }
 }

@@ -4,7 +4,7 @@ import type { ReplicaMessage } from '../replica/index.ts'
 import { encodeParcel } from './replica-codec.ts'
 
 /** Sends the messages of this node's replicas to those of other nodes. */
-export class Courier {
+export class ReplicaSender {
   /** Absent on a node that is alone. */
   readonly #network: PeerNetwork | undefined
   #last: { readonly message: ReplicaMessage; readonly payload: Uint8Array } | undefined
