@@ -39,9 +39,6 @@ export type CachesReport = {
   readonly reached: readonly string[]
 }
 
-/** More replicas than this protect from nothing that happens. */
-export const REPLICAS_MAX = 5
-
 /** The nodes that hold a cache, the primary first. */
 export function holdersOf(
   table: CachePlacement,
