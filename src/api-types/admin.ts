@@ -36,7 +36,8 @@ export function isRequired(schema: JsonSchema, name: string): boolean {
 
 /**
  * Turns the `name=value` pairs of a query or a command line into input, with the types that its
- * schema has. A repeated name fills a list. Text that does not fit is left for validation to refuse.
+ * schema has. A repeated name fills a list. Text that does not fit is left for validation to
+ * refuse.
  */
 export function inputFromText(
   schema: JsonSchema,

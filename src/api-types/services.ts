@@ -16,7 +16,9 @@ export const Service = z.object({
   isInside: z.boolean(),
   /** The version that `aether infra upgrade` takes. */
   newer: z.optional(z.string()),
-  /** The version that a rolling restart takes: it is in the repository `infra`, and has not failed. */
+  /**
+   * The version that a rolling restart takes: it is in the repository `infra`, and has not failed.
+   */
   deployed: z.optional(z.string()),
   /** The change that is under way, with the nodes that have made it. */
   next: z.optional(z.object({ version: z.string(), nodes: z.array(z.string()) })),

@@ -15,15 +15,13 @@ import { localDisk } from '../storage/disk.ts'
 import { Authenticator } from './access/authenticator.ts'
 import { Guard, isWildcard } from './access/guard.ts'
 import { accessFromElsewhere, accessSettingsOf, anonymousAccess } from './access-options.ts'
-import { API_MOUNT, apiHandler, pageHandler } from './api/api.ts'
-import { type OperationParts, operationListener } from './api/operation.ts'
-import type { PublicAddress } from './api/shown-url.ts'
 import { createApplications } from './applications.ts'
 import { type Auditor, auditorOf } from './audit/auditor.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import type { Config } from './config/config.ts'
 import { hostingFor } from './hosting.ts'
+import { lazyHandler } from './http/lazy-handler.ts'
 import { HttpServer } from './http/server.ts'
 import { TlsIdentity } from './http/tls.ts'
 import { consensusMeter, showCluster } from './metrics/cluster-metrics.ts'
@@ -37,6 +35,8 @@ import { repositoryHost } from './repository-host.ts'
 import { NodeServices } from './services/node-services.ts'
 import { LoadedSlices } from './slices.ts'
 import { isForThisMachine, stopDelaySeconds } from './stop-delay.ts'
+import { type OperationParts, operationListener } from './ui/operation.ts'
+import type { PublicAddress } from './ui/shown-url.ts'
 
 export type NodeOptions = {
   readonly config: Config
@@ -177,8 +177,20 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     repository: loaded.repository,
     newRequestId,
   }
-  http.mount(API_MOUNT, apiHandler(shown))
-  http.showPage(pageHandler({ ...shown, ...placeOf(config), authenticator, notReady }))
+  const page = { ...shown, ...placeOf(config), authenticator, notReady }
+  http.mount(
+    '/api/',
+    lazyHandler(
+      () => import('./api/app.ts'),
+      ({ createApi }) => createApi(shown),
+    ),
+  )
+  http.showPage(
+    lazyHandler(
+      () => import('./ui/page.ts'),
+      ({ createPage }) => createPage(page),
+    ),
+  )
   const url = urlOf(config, await listen(http, vitals, parts, config))
   const ready = bringUp.run(newAdminToken)
   return {

@@ -8,11 +8,11 @@ import {
   releaseCgroup,
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
-import { welcome } from './api/welcome.ts'
 import { readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
 import { type NodeLog, openLog } from './log.ts'
 import { type AetherNode, openNode } from './node.ts'
+import { welcome } from './ui/welcome.ts'
 
 export type StartOptions = {
   readonly flags: Flags

@@ -3,8 +3,8 @@ import type { AdminMethod } from './admin-method.ts'
 import type { InlineContext } from './context.ts'
 
 /**
- * The part of the Standard Schema interface (standardschema.dev, version 1) that the platform calls, so that a slice may
- * describe its methods with the validation library of its choice.
+ * The part of the Standard Schema interface (standardschema.dev, version 1) that the platform
+ * calls, so that a slice may describe its methods with the validation library of its choice.
  */
 export type Schema<T> = {
   readonly '~standard': {
@@ -34,7 +34,10 @@ export type SliceSettings<T = unknown> = {
 
 /** A method that other slices call by name. */
 export type Method<Out = unknown> = {
-  /** Checks what arrives, since types are gone at run time, and runs the method. Rejects on input that does not fit. */
+  /**
+   * Checks what arrives, since types are gone at run time, and runs the method. Rejects on input
+   * that does not fit.
+   */
   invoke(input: unknown): Promise<Out>
 }
 
@@ -68,7 +71,10 @@ export type Slice = {
   readonly methods: Readonly<Record<string, Method>>
   /** What operators can call, through the management API. */
   readonly admin?: readonly AdminMethod[] | undefined
-  /** Resolves when the slice can serve; until then nothing reaches it. Rejecting puts it into FAILED. */
+  /**
+   * Resolves when the slice can serve; until then nothing reaches it. Rejecting puts it into
+   * FAILED.
+   */
   start(context: InlineContext): Promise<void>
   /** Resolves when the slice has stopped completely. */
   stop(): Promise<void>

@@ -80,6 +80,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     backup: ['access', 'config'],
     api: ['access', 'audit', 'metrics', 'http', 'backup'],
     services: ['access', 'config', 'http', 'api'],
+    ui: ['access', 'metrics', 'http', 'api'],
   },
 }
 

@@ -35,7 +35,10 @@ type Stat = {
   readonly sha256: string | undefined
 }
 
-/** Attempts after the first. With the delays below a server may be away for two seconds, as during a restart. */
+/**
+ * Attempts after the first. With the delays below a server may be away for two seconds, as during a
+ * restart.
+ */
 const RETRIES_MAX = 3
 
 /** The delay before the first retry; each further one is twice as long. */
@@ -50,14 +53,17 @@ const EXPECT_TIMEOUT_MS = 1_000
 /** For metadata, listings and checksums; a listing of 20,000 versions has 1 MB. */
 const TEXT_BYTES_MAX = 16 * 1_024 * 1_024
 
-/** Without a byte in either direction for this long a connection is given up; the server may be hashing a large file. */
+/**
+ * Without a byte in either direction for this long a connection is given up; the server may be
+ * hashing a large file.
+ */
 const IDLE_TIMEOUT_MS = 120_000
 
 const CONNECT_TIMEOUT_MS = 10_000
 
 /**
- * The HTTP client for one server. Every method retries failed connections and answers of 429, 502, 503 and 504 a few times, and
- * honours `Retry-After`. Repeating these requests changes nothing.
+ * The HTTP client for one server. Every method retries failed connections and answers of 429, 502,
+ * 503 and 504 a few times, and honours `Retry-After`. Repeating these requests changes nothing.
  */
 export class Server {
   readonly url: string
@@ -66,7 +72,10 @@ export class Server {
   readonly #client: Got
   readonly #token: string | undefined
 
-  /** `url` is the server's root without a trailing slash; `notice` tells the user why it takes longer. */
+  /**
+   * `url` is the server's root without a trailing slash; `notice` tells the user why it takes
+   * longer.
+   */
   constructor(url: string, token: string | undefined, notice: (text: string) => void) {
     this.url = url
     this.#token = token
@@ -145,7 +154,10 @@ export class Server {
     }
   }
 
-  /** Begins a download; undefined when there is no such file. The stream fails when the connection is cut. */
+  /**
+   * Begins a download; undefined when there is no such file. The stream fails when the connection
+   * is cut.
+   */
   async open(url: string): Promise<Result<Download | undefined, Failure>> {
     try {
       const stream = await answered(this.#client.stream(url))
@@ -197,8 +209,8 @@ export class Server {
   }
 
   /**
-   * Calls the server's own interface at `path` and returns its JSON; undefined for any other answer. `content` is sent as JSON
-   * unless it is bytes. A POST is not retried.
+   * Calls the server's own interface at `path` and returns its JSON; undefined for any other
+   * answer. `content` is sent as JSON unless it is bytes. A POST is not retried.
    */
   async ask(
     method: HttpMethod,

@@ -5,7 +5,8 @@ import { type AdminService, adminRoutes } from './admin/admin-routes.ts'
 import { openApiDocument } from './openapi.ts'
 import { type Route, route } from './route.ts'
 import { type ApiParts, routeTable } from './route-table.ts'
-import { type AuditLog, createExplainer, createRouter } from './router.ts'
+import { type AuditLog, createRouter } from './router.ts'
+import { createExplainer } from './unmatched.ts'
 
 /**
  * The management API. The node's own routes are fixed and come first; those of the services are

@@ -8,8 +8,8 @@ import { type ApiRefusal, badRequest } from './api-refusal.ts'
 /** Writes of clients to the node's stores: keys, conditions, repetition and refusals. */
 
 /**
- * RFC 9110 §13.1, as far as it means something for a store of versions: exactly one, none yet, or whatever there is
- * (undefined). `parse` reads an entity tag without its quotes.
+ * RFC 9110 §13.1, as far as it means something for a store of versions: exactly one, none yet, or
+ * whatever there is (undefined). `parse` reads an entity tag without its quotes.
  */
 export function conditionOf<V>(
   { 'if-match': match, 'if-none-match': noneMatch }: IncomingHttpHeaders,
@@ -36,7 +36,10 @@ export function idempotencyKeyOf(
   )
 }
 
-/** Separates the ids that clients choose from the platform's, since a write with a used id does nothing. */
+/**
+ * Separates the ids that clients choose from the platform's, since a write with a used id does
+ * nothing.
+ */
 export function clientRequestId(idempotencyKey: string): RequestId {
   return `client/${idempotencyKey}` as RequestId
 }
@@ -82,5 +85,8 @@ export function unavailable({ kind, reason }: Unavailable): ApiRefusal {
   return { problem, headers: RETRY_SOON }
 }
 
-/** Visible ASCII, which every client can put into a header; long enough for any UUID or digest, and within a request id of the map. */
+/**
+ * Visible ASCII, which every client can put into a header; long enough for any UUID or digest, and
+ * within a request id of the map.
+ */
 const IDEMPOTENCY_KEY = /^[\x21-\x7e]{1,120}$/

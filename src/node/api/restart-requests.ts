@@ -5,8 +5,9 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { ControlFollower, type FollowerOptions } from '../../cluster/control/follower.driver.ts'
 
 /**
- * Requests to restart a node, as control state: any node writes one, and the node concerned reads it. There is one at a time,
- * until that node is back. It names the process by its boot, so that it takes effect once, however often it is repeated.
+ * Requests to restart a node, as control state: any node writes one, and the node concerned reads
+ * it. There is one at a time, until that node is back. It names the process by its boot, so that it
+ * takes effect once, however often it is repeated.
  */
 export class RestartRequests {
   /** Resolves when this process should restart. */
@@ -25,8 +26,8 @@ export class RestartRequests {
   }
 
   /**
-   * Asks the process `boot` of `node`, one of the `members`, to restart; ok when that is committed. Refused while another member
-   * is restarting.
+   * Asks the process `boot` of `node`, one of the `members`, to restart; ok when that is committed.
+   * Refused while another member is restarting.
    */
   async request(
     node: NodeId,

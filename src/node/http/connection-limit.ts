@@ -2,8 +2,9 @@
 const CONNECTIONS_MAX = 10_000
 
 /**
- * The share of the process's open files that connections may take. The rest is for the storage: a file that it cannot open counts
- * as a failed disk and stops the node, which clients must not be able to cause.
+ * The share of the process's open files that connections may take. The rest is for the storage: a
+ * file that it cannot open counts as a failed disk and stops the node, which clients must not be
+ * able to cause.
  */
 const SHARE_OF_OPEN_FILES = 0.25
 

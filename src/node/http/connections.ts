@@ -4,7 +4,8 @@ import type { Problem } from '../../slice/index.ts'
 import type { HttpExchange } from './exchange.ts'
 
 /**
- * Within a request a connection without a byte in either direction for this long is dead; a gigabyte upload may take hours.
+ * Within a request a connection without a byte in either direction for this long is dead; a
+ * gigabyte upload may take hours.
  */
 export const SILENT_MS = 120_000
 
@@ -15,15 +16,22 @@ const OVERDUE: Problem = {
   detail: `The answer was not ready after ${SILENT_MS / 1_000} s. A file of another server may be waiting for its turn, and is still fetched.`,
 }
 
-/** A request that has to end may finish by itself within this time; it may be the one that has caused this. */
+/**
+ * A request that has to end may finish by itself within this time; it may be the one that has
+ * caused this.
+ */
 const CLOSE_GRACE_MS = 1_000
 
-/** The most further requests that a client may send before it has its answer; they wait, and take some kilobytes each. */
+/**
+ * The most further requests that a client may send before it has its answer; they wait, and take
+ * some kilobytes each.
+ */
 const PIPELINED_MAX = 100
 
 /**
- * The open connections of a server with their current requests. Node's own `closeIdleConnections` considers an answer sent once
- * its last piece was handed over, when a slow client may have received hardly anything.
+ * The open connections of a server with their current requests. Node's own `closeIdleConnections`
+ * considers an answer sent once its last piece was handed over, when a slow client may have
+ * received hardly anything.
  */
 export class Connections {
   readonly #all = new Map<Socket, Connection>()
@@ -40,8 +48,9 @@ export class Connections {
   }
 
   /**
-   * Handles the requests of one connection one after the other, in which order their answers are sent. Otherwise a client that
-   * reads nothing would fill the memory with answers. Calls `begin` when it is this one's turn.
+   * Handles the requests of one connection one after the other, in which order their answers are
+   * sent. Otherwise a client that reads nothing would fill the memory with answers. Calls `begin`
+   * when it is this one's turn.
    */
   inTurn(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
     const { socket } = request
@@ -71,8 +80,8 @@ export class Connections {
   }
 
   /**
-   * The socket was silent for its timeout. Setting a longer timeout between requests and a shorter one within them would cost
-   * more for each request.
+   * The socket was silent for its timeout. Setting a longer timeout between requests and a shorter
+   * one within them would cost more for each request.
    */
   silent(socket: Socket): void {
     const connection = this.#all.get(socket)

@@ -46,8 +46,8 @@ export class HttpExchange implements Exchange {
   }
 
   /**
-   * Answers in the place of a handler that is still at work, and closes the connection. False when that would be untrue: its answer has
-   * begun, or it may have changed something.
+   * Answers in the place of a handler that is still at work, and closes the connection. False when
+   * that would be untrue: its answer has begun, or it may have changed something.
    */
   giveUp(problem: Problem): boolean {
     const { request, response, requestId } = this

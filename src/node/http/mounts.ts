@@ -1,7 +1,10 @@
 import type { Exchange, HttpHandler, HttpMounts, Problem } from '../../slice/index.ts'
 import { RETRY_SOON } from './refusal.ts'
 
-/** How long requests of a slice may continue after it was told to stop; less than the limit for the whole stop. */
+/**
+ * How long requests of a slice may continue after it was told to stop; less than the limit for the
+ * whole stop.
+ */
 const DRAIN_MS = 20_000
 
 type Mount = { readonly owner: string; readonly handler: HttpHandler; readonly isOpen: boolean }
@@ -33,7 +36,7 @@ export class SliceMounts implements HttpMounts {
   /** Requests whose handlers have not ended. */
   readonly #exchanges = new Set<Exchange>()
   #isClosed = false
-  #rested = () => {}
+  #onIdle = () => {}
 
   constructor(mounts: Mounts, owner: string) {
     this.#mounts = mounts
@@ -42,14 +45,14 @@ export class SliceMounts implements HttpMounts {
 
   mount(prefix: string, handler: HttpHandler): void {
     if (this.#isClosed) throw new Error(`${this.#owner} cannot serve ${prefix}: it was stopped`)
-    const followed = (exchange: Exchange) => this.#follow(exchange, handler(exchange))
-    this.#mounts.set(prefix, { owner: this.#owner, handler: followed, isOpen: true })
+    const tracked = (exchange: Exchange) => this.#track(exchange, handler(exchange))
+    this.#mounts.set(prefix, { owner: this.#owner, handler: tracked, isOpen: true })
     this.#prefixes.push(prefix)
   }
 
   /**
-   * Removes all mounts. New requests get 503, since clients would believe a 404. Resolves when the requests in flight have ended;
-   * they are cut off after a while.
+   * Removes all mounts. New requests get 503, since clients would believe a 404. Resolves when the
+   * requests in flight have ended; they are cut off after a while.
    */
   async close(): Promise<void> {
     this.#isClosed = true
@@ -62,16 +65,16 @@ export class SliceMounts implements HttpMounts {
       for (const { response } of this.#exchanges) response.destroy()
     }, DRAIN_MS)
     await new Promise<void>((resolve) => {
-      this.#rested = resolve
+      this.#onIdle = resolve
     })
     clearTimeout(limit)
   }
 
-  #follow(exchange: Exchange, working: Promise<void> | void): Promise<void> | void {
+  #track(exchange: Exchange, working: Promise<void> | void): Promise<void> | void {
     if (working === undefined) return undefined
     const ended = () => {
       this.#exchanges.delete(exchange)
-      if (this.#exchanges.size === 0) this.#rested()
+      if (this.#exchanges.size === 0) this.#onIdle()
     }
     this.#exchanges.add(exchange)
     working.then(ended, ended)

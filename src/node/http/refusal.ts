@@ -2,14 +2,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Problem } from '../../slice/index.ts'
 
 /**
- * A client that is still sending when it is refused has this much time, and this much of its body is discarded, before the
- * connection is closed. Closing at once would make its system drop the answer.
+ * A client that is still sending when it is refused has this much time, and this much of its body
+ * is discarded, before the connection is closed. Closing at once would make its system drop the
+ * answer.
  */
 const LINGER_MS = 5_000
 const LINGER_BYTES_MAX = 64 * 1_024 * 1_024
 /**
- * A client without credentials repeats the request with them. Many, including Java's own, read the challenge only after sending
- * the whole body, however large and slow that is.
+ * A client without credentials repeats the request with them. Many, including Java's own, read the
+ * challenge only after sending the whole body, however large and slow that is.
  */
 const CHALLENGE_LINGER_MS = 600_000
 
@@ -23,7 +24,10 @@ export type RefusalOptions = {
   readonly bodyHeldBack: boolean
 }
 
-/** Answers with the problem; the connection is used further only when the request's body has fully arrived. */
+/**
+ * Answers with the problem; the connection is used further only when the request's body has fully
+ * arrived.
+ */
 export function refuse(
   request: IncomingMessage,
   response: ServerResponse,
@@ -52,7 +56,10 @@ export function refuse(
   }
 }
 
-/** Writes to the socket itself. The response stays with its handler, which finds the connection closed. */
+/**
+ * Writes to the socket itself. The response stays with its handler, which finds the connection
+ * closed.
+ */
 export function refuseAndClose(
   { method, socket }: IncomingMessage,
   problem: Problem,

@@ -5,8 +5,8 @@ import { err, ok, type Result } from '../../base/result.ts'
 export type BodyRefusal = { readonly kind: 'too-large' } | { readonly kind: 'cut' }
 
 /**
- * Reads a small body as a whole. Uses the raw events, which cost a third of an iterator. Refuses as soon as more than
- * `sizeBytesMax` is announced or arrives; `refuse` discards the rest.
+ * Reads a small body as a whole. Uses the raw events, which cost a third of an iterator. Refuses as
+ * soon as more than `sizeBytesMax` is announced or arrives; `refuse` discards the rest.
  */
 export function readBody(
   request: IncomingMessage,

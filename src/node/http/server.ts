@@ -29,7 +29,10 @@ const HEADERS_MS = 60_000
 const HEADER_BYTES_MAX = 16 * 1_024
 /** How long requests in flight may continue after the server was told to stop. */
 const DRAIN_MS = 30_000
-/** How long a stopping server waits for the work on requests whose connections are closed: some writes to the disk. */
+/**
+ * How long a stopping server waits for the work on requests whose connections are closed: some
+ * writes to the disk.
+ */
 const SETTLE_MS = 5_000
 
 /** RFC 4918 §11.5: Insufficient Storage. */
@@ -45,15 +48,18 @@ export type HttpParts = {
   readonly tls: TlsIdentity | undefined
   /** How long a connection is kept between two requests; two minutes at least. */
   readonly idleMs: number
-  /** The prefix that a proxy leaves in each path; empty, or with a slash in front and none behind. */
+  /**
+   * The prefix that a proxy leaves in each path; empty, or with a slash in front and none behind.
+   */
   readonly pathPrefix: string
   /** Serves what no slice has mounted: health, metrics, unknown paths. */
   readonly fallback: RequestListener
 }
 
 /**
- * The node's HTTP server. Every request passes the guard and the authenticator; then the raw request goes to the handler mounted
- * at its first path segment, before anything has decoded or normalised the target.
+ * The node's HTTP server. Every request passes the guard and the authenticator; then the raw
+ * request goes to the handler mounted at its first path segment, before anything has decoded or
+ * normalised the target.
  */
 export class HttpServer {
   readonly #parts: HttpParts
@@ -63,8 +69,8 @@ export class HttpServer {
   #page: HttpHandler | undefined
   #draining = false
   /** Requests whose handlers have not ended, though their clients may be gone. */
-  #working = 0
-  #rested = () => {}
+  #inFlight = 0
+  #onIdle = () => {}
   #nextWarningMs = 0
 
   constructor(parts: HttpParts) {
@@ -83,8 +89,8 @@ export class HttpServer {
     this.#server.maxConnections = connectionLimit()
     this.#server.timeout = SILENT_MS
     this.#server.on('timeout', (socket) => this.#connections.silent(socket))
-    this.#server.on('request', (request, response) => this.#take(request, response, false))
-    this.#server.on('checkContinue', (request, response) => this.#take(request, response, true))
+    this.#server.on('request', (request, response) => this.#enqueue(request, response, false))
+    this.#server.on('checkContinue', (request, response) => this.#enqueue(request, response, true))
     this.#server.on('upgrade', (request, socket: Socket, first) => {
       socket.on('error', () => {})
       socket.unshift(first)
@@ -92,7 +98,7 @@ export class HttpServer {
       response.shouldKeepAlive = false
       response.assignSocket(socket)
       response.on('finish', () => socket.destroySoon())
-      this.#take(request, response, false)
+      this.#enqueue(request, response, false)
     })
     this.#server.on(parts.tls ? 'secureConnection' : 'connection', (socket) =>
       this.#connections.opened(socket),
@@ -112,7 +118,10 @@ export class HttpServer {
     return this.#draining
   }
 
-  /** Mounts a handler for as long as the node serves. `prefix` is a first segment with its slashes: `/name/`. */
+  /**
+   * Mounts a handler for as long as the node serves. `prefix` is a first segment with its slashes:
+   * `/name/`.
+   */
   mount(prefix: string, handler: HttpHandler): void {
     this.#mounts.set(prefix, { owner: 'the node', handler, isOpen: true })
   }
@@ -127,7 +136,10 @@ export class HttpServer {
     return new SliceMounts(this.#mounts, slice)
   }
 
-  /** Resolves with the port when connections are accepted; rejects with the system's error otherwise. */
+  /**
+   * Resolves with the port when connections are accepted; rejects with the system's error
+   * otherwise.
+   */
   listen(host: string, port: number): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
@@ -143,30 +155,36 @@ export class HttpServer {
   }
 
   /**
-   * Call it before a stop: every request is still answered, and each answer closes its connection, so that the next request goes
-   * elsewhere.
+   * Call it before a stop: every request is still answered, and each answer closes its connection,
+   * so that the next request goes elsewhere.
    */
   drain(): void {
     this.#draining = true
   }
 
-  /** Takes no new connections, lets requests in flight end, and resolves when the last connection is closed and its handler has ended. */
+  /**
+   * Takes no new connections, lets requests in flight end, and resolves when the last connection is
+   * closed and its handler has ended.
+   */
   async close(): Promise<void> {
     this.drain()
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
     const limit = setTimeout(() => this.#server.closeAllConnections(), DRAIN_MS)
     await closed
     clearTimeout(limit)
-    await this.#rest()
+    await this.#untilIdle()
     this.#parts.tls?.close()
   }
 
-  /** A handler whose client has disconnected still has to clean up, and needs the rest of the node for that. */
-  async #rest(): Promise<void> {
-    if (this.#working === 0) return
+  /**
+   * A handler whose client has disconnected still has to clean up, and needs the rest of the node
+   * for that.
+   */
+  async #untilIdle(): Promise<void> {
+    if (this.#inFlight === 0) return
     await new Promise<void>((resolve) => {
       const limit = setTimeout(resolve, SETTLE_MS)
-      this.#rested = () => {
+      this.#onIdle = () => {
         clearTimeout(limit)
         resolve()
       }
@@ -182,7 +200,7 @@ export class HttpServer {
     })
   }
 
-  #take(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
+  #enqueue(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
     this.#connections.inTurn(request, response, () =>
       this.#receive(request, response, awaitsContinue),
     )
@@ -191,7 +209,7 @@ export class HttpServer {
   #receive(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
     const exchange = new HttpExchange(request, response, awaitsContinue)
     this.#connections.began(exchange)
-    response.on('close', () => this.#account(exchange))
+    response.on('close', () => this.#logRequest(exchange))
     if (this.#draining) response.shouldKeepAlive = false
     const { headers, method } = request
     // `*` means the server as a whole (RFC 9110 §9.3.7).
@@ -205,8 +223,9 @@ export class HttpServer {
       return
     }
     const isProbe = PROBE.test(path) || (method === 'OPTIONS' && path === '/')
-    // Load balancers send no Host, or their own name. The answer is no secret, and the request changes nothing. A target in
-    // absolute form is not theirs, and may lead elsewhere: `http://x?/health/live`.
+    // Load balancers send no Host, or their own name. The answer is no secret, and the request
+    // changes nothing. A target in absolute form is not theirs, and may lead elsewhere:
+    // `http://x?/health/live`.
     const isOpen = isProbe && authority === undefined && PROBE_METHODS.has(method)
     const host = authority ?? headers.host
     const refusal = isOpen ? undefined : this.#parts.guard.check(method, host, headers.origin)
@@ -239,7 +258,8 @@ export class HttpServer {
       else exchange.refuse(challengeOf(principal).problem)
       return
     }
-    // It is unknown whether an unrequested body follows, so the next request on this connection could not be recognised.
+    // It is unknown whether an unrequested body follows, so the next request on this connection
+    // could not be recognised.
     if (exchange.bodyHeldBack) response.shouldKeepAlive = false
     this.#parts.fallback(request, response)
   }
@@ -256,19 +276,19 @@ export class HttpServer {
     try {
       const working = handler(exchange)
       if (working === undefined) return
-      this.#working++
-      working.then(this.#worked, (cause: unknown) => {
+      this.#inFlight++
+      working.then(this.#handlerEnded, (cause: unknown) => {
         this.#fail(exchange, cause)
-        this.#worked()
+        this.#handlerEnded()
       })
     } catch (cause) {
       this.#fail(exchange, cause)
     }
   }
 
-  readonly #worked = (): void => {
-    this.#working--
-    if (this.#working === 0) this.#rested()
+  readonly #handlerEnded = (): void => {
+    this.#inFlight--
+    if (this.#inFlight === 0) this.#onIdle()
   }
 
   #fail(exchange: HttpExchange, cause: unknown): void {
@@ -285,7 +305,7 @@ export class HttpServer {
     this.#parts.logger.warn('the disk is full: uploads are refused until there is space again')
   }
 
-  #account(exchange: HttpExchange): void {
+  #logRequest(exchange: HttpExchange): void {
     const { request, response, durationMs } = exchange
     const status = response.writableFinished ? response.statusCode : 0
     const method = request.method ?? ''
@@ -302,7 +322,8 @@ export class HttpServer {
         status,
         durationMs: Math.round(durationMs * 100) / 100,
         principal: exchange.principal.name,
-        // Node takes the socket off a request whose body was not read to its end, whatever its types say.
+        // Node takes the socket off a request whose body was not read to its end, whatever its
+        // types say.
         remote: (request.socket as Socket | null)?.remoteAddress,
       },
       'request',
@@ -329,8 +350,9 @@ function tlsServer(options: ServerOptions, identity: TlsIdentity): Server {
 }
 
 /**
- * Violations of RFC 9112 that Node's parser accepts: a request line without a version (§3), to which a line break in a target
- * leads, and a second Host (§3.2), of which a proxy may have used the other one.
+ * Violations of RFC 9112 that Node's parser accepts: a request line without a version (§3), to
+ * which a line break in a target leads, and a second Host (§3.2), of which a proxy may have used
+ * the other one.
  */
 function violationOf({ httpVersionMajor, rawHeaders }: IncomingMessage): string | undefined {
   if (httpVersionMajor !== 1) return 'The request line does not end with HTTP/1.1.'
@@ -343,8 +365,8 @@ function violationOf({ httpVersionMajor, rawHeaders }: IncomingMessage): string 
 }
 
 /**
- * The path as it was sent: compared, never interpreted. A target in absolute form brings the authority that takes the place of
- * `Host` (RFC 9112 §3.2.2).
+ * The path as it was sent: compared, never interpreted. A target in absolute form brings the
+ * authority that takes the place of `Host` (RFC 9112 §3.2.2).
  */
 function splitTarget(target: string): { path: string; authority: string | undefined } {
   if (target.startsWith('/')) return { path: target, authority: undefined }
@@ -372,8 +394,8 @@ const TOKEN_NEEDED: Problem = {
 const PROBE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /**
- * Load balancers and orchestrators check `/health/` without a token. No dots and no escapes, since some would resolve
- * `/health/../metrics`.
+ * Load balancers and orchestrators check `/health/` without a token. No dots and no escapes, since
+ * some would resolve `/health/../metrics`.
  */
 const PROBE = /^\/health\/[\w/-]*(?:\?|$)/
 

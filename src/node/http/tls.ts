@@ -10,20 +10,24 @@ export type Tls = { readonly cert: Buffer; readonly key: Buffer }
 
 type TlsFiles = { readonly certificate: string; readonly key: string }
 
-/** The certificate for clients, reloaded when its file changes, so that a renewal needs no restart. */
+/**
+ * The certificate for clients, reloaded when its file changes, so that a renewal needs no restart.
+ */
 export class TlsIdentity {
   readonly #files: TlsFiles
   readonly #logger: Logger
   #current: Tls
   #follower: () => void = () => {}
 
-  /** Rejects with `tls-refused` when the files are unusable. `lookMs`: how often they are checked. */
-  constructor(files: TlsFiles, logger: Logger, lookMs = POLL_INTERVAL_MS) {
+  /**
+   * Rejects with `tls-refused` when the files are unusable. `pollMs`: how often they are checked.
+   */
+  constructor(files: TlsFiles, logger: Logger, pollMs = POLL_INTERVAL_MS) {
     this.#files = files
     this.#logger = logger
     this.#current = read(files)
     for (const path of [files.certificate, files.key]) {
-      watchFile(path, { interval: lookMs, persistent: false }, () => this.#renew())
+      watchFile(path, { interval: pollMs, persistent: false }, () => this.#renew())
     }
   }
 
@@ -40,7 +44,9 @@ export class TlsIdentity {
     for (const path of [this.#files.certificate, this.#files.key]) unwatchFile(path)
   }
 
-  /** One file may be replaced before the other; the old certificate stays in use until both match. */
+  /**
+   * One file may be replaced before the other; the old certificate stays in use until both match.
+   */
   #renew(): void {
     const { certificate } = this.#files
     try {

@@ -10,7 +10,8 @@ const PROGRESS_INTERVAL_MS = 250
 
 /**
  * The response to one call of an admin method. It is a JSON document, unless the client accepts
- * JSON lines and the call lasts: then it is a line for each progress event, and one for the outcome.
+ * JSON lines and the call lasts: then it is a line for each progress event, and one for the
+ * outcome.
  */
 export class AdminResponse implements Disposable {
   readonly #exchange: Exchange

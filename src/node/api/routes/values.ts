@@ -111,7 +111,9 @@ export type ValueStore<Params, Key, V> = {
   /** Undefined when it is no version of this store. */
   readonly parseVersion: (text: string) => V | undefined
   readonly read: (key: Key) => Promise<Result<VersionedValue<V> | undefined, Unavailable>>
-  /** Without a value the key is deleted. `condition` is the version that the key must have, if any. */
+  /**
+   * Without a value the key is deleted. `condition` is the version that the key must have, if any.
+   */
   readonly write: (
     key: Key,
     value: Buffer | undefined,

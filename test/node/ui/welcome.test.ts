@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Authenticator } from '../../../src/node/access/authenticator.ts'
-import { welcome } from '../../../src/node/api/welcome.ts'
+import { welcome } from '../../../src/node/ui/welcome.ts'
 
 test('shows what to paste without a token where none is needed', () => {
   const anonymous = new Authenticator('all').anonymous({})

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Guard } from '../../../src/node/access/guard.ts'
-import { shownUrl } from '../../../src/node/api/shown-url.ts'
+import { shownUrl } from '../../../src/node/ui/shown-url.ts'
 
 const guard = new Guard('127.0.0.1', ['repo.example'])
 

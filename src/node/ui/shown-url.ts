@@ -1,7 +1,10 @@
 import type { IncomingHttpHeaders } from 'node:http'
 
 export type Asked = {
-  /** The URL of the request as it arrived: scheme and host are those of the last proxy, if there is one. */
+  /**
+   * The URL of the request as it arrived: scheme and host are those of the last proxy, if there is
+   * one.
+   */
   readonly url: string
   readonly headers: IncomingHttpHeaders
 }
@@ -9,14 +12,16 @@ export type Asked = {
 export type PublicAddress = {
   /** Whether the node is known under a host, which may have a port. */
   readonly knows: (host: string) => boolean
-  /** The default path of the node behind proxies. Empty, or with a slash in front and none behind. */
+  /**
+   * The default path of the node behind proxies. Empty, or with a slash in front and none behind.
+   */
   readonly pathPrefix: string
 }
 
 /**
- * The URL as the client sees it, from the headers of proxies. Traefik and the ingress of Kubernetes send them by default, nginx
- * and HAProxy when configured. Anybody can send these headers, so this is for display only, and a host is shown only if it is
- * ours.
+ * The URL as the client sees it, from the headers of proxies. Traefik and the ingress of Kubernetes
+ * send them by default, nginx and HAProxy when configured. Anybody can send these headers, so this
+ * is for display only, and a host is shown only if it is ours.
  */
 export function shownUrl({ url, headers }: Asked, { knows, pathPrefix }: PublicAddress): string {
   const direct = new URL(url)
@@ -36,7 +41,10 @@ type Forwarded = {
   readonly prefix: string | undefined
 }
 
-/** Of several proxies the one that the client has met is first in each header; only their prefixes add up. */
+/**
+ * Of several proxies the one that the client has met is first in each header; only their prefixes
+ * add up.
+ */
 function forwardedOf(headers: IncomingHttpHeaders): Forwarded {
   const valuesOf = (name: string) => `${headers[name] ?? ''}`.split(',').map((text) => text.trim())
   const [standard = ''] = valuesOf('forwarded')
@@ -55,7 +63,10 @@ function forwardedOf(headers: IncomingHttpHeaders): Forwarded {
   }
 }
 
-/** Only characters without a meaning in XML, shells and build files, into which the address is pasted. */
+/**
+ * Only characters without a meaning in XML, shells and build files, into which the address is
+ * pasted.
+ */
 const PATH_PREFIX = /^(?:\/[\w.~-]+)+$/
 
 /** Of an element of the header `Forwarded` (RFC 7239 §4); empty when it has none of that name. */

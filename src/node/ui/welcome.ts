@@ -110,7 +110,10 @@ const MAVEN_CREDENTIALS = `
 /** For Maven every other name means another machine, even `127.0.0.2` and `[::1]`. */
 const MAVEN_LOCAL_NAMES = ['localhost', '127.0.0.1']
 
-/** Since 3.8.1 Maven refuses plain HTTP to other machines, unless a mirror for exactly this repository allows it. */
+/**
+ * Since 3.8.1 Maven refuses plain HTTP to other machines, unless a mirror for exactly this
+ * repository allows it.
+ */
 function mavenMirror(baseUrl: string): string {
   const { protocol, hostname } = new URL(baseUrl)
   if (protocol === 'https:' || MAVEN_LOCAL_NAMES.includes(hostname)) return ''

@@ -1,0 +1,56 @@
+import { TrieRouter } from 'hono/router/trie-router'
+import { API_ROOT, type Endpoint, PATH_PARAMETER } from '../../api-types/endpoint.ts'
+import { challengeOf } from '../../slice/challenge.http.ts'
+import type { Exchange } from '../../slice/index.ts'
+import { isAllowed } from '../access/rights.ts'
+import { type ApiRefusal, methodNotAllowed, notFound } from './api-refusal.ts'
+import { mayUse, methodOf, patternsOf } from './matching.ts'
+import { pathOf } from './request.ts'
+
+/** Explains why none of the endpoints took a request: a missing right, the method, or the path. */
+export function createExplainer(
+  endpoints: readonly Endpoint[],
+): (exchange: Exchange) => ApiRefusal {
+  const byPath = new TrieRouter<Endpoint>()
+  for (const endpoint of endpoints) {
+    for (const pattern of patternsOf(endpoint)) byPath.add('ALL', pattern, endpoint)
+  }
+  return (exchange) => {
+    const { principal } = exchange
+    const path = pathOf(exchange)
+    const matching = byPath.match('ALL', path)[0].map(([endpoint]) => endpoint)
+    const usable = (endpoint: Endpoint) => mayUse(principal, endpoint, {})
+    if (matching.length > 0) {
+      const methods = new Set<string>(matching.map(({ method }) => method))
+      if (methods.has(methodOf(exchange)) || !matching.some(usable)) return challengeOf(principal)
+      return methodNotAllowed([...methods].join(', ').replace('GET', 'GET, HEAD'))
+    }
+    const { nearby, depth } = nearestTo(path, endpoints)
+    const mayKnow =
+      depth > ROOT_DEPTH ? nearby.some(usable) : isAllowed(principal, 'read:somewhere', {})
+    if (!mayKnow) return challengeOf(principal)
+    const paths = nearby
+      .filter((endpoint) => !endpoint.isInternal || usable(endpoint))
+      .map((endpoint) => segmentsOf(endpoint).slice(0, depth + 1))
+      .map((segments) => segments.join('/').replace(PATH_PARAMETER, '<$1>'))
+    return notFound(`There are ${[...new Set(paths)].sort().join(', ')}.`)
+  }
+}
+
+const ROOT_DEPTH = API_ROOT.split('/').length
+
+/** The endpoints that share the most leading segments with the path, and how many those are. */
+function nearestTo(path: string, endpoints: readonly Endpoint[]) {
+  const segments = path.split('/')
+  const depthOf = (endpoint: Endpoint) => {
+    const own = segmentsOf(endpoint)
+    const differsAt = own.findIndex((segment, at) => segment !== segments[at])
+    return differsAt === -1 ? own.length : differsAt
+  }
+  const depth = Math.max(...endpoints.map(depthOf))
+  return { nearby: endpoints.filter((endpoint) => depthOf(endpoint) === depth), depth }
+}
+
+function segmentsOf({ path }: Endpoint): string[] {
+  return `${API_ROOT}${path}`.split('/')
+}
