@@ -16,7 +16,6 @@ export type {
   ControlPrecondition,
   ControlStore,
   Corrupt,
-  DigestMismatch,
   DistributedMap,
   Interrupted,
   MapCondition as Condition,

@@ -105,8 +105,8 @@ export class Channel {
     return promise as Promise<Incoming<Json> | undefined>
   }
 
-  notify(method: string, json: object): void {
-    this.#send(FRAME.call, NOTIFICATION, method, encode({ json }))
+  notify(method: string, message: Encoded): void {
+    this.#send(FRAME.call, NOTIFICATION, method, message)
   }
 
   /** Asks the other end to close the connection when its calls are answered. */

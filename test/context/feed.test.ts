@@ -74,6 +74,13 @@ describe('the feed', () => {
     }
   })
 
+  test('throws at once for a report that is no JSON, also before it has connected', async () => {
+    const { feed } = node.client()
+    expect(() => feed.report({ status: { settled: 1n } })).toThrow('BigInt')
+    feed.report({ routing: { version: '1' } })
+    await expect.poll(() => node.reports).toEqual([{ service: 'flags', routing: { version: '1' } }])
+  })
+
   test('gives a node that has restarted the latest reports and figures', async () => {
     const client = node.client()
     const figure = { blueprint: 'shop', name: 'lag_messages', value: 7 }

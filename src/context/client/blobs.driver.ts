@@ -8,7 +8,6 @@ import type {
   PartialBlob,
 } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
-import { discard } from '../channel.tcp.ts'
 import type { Request } from '../requests.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 import { Upload } from './upload.driver.ts'
@@ -87,7 +86,6 @@ class RemoteReader implements BlobReader {
   readonly #reading: Request<'blob.read'> & { end: number }
   /** The piece that is read while the caller works on the one before. */
   #ahead: ReturnType<BlobReader['next']> | undefined
-  #given: Uint8Array | undefined
   #isClosed = false
 
   constructor(connection: NodeConnection, reading: Request<'blob.read'>, end: number) {
@@ -96,9 +94,7 @@ class RemoteReader implements BlobReader {
   }
 
   async next(): ReturnType<BlobReader['next']> {
-    if (this.#given !== undefined) discard(this.#given)
     const piece = await (this.#ahead ?? this.#read())
-    this.#given = piece.ok ? piece.value : undefined
     this.#ahead = piece.ok ? this.#read() : undefined
     this.#ahead?.catch(() => {})
     return piece

@@ -66,8 +66,8 @@ const NO_BYTES = new Uint8Array(0)
 export class NodeConnection {
   readonly #options: ConnectionOptions
   readonly #handlers = new Map<string, (json: never) => Promise<Outgoing | undefined>>()
-  /** What each new connection is told first, by method. */
-  readonly #announced = new Map<RequestName, object>()
+  /** What is sent first on each new connection, by method. */
+  readonly #announced = new Map<RequestName, Encoded>()
   readonly #onDisconnect: (() => void)[] = []
   readonly #queue = new Set<Call>()
   #queueBytes = 0
@@ -111,14 +111,15 @@ export class NodeConnection {
 
   /** Sends a message without a reply; it is dropped while the node is away. */
   notify<Name extends RequestName>(method: Name, json: Request<Name>): void {
-    this.#channel?.notify(method, json)
+    this.#channel?.notify(method, encode({ json }))
   }
 
   /** As `notify`, and the latest message of this method is sent again on each new connection. */
   announce<Name extends RequestName>(method: Name, json: Request<Name>): void {
     this.#connecting ??= this.#connect()
-    this.#announced.set(method, json)
-    this.notify(method, json)
+    const message = encode({ json })
+    this.#announced.set(method, message)
+    this.#channel?.notify(method, message)
   }
 
   /** Answers the node's calls of a method. */
@@ -180,7 +181,7 @@ export class NodeConnection {
     this.#channel = channel
     this.#isEnding = false
     if (this.#isClosed) channel.close()
-    for (const [method, json] of this.#announced) channel.notify(method, json)
+    for (const [method, message] of this.#announced) channel.notify(method, message)
     this.#sendQueued()
     await closed.promise
   }

@@ -45,8 +45,9 @@ export class RemoteFeed implements Feed {
   }
 
   report(report: ServiceReport): void {
-    this.#report = { ...this.#report, ...report }
-    this.#connection.announce('feed.report', this.#report)
+    const whole = { ...this.#report, ...report }
+    this.#connection.announce('feed.report', whole)
+    this.#report = whole
   }
 
   identify(token: string): TokenOwner | undefined {

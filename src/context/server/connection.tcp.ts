@@ -80,7 +80,7 @@ export class ServiceConnection {
   ): Promise<Result<unknown, AdminRefusal>> {
     const id = ++this.#lastAdminCall
     const json: AdminRequest = { call: id, method, input, principal: call.principal }
-    const cancel = () => this.#channel.notify('admin.cancel', { call: id })
+    const cancel = () => this.#channel.notify('admin.cancel', encode({ json: { call: id } }))
     this.#adminCalls.set(id, call)
     call.signal.addEventListener('abort', cancel)
     try {

@@ -4,7 +4,6 @@ export type {
   NodeTls,
   RoutingStatus,
   ServiceEnvironment,
-  ServiceReport,
   ServiceStatus,
   ServiceToken,
   ServiceView,
