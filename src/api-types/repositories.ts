@@ -132,7 +132,7 @@ export type ArtifactSource = Infer<typeof ArtifactSource>
 export const explainArtifact = adminSpec({
   name: 'explain',
   description: 'Say where group:artifact:version comes from, and who is not asked for it',
-  right: 'read',
+  right: 'read:somewhere',
   readOnly: true,
   input: z.object({ artifact: z.string(), repository: z._default(z.string(), 'public') }),
   output: ArtifactSource,
@@ -142,7 +142,7 @@ export const explainArtifact = adminSpec({
 export const refreshArtifact = adminSpec({
   name: 'refresh',
   description: 'Ask the upstreams again for group:artifact with the next build',
-  right: 'deploy',
+  right: 'deploy:somewhere',
   audit: { action: 'refresh', subject: 'artifact {artifact}' },
   input: z.object({ artifact: z.string() }),
   output: z.object({ artifact: z.string() }),
@@ -168,7 +168,7 @@ export type SearchResult = Infer<typeof SearchResult>
 export const searchArtifacts = adminSpec({
   name: 'search',
   description: 'Find artifacts with these words in their names',
-  right: 'read',
+  right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({ text: z.string() }),
   output: SearchResult,
@@ -229,3 +229,12 @@ export const getUpstreamChecksum = adminSpec({
   output: z.object({ sha1: z.nullable(z.string()) }),
   aliases: [{ method: 'POST', path: '/mirror/checksums' }],
 })
+
+/** The hosted and proxy repositories behind a name: itself, unless it is a group. */
+export function storesBehind(all: readonly Repository[], name: string): string[] {
+  const members = new Map(all.map((each) => [each.name, each.members]))
+  // A set also visits what is added while it is iterated.
+  const reached = new Set([name])
+  for (const each of reached) for (const member of members.get(each) ?? []) reached.add(member)
+  return [...reached].filter((each) => members.get(each) === undefined)
+}

@@ -26,7 +26,7 @@ export function repositoryHost({
       supports: async (name) => isFeature(name) && waitForFeature(() => cluster.isKnownByAll(name)),
       upstreamReports: () => platform.remotes(),
     },
-    recordings: recordingsIn(tokens),
+    recordings: recordingsIn(tokens, cluster),
     bundleKeys,
   }
 }
@@ -36,12 +36,19 @@ function isFeature(name: string): name is Feature {
   return Object.hasOwn(FEATURES, name)
 }
 
-function recordingsIn(tokens: TokenStore): RepositoryHost['recordings'] {
+/** Whoever records gets a token of the cluster, which must not outlive their own rights for long. */
+const RECORDING_MS_MAX = 86_400_000
+
+function recordingsIn(
+  tokens: TokenStore,
+  cluster: HostParts['cluster'],
+): RepositoryHost['recordings'] {
   const retry = (error: Parameters<typeof unanswered>[0]) =>
     err(unanswered(error, 'Try again.').problem)
   return {
     async createToken(name, site) {
-      const created = await tokens.create({ name, role: 'read', records: site })
+      const expiresMs = cluster.isKnownByAll('access') ? Date.now() + RECORDING_MS_MAX : undefined
+      const created = await tokens.create({ name, role: 'read', records: site, expiresMs })
       if (created.ok) return ok(created.value.token)
       if (created.error.kind !== 'name-taken') return retry(created.error)
       return retry({ kind: 'unavailable', reason: 'Others record too' })

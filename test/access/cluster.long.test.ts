@@ -112,5 +112,5 @@ test('beside nodes and an artifact-repo of 0.2.0 a limited token gets less, neve
   const shop = await admin.createToken('shop --role deploy --group com.acme.shop')
   expect(await shop.status(`releases/${pomPath('com.acme.shop:cart:1.0')}`)).toBe(403)
   expect(await shop.deploy('com.acme.other:app:1.0')).toBe(403)
-  expect((await shop.get('/search?q=cart')).text).not.toContain('com.acme.shop')
+  expect(await shop.status('/api/v1/services/artifact-repo/search?text=cart')).toBe(403)
 })

@@ -142,6 +142,33 @@ test('the search of Nexus and calls find only what may be read', async () => {
   expect((await call('deploy', { artifact, repository: 'releases', content: '' })).status).toBe(403)
 })
 
+test('the start page, the search and aether why show only what may be read', async () => {
+  const reader = await admin.createToken('searcher --repository releases --group com.acme.shop')
+  const page = await reader.get('/', { Accept: 'text/html' })
+  expect(linksOf(page).filter((link) => link.startsWith('repository/'))).toEqual([
+    'repository/public/',
+    'repository/releases/',
+  ])
+  expect(page.text).not.toMatch(/id="nodes"|id="remotes"/)
+  const found = async (actor: Actor) => {
+    const { text } = await actor.get('/api/v1/services/artifact-repo/search?text=acme')
+    return JSON.parse(text).artifacts.filter((it) => /cart|ledger|shop/.test(it.artifactId))
+  }
+  await expect.poll(async () => (await found(admin)).length).toBe(4)
+  expect(await found(reader)).toEqual([
+    {
+      groupId: 'com.acme.shop',
+      artifactId: 'cart',
+      version: '1.0',
+      versions: 1,
+      repositories: ['releases'],
+    },
+  ])
+  expect((await reader.get('/search?q=ledger')).text).not.toContain('payments')
+  expect(await shop.ok('why com.acme.shop:cart:1.0')).toContain('releases')
+  expect((await shop.run('why com.acme.payments:ledger:1.0')).stderr).toContain('403')
+})
+
 test('a checksum does not get a copy of a hidden file', async () => {
   const jar = noise(100_000, 'hidden')
   await admin.send('PUT', `releases/${SECRET.replace('.pom', '.jar')}`, jar)

@@ -1,6 +1,7 @@
 import * as api from '../../api-types/repositories.ts'
-import { ok } from '../../base/result.ts'
+import { err, ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
+import { forbidden } from '../model/refusal.ts'
 import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
 import { summarise } from './upstream-summary.ts'
 
@@ -46,9 +47,12 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
       explained(await parts().backend.search({ text, caller: principal })),
     ),
 
-    defineAdminMethod(api.explainArtifact, async (input) =>
-      explained(await parts().backend.explain(input)),
-    ),
+    defineAdminMethod(api.explainArtifact, async (input, { principal }) => {
+      // The answer tells which repositories have the artifact, so all must be readable.
+      const [groupId] = input.artifact.split(':')
+      if (!principal.may('read', { groupId })) return err(forbidden({ action: 'read', groupId }))
+      return explained(await parts().backend.explain(input))
+    }),
 
     defineAdminMethod(api.refreshArtifact, async (input) => {
       const { backend, context } = parts()

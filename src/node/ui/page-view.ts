@@ -21,8 +21,8 @@ export type Start = {
   /** Why the node cannot serve now. */
   readonly obstacle: string | undefined
   readonly repositories: readonly Repository[]
-  readonly remotes: UpstreamSummaries
-  readonly cluster: ClusterStatus
+  readonly remotes: UpstreamSummaries | undefined
+  readonly cluster: ClusterStatus | undefined
   readonly applications: readonly BlueprintStatus[] | undefined
   readonly nowMs: number
 }
@@ -69,7 +69,7 @@ export function startPage(start: Start): Promise<string> {
   return documentOf({
     title: 'Aether',
     query: '',
-    note: html`${cluster.self} · ${reader}`,
+    note: cluster === undefined ? reader : html`${cluster.self} · ${reader}`,
     main: html`${obstacle === undefined ? '' : html`<p class="bad state">Not ready: ${obstacle}</p>`}
 <div>${setUp(start)}</div>
 <div>${repositoriesOf(start)}${remotesOf(start)}${nodesOf(start)}${applicationsOf(start)}</div>`,
@@ -100,7 +100,9 @@ function repositoriesOf({ repositories }: Start): Html {
   return live('repositories', 'Repositories', html`<ul>${items}</ul>`)
 }
 
-function remotesOf({ remotes: { remotes, silent }, nowMs }: Start): Html {
+function remotesOf({ remotes: summaries, nowMs }: Start): Html {
+  if (summaries === undefined) return html``
+  const { remotes, silent } = summaries
   const none = html`<p class="faint">None. To get everything else from here too, that of Maven Central: <code>aether repo add central</code></p>`
   const missing = html`<p class="faint small">Without the figures of ${silent.join(', ')}, which did not answer.</p>`
   const items = remotes.map((remote) => remoteOf(remote, nowMs))
@@ -132,6 +134,7 @@ function remoteOf(remote: UpstreamSummary, nowMs: number): Html {
 }
 
 function nodesOf({ cluster, nowMs }: Start): Html {
+  if (cluster === undefined) return html``
   const items = cluster.members.map(({ id, state, vitals, replicasBehind }) => {
     const shown = state === 'up' && vitals?.isReady === false ? 'not ready' : state
     const { diskFreeBytes = 0, diskTotalBytes = 0, startedMs = nowMs } = vitals ?? {}

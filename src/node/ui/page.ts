@@ -4,11 +4,12 @@ import {
   listUpstreams,
   type Repository,
   searchArtifacts,
+  storesBehind,
 } from '../../api-types/repositories.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
 import { challengeOf } from '../../slice/challenge.http.ts'
-import type { Exchange, HttpHandler, Principal } from '../../slice/index.ts'
+import { type Exchange, type HttpHandler, maySomewhere, type Principal } from '../../slice/index.ts'
 import type { Authenticator } from '../access/authenticator.ts'
 import { type InlineService, readMethod } from '../api/admin/read-method.ts'
 import { POLICY } from './page-style.ts'
@@ -33,7 +34,7 @@ export function createPage(parts: PageParts): HttpHandler {
     const { pathname, searchParams } = new URL(urlOf(request))
     const isSignIn = pathname === '/sign-in'
     const query = pathname === '/search' ? searchParams.get('q')?.trim() : undefined
-    if (isSignIn ? principal.isAnonymous : !principal.may('read')) {
+    if (isSignIn ? principal.isAnonymous : !maySomewhere(principal, 'read')) {
       const { problem, headers } = challengeOf(principal)
       send(exchange, problem.status, await deniedPage(principal), headers)
     } else if (isSignIn) {
@@ -81,8 +82,8 @@ async function startOf({ request, principal }: Exchange, parts: PageParts): Prom
     needsToken: !anonymous.may('deploy'),
     obstacle: parts.notReady(),
     repositories: shownTo(principal, listed?.repositories ?? []),
-    remotes,
-    cluster: parts.members.status(),
+    remotes: principal.may('read') ? remotes : undefined,
+    cluster: principal.may('read') ? parts.members.status() : undefined,
     applications: applicationsFor(principal, parts.platform),
     nowMs,
   }
@@ -95,7 +96,12 @@ function urlOf({ headers, socket, url = '/' }: Exchange['request']): string {
 }
 
 function shownTo(principal: Principal, all: readonly Repository[]): readonly Repository[] {
-  const shown = all.filter(({ adminOnly }) => !adminOnly || principal.may('administer'))
+  const isVisible = (name: string) =>
+    principal.may('read') ||
+    storesBehind(all, name).some((repository) => maySomewhere(principal, 'read', { repository }))
+  const shown = all
+    .filter(({ name, adminOnly }) => (adminOnly ? principal.may('administer') : isVisible(name)))
+    .map((repository) => ({ ...repository, members: repository.members?.filter(isVisible) }))
   // Builds resolve from groups, and nobody looks for artifacts in those for administrators.
   const rankOf = ({ type, adminOnly }: Repository) => (type === 'group' ? 0 : adminOnly ? 2 : 1)
   return shown.sort((a, b) => rankOf(a) - rankOf(b))

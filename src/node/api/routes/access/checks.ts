@@ -1,5 +1,5 @@
 /** What the routes for rights check before they change something. */
-import { listRepositories } from '../../../../api-types/repositories.ts'
+import { listRepositories, storesBehind } from '../../../../api-types/repositories.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import { waitForFeature } from '../../../../platform/state/wait-for-feature.driver.ts'
@@ -50,7 +50,7 @@ export async function checkRepositories(
   return undefined
 }
 
-/** The hosted and proxy repositories behind a name: itself, unless it is a group. */
+/** As `storesBehind`, for the repositories that there are now. */
 export async function membersOf(
   { repository }: AccessRouteParts,
   name: string,
@@ -60,13 +60,7 @@ export async function membersOf(
     const reason = 'The repositories cannot be listed now'
     return err(unanswered({ kind: 'unavailable', reason }, 'Try again.'))
   }
-  const members = new Map(all.map((each) => [each.name, each.members]))
-  if (!members.has(name)) {
-    const known = [...members.keys()].join(', ')
-    return err(notFound(`There is no repository '${name}'. There are ${known}.`))
-  }
-  // A set also visits what is added while it is iterated.
-  const reached = new Set([name])
-  for (const each of reached) for (const member of members.get(each) ?? []) reached.add(member)
-  return ok([...reached].filter((each) => members.get(each) === undefined))
+  const names = all.map((each) => each.name)
+  if (names.includes(name)) return ok(storesBehind(all, name))
+  return err(notFound(`There is no repository '${name}'. There are ${names.join(', ')}.`))
 }

@@ -19,9 +19,14 @@ import { checkRole } from './checks.ts'
 /** What people do for themselves. */
 export function ownRoutes({ accounts, users, lastUse }: AccessControl): Route[] {
   return [
-    route(whoAmI, ({ principal: { name, permissions = [], login } }) =>
-      ok({ name, permissions, loginToken: login?.token }),
-    ),
+    route(whoAmI, ({ principal: { name, permissions = [], login } }) => {
+      const shown = permissions.map(({ action, repository, groupId }) => ({
+        action,
+        repository,
+        groupId,
+      }))
+      return ok({ name, permissions: shown, loginToken: login?.token })
+    }),
 
     route(listOwnTokens, async ({ principal: { login } }) => {
       const [user, times] = await Promise.all([
