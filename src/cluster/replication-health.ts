@@ -1,12 +1,16 @@
 import type { NodeId } from '../base/ids.ts'
 
-/** The state of the replicas that this node holds and leads; counts since the start of the process. */
+/**
+ * The state of the replicas that this node holds and leads; counts since the start of the process.
+ */
 export type ReplicationHealth = {
   readonly replicas: {
     /** Partitions that this node serves as primary, and those that it is taking over. */
     readonly led: number
     readonly takingOver: number
-    /** By node, the number of partitions led here in which it lacks writes for more than a moment. */
+    /**
+     * By node, the number of partitions led here in which it lacks writes for more than a moment.
+     */
     readonly lagging: ReadonlyMap<NodeId, number>
     /** Partitions taken over. */
     readonly takeovers: number

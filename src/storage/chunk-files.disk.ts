@@ -33,13 +33,19 @@ import { FileHandles } from './file-handles.ts'
 import { type Disk, errorCode, parentDirectory } from './file-system.ts'
 import type { SpaceGuard } from './free-space.ts'
 
-/** Open files kept for reading; with sockets and LevelDB's tables this stays far below the usual limit of 1,024. */
+/**
+ * Open files kept for reading; with sockets and LevelDB's tables this stays far below the usual
+ * limit of 1,024.
+ */
 const HANDLES_MAX = 256
 
 /** Directories swept at a time: `mayRemove` may wait for other nodes. */
 const SHARDS_AT_ONCE = 8
 
-/** The parts shared with the engine, and a directory that is never removed. The engine's lock guards it. */
+/**
+ * The parts shared with the engine, and a directory that is never removed. The engine's lock guards
+ * it.
+ */
 export type ChunkFilesOptions = {
   readonly disk: Disk
   readonly directory: string
@@ -61,7 +67,10 @@ export async function openChunkFiles(options: ChunkFilesOptions): Promise<ChunkS
   return new ChunkFiles(options, await ChunkDamage.open(disk, `${directory}/damaged`), isUnclean)
 }
 
-/** Unfinished uploads that have published a chunk. While one of them may succeed, the end of another does not remove the file. */
+/**
+ * Unfinished uploads that have published a chunk. While one of them may succeed, the end of another
+ * does not remove the file.
+ */
 type Pin = { holders: number; isKept: boolean; readonly wasPresent: Promise<boolean> }
 
 class ChunkFiles implements ChunkStore, ChunkHome {
@@ -251,7 +260,8 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     // A dropped chunk's unlink is not synced, so power loss may bring it back.
     if (outcome !== 'kept') this.#mayHaveOrphans = true
     const wasPresent = await pin.wasPresent
-    // No await from here to the unlink: another caller finds the pin, or waits until the file is gone.
+    // No await from here to the unlink: another caller finds the pin, or waits until the file is
+    // gone.
     pin.holders--
     if (pin.holders > 0) return
     this.#pins.delete(digest)

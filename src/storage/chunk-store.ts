@@ -2,19 +2,22 @@ import type { Digest } from '../base/ids.ts'
 import type { Corrupt, Missing, NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
-/** All chunks of a blob but the last have this size: few files, and little to fetch again when one is lost. */
+/**
+ * All chunks of a blob but the last have this size: few files, and little to fetch again when one
+ * is lost.
+ */
 export const CHUNK_BYTES = 4 * 1_024 * 1_024
 
 /** Immutable chunks of bytes on this node's disk, named by their SHA-256. */
 export interface ChunkStore {
   /**
-   * Begins an upload. The caller ends it, always. `isReadBack`: the chunks are read as soon as they are sealed, to be passed on,
-   * so that the system should keep them in memory.
+   * Begins an upload. The caller ends it, always. `isReadBack`: the chunks are read as soon as they
+   * are sealed, to be passed on, so that the system should keep them in memory.
    */
   stage(options?: { readonly isReadBack: boolean }): ChunkStage
   /**
-   * Fills `into` with the chunk's bytes from `position` on. They are not verified: the caller holds the checksums. The
-   * buffer belongs to the store until it resolves.
+   * Fills `into` with the chunk's bytes from `position` on. They are not verified: the caller holds
+   * the checksums. The buffer belongs to the store until it resolves.
    */
   read(digest: Digest, into: Uint8Array, position: number): Promise<Result<void, Missing | Corrupt>>
   /** Whether the chunk exists and is not known to be damaged; its bytes are not read. */
@@ -28,8 +31,9 @@ export interface ChunkStore {
   /** `listener` is called whenever a chunk becomes readable under its digest. */
   onPublished(listener: (digest: Digest) => void): void
   /**
-   * Keeps these chunks from sweeps until the returned function is called, once. For readers of a blob that may be deleted
-   * meanwhile; call it while the blob exists. `digests` is called only when a sweep needs it.
+   * Keeps these chunks from sweeps until the returned function is called, once. For readers of a
+   * blob that may be deleted meanwhile; call it while the blob exists. `digests` is called only
+   * when a sweep needs it.
    */
   hold(digests: () => Iterable<Digest>): () => void
   /** There may be chunks that no blob refers to, perhaps from an earlier run: call `sweep`. */
@@ -53,25 +57,34 @@ export type ChunkCondition = 'intact' | 'damaged' | 'missing'
 
 export type MayRemove = (digest: Digest) => Promise<boolean>
 
-/** The chunks of one upload, invisible until `publish`. One call at a time; after a refusal only `end` may follow. */
+/**
+ * The chunks of one upload, invisible until `publish`. One call at a time; after a refusal only
+ * `end` may follow.
+ */
 export interface ChunkStage {
   /**
-   * Adds to the current chunk. `bytes` must not change until it resolves; awaiting it is the back-pressure. Cheapest are whole
-   * segments of a `SegmentPool`.
+   * Adds to the current chunk. `bytes` must not change until it resolves; awaiting it is the
+   * back-pressure. Cheapest are whole segments of a `SegmentPool`.
    */
   append(bytes: Uint8Array): Promise<Result<void, NoSpace>>
-  /** Ends the current chunk, whose SHA-256 is `digest`. At most one chunk is being synced while the next is filled. */
+  /**
+   * Ends the current chunk, whose SHA-256 is `digest`. At most one chunk is being synced while the
+   * next is filled.
+   */
   seal(digest: Digest): Promise<Result<void, NoSpace>>
   /**
-   * Fills `into` with bytes of a sealed chunk from `position` on. Allowed at any time before `end`, beside other calls. Rejects
-   * when the bytes cannot be read.
+   * Fills `into` with bytes of a sealed chunk from `position` on. Allowed at any time before `end`,
+   * beside other calls. Rejects when the bytes cannot be read.
    */
   read(digest: Digest, into: Uint8Array, position: number): Promise<void>
-  /** Makes all sealed chunks readable under their digests; they are durable when it resolves with ok. */
+  /**
+   * Makes all sealed chunks readable under their digests; they are durable when it resolves with
+   * ok.
+   */
   publish(): Promise<Result<void, NoSpace>>
   /**
-   * `kept`: something durable refers to the chunks. `dropped`: nothing ever will, and they are removed. `unknown`: a later sweep
-   * decides.
+   * `kept`: something durable refers to the chunks. `dropped`: nothing ever will, and they are
+   * removed. `unknown`: a later sweep decides.
    */
   end(outcome: StageOutcome): Promise<void>
 }

@@ -3,7 +3,7 @@
  *
  * 1. Its chunks become durable on a majority of their replicas, and meanwhile get their references.
  * 2. The replicas confirm that they still have the chunks. A sweep asks for a chunk's references
- *    before it removes it, and spares what is confirmed meanwhile: so one of the two sees the other.
+ *    before it removes it, and spares what is confirmed meanwhile, so one sees the other.
  * 3. The manifest is written, which makes the blob visible.
  */
 import type { BlobReference } from '../../base/ids.ts'
@@ -31,7 +31,9 @@ export type BlobCommit = {
 /** False: a blob with the same bytes was stored or deleted meanwhile, so try again. */
 type Attempt = Promise<Result<boolean, ManifestRefusal>>
 
-/** After `outcome-unknown` the manifest may exist; after other refusals nothing needs the upload. */
+/**
+ * After `outcome-unknown` the manifest may exist; after other refusals nothing needs the upload.
+ */
 export async function commitBlob(commit: BlobCommit): Promise<Result<void, ManifestRefusal>> {
   const { manifests, index, blob, pages } = commit
   const chunks = distinctEntries(pages)

@@ -14,7 +14,9 @@ export type LoadPage = (
   index: number,
 ) => Promise<Result<Uint8Array, Missing | Corrupt | Unavailable>>
 
-/** Reads a range of bytes in memory as one piece. `release` is called when they are no longer used. */
+/**
+ * Reads a range of bytes in memory as one piece. `release` is called when they are no longer used.
+ */
 export function memoryReader(
   bytes: Uint8Array,
   range: ByteRange,
@@ -48,11 +50,12 @@ export type ChunkReaderOptions = {
 }
 
 /**
- * Reads whole segments, several at a time, checks each against the manifest and returns the requested part. A segment that is
- * missing or damaged here comes from another replica, in mid-stream.
+ * Reads whole segments, several at a time, checks each against the manifest and returns the
+ * requested part. A segment that is missing or damaged here comes from another replica, in
+ * mid-stream.
  *
- * Nothing is read ahead: the socket's buffer holds one piece while the next is read, and reused memory is still in the
- * processor's cache.
+ * Nothing is read ahead: the socket's buffer holds one piece while the next is read, and reused
+ * memory is still in the processor's cache.
  */
 export class ChunkReader implements BlobReader {
   readonly #options: ChunkReaderOptions
@@ -129,8 +132,8 @@ export class ChunkReader implements BlobReader {
     if (goodBytes === 0) {
       const segment = segments.subarray(0, SEGMENT_BYTES)
       const damage = filled.ok ? damageAt(entry, start) : refusal(filled.error, entry)
-      const mended = await this.#readElsewhere(entry, segment, start / SEGMENT_BYTES, damage)
-      if (!mended.ok) return mended
+      const remote = await this.#readElsewhere(entry, segment, start / SEGMENT_BYTES, damage)
+      if (!remote.ok) return remote
       goodBytes = segment.length
     }
     return ok(segments.subarray(offset - start, Math.min(goodBytes, wantedBytes)))
@@ -166,7 +169,9 @@ export class ChunkReader implements BlobReader {
   }
 }
 
-/** The number of bytes before the first damaged segment; `segments` begin at `start` of the chunk. */
+/**
+ * The number of bytes before the first damaged segment; `segments` begin at `start` of the chunk.
+ */
 function intactBytes(segments: Uint8Array, entry: ChunkEntry, start: number): number {
   let at = 0
   while (at < segments.length) {

@@ -95,8 +95,8 @@ export interface BlobTransfer {
 }
 
 /**
- * Blobs as chunks on the disk and a manifest in the map. The manifest is written last, on the condition that there is none, so
- * that visible blobs are complete.
+ * Blobs as chunks on the disk and a manifest in the map. The manifest is written last, on the
+ * condition that there is none, so that visible blobs are complete.
  */
 export function createBlobStore(parts: BlobStoreParts): BlobStore & BlobTransfer {
   return new ChunkedBlobStore(parts)
@@ -286,7 +286,10 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     }
   }
 
-  /** It can finish even if the blob is deleted meanwhile, up to the chunks of the first page, 10 GiB. */
+  /**
+   * It can finish even if the blob is deleted meanwhile, up to the chunks of the first page, 10
+   * GiB.
+   */
   #reader(blob: Blob, firstPage: Uint8Array, range: ByteRange): ChunkReader {
     return new ChunkReader({
       blob,

@@ -34,15 +34,18 @@ export type UploadParts = {
 }
 
 /**
- * One blob during its upload: hashed, cut into chunks, staged. A full buffer is hashed while it is written; meanwhile further
- * data waits in the socket.
+ * One blob during its upload: hashed, cut into chunks, staged. A full buffer is hashed while it is
+ * written; meanwhile further data waits in the socket.
  */
 export class BlobUpload {
   readonly #parts: UploadParts
   readonly #list = new ChunkList()
   readonly #whole = createHash('sha256')
   readonly #sha1 = createHash('sha1')
-  /** The hash of the current chunk. Undefined for the first one, whose hash is a copy of the whole blob's. */
+  /**
+   * The hash of the current chunk. Undefined for the first one, whose hash is a copy of the whole
+   * blob's.
+   */
   #chunkHash: ReturnType<typeof createHash> | undefined
   #chunkBytes = 0
   #checksums: number[] = []
@@ -81,7 +84,10 @@ export class BlobUpload {
     return ok(undefined)
   }
 
-  /** Call it when all bytes were taken: seals the chunks, and returns the blob with the pages of its manifest. */
+  /**
+   * Call it when all bytes were taken: seals the chunks, and returns the blob with the pages of its
+   * manifest.
+   */
   async finish(): Promise<
     Result<{ blob: Blob; pages: readonly Uint8Array[] }, NoSpace | Unavailable>
   > {

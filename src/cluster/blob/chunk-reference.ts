@@ -4,7 +4,7 @@
  *
  *     partition key   the chunk's digest
  *     sort key        <the blob's digest>/<generation>
- *     value           format (1)  time (6)  format of the checksums (1)  size (4)  checksums (4 each)
+ *     value           format (1)  time (6)  checksum format (1)  size (4)  checksums (4 each)
  *
  * References are written before their manifest and removed after it. The same blob may be stored
  * again while it is being deleted, so each attempt writes references of its own *generation*, and

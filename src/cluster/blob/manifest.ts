@@ -23,7 +23,10 @@ import { CHUNK_BYTES, SEGMENT_BYTES } from '../../storage/index.ts'
 /** The space of the map that holds the manifests. */
 export const MANIFEST_SPACE = 'blobs'
 
-/** Up to this size a blob is inside its manifest: one commit instead of a file, a rename and two syncs. */
+/**
+ * Up to this size a blob is inside its manifest: one commit instead of a file, a rename and two
+ * syncs.
+ */
 export const INLINE_BLOB_BYTES_MAX = 64 * 1_024
 
 const SEGMENTS_PER_CHUNK = CHUNK_BYTES / SEGMENT_BYTES
@@ -205,7 +208,10 @@ export function decodeEntry(page: Uint8Array, index: number): ChunkEntry {
   return { digest, sizeBytes, format: page[0] as ManifestFormat, checksums }
 }
 
-/** Whether this version can read a page; a newer node may have written it while the nodes are upgraded one by one. */
+/**
+ * Whether this version can read a page; a newer node may have written it while the nodes are
+ * upgraded one by one.
+ */
 export function isReadable(page: Uint8Array): boolean {
   return (page[0] ?? 0) <= REFERENCES_FORMAT
 }

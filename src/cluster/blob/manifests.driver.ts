@@ -34,10 +34,11 @@ export type StoredManifest = {
 }
 
 /**
- * The manifests of blobs in the map, with their references. Pages and references change in one write.
+ * The manifests of blobs in the map, with their references. Pages and references change in one
+ * write.
  *
- * A manifest without references is older than references, or had too many of them. It is unknown whether it is still used, so it
- * stays for good.
+ * A manifest without references is older than references, or had too many of them. It is unknown
+ * whether it is still used, so it stays for good.
  */
 export class Manifests {
   readonly #space: MapSpace
@@ -231,7 +232,10 @@ function wasWritten(outcome: Outcome): Result<boolean, ManifestRefusal> {
   return outcome.ok ? ok(true) : outcome
 }
 
-/** Each round means that another upload or release of the same bytes was first. There are fewer uploads on three nodes. */
+/**
+ * Each round means that another upload or release of the same bytes was first. There are fewer
+ * uploads on three nodes.
+ */
 export const ATTEMPTS_MAX = 1_024
 
 /** 16 KiB of them. Blobs that this many artifacts share stay for good. */

@@ -8,8 +8,8 @@ export type Release<Refusal> = (
 ) => Promise<Result<void, Refusal>>
 
 /**
- * Releases references, and tries again later if the disk was full or there was no answer, since nothing else knows of them. Those
- * that are left when the node stops cost space for good.
+ * Releases references, and tries again later if the disk was full or there was no answer, since
+ * nothing else knows of them. Those that are left when the node stops cost space for good.
  */
 export class Releases<Refusal> {
   readonly #release: Release<Refusal>
@@ -25,8 +25,8 @@ export class Releases<Refusal> {
   }
 
   /**
-   * Resolves with the outcome of the first attempt. Files that are deleted together may have the same bytes, which takes one
-   * write.
+   * Resolves with the outcome of the first attempt. Files that are deleted together may have the
+   * same bytes, which takes one write.
    */
   release(digest: Digest, reference: BlobReference): Promise<Result<void, Refusal>> {
     const joining = this.#joining.get(digest)

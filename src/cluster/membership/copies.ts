@@ -11,7 +11,9 @@ export type CopyCount = { readonly copies: number; readonly count: number }
 export type CopyStatus = {
   /** False until all members run a release that counts chunks, and old chunks have references. */
   readonly isCounted: boolean
-  /** Those that lack copies, the fewest copies first. Records have the copies of their partition. */
+  /**
+   * Those that lack copies, the fewest copies first. Records have the copies of their partition.
+   */
   readonly partitions: readonly CopyCount[]
   readonly chunks: readonly CopyCount[]
   /** Records that a member has found damaged, and could not repair. */

@@ -36,7 +36,9 @@ const OLDER_MEMBERS = err({
 
 type Handlers = { readonly [N in CallName]: (input: Input<N>) => Promise<Output<N>> }
 
-/** Asks all members, this node included, and answers their questions. It keeps no state of theirs. */
+/**
+ * Asks all members, this node included, and answers their questions. It keeps no state of theirs.
+ */
 export class ClusterVerifier implements Verifier {
   readonly #options: ClusterVerifierOptions
   readonly #closing = new AbortController()

@@ -2,7 +2,9 @@ import type { Digest, NodeId } from '../../base/ids.ts'
 import type { Unavailable } from '../../base/port.ts'
 import type { Result } from '../../base/result.ts'
 
-/** Checks the stored data of all members, from any node. Refused while one runs an older release. */
+/**
+ * Checks the stored data of all members, from any node. Refused while one runs an older release.
+ */
 export interface Verifier {
   /** Has every member read and repair all its data, unless it is doing so already. */
   start(): Promise<Result<readonly MemberCheck[], Unavailable>>

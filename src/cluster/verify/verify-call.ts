@@ -1,4 +1,7 @@
-/** The calls on `VERIFY_CHANNEL`, as JSON: a question is `[name, input]`. Feature `chunk-references`. */
+/**
+ * The calls on `VERIFY_CHANNEL`, as JSON: a question is `[name, input]`. Feature
+ * `chunk-references`.
+ */
 import { text, utf8 } from '../../base/bytes.ts'
 import { type Digest, isDigest } from '../../base/ids.ts'
 import { KEY_BYTES_MAX } from '../../base/port.ts'

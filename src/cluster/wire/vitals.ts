@@ -13,8 +13,8 @@ import {
 } from './field.ts'
 
 /**
- * A node's report about itself, for operators and background work. Apart from `isFull` no role depends on it, and no quorum at
- * all.
+ * A node's report about itself, for operators and background work. Apart from `isFull` no role
+ * depends on it, and no quorum at all.
  */
 export type Vitals = {
   /** Random for each start of the process. */
@@ -60,7 +60,9 @@ export type StorageVitals = {
 
 type LastCopies = { readonly node: NodeId; readonly chunks: number }
 
-/** The number of partitions led by the sender in which `node` lacks writes for more than a moment. */
+/**
+ * The number of partitions led by the sender in which `node` lacks writes for more than a moment.
+ */
 export type Lagging = { readonly node: NodeId; readonly partitions: number }
 
 const storage = record<StorageVitals>({
@@ -97,8 +99,9 @@ const FIRST_LENGTH = 12
 const LATER_DEFAULTS = [FIRST_LEVEL, null]
 
 /**
- * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is heard must not depend on its
- * vitals. Values that a newer node appends are ignored, so that nodes of two versions understand each other.
+ * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is
+ * heard must not depend on its vitals. Values that a newer node appends are ignored, so that nodes
+ * of two versions understand each other.
  */
 export const vitals: Field<Vitals | undefined> = {
   pack: (value) => value && known.pack(value),

@@ -12,7 +12,9 @@ export async function isBlobLost({ blobs }: ArtifactStore, file: StoredFile): Pr
   return !found.ok && found.error.kind === 'missing'
 }
 
-/** Writes a small file's bytes again if they cannot be read. Large ones are stored by the upload. */
+/**
+ * Writes a small file's bytes again if they cannot be read. Large ones are stored by the upload.
+ */
 export async function restoreBody(
   store: ArtifactStore,
   key: RecordKey,

@@ -38,7 +38,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   )
   counter(
     'aether_quorum_refusals_total',
-    'Requests that this node, as a primary, could not answer for sure because too few replicas answered it.',
+    'Requests that this node could not answer as a primary, because too few replicas answered.',
     { registers, now: () => health().replicas.quorumRefusals },
   )
   counter(

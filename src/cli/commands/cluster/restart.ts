@@ -62,7 +62,10 @@ export class RollingRestart {
     this.#timeoutMs = timeout * 1_000
   }
 
-  /** Has services take what was deployed to the repository `infra`. Those inside the nodes do so with the restarts that follow. */
+  /**
+   * Has services take what was deployed to the repository `infra`. Those inside the nodes do so
+   * with the restarts that follow.
+   */
   async takeDeployed(): Promise<Result<readonly VersionChange[], Failure>> {
     const services = await askServices(this.#session)
     // A node of an earlier release has none that can change.
@@ -172,8 +175,8 @@ export class RollingRestart {
   }
 
   /**
-   * Returns when the node was last asked. Before it is asked again all nodes have to be healthy: another one may have restarted
-   * meanwhile, or this one, if only the answer was lost.
+   * Returns when the node was last asked. Before it is asked again all nodes have to be healthy:
+   * another one may have restarted meanwhile, or this one, if only the answer was lost.
    */
   async #ask(node: string, boot: string): Promise<Result<number, Failure>> {
     const deadlineMs = performance.now() + this.#timeoutMs

@@ -65,7 +65,8 @@ async function runChecks(session: Session): Promise<Result<Nodes, Failure>> {
 function progressOf(nodes: Nodes, running: Nodes): string {
   const read = showBytes(sum(nodes, 'bytes'))
   const phases = running.map(({ node, check }) => `${node}: ${check?.state}`).join(', ')
-  return `${read} read, of ${showBytes(sum(nodes, 'chunkBytes'))} in chunks and all records; ${phases}`
+  const total = showBytes(Math.max(sum(nodes, 'chunkBytes'), sum(nodes, 'bytes')))
+  return `read ${read} of about ${total} (${phases})`
 }
 
 function tableOf(nodes: Nodes): string[] {

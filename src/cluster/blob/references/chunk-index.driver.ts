@@ -111,7 +111,8 @@ export class ChunkIndex {
 
   /**
    * The blobs that need the chunk, or may: one whose manifest cannot be read counts. The other
-   * references are of uploads that have not finished, or were left by a crash; old ones are removed.
+   * references are of uploads that have not finished, or were left by a crash; old ones are
+   * removed.
    */
   async blobsNeeding({ entry, references }: ReferencedChunk): Promise<readonly Digest[]> {
     const { manifests, graceMs = GRACE_MS } = this.#options

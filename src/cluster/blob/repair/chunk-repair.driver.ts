@@ -34,7 +34,7 @@ const FEW_PARTITIONS = 16
 const DAMAGED =
   'a chunk on the disk of this node is damaged; aether verify repairs it, or names the artifact'
 const STILL_MISSING =
-  'this node lacks chunks and could not fetch them; aether cluster status names unreadable artifacts'
+  'this node lacks chunks and could not fetch them; aether cluster status names unreadable files'
 
 /**
  * Keeps this node's chunks complete. `count` finds what is missing: in all partitions after a

@@ -19,7 +19,10 @@ export type SealedChunk = {
   readonly kept: KeptChunk | undefined
 }
 
-/** Copies the chunks of one upload to their replicas while later ones arrive, including this node where it is a replica. */
+/**
+ * Copies the chunks of one upload to their replicas while later ones arrive, including this node
+ * where it is a replica.
+ */
 export class ChunkCopies {
   readonly #options: CopiesOptions
   readonly #copies: ChunkCopy[] = []
@@ -30,7 +33,10 @@ export class ChunkCopies {
     this.#options = options
   }
 
-  /** Begins to copy the chunk; waits while too many chunks are on too few replicas. Fails when one cannot reach enough. */
+  /**
+   * Begins to copy the chunk; waits while too many chunks are on too few replicas. Fails when one
+   * cannot reach enough.
+   */
   async add(chunk: SealedChunk): Promise<Result<void, NoSpace | Unavailable>> {
     this.#copies.push(new ChunkCopy(chunk, this.#options))
     return this.#wait(CHUNKS_UNDER_WAY_MAX)
@@ -56,8 +62,8 @@ export class ChunkCopies {
   }
 
   /**
-   * Ends the stages; call it once. When it resolves, dropped chunks are gone from this node and no longer sent, while other nodes
-   * are still being told; kept ones are still being copied.
+   * Ends the stages; call it once. When it resolves, dropped chunks are gone from this node and no
+   * longer sent, while other nodes are still removing them; kept ones are still being copied.
    */
   async end(outcome: StageOutcome): Promise<void> {
     const { lingering } = this.#options
@@ -88,12 +94,12 @@ export class ChunkCopies {
       this.#copies.flatMap((copy) => copy.stored),
       ({ to }) => to,
     )
-    const telling = [...stored].map(async ([to, copies]) => {
+    const withdrawals = [...stored].map(async ([to, copies]) => {
       for (const { transfer } of copies) {
         if (!(await this.#options.peers.abandon(to, transfer))) return
       }
     })
-    await Promise.all(telling)
+    await Promise.all(withdrawals)
   }
 
   #stop(): void {
@@ -122,8 +128,8 @@ export type CopiesOptions = {
 export type Lingering = { stop(): void; readonly ended: Promise<void> }
 
 /**
- * Chunks of one upload that are copied at a time. Each has at most one segment per peer waiting for the network: two, or three
- * when this node is no replica.
+ * Chunks of one upload that are copied at a time. Each has at most one segment per peer waiting for
+ * the network: two, or three when this node is no replica.
  */
 const CHUNKS_UNDER_WAY_MAX = 4
 
@@ -262,7 +268,9 @@ class ChunkCopy {
     }
   }
 
-  /** A transfer for this many peers. Peers with nearly the same pace share the bytes that are read. */
+  /**
+   * A transfer for this many peers. Peers with nearly the same pace share the bytes that are read.
+   */
   #outgoing(peers: number): OutgoingChunk {
     const { digest, sizeBytes, stage, kept } = this.#chunk
     const transfer = this.#options.peers.nextTransfer()

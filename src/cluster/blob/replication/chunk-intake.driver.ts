@@ -11,8 +11,8 @@ import {
 import type { StoreAnswer, StoreQuestion } from './chunk-question.ts'
 
 /**
- * Stores chunks for other nodes: staged while they arrive, published when their SHA-256 is right. Unfinished chunks are dropped
- * after some silence at the latest.
+ * Stores chunks for other nodes: staged while they arrive, published when their SHA-256 is right.
+ * Unfinished chunks are dropped after some silence at the latest.
  *
  * A stored chunk is pinned, so that no sweep takes it while it has no reference. The pin ends when
  * the sender keeps or abandons the chunk, or is gone.
@@ -66,7 +66,10 @@ export class ChunkIntake {
     }
   }
 
-  /** Drops the chunk, even if it is stored, unless another upload has brought it too or a reader was told of it. */
+  /**
+   * Drops the chunk, even if it is stored, unless another upload has brought it too or a reader has
+   * seen it.
+   */
   abandon(from: NodeId, transfer: number): void {
     const name = `${transfer} ${from}`
     const arrival = this.#arrivals.get(name)
@@ -123,7 +126,10 @@ export class ChunkIntake {
     return published.ok ? 'stored' : published.error.kind
   }
 
-  /** Writes from page-aligned memory: copying bytes there costs less than writing them as they arrived. */
+  /**
+   * Writes from page-aligned memory: copying bytes there costs less than writing them as they
+   * arrived.
+   */
   async #append({ stage, hash }: Arrival, bytes: Uint8Array): Promise<Result<void, NoSpace>> {
     const segment = this.#segments.take()
     try {
@@ -189,7 +195,10 @@ const ARRIVALS_PER_PEER_MAX = 64
 const SILENT_MS = 15_000
 const CHECK_MS = 1_000
 
-/** 32 GiB of uploads that may still fail, more than the largest artifacts; about a kilobyte of memory each. */
+/**
+ * 32 GiB of uploads that may still fail, more than the largest artifacts; about a kilobyte of
+ * memory each.
+ */
 const STORED_MAX = 8_192
 
 /** Longer than all but the slowest uploads. */

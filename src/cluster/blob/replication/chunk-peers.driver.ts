@@ -56,7 +56,10 @@ export class ChunkPeers {
     return this.#network.isConnected(peer)
   }
 
-  /** The name of a transfer. It begins at a random value, so that it repeats none from before a restart. */
+  /**
+   * The name of a transfer. It begins at a random value, so that it repeats none from before a
+   * restart.
+   */
   nextTransfer(): number {
     return ++this.#transferLast
   }
@@ -67,8 +70,8 @@ export class ChunkPeers {
   }
 
   /**
-   * Sends a chunk segment by segment, unless its turn takes longer than `patienceMs`. Several peers may get the same transfer.
-   * Rejects when it cannot be read here.
+   * Sends a chunk segment by segment, unless its turn takes longer than `patienceMs`. Several peers
+   * may get the same transfer. Rejects when it cannot be read here.
    */
   async store(to: NodeId, transfer: OutgoingChunk, patienceMs: number): Promise<StoreOutcome> {
     const work = () => this.#store(to, transfer)
@@ -76,14 +79,14 @@ export class ChunkPeers {
   }
 
   /**
-   * Tells the peer that a transfer was abandoned, so that it removes the chunk, even a complete one. False when the peer may not
-   * know: then it drops an incomplete chunk later, and keeps a complete one.
+   * Has the peer remove the chunk of a transfer, even a complete one. False when it does not
+   * answer: then it drops an incomplete chunk later, and keeps a complete one.
    */
   async abandon(to: NodeId, transfer: number): Promise<boolean> {
     return (await this.#ask(to, encodeAbandon(transfer), () => this.#isClosed)).ok
   }
 
-  /** Tells the peer that a chunk has its reference now; resolves with whether it has the chunk. */
+  /** Has the peer unpin a chunk that has its reference; resolves with whether it has the chunk. */
   async keep(to: NodeId, transfer: number, digest: Digest): Promise<boolean> {
     const answer = await this.#ask(to, encodeKeep(transfer, digest), () => this.#isClosed)
     return answer.ok && answer.value === 'stored'
@@ -128,7 +131,8 @@ export class ChunkPeers {
 
   async #store(to: NodeId, chunk: OutgoingChunk): Promise<StoreOutcome> {
     if (chunk.stopped.isSet()) return 'not-stored'
-    // Subscribed once for the chunk: each waiter of `stopped` would stay in memory as long as it is pending.
+    // Subscribed once for the chunk: each waiter of `stopped` would stay in memory as long as it is
+    // pending.
     const outcome = await Promise.race([this.#sendSegments(to, chunk), chunk.stopped.promise])
     if (outcome === undefined) void this.abandon(to, chunk.transfer)
     return outcome ?? 'not-stored'
@@ -149,7 +153,10 @@ export class ChunkPeers {
     return undefined
   }
 
-  /** Waits for room in the send queue, for as long as an answer may take and the transfer is not stopped. */
+  /**
+   * Waits for room in the send queue, for as long as an answer may take and the transfer is not
+   * stopped.
+   */
   async #ask(
     to: NodeId,
     question: Uint8Array | PreparedQuestion,
@@ -199,7 +206,10 @@ export class ChunkPeers {
 export type OutgoingChunk = {
   readonly transfer: number
   readonly sizeBytes: number
-  /** The store question for the segment at `position`, which no longer changes. Not called after a stop. */
+  /**
+   * The store question for the segment at `position`, which no longer changes. Not called after a
+   * stop.
+   */
   question(position: number): Promise<SegmentQuestion>
   /** Set when the chunk is not to be sent any further. */
   readonly stopped: Stop
@@ -238,19 +248,31 @@ class TurnsByPeer {
   }
 }
 
-/** Segments that are read from one peer at a time, 8 MiB. Clients come first, so these must not fill the connection. */
+/**
+ * Segments that are read from one peer at a time, 8 MiB. Clients come first, so these must not fill
+ * the connection.
+ */
 const READS_MAX = 32
 
 /** More than a node serves at once. */
 const READS_WAITING_MAX = 1_024
 
-/** Questions of one peer that are unanswered, or answered and not sent: more than a peer asks. The answers are 32 MiB at most. */
+/**
+ * Questions of one peer that are unanswered, or answered and not sent: more than a peer asks. The
+ * answers are 32 MiB at most.
+ */
 const SERVED_MAX = 128
 
-/** Chunks on their way to one peer: each has one segment in flight, and its sync at the end takes a while. */
+/**
+ * Chunks on their way to one peer: each has one segment in flight, and its sync at the end takes a
+ * while.
+ */
 const TRANSFERS_MAX = 16
 
-/** They wait on the disk and cost no memory. Enough for all uploads of a node, with a few chunks of each. */
+/**
+ * They wait on the disk and cost no memory. Enough for all uploads of a node, with a few chunks of
+ * each.
+ */
 const TRANSFERS_WAITING_MAX = 1_024
 
 /** A disk may take seconds to sync under load. */

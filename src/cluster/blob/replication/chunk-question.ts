@@ -1,7 +1,7 @@
 /**
  * The questions and answers about chunks on `CHUNK_CHANNEL`.
  *
- *     store    1  transfer (6)  size of the chunk (4)  position (4)  SHA-256 (32)  the segment at that position
+ *     store    1  transfer (6)  size of the chunk (4)  position (4)  SHA-256 (32)  the segment
  *     abandon  2  transfer (6)
  *     read     3  number of bytes (4)  position (4)  SHA-256 (32)
  *     keep     4  transfer (6)  SHA-256 (32)
@@ -33,7 +33,10 @@ type HoldsQuestion = { readonly kind: 'holds'; readonly digests: readonly Digest
 /** Looking for so many files takes some milliseconds. */
 export const HOLDS_MAX = 512
 
-/** A segment of a chunk. `transfer` is the sender's name for this attempt to store it, and never used again. */
+/**
+ * A segment of a chunk. `transfer` is the sender's name for this attempt to store it, and never
+ * used again.
+ */
 export type StoreQuestion = {
   readonly kind: 'store'
   readonly transfer: number
@@ -72,7 +75,10 @@ export function storeLength(sizeBytes: number, position: number): number {
   return STORE_HEAD_BYTES + segmentLength(sizeBytes, position)
 }
 
-/** Writes it into `question` without the bytes of the segment, and returns a view for the caller to fill with them. */
+/**
+ * Writes it into `question` without the bytes of the segment, and returns a view for the caller to
+ * fill with them.
+ */
 export function writeStore(
   question: Uint8Array,
   { transfer, digest, sizeBytes, position }: Omit<StoreQuestion, 'kind' | 'bytes'>,
@@ -163,7 +169,10 @@ export function encodeNothing(): Uint8Array {
   return Uint8Array.of(NOTHING)
 }
 
-/** A view of the `length` bytes that were asked for, or 'nothing' when the other node has none; undefined when it is no answer. */
+/**
+ * A view of the `length` bytes that were asked for, or 'nothing' when the other node has none;
+ * undefined when it is no answer.
+ */
 export function decodeReadAnswer(
   answer: Uint8Array,
   length: number,

@@ -2,8 +2,8 @@ import { assert } from '../../../base/assert.ts'
 import { CHUNK_BYTES, type SegmentPool } from '../../../storage/index.ts'
 
 /**
- * Keeps the chunks of uploads in memory until other nodes have them, as far as there is room. Reading them back from the disk
- * would cost a sixth of an upload's processor time.
+ * Keeps the chunks of uploads in memory until other nodes have them, as far as there is room.
+ * Reading them back from the disk would cost a sixth of an upload's processor time.
  */
 export class OutgoingMemory {
   readonly #pool: SegmentPool
@@ -35,7 +35,9 @@ export class KeptChunk {
     this.#release = release
   }
 
-  /** Adds the next bytes; the chunk owns the memory from now on. All buffers but the last are full. */
+  /**
+   * Adds the next bytes; the chunk owns the memory from now on. All buffers but the last are full.
+   */
   add(memory: Uint8Array): void {
     this.#filled.push(memory)
   }
@@ -55,5 +57,8 @@ export class KeptChunk {
   }
 }
 
-/** For the chunks of all uploads together: the jars of a busy moment. Larger files then find no room, which costs them little. */
+/**
+ * For the chunks of all uploads together: the jars of a busy moment. Larger files then find no
+ * room, which costs them little.
+ */
 const KEPT_BYTES_MAX = 64 * 1_024 * 1_024
