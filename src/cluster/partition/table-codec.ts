@@ -30,13 +30,16 @@ const ROW_SIZE_MAX = Math.max(...REPLICATION_FACTORS) + 1
 export function encodeTable(table: PartitionTable): string {
   const { factor, version, rows, excluded = new Map<NodeId, Exclusion>() } = table
   const named = new Set(excluded.keys())
-  for (const row of rows) for (const list of listsOf(row)) for (const id of list) named.add(id)
+  for (const row of rows) {
+    for (const id of row.replicas) named.add(id)
+    for (const list of optionalListsOf(row)) for (const id of list) named.add(id)
+  }
   const nodes = [...named].sort()
   const indexes = new Map(nodes.map((id, index) => [id, index]))
   const encodeList = (ids: readonly NodeId[]) => ids.map((id) => indexes.get(id)).join('.')
   const lines = rows.map((row) => {
-    const [replicas, ...optional] = listsOf(row).map(encodeList)
-    return [replicas, indexes.get(row.primary), row.epoch, ...optional].join(':').replace(/:+$/, '')
+    const line = `${encodeList(row.replicas)}:${indexes.get(row.primary)}:${row.epoch}`
+    return optionalListsOf(row).reduce((text, list) => `${text}:${encodeList(list)}`, line)
   })
   const exclusions = nodes
     .filter((id) => excluded.has(id))
@@ -71,9 +74,11 @@ function formatOf({ factor, rows, excluded }: PartitionTable): number {
   return (excluded?.size ?? 0) > 0 || rows.some(isMoving) ? FORMAT : 1
 }
 
-function listsOf(row: PartitionRow): readonly (readonly NodeId[])[] {
-  const { replicas, target = [], origin, learners = [], former = [] } = row
-  return [replicas, target, origin === undefined ? [] : [origin], learners, former]
+/** The lists that follow the epoch, up to the last one that is there. */
+function optionalListsOf(row: PartitionRow): readonly (readonly NodeId[])[] {
+  const lists = [row.target, row.origin && [row.origin], row.learners, row.former]
+  const length = lists.findLastIndex((list) => list !== undefined) + 1
+  return lists.slice(0, length).map((list) => list ?? [])
 }
 
 function parseExclusions(
@@ -89,12 +94,13 @@ function parseExclusions(
   return excluded.size > 0 ? excluded : undefined
 }
 
-/** Undefined unless the row is sound. Unknown nodes are left out, which the caller notices. */
+/** Undefined unless the row is sound. A list with unknown nodes is left out, which the caller notices. */
 function parseRow(line: string, nodes: readonly NodeId[]): PartitionRow | undefined {
   const [replicaList, primaryIndex, epoch, target, origin, learners, former] = line.split(':')
   const parseList = (text = '') => {
-    const ids = text === '' ? [] : text.split('.').flatMap((index) => nodes[Number(index)] || [])
-    return ids.length > 0 ? ids : undefined
+    if (text === '') return undefined
+    const ids = text.split('.').map((index) => nodes[Number(index)])
+    return ids.every((id): id is NodeId => Boolean(id)) ? ids : undefined
   }
   const replicas = parseList(replicaList)
   const primary = parseList(primaryIndex)?.[0]

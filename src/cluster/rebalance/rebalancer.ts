@@ -7,6 +7,7 @@ import type { NodeId } from '../../base/ids.ts'
 import {
   type Candidate,
   type Exclusion,
+  LOST,
   type PartitionRow,
   type PartitionTable,
   ROLES_TICK_MS,
@@ -15,6 +16,7 @@ import {
 import { diskCapacity } from './disk-capacity.ts'
 import type { MoveReports } from './move-reports.ts'
 import { advanceMoves } from './move-step.ts'
+import type { PlanMember } from './planner.ts'
 import { retarget } from './targets.ts'
 
 /** Long enough for a reboot or a short repair, which would otherwise copy a whole node. */
@@ -22,6 +24,10 @@ export const REPLACE_AFTER_MS = 30 * 60_000
 
 /** Data grows slowly, and a plan for twelve nodes takes some 20 ms. */
 const REPLAN_MS = 10_000
+
+/** Smaller changes of all data, and of a disk's capacity, are not worth a plan. */
+const DATA_STEP_BYTES = 32 * 1_024 ** 2
+const CAPACITY_STEP_BYTES = 256 * 1_024 ** 2
 
 /** A disk that gave data away needs a while to delete it, and looks as full until then. */
 const RELIEF_PAUSE_MS = 5 * 60_000
@@ -31,8 +37,8 @@ export class Rebalancer {
   readonly #replaceAfterMs: number
   readonly #downSinceMs = new Map<NodeId, number>()
   #nowMs = 0
-  /** The members and settings for which the targets were last found good, and when. */
-  #checked = { inputs: '', atMs: 0 }
+  /** For what the targets were last found good, and when. An idle cluster makes no plans. */
+  #checked = { layout: '', usage: '', atMs: 0 }
   #reliefPausedUntilMs = 0
 
   constructor(reports: MoveReports, replaceAfterMs = REPLACE_AFTER_MS) {
@@ -89,20 +95,23 @@ export class Rebalancer {
     candidates: readonly Candidate[],
     standings: Standings,
   ): readonly PartitionRow[] | undefined {
-    const inputs = JSON.stringify([table.factor, [...(table.excluded ?? [])], candidates])
-    const isDue = this.#nowMs - this.#checked.atMs >= REPLAN_MS
     const isUnreported = ({ id }: Candidate) =>
       standings.get(id) !== 'down' && this.#reports.usageOf(id) === undefined
-    if ((inputs === this.#checked.inputs && !isDue) || candidates.some(isUnreported)) {
-      return undefined
-    }
+    const layout = layoutKey(table, candidates)
+    const isSameLayout = layout === this.#checked.layout
+    // While every member holds everything, sizes decide nothing.
+    const isDue = candidates.length > table.factor && this.#nowMs - this.#checked.atMs >= REPLAN_MS
+    if ((isSameLayout && !isDue) || candidates.some(isUnreported)) return undefined
     const mayRelieve = this.#nowMs >= this.#reliefPausedUntilMs
     const members = candidates.map((candidate) => {
       const { capacityBytes, isFilling } = diskCapacity(this.#reports.usageOf(candidate.id))
       return { ...candidate, capacityBytes, isFilling: isFilling && mayRelieve }
     })
-    const rows = retarget({ table, members, sizes: this.#reports.sizes() })
-    if (rows === undefined) this.#checked = { inputs, atMs: this.#nowMs }
+    const sizes = this.#reports.sizes()
+    const usage = usageKey(members, sizes)
+    const isKnown = isSameLayout && usage === this.#checked.usage
+    const rows = isKnown ? undefined : retarget({ table, members, sizes })
+    if (rows === undefined) this.#checked = { layout, usage, atMs: this.#nowMs }
     return rows
   }
 
@@ -120,4 +129,22 @@ export class Rebalancer {
     }
     return next
   }
+}
+
+/** Changes whenever the members, the settings or an accepted loss call for a new plan. */
+function layoutKey(table: PartitionTable, candidates: readonly Candidate[]): string {
+  const { factor, excluded = [], rows } = table
+  let replicas = 0
+  for (const row of rows) if (row.primary !== LOST) replicas += (row.target ?? row.replicas).length
+  return JSON.stringify([factor, [...excluded], candidates, replicas])
+}
+
+/** Changes when the data or the disks have changed enough for another plan to be possible. */
+function usageKey(members: readonly PlanMember[], sizes: readonly number[]): string {
+  const totalBytes = sizes.reduce((sum, size) => sum + size, 0)
+  const disks = members.map(({ capacityBytes, isFilling }) => [
+    Math.floor(capacityBytes / CAPACITY_STEP_BYTES),
+    isFilling,
+  ])
+  return [Math.floor(totalBytes / DATA_STEP_BYTES), ...disks].join()
 }
