@@ -5,10 +5,8 @@
  * lost. At the end everything heals, and the last move has to complete.
  */
 import type { NodeId } from '../../../src/base/ids.ts'
-import { partitionPrefix, prefixEnd, recordPrefix } from '../../../src/cluster/map/key.ts'
 import type { ReplicaEffect } from '../../../src/cluster/map/replica/effect.ts'
 import type { ReplicaMessage } from '../../../src/cluster/map/replica/message.ts'
-import { beginRemoval, endRemoval, mayRemove } from '../../../src/cluster/map/replica/removal.ts'
 import {
   followsPartition,
   keepsPartition,
@@ -22,24 +20,12 @@ import { Random } from '../../sim/random.ts'
 import { ReplicaClients } from '../map/replica-clients.ts'
 import { SMALL } from '../map/replica-explorer.ts'
 import { nameOf, ReplicaHistory } from '../map/replica-history.ts'
-import { type EngineTwin, partition, ReplicaNode } from '../map/replica-node.ts'
+import { partition, ReplicaNode } from '../map/replica-node.ts'
+import { removeCopy } from './remove-copy.ts'
 
 /** Throws at the first property that does not hold; otherwise returns what has happened. */
 export function exploreMoves(seed: number, events = 6_000) {
   return new MoveExplorer(seed).run(events)
-}
-
-/** Deletes a node's copy as its host does; with `isInterrupted` the entries stay. */
-export function removeCopy(engine: EngineTwin, row: PartitionRow, options): boolean {
-  const { partition, retained, isInterrupted = false } = options
-  const scan = (gte: Uint8Array) => engine.scan({ gte, lt: prefixEnd(gte), limit: Infinity })
-  const view = (key: Uint8Array) => engine.get(key)
-  if (!mayRemove(partition, row.epoch, scan(recordPrefix(partition)), view)) return false
-  engine.commit(beginRemoval(partition, row.epoch, retained))
-  if (isInterrupted) return true
-  engine.commit(scan(partitionPrefix(partition)).map(({ key }) => ({ kind: 'delete', key })))
-  engine.commit(endRemoval(partition))
-  return true
 }
 
 const IDS = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'] as NodeId[]

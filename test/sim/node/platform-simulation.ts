@@ -3,15 +3,17 @@ import type { NodeId } from '../../../src/base/ids.ts'
 import { drawPlan, type Fault } from '../fault.ts'
 import { Random } from '../random.ts'
 import { SECOND } from '../world.ts'
+import { scheduleMoves } from './moves.ts'
 import { Platform } from './platform.ts'
 
 export async function simulatePlatform(options: PlatformSimulation): Promise<PlatformHistory> {
   const { seed, keep = () => true, watch } = options
   const random = new Random(seed)
-  const nodes = random.split('size').pick([3, 3, 3, 5])
+  const hasMoves = seed % MOVES_EVERY === 0
+  const nodes = random.split('size').pick(hasMoves ? [3, 4, 5] : [3, 3, 3, 5])
   const lagging = random.split('lags')
   const lags = Array.from({ length: nodes }, () => lagging.pick(LAGS_US))
-  const platform = new Platform(random, { nodes, lags, ...(watch && { watch }) })
+  const platform = new Platform(random, { nodes, lags, hasMoves, ...(watch && { watch }) })
   const plan = drawPlan(random.split('plan'), nodes, 0)
     .filter(({ kind }) => !OF_MEMBERS.has(kind))
     .slice(0, FAULTS)
@@ -25,6 +27,7 @@ export async function simulatePlatform(options: PlatformSimulation): Promise<Pla
     await platform.open()
     platform.saboteur.schedule(plan.filter(keep))
     for (const atSecond of [2, 10]) haunt(platform, random.split(`haunt ${atSecond}`), atSecond)
+    if (hasMoves) scheduleMoves(platform, random.split('moves'), SECONDS)
     await platform.run(SECONDS + 4)
     await platform.close()
   } catch (error) {
@@ -91,6 +94,9 @@ function haunt(platform: Platform, random: Random, atSecond: number): void {
 
 /** Whoever notices a new table late goes on in its old role until it is fenced. */
 const LAGS_US = [0, 0, 0.3 * SECOND, 3 * SECOND]
+
+/** Partitions move in every fifth seed: their many tables take most of its time. */
+const MOVES_EVERY = 5
 
 /** During which faults begin. */
 const SECONDS = 16

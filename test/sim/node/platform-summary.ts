@@ -22,7 +22,7 @@ export class PlatformSummary {
     const faults = [...this.#faults].sort(([a], [b]) => (a < b ? -1 : 1))
     return [
       `${this.seeds} seeds of whole nodes, each twice: ${this.failed} failed`,
-      `${sum('tables')} partition tables, ${sum('takeovers')} takeovers, ${sum('events')} events in ${sum('virtualSeconds')} virtual seconds`,
+      `${sum('tables')} partition tables, ${sum('takeovers')} takeovers, ${sum('removed')} copies moved away, ${sum('events')} events in ${sum('virtualSeconds')} virtual seconds`,
       `${sum('ok')} writes, ${sum('conflict')} conflicts, ${sum('read')} reads, ${sum('unknown')} without an outcome, ${sum('retried')} asked again, ${sum('promised')} promises kept`,
       `faults: ${faults.map(([kind, count]) => `${kind} ${count}`).join(', ')}`,
     ].join('\n')

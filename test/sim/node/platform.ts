@@ -24,10 +24,12 @@ export class Platform implements Observer {
   readonly checker: Checker
   readonly saboteur: Saboteur
   readonly clients: MapClients
+  /** Whether partitions move; otherwise the nodes behave as with an older member among them. */
+  readonly hasMoves: boolean
   readonly partitions: readonly PartitionId[] = PARTITIONS
   /** Every table that some node has applied, and when the first one did. */
   readonly tables: { readonly table: PartitionTable; readonly atUs: number }[] = []
-  readonly counts = { acknowledged: 0, takeovers: 0, refused: 0, failed: 0 }
+  readonly counts = { acknowledged: 0, takeovers: 0, refused: 0, failed: 0, removed: 0 }
   /** Every role of a primary that was taken: `partition/epoch` and who has it. */
   readonly primaries = new Map<string, NodeId>()
   /** By its process, so that what an earlier life has left behind is never met while the next one reads its disk. */
@@ -42,6 +44,7 @@ export class Platform implements Observer {
   constructor(random: Random, options: PlatformOptions) {
     const { nodes, clients, lags, watch } = options
     this.#lags = lags
+    this.hasMoves = options.hasMoves ?? false
     this.world = new World(random, watch)
     this.cluster = new Cluster(this.world, {
       nodes,
@@ -122,7 +125,12 @@ export class Platform implements Observer {
     const nodes = roster.flatMap((id) => this.node(id) ?? [])
     if (nodes.length < roster.length) return false
     const versions = new Set(nodes.map(({ directory }) => directory.table?.version))
-    return versions.size === 1 && this.partitions.every((partition) => this.#isEven(partition))
+    const isMoving = this.tables.at(-1)?.table.rows.some(({ target }) => target !== undefined)
+    return (
+      versions.size === 1 &&
+      !isMoving &&
+      this.partitions.every((partition) => this.#isEven(partition))
+    )
   }
 
   /** For whoever reads a failure. */
@@ -183,6 +191,16 @@ export class Platform implements Observer {
     }
   }
 
+  /** A node has deleted its copy of a partition. */
+  removed(id: NodeId, partition: PartitionId): void {
+    this.world.trace(`${id} has deleted ${partition}`)
+    this.counts.removed++
+    const { replicas, former = [] } = this.tables.at(-1)!.table.rows[partition]!
+    if ([...replicas, ...former].includes(id)) {
+      fail('durability', `${id} has deleted its copy of ${partition}, which is still needed`)
+    }
+  }
+
   diskFailed(id: NodeId): void {
     this.counts.failed++
     this.cluster.machine(id).disk.isBroken = false
@@ -211,13 +229,14 @@ export class Platform implements Observer {
 
   noteTable({ directory: { table } }: WholeNode): void {
     if (table === undefined) return
-    const known = this.tables[table.version - 1]
-    if (known === undefined) this.tables.push({ table, atUs: this.world.now })
+    const latest = this.tables.at(-1)?.table.version ?? 0
+    if (table.version > latest) this.tables.push({ table, atUs: this.world.now })
   }
 }
 
 export type PlatformOptions = {
   readonly nodes: number
+  readonly hasMoves?: boolean
   readonly clients?: Partial<MapClientsOptions>
   /** Of each node, in microseconds; 0 if absent. */
   readonly lags?: readonly number[]

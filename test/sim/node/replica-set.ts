@@ -13,7 +13,9 @@ import type {
 import { recoverHistory } from '../../../src/cluster/map/replica/history.ts'
 import { readPromise } from '../../../src/cluster/map/replica/promise.ts'
 import { Replica } from '../../../src/cluster/map/replica/replica.ts'
+import { followsPartition, keepsPartition } from '../../../src/cluster/partition/index.ts'
 import type { EngineTwin } from '../../cluster/map/replica-node.ts'
+import { removeCopy } from '../../cluster/rebalance/remove-copy.ts'
 import type { RabiaMachine } from '../cluster.ts'
 import type { Random } from '../random.ts'
 import { MILLISECOND } from '../world.ts'
@@ -40,6 +42,7 @@ export class ReplicaSet {
   readonly #clients = new Map<number, (result: ClientReply['result']) => void>()
   readonly #random: Random
   #clientLast = 0
+  #openings = 0
   #queue: Persisting[] = []
   #isCommitting = false
 
@@ -50,7 +53,6 @@ export class ReplicaSet {
   }
 
   configure(partition: PartitionId, placement: Placement): void {
-    if (!placement.replicas.includes(this.#self)) return
     const hosted = this.#of(partition)
     if (placement.epoch <= (hosted.placement?.epoch ?? 0)) return
     hosted.placement = placement
@@ -62,7 +64,24 @@ export class ReplicaSet {
     const parcel = decodeParcel(bytes)
     if (parcel === undefined) throw new Error('a replica says what others refuse')
     const { partition, message } = parcel
-    this.#step(this.#of(partition), { kind: 'message', from, message })
+    const hosted = this.#of(partition)
+    if (hosted.placement && !followsPartition(hosted.placement, this.#self)) return
+    this.#step(hosted, { kind: 'message', from, message })
+  }
+
+  /** Deletes the copy of a partition that has moved away; true if there was one. */
+  removeIfGone(partition: PartitionId, row: Placement): boolean {
+    if (keepsPartition(row, this.#self) || !this.#of(partition).replica.isDurable) return false
+    const options = { partition, retained: SIMULATED_BOUNDS.retained }
+    if (!removeCopy(this.#options.engine, row, options)) return false
+    this.#hosted.set(partition, this.#open(partition))
+    this.configure(partition, row)
+    return true
+  }
+
+  /** True for the partitions that nobody uses. */
+  hasReachedEpoch(partition: PartitionId): boolean {
+    return this.#hosted.get(partition)?.replica.hasReachedEpoch ?? true
   }
 
   tick(): void {
@@ -127,7 +146,7 @@ export class ReplicaSet {
     const isComplete = had === undefined
     const count = bounds.retained
     const history = recoverHistory(partition, records, undefined, { isComplete, promised, count })
-    const turnFirst = machine.life * 2 ** 32
+    const turnFirst = machine.life * 2 ** 32 + this.#openings++ * 2 ** 20
     const options = { partition, self: this.#self, view, bounds, isFirstDisk: true, turnFirst }
     return { partition, replica: new Replica(options, history), role: 'replica' }
   }

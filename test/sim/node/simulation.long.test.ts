@@ -19,3 +19,14 @@ test('seeds of whole nodes see primaries follow each other', async () => {
   for (let seed = 1; seed <= 4; seed++) tables += (await simulatePlatform({ seed })).tables
   expect(tables).toBeGreaterThan(6)
 })
+
+test('partitions move among the faults, and every promise is kept', async () => {
+  let removed = 0
+  for (const seed of [5, 10, 15]) {
+    const history = await simulatePlatform({ seed })
+    expect(history.violation, `npm run sim -- --nodes --seed ${seed}`).toBeUndefined()
+    expect(history.promised).toBeGreaterThan(10)
+    removed += history.removed
+  }
+  expect(removed).toBeGreaterThan(3)
+})

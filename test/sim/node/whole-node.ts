@@ -10,12 +10,14 @@ import { progressOf, standingsOf } from '../../../src/cluster/membership/standin
 import { PartitionDirectory } from '../../../src/cluster/partition/directory.driver.ts'
 import { partitionSet, ROLES_TICK_MS } from '../../../src/cluster/partition/index.ts'
 import { type Effect, quorum } from '../../../src/cluster/rabia/index.ts'
+import { Moves } from '../../../src/cluster/rebalance/index.ts'
 import type { EngineTwin } from '../../cluster/map/replica-node.ts'
 import type { RabiaMachine } from '../cluster.ts'
 import type { Random } from '../random.ts'
 import { MILLISECOND } from '../world.ts'
 import type { SimulatedControl } from './control.ts'
 import { type CallResult, Coordinator, type MapRequest } from './coordinator.ts'
+import { REPLACE_AFTER_MS } from './moves.ts'
 import type { Platform } from './platform.ts'
 import { ReplicaSet } from './replica-set.ts'
 
@@ -31,6 +33,7 @@ export class WholeNode {
   readonly #state: SimulatedControl
   readonly #control: ReplicatedControlStore
   readonly #random: Random
+  readonly #moves: Moves
   #membersEpoch = 0
   #tickedUs: number
   #ticks = 0
@@ -59,7 +62,9 @@ export class WholeNode {
       machine: state,
       input: (input) => machine.input(input),
     })
+    this.#moves = this.#newMoves()
     this.directory = new PartitionDirectory({
+      nextMove: (...it) => this.#moves.next(...it),
       self,
       isAlone: false,
       read: (key) => state.state.get(key),
@@ -77,7 +82,10 @@ export class WholeNode {
       refused: () => platform.diskRefused(),
     })
     this.coordinator = this.#newCoordinator()
-    this.directory.follow(() => this.#configure())
+    this.directory.follow((table) => {
+      this.#configure()
+      this.#moves.follow(table)
+    })
     this.directory.refresh()
     machine.after(this.#random.int(0, TICK_US), () => this.#tick())
   }
@@ -120,6 +128,36 @@ export class WholeNode {
     this.#platform.noteTable(this)
   }
 
+  /** The simulated partitions have no chunks. */
+  #newMoves(): Moves {
+    const { id: self } = this
+    const platform = this.#platform
+    const moves = new Moves({
+      self,
+      replaceAfterMs: REPLACE_AFTER_MS,
+      isEnabled: () => platform.hasMoves,
+      send: (peers, report) => {
+        for (const to of peers) platform.send(self, to, (node) => node.#moves.receive(self, report))
+      },
+      report: (_, message) => this.#machine.world.trace(`${self} ${message}`),
+    })
+    moves.start({
+      hasRecords: (partition) => this.replicas.hasReachedEpoch(partition),
+      isEventualPending: () => false,
+      chunks: () => ({ bytes: 0, missingBytes: 0, isComplete: true }),
+      disk: () => undefined,
+    })
+    return moves
+  }
+
+  #removeCopies(): void {
+    for (const partition of this.#platform.partitions) {
+      const row = this.directory.row(partition)
+      if (row && this.replicas.removeIfGone(partition, row))
+        this.#platform.removed(this.id, partition)
+    }
+  }
+
   #newCoordinator(): Coordinator {
     const { id } = this
     return new Coordinator({
@@ -158,7 +196,10 @@ export class WholeNode {
     const voters = this.#state.electorate().members
     const situation = { standings: standingsOf(health), progress: progressOf(health), voters }
     const heard = health.filter(({ silentMs }) => silentMs < SILENCE_MS)
-    this.directory.tick(situation, () => heard.length >= quorum(voters.length))
+    const hasQuorum = heard.length >= quorum(voters.length)
+    this.#moves.tick(situation.standings, hasQuorum)
+    this.directory.tick(situation, () => hasQuorum)
+    if (this.#platform.hasMoves) this.#removeCopies()
   }
 
   #updateMembers(): void {
