@@ -62,11 +62,11 @@ export class PinnedProcess {
 
   /** The most resident memory since the start or the last reset, children included. */
   residentPeakBytes(): number {
-    return sum(treeOf(this.pid).map((pid) => statusBytes(pid, 'VmHWM')))
+    return residentPeakBytesOf(this.pid)
   }
 
   resetResidentPeak(): void {
-    for (const pid of treeOf(this.pid)) writeFileSync(`/proc/${pid}/clear_refs`, '5')
+    resetResidentPeakOf(this.pid)
   }
 
   /** Resolves when the program has ended, by SIGTERM or, if that takes too long, by SIGKILL. */
@@ -99,6 +99,14 @@ export function cpuMsOf(pid: number): number {
 /** Resident memory of a process and its children now. */
 export function residentBytesOf(pid: number): number {
   return sum(treeOf(pid).map((each) => statusBytes(each, 'VmRSS')))
+}
+
+export function residentPeakBytesOf(pid: number): number {
+  return sum(treeOf(pid).map((each) => statusBytes(each, 'VmHWM')))
+}
+
+export function resetResidentPeakOf(pid: number): void {
+  for (const each of treeOf(pid)) writeFileSync(`/proc/${each}/clear_refs`, '5')
 }
 
 function treeOf(pid: number): number[] {
