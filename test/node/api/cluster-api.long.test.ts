@@ -97,6 +97,12 @@ test('the last voter is not removed, nor is who was never a member', async () =>
   })
 })
 
+test('the only member is not drained, nor is a node that is no member', async () => {
+  const drain = (id: string) => client.send('PUT', `/api/v1/cluster/members/${id}/drain`)
+  expect(problemOf(await drain('node-1'))).toMatchObject({ status: 409, kind: 'last-member' })
+  expect(problemOf(await drain('n7'))).toMatchObject({ status: 404, kind: 'not-a-member' })
+})
+
 test('the members say how they are', async () => {
   await expect
     .poll(async () => (await status()).members[0], { timeout: 20_000 })

@@ -143,6 +143,56 @@ test('status tells whose absence leaves partitions with fewer replicas', async (
   )
 })
 
+const MOVES = {
+  partitions: 612,
+  copying: 128,
+  bytesLeft: 3.1 * 2 ** 30,
+  bytesPerSecond: 85 * 2 ** 20,
+  secondsLeft: 600,
+  nodes: [
+    { node: 'n1', incoming: 2, outgoing: 204 },
+    { node: 'n4', incoming: 612, outgoing: 0 },
+  ],
+}
+
+test('status says what moves, how fast, for how long, and what a drain waits for', async () => {
+  const [n1, n2, n3] = STATUS.members
+  const members = [{ ...n1, isDraining: true, remaining: ['2 instances of shop'] }, n2, n3]
+  const statusWith = async (moves: object) => {
+    const partitions = { ...STATUS.partitions, moves }
+    const { run } = await answering(200, { ...STATUS, members, partitions })
+    return (await run(['status'])).stdout
+  }
+  expect(await statusWith(MOVES)).toContain(`
+moves: 612 partitions, 3.1 GB to copy at 85 MB/s, about 10 min left
+  n1 gets 2 and gives up 204, n4 gets 612
+draining n1: it still has 1024 partitions, 2 instances of shop
+`)
+  expect(await statusWith({ ...MOVES, bytesPerSecond: 0, secondsLeft: undefined })).toContain(
+    'at 0 B/s, waiting for node-3 to be started or removed\n',
+  )
+})
+
+test('drain fails when the member is not draining, and --cancel ends a drain', async () => {
+  const { server, run } = await answering(200, STATUS)
+  const drained = await run(['drain', 'n2'])
+  expect([drained.exitCode, drained.stdout]).toEqual([1, ''])
+  expect(drained.stderr).toContain('the drain of n2 was cancelled')
+  expect((await run(['drain', 'n2', '--cancel'])).stdout).toMatch(/^n2 stays a member/)
+  expect(server.requests.map(({ line }) => line)).toEqual([
+    'PUT /api/v1/cluster/members/n2/drain',
+    'DELETE /api/v1/cluster/members/n2/drain',
+  ])
+})
+
+test('replicas takes 3 or 5, and says when there are too few members', async () => {
+  const { server, run } = await answering(200, STATUS)
+  for (const count of ['1', '4', 'five']) expect((await run(['replicas', count])).exitCode).toBe(2)
+  const { stdout } = await run(['replicas', '5'])
+  expect(stdout).toMatch(/^All data gets 5 copies once there are 5 members/)
+  expect(server.requests.map(({ body }) => `${body}`)).toEqual(['{"count":5}'])
+})
+
 test('add and remove ask for the change with the token, and show what came of it', async () => {
   const { server, run } = await answering(200, STATUS)
   const added = await run(['add', 'node-3', '--token', 'secret'])
