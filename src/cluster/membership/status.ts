@@ -2,6 +2,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
 import {
   behindIn,
+  type IsBehind,
   isDraining,
   LOST,
   lostPartitions,
@@ -52,7 +53,7 @@ function memberStatuses(known: Known): readonly MemberStatus[] {
   const { committed, observed, health, table, moves, remainsOn } = known
   const { self, connected, applied } = observed
   const latest = Math.max(0, ...applied.values())
-  const isBehind = table === undefined ? () => false : behindIn(table, progressOf(health))
+  const isBehind = table === undefined ? () => false : reportedBehind(table, health)
   return committed.members.map(({ id, address, role }) => {
     const slot = applied.get(id)
     const member = health.find((each) => each.id === id)
@@ -77,6 +78,16 @@ function memberStatuses(known: Known): readonly MemberStatus[] {
       vitals: member?.vitals === undefined ? undefined : shown(member.vitals),
     }
   })
+}
+
+/** During moves tables follow each other about as fast as heartbeats. */
+const MOVE_VERSIONS_LAG = 3
+
+/** A move gives a node no replica that it lacks, so then a report for a recent table will do. */
+function reportedBehind(table: PartitionTable, health: readonly MemberHealth[]): IsBehind {
+  const isMoving = table.rows.some(({ target }) => target !== undefined)
+  const version = Math.max(1, table.version - (isMoving ? MOVE_VERSIONS_LAG : 0))
+  return behindIn({ version }, progressOf(health))
 }
 
 /** The partitions of which the node should hold a replica. */
@@ -113,7 +124,7 @@ function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
   const standings = new Map(
     health.map(({ id, state }): [NodeId, Standing] => [id, state === 'down' ? 'down' : 'present']),
   )
-  const isBehind = behindIn(table, progressOf(health))
+  const isBehind = reportedBehind(table, health)
   const members = committed.members.map(({ id }) => id)
   const holders = new Set(table.rows.flatMap(({ replicas }) => replicas))
   const staying = members.filter((id) => !isDraining(table, id)).length

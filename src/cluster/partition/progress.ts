@@ -35,7 +35,10 @@ export function contains(set: PartitionSet, partition: number): boolean {
  * By the reports of the nodes for this table. A node that has not read it yet counts as behind everywhere, since it may have got
  * new replicas.
  */
-export function behindIn(table: PartitionTable, progress: ReadonlyMap<NodeId, Progress>): IsBehind {
+export function behindIn(
+  table: Pick<PartitionTable, 'version'>,
+  progress: ReadonlyMap<NodeId, Progress>,
+): IsBehind {
   return (partition, node) => {
     const said = progress.get(node)
     return (said?.tableVersion ?? 0) < table.version || contains(said?.behind ?? '', partition)

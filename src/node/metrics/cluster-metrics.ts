@@ -124,6 +124,14 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
       else this.remove()
     },
   })
+  new Gauge({
+    name: 'aether_partitions_moving',
+    help: 'Partitions of the cluster whose move to other nodes is planned or under way.',
+    registers,
+    collect() {
+      this.set(status().partitions?.moves?.partitions ?? 0)
+    },
+  })
   new Counter({
     name: 'aether_failovers_total',
     help: 'Members that were down and whose partitions this node has given to others; the sum over all nodes counts each once.',

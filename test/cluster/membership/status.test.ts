@@ -18,7 +18,7 @@ const idle = {
 }
 
 /** The status of a cluster in which all nodes are well, but for what the second one says of its replicas. */
-function statusWhen(progress: MemberHealth['progress']) {
+function statusWhen(progress: MemberHealth['progress'], rows = table.rows) {
   const health = ids.map((id) => ({
     id,
     state: 'up' as const,
@@ -32,7 +32,14 @@ function statusWhen(progress: MemberHealth['progress']) {
     members: ids.map((id) => ({ id, address: '', role: 'voter' as const, incarnation: id })),
   }
   const observed = { self: n1, connected: new Set(ids), applied: new Map() }
-  const known = { cluster: 'c', applicants: [], committed, observed, health, table }
+  const known = {
+    cluster: 'c',
+    applicants: [],
+    committed,
+    observed,
+    health,
+    table: { ...table, rows },
+  }
   const { members, partitions } = clusterStatus({ ...known, ...idle })
   return {
     lacks: members.map(({ replicasBehind }) => replicasBehind),
@@ -59,6 +66,12 @@ test('a node that has yet to look at the newest table may lack all that it is gi
   expect(held).toBeLessThan(1_024)
   expect(statusWhen({ tableVersion: 6, behind: '' })).toEqual(expected)
   expect(statusWhen(undefined)).toEqual(expected)
+})
+
+test('during moves, a node that is one table behind lacks only what it reports', () => {
+  const rows = table.rows.with(0, { ...table.rows[0], target: [n1] })
+  expect(statusWhen({ tableVersion: 6, behind: '' }, rows).underReplicated).toBe(0)
+  expect(statusWhen({ tableVersion: 2, behind: '' }, rows).underReplicated).toBe(held)
 })
 
 test('a node that finds only itself down answers that it is up, and names who was removed', () => {
