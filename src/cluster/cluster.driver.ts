@@ -94,9 +94,9 @@ export type Cluster = {
   /** Publishes this node's vitals to all nodes. */
   setVitals(vitals: Vitals): void
   /** Why the control store does not answer, in words; undefined when it does. */
-  obstacle(): string | undefined
+  unavailableReason(): string | undefined
   /** Why the partitions of this node are not ready since its start, in words; undefined once they are. */
-  shortfall(): string | undefined
+  catchUpReason(): string | undefined
   /** Connects to the other nodes. Rejects with `listen-refused` when their address cannot be listened on. */
   start(): Promise<void>
   /**
@@ -164,8 +164,8 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
         scrubbedMs: checks.scrubbedMs,
       }),
       setVitals: (current) => vitals.set(current),
-      obstacle: () => member.obstacle(),
-      shortfall: () => member.roles.obstacle(),
+      unavailableReason: () => member.unavailableReason(),
+      catchUpReason: () => member.roles.catchUpReason(),
       start: async () => {
         await start(member, peering?.listen)
         blobs.start()

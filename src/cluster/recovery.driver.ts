@@ -47,16 +47,16 @@ const NO_METER = { applied: () => {}, synced: () => {}, saved: () => {} }
  * again. Rejects with an AetherError when the node runs, or its directory cannot be used.
  */
 export async function recoverCluster(options: RecoveryOptions): Promise<boolean> {
-  const place = { disk: localDisk, directory: options.directory }
-  const isBegun = await isRefounding(place)
-  if (!isBegun && !(await localDisk.exists(`${place.directory}/consensus/identity`))) {
-    throw hasNoData(place.directory)
+  const data = { disk: localDisk, directory: options.directory }
+  const isBegun = await isRefounding(data)
+  if (!isBegun && !(await localDisk.exists(`${data.directory}/consensus/identity`))) {
+    throw hasNoData(data.directory)
   }
-  const storage = await openStorage({ ...place, openStore: openLevelStore })
+  const storage = await openStorage({ ...data, openStore: openLevelStore })
   try {
     if (!isBegun && !(await begin(storage, options))) return false
     await salvageReplicas(storage)
-    await finishRefounding(place)
+    await finishRefounding(data)
     return true
   } finally {
     await storage.close()

@@ -3,7 +3,10 @@ import type { Report } from './membership/index.ts'
 import type { PartitionTable } from './partition/index.ts'
 import type { ReplicationHealth } from './replication-health.ts'
 
-/** Logs when this node serves the partitions that it was made to lead; until then their clients wait. */
+/**
+ * Logs when this node serves the partitions that it was made to lead; until then their clients
+ * wait.
+ */
 export class TakeoverLog {
   readonly #options: TakeoverLogOptions
   #epochs: readonly number[] = []
@@ -30,14 +33,14 @@ export class TakeoverLog {
       this.#isSlow = false
     }
     this.#gained += gained
-    this.#timer ??= setInterval(() => this.#look(), LOOK_MS).unref()
+    this.#timer ??= setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
   }
 
   close(): void {
     clearInterval(this.#timer)
   }
 
-  #look(): void {
+  #poll(): void {
     const { health, report } = this.#options
     const { led, takingOver } = health()
     const tookMs = Math.round(performance.now() - this.#startMs)
@@ -62,7 +65,7 @@ export type TakeoverLogOptions = {
 const SERVED = 'this node has taken over partitions and serves them'
 const NOT_SERVED = 'this node cannot take over partitions yet: too few of their replicas answer'
 
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 
 /** Far more than a takeover needs when a majority answers. */
 const SLOW_MS = 5_000

@@ -73,8 +73,8 @@ export type MemberStatus = {
   /** Partitions of which it holds a replica; 0 until partitions are assigned. */
   readonly replicas: number
   /**
-   * How many of them lack writes that others have, as reported by itself or by their primaries; all of them until it has read the
-   * newest table.
+   * How many of them lack writes that others have, as reported by itself or by their primaries; all
+   * of them until it has read the newest table.
    */
   readonly replicasBehind: number
   /** The bytes of the chunks that it holds; absent without a report. */
@@ -101,7 +101,9 @@ export type PartitionStatus = {
   readonly total: number
   /** The replicas that each has as soon as there are enough members. */
   readonly replicas: number
-  /** Partitions with too few replicas, or with one that lacks writes or is on a member that is down. */
+  /**
+   * Partitions with too few replicas, or with one that lacks writes or is on a member that is down.
+   */
   readonly underReplicated: number
   /** Partitions per primary, ascending by node id. */
   readonly led: readonly { readonly node: NodeId; readonly partitions: number }[]

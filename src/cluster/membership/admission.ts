@@ -1,10 +1,12 @@
 /**
- * Decides with whom a node exchanges frames. Names prove nothing; what counts is the incarnation, which names the disk with a
- * member's promises.
+ * Decides with whom a node exchanges frames. Names prove nothing; what counts is the incarnation,
+ * which names the disk with a member's promises.
  *
  * 1. A bound member is admitted only with the incarnation that the log has bound it to.
- * 2. A founder that is not bound yet must declare the same roster, and is held to the first incarnation it was met with.
- * 3. A joining node that was never a member waits to be added. A former member is told that it was removed.
+ * 2. A founder that is not bound yet must declare the same roster, and is held to the first
+ *    incarnation it was met with.
+ * 3. A joining node that was never a member waits to be added. A former member is told that it was
+ *    removed.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
@@ -37,9 +39,10 @@ export function admission(hello: Hello, own: OwnView): Verdict {
 }
 
 /**
- * Whether a refusal by a peer at `peerEpoch` means that this node, which is at `epoch`, can never take part again with this disk.
- * A peer that has applied less than this node may be wrong about it. And a node that does not know itself to be a member is at
- * epoch 0 (`ownEpoch`): it loses nothing by waiting.
+ * Whether a refusal by a peer at `peerEpoch` means that this node, which is at `epoch`, can never
+ * take part again with this disk. A peer that has applied less than this node may be wrong about
+ * it. And a node that does not know itself to be a member is at epoch 0 (`ownEpoch`): it loses
+ * nothing by waiting.
  */
 export function isFinal(
   reason: RefusalReason,
@@ -53,7 +56,10 @@ export function isFinal(
 export type OwnView = {
   readonly self: NodeId
   readonly cluster: string
-  /** The hash of the roster with which this node has formed the cluster; undefined when it has joined one. */
+  /**
+   * The hash of the roster with which this node has formed the cluster; undefined when it has
+   * joined one.
+   */
   readonly roster: string | undefined
   /** At epoch 0 the node waits to be added and knows no member. */
   readonly committed: MembershipSnapshot

@@ -1,6 +1,6 @@
 /**
- * Decides when a change of the members is sensible. None of this is needed for safety: each change names the epoch it was decided
- * in, and the log takes at most one of those that name the same.
+ * Decides when a change of the members is sensible. None of this is needed for safety: each change
+ * names the epoch it was decided in, and the log takes at most one of those that name the same.
  */
 import type { NodeId } from '../../base/ids.ts'
 import {
@@ -20,8 +20,9 @@ import { type Observations, reachable, votersOf } from './view.ts'
 const BEHIND_SLOTS_MAX = 16
 
 /**
- * The learner that this node promotes now, if any. Every voter tries, since one of them may not hear the learner or have a full
- * disk. Simultaneous attempts name the same epoch, and one of them wins.
+ * The learner that this node promotes now, if any. Every voter tries, since one of them may not
+ * hear the learner or have a full disk. Simultaneous attempts name the same epoch, and one of them
+ * wins.
  */
 export function promotion(
   committed: MembershipSnapshot,
@@ -50,7 +51,10 @@ export function ownChange(
   return member.address === address ? undefined : { kind: 'move', node, incarnation, address }
 }
 
-/** The level that all programs have reached. Silent nodes count too, since they may come back with an older program. */
+/**
+ * The level that all programs have reached. Silent nodes count too, since they may come back with
+ * an older program.
+ */
 export function commonLevel(health: readonly MemberHealth[]): number {
   const levels = health.map(({ state, vitals }) => (state === 'up' ? vitals?.level : undefined))
   return Math.min(LEVEL, ...levels.map((level) => level ?? FIRST_LEVEL))

@@ -1,6 +1,6 @@
 /**
- * The cluster's part of a data directory, below `<data>/consensus`: the log, the snapshot that it continues, and the identity.
- * The identity is written last, so that its presence proves the rest.
+ * The cluster's part of a data directory, below `<data>/consensus`: the log, the snapshot that it
+ * continues, and the identity. The identity is written last, so that its presence proves the rest.
  */
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -34,15 +34,18 @@ export type ConsensusDirectoryOptions = {
   readonly meter: ConsensusMeter
 }
 
-/** How a new data directory begins: as one of the founders in a roster, or by asking members to join. */
+/**
+ * How a new data directory begins: as one of the founders in a roster, or by asking members to
+ * join.
+ */
 export type Founding =
   | { readonly kind: 'form'; readonly roster: Roster }
   | { readonly kind: 'join'; readonly contacts: Roster }
 
 /**
- * Opens or creates it. Control state in the engine, from before there was a log, becomes the genesis of a cluster of one; this
- * starts over after an interruption. Rejects with an AetherError when the directory belongs to another node or cluster, or cannot
- * be used.
+ * Opens or creates it. Control state in the engine, from before there was a log, becomes the
+ * genesis of a cluster of one; this starts over after an interruption. Rejects with an AetherError
+ * when the directory belongs to another node or cluster, or cannot be used.
  */
 export async function openConsensusDirectory(
   options: ConsensusDirectoryOptions,
@@ -145,8 +148,9 @@ function checkIdentity(
 }
 
 /**
- * Makes the identity of a new directory from what is in it. A founder that is alone or not bound yet must still be configured for
- * the cluster that it founded; otherwise two clusters, each with a part of the nodes, could both go on.
+ * Makes the identity of a new directory from what is in it. A founder that is alone or not bound
+ * yet must still be configured for the cluster that it founded; otherwise two clusters, each with a
+ * part of the nodes, could both go on.
  */
 async function settleIdentity(
   { cluster, self, founding }: ConsensusDirectoryOptions,
@@ -170,7 +174,8 @@ async function settleIdentity(
   const isToHaveOthers = founding.kind === 'join' || founding.roster.size > 1
   const isAlone = members.length === 1 && !hadOthers(consensus, self)
   if (isAlone && isToHaveOthers && configured !== founded) throw wasAlone()
-  // A single node cannot split the cluster, so it may get an address, even if it stopped before it was bound.
+  // A single node cannot split the cluster, so it may get an address, even if it stopped before it
+  // was bound.
   if (isAlone && !isToHaveOthers) return
   if (own.incarnation !== undefined || configured === found) return
   const peers = members.map(({ id, address }) => `${id} = "${address}"`)

@@ -2,7 +2,10 @@ import type { NodeId } from '../../base/ids.ts'
 import type { Membership } from '../control/index.ts'
 import { unaware } from './departure.ts'
 
-/** Keeps a removed node running while others may need its answers about the slot of its removal, and then lets it stop. */
+/**
+ * Keeps a removed node running while others may need its answers about the slot of its removal, and
+ * then lets it stop.
+ */
 export class Departure {
   readonly #options: DepartureOptions
   /** The epoch at which each node has last refused this one. */

@@ -1,13 +1,17 @@
 /**
- * The failure detector. Sans-IO: `step(input) → effects`. Time passes only by ticks, and only a tick changes a member's state.
+ * The failure detector. Sans-IO: `step(input) → effects`. Time passes only by ticks, and only a
+ * tick changes a member's state.
  *
- * 1. Every node tells the others which nodes it hears. Two nodes are in *contact* when each hears the other; a one-way link does
- *    not count.
- * 2. A member is *down* when a majority of the voters has no contact with it. Voters that this node does not hear are ignored. So
- *    a cut between two nodes that others reach is no failure of either, and an isolated node finds only itself down.
- * 3. A late tick is a stall of this node, not silence of the others: at most `STRIDE_MAX_MS` counts between two ticks.
- * 4. A member is *steady* when a majority of the voters, and this node, has not seen it down for a while, which doubles with each
- *    time it was. A majority, since a node that was cut off or has just started has not seen what happened.
+ * 1. Every node reports to the others which nodes it hears. Two nodes are in *contact* when each
+ *    hears the other; a one-way link does not count.
+ * 2. A member is *down* when a majority of the voters has no contact with it. Voters that this node
+ *    does not hear are ignored. So a cut between two nodes that others reach is no failure of
+ *    either, and an isolated node finds only itself down.
+ * 3. A late tick is a stall of this node, not silence of the others: at most `STRIDE_MAX_MS` counts
+ *    between two ticks.
+ * 4. A member is *steady* when a majority of the voters, and this node, has not seen it down for a
+ *    while, which doubles with each time it was. A majority, since a node that was cut off or has
+ *    just started has not seen what happened.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { Progress } from '../partition/index.ts'
@@ -24,7 +28,7 @@ export class Detector {
   #progress: Progress = { tableVersion: 0, behind: '' }
   #vitals: Vitals | undefined
   #nowMs = 0
-  #said = ''
+  #lastSent = ''
   /** Time since the last heartbeat of this node, stalls included. */
   #mutedMs = Number.POSITIVE_INFINITY
 
@@ -66,16 +70,16 @@ export class Detector {
       case 'tick':
         this.#nowMs += Math.min(input.elapsedMs, STRIDE_MAX_MS)
         this.#mutedMs += input.elapsedMs
-        return [...this.#tell(), ...this.#review()]
+        return [...this.#sendHeartbeat(), ...this.#review()]
     }
   }
 
   /** All members as this node sees them, itself included; ascending by id. */
   health(): readonly MemberHealth[] {
-    const all = [...this.#members].map(([id, { hearing, state, said }]) => ({
+    const all = [...this.#members].map(([id, { hearing, state, lastHeartbeat }]) => ({
       id,
-      progress: id === this.#self ? this.#progress : said?.progress,
-      vitals: id === this.#self ? this.#vitals : said?.vitals,
+      progress: id === this.#self ? this.#progress : lastHeartbeat?.progress,
+      vitals: id === this.#self ? this.#vitals : lastHeartbeat?.vitals,
       state,
       isSteady: state === 'up' && this.#isSteady(id),
       silentMs: id === this.#self ? 0 : hearing.silentMs(this.#nowMs),
@@ -84,8 +88,9 @@ export class Detector {
   }
 
   /**
-   * Whether the learner could get a vote: it is steady, and in contact with this node and with enough voters for a quorum that
-   * includes it. Voters that do not reach each other could not even decide to remove one.
+   * Whether the learner could get a vote: it is steady, and in contact with this node and with
+   * enough voters for a quorum that includes it. Voters that do not reach each other could not even
+   * decide to remove one.
    */
   isFitToVote(learner: NodeId): boolean {
     if (!this.#isHeardBy(learner) || !this.#isSteady(learner)) return false
@@ -94,8 +99,8 @@ export class Detector {
   }
 
   /**
-   * Members that can relay to a `suspected` one: each is provably in contact with this node and hears the other. Empty for a
-   * member in any other state.
+   * Members that can relay to a `suspected` one: each is provably in contact with this node and
+   * hears the other. Empty for a member in any other state.
    */
   relaysTo(id: NodeId): readonly NodeId[] {
     if (this.#members.get(id)?.state !== 'suspected') return NOBODY
@@ -111,7 +116,7 @@ export class Detector {
       if (this.#members.has(id)) continue
       this.#members.set(id, {
         hearing: new SilenceLimit(this.#nowMs),
-        said: undefined,
+        lastHeartbeat: undefined,
         state: 'up',
         sinceMs: this.#nowMs,
         steadyMs: STEADY_MS,
@@ -123,17 +128,24 @@ export class Detector {
     const member = this.#members.get(from)
     if (member === undefined) return
     member.hearing.heard(this.#nowMs)
-    member.said = { atMs: this.#nowMs, hears: new Set(hears), steady: new Set(steady), ...rest }
+    member.lastHeartbeat = {
+      atMs: this.#nowMs,
+      hears: new Set(hears),
+      steady: new Set(steady),
+      ...rest,
+    }
   }
 
-  /** Regularly, and at once after a change or a stall of this node, since another stall may follow. */
-  #tell(): readonly DetectorEffect[] {
+  /**
+   * Regularly, and at once after a change or a stall of this node, since another stall may follow.
+   */
+  #sendHeartbeat(): readonly DetectorEffect[] {
     const peers = [...this.#members.keys()].filter((id) => id !== this.#self)
     const heartbeat = this.#heartbeat()
-    const word = JSON.stringify(heartbeat)
+    const text = JSON.stringify(heartbeat)
     const isDue = this.#mutedMs >= HEARTBEAT_MS
-    if (peers.length === 0 || (!isDue && word === this.#said)) return []
-    this.#said = word
+    if (peers.length === 0 || (!isDue && text === this.#lastSent)) return []
+    this.#lastSent = text
     this.#mutedMs = 0
     return [{ kind: 'send', to: peers, heartbeat }]
   }
@@ -178,12 +190,12 @@ export class Detector {
   }
 
   /**
-   * Restarts the wait until the member is steady. The wait doubles, unless this is still the same failure (`FALL_MS`) or the
-   * member has stopped by plan.
+   * Restarts the wait until the member is steady. The wait doubles, unless this is still the same
+   * failure (`FALL_MS`) or the member has stopped by plan.
    */
   #fall(id: NodeId, member: Watched): void {
     const isNew = this.#nowMs - member.sinceMs >= FALL_MS
-    if (isNew && !this.#saysGoodbye(id))
+    if (isNew && !this.#announcesStop(id))
       member.steadyMs = Math.min(2 * member.steadyMs, STEADY_MAX_MS)
     member.sinceMs = this.#nowMs
   }
@@ -191,25 +203,28 @@ export class Detector {
   #stateOf(id: NodeId, withoutContact: number): MemberState {
     if (this.#voters.length > 0 && withoutContact >= quorum(this.#voters.length)) return 'down'
     if (this.#hasContact(this.#self, id) === false) return 'suspected'
-    return this.#saysGoodbye(id) ? 'leaving' : 'up'
+    return this.#announcesStop(id) ? 'leaving' : 'up'
   }
 
-  #saysGoodbye(id: NodeId): boolean {
+  #announcesStop(id: NodeId): boolean {
     if (id === this.#self) return this.#isLeaving
-    return this.#members.get(id)?.said?.isLeaving ?? false
+    return this.#members.get(id)?.lastHeartbeat?.isLeaving ?? false
   }
 
   /**
-   * Whether the member has said within the last second that it hears this node, which proves contact. A member can be `up`
-   * without it, since all count as heard at first.
+   * Whether the member has reported within the last second that it hears this node, which proves
+   * contact. A member can be `up` without it, since all count as heard at first.
    */
   #isHeardBy(id: NodeId): boolean {
-    const said = this.#members.get(id)?.said
-    if (said === undefined || this.#nowMs - said.atMs > PROOF_MS) return false
-    return said.hears.has(this.#self)
+    const lastHeartbeat = this.#members.get(id)?.lastHeartbeat
+    if (lastHeartbeat === undefined || this.#nowMs - lastHeartbeat.atMs > PROOF_MS) return false
+    return lastHeartbeat.hears.has(this.#self)
   }
 
-  /** Whether a voter and a member hear each other, as far as this node knows; undefined when the voter is ignored. */
+  /**
+   * Whether a voter and a member hear each other, as far as this node knows; undefined when the
+   * voter is ignored.
+   */
   #hasContact(voter: NodeId, id: NodeId): boolean | undefined {
     if (voter === id) return true
     const there = this.#hears(voter, id)
@@ -221,14 +236,14 @@ export class Detector {
   /** Undefined when `a` has not reported lately. */
   #hears(a: NodeId, b: NodeId): boolean | undefined {
     if (a === this.#self) return this.#isHeard(b)
-    return this.#isHeard(a) ? this.#members.get(a)?.said?.hears.has(b) : undefined
+    return this.#isHeard(a) ? this.#members.get(a)?.lastHeartbeat?.hears.has(b) : undefined
   }
 
   #isSteady(id: NodeId): boolean {
     const holding = this.#voters.filter((voter) =>
       voter === this.#self
         ? this.#holdsSteady(id)
-        : this.#isHeard(voter) && this.#members.get(voter)?.said?.steady.has(id),
+        : this.#isHeard(voter) && this.#members.get(voter)?.lastHeartbeat?.steady.has(id),
     )
     // Reports of others may be a moment old.
     return this.#holdsSteady(id) && holding.length >= quorum(this.#voters.length)
@@ -246,7 +261,8 @@ export class Detector {
  * - `heard`: a frame of a member has arrived, whatever it says.
  * - `heartbeat`: one of those, with what it says.
  * - `refused`: the machine of `peer` has answered that nobody listens on its port.
- * - `relieved`: its roles were given to others, which found it down, leaving or full; this node accepts that.
+ * - `relieved`: its roles were given to others, which found it down, leaving or full; this node
+ *   accepts that.
  * - `connected`: what this node sends reaches `peer` from now on.
  * - `leave`: this node is about to stop, and announces it from now on.
  * - `progress`: of the replicas of this node.
@@ -270,7 +286,8 @@ export type DetectorInput =
 
 /**
  * - `send`: to each of `to`, best effort.
- * - `changed`: this node sees a member in another state; `without` are the voters that have no contact with it.
+ * - `changed`: this node sees a member in another state; `without` are the voters that have no
+ *   contact with it.
  */
 export type DetectorEffect =
   | { readonly kind: 'send'; readonly to: readonly NodeId[]; readonly heartbeat: Heartbeat }
@@ -286,7 +303,7 @@ export type DetectorEffect =
 /**
  * - `up`: this node is in contact with it.
  * - `suspected`: this node has no contact, but too many others have for it to be down.
- * - `leaving`: it has said that it is about to stop.
+ * - `leaving`: it has announced that it is about to stop.
  * - `down`: a majority of the voters has no contact with it.
  */
 export type MemberState = 'up' | 'suspected' | 'leaving' | 'down'
@@ -298,16 +315,16 @@ export type MemberHealth = {
   readonly isSteady: boolean
   /** Since it was last heard; 0 of this node itself. */
   readonly silentMs: number
-  /** As it last said; undefined when it has said nothing yet. */
+  /** From its last heartbeat; undefined before the first. */
   readonly progress: Progress | undefined
-  /** As it last said, perhaps long ago; undefined when it has said nothing yet. */
+  /** From its last heartbeat, which may be old; undefined before the first. */
   readonly vitals: Vitals | undefined
 }
 
 type Watched = {
   readonly hearing: SilenceLimit
   /** In its last heartbeat. */
-  said:
+  lastHeartbeat:
     | {
         readonly atMs: number
         readonly hears: ReadonlySet<NodeId>
@@ -331,13 +348,19 @@ const HEARTBEAT_MS = 200
 /** Five heartbeats: a busy node delays some, and a failed link must soon stop counting. */
 const PROOF_MS = 1_000
 
-/** Several of the owner's ticks: less would be slow on a busy machine, more would count a stall of this node. */
+/**
+ * Several of the owner's ticks: less would be slow on a busy machine, more would count a stall of
+ * this node.
+ */
 const STRIDE_MAX_MS = 200
 
 /** About the time that a start takes; twice this after the first failure. */
 const STEADY_MS = 3_000
 
-/** Going down again within this time is the same failure: not all nodes have noticed that it was over. */
+/**
+ * Going down again within this time is the same failure: not all nodes have noticed that it was
+ * over.
+ */
 const FALL_MS = 1_000
 
 /** A node that keeps falling gets its roles back once a minute at most. */

@@ -6,7 +6,9 @@ import type { IdentityFile } from './identity.disk.ts'
 import { type Latest, ownEpoch } from './view.ts'
 import { type Applicant, WaitingList } from './waiting-list.ts'
 
-/** Applies the rules of admission to what this node knows, and keeps its pins and its waiting list. */
+/**
+ * Applies the rules of admission to what this node knows, and keeps its pins and its waiting list.
+ */
 export class Gate {
   readonly #options: GateOptions
   readonly #waiting = new WaitingList()
@@ -28,8 +30,8 @@ export class Gate {
   }
 
   /**
-   * A node with a later epoch of the members that this node does not know, if there is one. The two do not talk to each other
-   * until a known member has told this node of the later members.
+   * A node with a later epoch of the members that this node does not know, if there is one. The two
+   * do not talk to each other until a known member has told this node of the later members.
    */
   get latest(): Latest | undefined {
     const { ownEpoch } = this

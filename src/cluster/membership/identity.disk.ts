@@ -3,7 +3,10 @@ import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { SnapshotFile, type SnapshotFileOptions } from '../../storage/snapshot.disk.ts'
 
-/** The permanent identity of a data directory, and the founders it has met while its cluster was forming. */
+/**
+ * The permanent identity of a data directory, and the founders it has met while its cluster was
+ * forming.
+ */
 export type Identity = {
   readonly cluster: string
   readonly node: NodeId
@@ -13,7 +16,9 @@ export type Identity = {
   readonly roster: string | undefined
 }
 
-/** The file `identity` of a data directory. It is made once everything else of a new node is there. */
+/**
+ * The file `identity` of a data directory. It is made once everything else of a new node is there.
+ */
 export class IdentityFile {
   readonly #file: SnapshotFile
   readonly #pins = new Map<NodeId, string>()
@@ -76,8 +81,8 @@ export class IdentityFile {
   }
 
   /**
-   * Binds `node` to `incarnation`, unless it was met with another one before. True once that is durable; false when it is bound
-   * to another one or the disk is full.
+   * Binds `node` to `incarnation`, unless it was met with another one before. True once that is
+   * durable; false when it is bound to another one or the disk is full.
    */
   async pin(node: NodeId, incarnation: string): Promise<boolean> {
     const claimed = this.#claims.get(node) ?? incarnation
@@ -95,8 +100,8 @@ export class IdentityFile {
   }
 
   /**
-   * Records that this disk has lost promises, until the data directory is emptied. On a full disk, the next start has to find out
-   * again. Rejects with `disk-failed`.
+   * Records that this disk has lost promises, until the data directory is emptied. On a full disk,
+   * the next start has to find out again. Rejects with `disk-failed`.
    */
   async condemn(): Promise<void> {
     this.#isRolledBack = true

@@ -1,4 +1,6 @@
-/** Runs the failure detector of this node with its connections and the time, and logs what it finds. */
+/**
+ * Runs the failure detector of this node with its connections and the time, and logs what it finds.
+ */
 import type { NodeId } from '../../base/ids.ts'
 import type { Situation } from '../partition/directory.driver.ts'
 import type { Report } from '../report.ts'
@@ -72,11 +74,11 @@ export class Liveness {
   #step(input: DetectorInput): void {
     for (const effect of this.#detector.step(input)) {
       if (effect.kind === 'send') this.#options.send(effect.to, encodeHeartbeat(effect.heartbeat))
-      else this.#tell(effect)
+      else this.#log(effect)
     }
   }
 
-  #tell({ id, state, was, without, silentMs }: Extract<DetectorEffect, { kind: 'changed' }>): void {
+  #log({ id, state, was, without, silentMs }: Extract<DetectorEffect, { kind: 'changed' }>): void {
     const { self, report } = this.#options
     if (id === self) {
       if (state === 'down') report('warn', CUT_OFF, { withoutContact: without })
@@ -86,14 +88,14 @@ export class Liveness {
     const member = { member: id, silentMs: Math.round(silentMs) }
     if (state === 'leaving') this.#leavers.add(id)
     if (state === 'up') this.#leavers.delete(id)
-    if (this.#leavers.has(id)) this.#tellOfLeaver(id, state)
+    if (this.#leavers.has(id)) this.#logLeaver(id, state)
     else if (state === 'down') report('warn', DOWN, { ...member, withoutContact: without })
     else if (state === 'suspected')
       report('warn', SUSPECTED, { ...member, withoutContact: without })
     else report('info', 'a member is in contact again', { member: id })
   }
 
-  #tellOfLeaver(member: NodeId, state: MemberState): void {
+  #logLeaver(member: NodeId, state: MemberState): void {
     const { report } = this.#options
     if (state === 'leaving') report('info', 'a member is about to stop', { member })
     else if (state === 'down') report('info', 'a member has stopped, as announced', { member })

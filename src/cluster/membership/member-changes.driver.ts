@@ -1,6 +1,6 @@
 /**
- * Changes the members, as an administrator asks or as the rules say (`change-rules.ts`). The log orders the changes and takes
- * only one of those that name the same epoch.
+ * Changes the members, as an administrator asks or as the rules say (`change-rules.ts`). The log
+ * orders the changes and takes only one of those that name the same epoch.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
@@ -107,11 +107,13 @@ export class MemberChanges {
     })
   }
 
-  /** Tells it once, when it has lasted: a node that only has to catch up knows as much as the others before. */
+  /** Warns once that this node is stranded, but not while it may only be catching up. */
   #watchStranding(isStranded: boolean): void {
     this.#strandedTicks = isStranded ? this.#strandedTicks + MAINTENANCE_TICKS : 0
     if (this.#strandedTicks !== STRANDED_TICKS) return
-    this.#options.report('warn', 'this node is left behind', { reason: this.#options.obstacle() })
+    this.#options.report('warn', 'this node is left behind', {
+      reason: this.#options.unavailableReason(),
+    })
   }
 
   /** Announces what this program knows, unless the log has it already. */
@@ -121,7 +123,9 @@ export class MemberChanges {
     return { kind: 'announce', node: own.id, knows: LEVEL }
   }
 
-  /** An announcement may come from a program that was replaced since, so the running ones count too. */
+  /**
+   * An announcement may come from a program that was replaced since, so the running ones count too.
+   */
   #upgrade(): ProposedCommand | undefined {
     const upTo = commonLevel(this.#options.health())
     return upTo > this.#options.consensus.machine.level ? { kind: 'enable', upTo } : undefined
@@ -188,7 +192,7 @@ export type MemberChangesOptions = {
   readonly health: () => readonly MemberHealth[]
   readonly status: () => ClusterStatus
   /** Why this node does not serve, in words. */
-  readonly obstacle: () => string | undefined
+  readonly unavailableReason: () => string | undefined
   /** The cluster knows another disk under the name of this node. */
   readonly excluded: (reason: 'other-incarnation') => void
 }

@@ -1,6 +1,6 @@
 /**
- * This node as a member of its cluster: connects its replica of the log with the other nodes, admits them, and passes news to its
- * parts.
+ * This node as a member of its cluster: connects its replica of the log with the other nodes,
+ * admits them, and passes news to its parts.
  */
 import { closeInOrder } from '../../base/closing.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -37,12 +37,12 @@ import {
 import { Departure } from './departure.driver.ts'
 import { Gate } from './gate.driver.ts'
 import { MemberChanges } from './member-changes.driver.ts'
-import { explainObstacle } from './obstacle.ts'
 import { PartitionAdmin } from './partition-admin.ts'
 import { Reachability } from './reachability.ts'
 import { Roles } from './roles.driver.ts'
 import type { Roster } from './roster.ts'
 import { clusterStatus } from './status.ts'
+import { unavailableReason } from './unavailable-reason.ts'
 import { type Observations, peersOf, votersOf } from './view.ts'
 
 export class ClusterMember implements ClusterAdmin {
@@ -67,7 +67,10 @@ export class ClusterMember implements ClusterAdmin {
   #tick = 0
   #isClosing = false
 
-  /** Opens the cluster's part of the data directory. Connects to nobody before `start`. Rejects with an AetherError. */
+  /**
+   * Opens the cluster's part of the data directory. Connects to nobody before `start`. Rejects with
+   * an AetherError.
+   */
   static async open(options: ClusterMemberOptions): Promise<ClusterMember> {
     return new ClusterMember(options, await openConsensusDirectory(options))
   }
@@ -116,7 +119,7 @@ export class ClusterMember implements ClusterAdmin {
       directory: this.roles.partitions,
       members: () => this.#members.members.map(({ id }) => id),
       canMove: () => this.roles.moves.isEnabled,
-      unavailableReason: () => this.obstacle(),
+      unavailableReason: () => this.unavailableReason(),
       report,
     })
     this.#changes = new MemberChanges({
@@ -131,7 +134,7 @@ export class ClusterMember implements ClusterAdmin {
       table: () => this.roles.partitions.table,
       drained: () => this.data.drained(),
       status: () => this.status(),
-      obstacle: () => this.obstacle(),
+      unavailableReason: () => this.unavailableReason(),
       excluded: (reason) => this.#fail(excluded(self, reason, undefined)),
     })
     this.#listen()
@@ -147,7 +150,10 @@ export class ClusterMember implements ClusterAdmin {
     return this.#consensus.control
   }
 
-  /** Starts to listen and to take part. Rejects with the system's error when the address cannot be listened on. */
+  /**
+   * Starts to listen and to take part. Rejects with the system's error when the address cannot be
+   * listened on.
+   */
   async start(): Promise<void> {
     await this.#transport?.listen()
     this.#stateMayHaveChanged()
@@ -177,8 +183,8 @@ export class ClusterMember implements ClusterAdmin {
   }
 
   /** Why this node does not serve control state, in words; undefined when it does. */
-  obstacle(): string | undefined {
-    return explainObstacle({
+  unavailableReason(): string | undefined {
+    return unavailableReason({
       ...this.#observe(),
       committed: this.#members,
       contacts: [...this.#contacts().keys()],
@@ -259,7 +265,10 @@ export class ClusterMember implements ClusterAdmin {
     return founding.kind === 'join' ? founding.contacts : new Map()
   }
 
-  /** `sought` is the incarnation by which the peer knows this node. If it is another one, this node may have to stop. */
+  /**
+   * `sought` is the incarnation by which the peer knows this node. If it is another one, this node
+   * may have to stop.
+   */
   #admit(hello: Hello, sought: string | undefined): Promise<Admission> {
     const { cluster, self } = this.#options
     const isOther = sought !== undefined && sought !== this.#consensus.incarnation
@@ -341,7 +350,8 @@ export class ClusterMember implements ClusterAdmin {
     if (!isAlone) report('info', 'the members of the cluster', { epoch, members: names })
     const { identity } = this.#home
     if (this.#gate.ownEpoch > 0) {
-      // A node that was killed may have lost the slot in which it was added, and believe that it was removed.
+      // A node that was killed may have lost the slot in which it was added, and believe that it
+      // was removed.
       this.#departure.cancel()
       identity.join().catch(this.#fail)
     } else if (epoch > 0 && identity.hasJoined) this.#departure.begin()

@@ -32,21 +32,21 @@ export class Reachability {
   }
 
   /**
-   * An attempt has failed, or a connection has ended. Not logged for a peer that refuses this node (see `refused`) or has stopped
-   * by plan.
+   * An attempt has failed, or a connection has ended. Not logged for a peer that refuses this node
+   * (see `refused`) or has stopped by plan.
    */
   failed(peer: NodeId, reason: string, isLeaving = false): void {
-    const told = this.#failures.get(peer) ?? new Set()
-    if (isLeaving || this.#refusals.has(peer) || told.has(reason)) return
-    this.#failures.set(peer, told.add(reason))
+    const logged = this.#failures.get(peer) ?? new Set()
+    if (isLeaving || this.#refusals.has(peer) || logged.has(reason)) return
+    this.#failures.set(peer, logged.add(reason))
     this.#report('warn', 'a node cannot be reached', { peer, reason })
   }
 
   /** Anyone who can connect can cause this, so the number of log lines is limited. */
   mistrusted(host: string, reason: string): void {
-    const told = `${host} ${reason}`
-    if (this.#mistrusted.has(told) || this.#mistrusted.size >= MISTRUSTED_MAX) return
-    this.#mistrusted.add(told)
+    const entry = `${host} ${reason}`
+    if (this.#mistrusted.has(entry) || this.#mistrusted.size >= MISTRUSTED_MAX) return
+    this.#mistrusted.add(entry)
     this.#report('warn', 'the certificate of a node at this address is not accepted', {
       host,
       reason,

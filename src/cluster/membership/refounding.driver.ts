@@ -27,7 +27,7 @@ import {
 import { IdentityFile } from './identity.disk.ts'
 import { rosterHash } from './roster.ts'
 
-type Place = Pick<ConsensusDirectoryOptions, 'disk' | 'directory'>
+type DataDirectory = Pick<ConsensusDirectoryOptions, 'disk' | 'directory'>
 
 /**
  * Puts the new members far ahead of any that an old node may know. A node believes a peer with a
@@ -76,7 +76,7 @@ export async function beginRefounding(
   await disk.syncDirectory(data)
 }
 
-export async function finishRefounding({ disk, directory }: Place): Promise<void> {
+export async function finishRefounding({ disk, directory }: DataDirectory): Promise<void> {
   await disk.rename(`${directory}/consensus.new`, `${directory}/consensus`)
   await disk.syncDirectory(directory)
   await removeTree(`${directory}/consensus.old`)

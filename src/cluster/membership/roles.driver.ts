@@ -48,8 +48,9 @@ export class Roles {
   }
 
   /**
-   * The replica of `partition` on this node is behind, or has caught up. A node that gets a replica by a new table reports it
-   * before `partitions.follow` returns, since the others wait only for replicas that are reported as behind.
+   * The replica of `partition` on this node is behind, or has caught up. A node that gets a replica
+   * by a new table reports it before `partitions.follow` returns, since the others wait only for
+   * replicas that are reported as behind.
    */
   setBehind(partition: PartitionId, isBehind: boolean): void {
     this.#hasNews ||= this.#behind.has(partition) !== isBehind
@@ -73,8 +74,11 @@ export class Roles {
     this.liveness.take({ kind: 'vitals', vitals })
   }
 
-  /** Why the partitions of this node are not ready since its start, in words; undefined once they are. */
-  obstacle(): string | undefined {
+  /**
+   * Why the partitions of this node are not ready since its start, in words; undefined once they
+   * are.
+   */
+  catchUpReason(): string | undefined {
     const { fault, table } = this.partitions
     if (fault !== undefined) return fault
     if (table === undefined) return 'the partitions are not assigned to members yet'
@@ -83,7 +87,10 @@ export class Roles {
     return `${this.#behind.size} partitions of this node are still catching up`
   }
 
-  /** `ROLES_TICK_MS` have passed; `voters` are of the cluster that this node's disk belongs to, ascending. */
+  /**
+   * `ROLES_TICK_MS` have passed; `voters` are of the cluster that this node's disk belongs to,
+   * ascending.
+   */
   tick(voters: readonly NodeId[]): void {
     const { hasQuorum, isAlone } = this.#options
     this.#publishProgress()
@@ -97,8 +104,9 @@ export class Roles {
   }
 
   /**
-   * Call it before this node stops: hands its partitions over to complete replicas, and takes no new ones. Resolves with the
-   * number of partitions it still leads because nobody could take them over in time.
+   * Call it before this node stops: hands its partitions over to complete replicas, and takes no
+   * new ones. Resolves with the number of partitions it still leads because nobody could take them
+   * over in time.
    */
   async handOver(withinMs = HAND_OVER_MS): Promise<number> {
     if (this.#options.isAlone || !this.#hasTicked) return this.partitions.led

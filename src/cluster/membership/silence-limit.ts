@@ -1,9 +1,11 @@
 /**
- * How long one peer may be silent before it counts as unheard. Time comes from the owner, in milliseconds.
+ * How long one peer may be silent before it counts as unheard. Time comes from the owner, in
+ * milliseconds.
  *
- * A live node may be silent for two seconds while its event loop or its machine stalls; that is always excused. A node with
- * longer gaps lately gets somewhat more, as long as a dead one can be replaced within three seconds. When its port refuses
- * connections, its process is gone and a short limit is enough.
+ * A live node may be silent for two seconds while its event loop or its machine stalls; that is
+ * always excused. A node with longer gaps lately gets somewhat more, as long as a dead one can be
+ * replaced within three seconds. When its port refuses connections, its process is gone and a short
+ * limit is enough.
  */
 export class SilenceLimit {
   #heardMs: number
@@ -43,7 +45,9 @@ export class SilenceLimit {
   }
 }
 
-/** A stall of two seconds, an interval between heartbeats before it, and a new connection after it. */
+/**
+ * A stall of two seconds, an interval between heartbeats before it, and a new connection after it.
+ */
 const PATIENCE_MIN_MS = 2_350
 
 /** Leaves 0.4 s of the three for the reports of others and for writing the table. */

@@ -97,8 +97,8 @@ function partitionsOf(id: NodeId, table: PartitionTable | undefined): readonly n
 }
 
 /**
- * How many replicas of the node are behind, as reported by their primaries. The node's own report can differ, since it does not
- * know of writes that never reached it.
+ * How many replicas of the node are behind, as reported by their primaries. The node's own report
+ * can differ, since it does not know of writes that never reached it.
  */
 function lagging(id: NodeId, health: readonly MemberHealth[]): number {
   return health

@@ -4,7 +4,9 @@ import type { SlotNumber } from '../rabia/index.ts'
 import type { Peer } from '../wire/index.ts'
 import type { Roster } from './roster.ts'
 
-/** What a node observes of others. Decides only when a change is sensible, never who is a member. */
+/**
+ * What a node observes of others. Decides only when a change is sensible, never who is a member.
+ */
 export type Observations = {
   readonly self: NodeId
   /** Peers that this node reaches. */
@@ -25,8 +27,8 @@ export type Self = {
 export type Latest = { readonly node: NodeId; readonly epoch: number }
 
 /**
- * The epoch that a node reports: 0 when it does not know that it is a member, because it has not joined or has not applied it
- * yet.
+ * The epoch that a node reports: 0 when it does not know that it is a member, because it has not
+ * joined or has not applied it yet.
  */
 export function ownEpoch(committed: MembershipSnapshot, own: Self): number {
   const member = committed.members.find(({ id }) => id === own.self)
@@ -50,9 +52,9 @@ export function reachable(
 }
 
 /**
- * The peers that a node connects to. Members that moved while they were stopped are found at their `configured` addresses. A
- * joining node may have applied only the beginning of the log, so its `contacts` (empty for a member) are reached at the
- * configured addresses.
+ * The peers that a node connects to. Members that moved while they were stopped are found at their
+ * `configured` addresses. A joining node may have applied only the beginning of the log, so its
+ * `contacts` (empty for a member) are reached at the configured addresses.
  */
 export function peersOf(
   { members }: MembershipSnapshot,

@@ -7,11 +7,17 @@ export type Applicant = {
   readonly address: string
 }
 
-/** The nodes that ask this one to join. Bounded; a node that stops asking is forgotten. Time is counted in ticks. */
+/**
+ * The nodes that ask this one to join. Bounded; a node that stops asking is forgotten. Time is
+ * counted in ticks.
+ */
 export class WaitingList {
   readonly #waiting = new Map<NodeId, Applicant & { readonly lastTick: number }>()
 
-  /** Notes that `applicant` has asked. With another incarnation it is another node of that name, and replaces the earlier one. */
+  /**
+   * Notes that `applicant` has asked. With another incarnation it is another node of that name, and
+   * replaces the earlier one.
+   */
   note(applicant: Applicant, tick: number): void {
     this.#waiting.delete(applicant.id)
     this.#waiting.set(applicant.id, { ...applicant, lastTick: tick })
@@ -33,5 +39,8 @@ export class WaitingList {
 /** Only nodes with the secret get here, so this many are a mistake in a script. */
 const WAITING_MAX = 64
 
-/** At a tick of 20 ms this is half a minute: several times the longest pause between two attempts to connect. */
+/**
+ * At a tick of 20 ms this is half a minute: several times the longest pause between two attempts to
+ * connect.
+ */
 const FORGET_TICKS = 1_500

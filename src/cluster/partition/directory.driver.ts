@@ -1,7 +1,7 @@
 /**
- * The partition table, as this node has applied it, and the only writer of new ones. Forms the first
- * table of a cluster, changes primaries when members go down, stop and return, and writes the steps
- * of moves.
+ * The partition table, as this node has applied it, and the only writer of new ones. Forms the
+ * first table of a cluster, changes primaries when members go down, stop and return, and writes the
+ * steps of moves.
  *
  * Every voter would write the same table. By convention the lowest one that is not down does, and
  * each further one after waiting half a second longer. A write fails if the table has changed since
@@ -66,17 +66,26 @@ export class PartitionDirectory {
     this.#led = this.#alone.rows.length
   }
 
-  /** The table that this node has applied; undefined until the cluster has one. A single node leads everything. */
+  /**
+   * The table that this node has applied; undefined until the cluster has one. A single node leads
+   * everything.
+   */
   get table(): PartitionTable | undefined {
     return this.#table ?? this.#alone
   }
 
-  /** The row of a partition now: the same object until it changes. Undefined while there is no table. */
+  /**
+   * The row of a partition now: the same object until it changes. Undefined while there is no
+   * table.
+   */
   row(partition: PartitionId): PartitionRow | undefined {
     return this.table === undefined ? undefined : rowOf(this.table, partition)
   }
 
-  /** Calls `listener` with the current table, if there is one, and with each new one before anything else uses it. */
+  /**
+   * Calls `listener` with the current table, if there is one, and with each new one before anything
+   * else uses it.
+   */
   follow(listener: (table: PartitionTable) => void): void {
     this.#listeners.push(listener)
     if (this.table !== undefined) listener(this.table)
@@ -173,7 +182,9 @@ export class PartitionDirectory {
     }
   }
 
-  /** The next change as a function, since planning takes a while and may be another voter's turn. */
+  /**
+   * The next change as a function, since planning takes a while and may be another voter's turn.
+   */
   #next({ standings, progress, voters }: Situation): (() => Transition) | 'later' | undefined {
     const table = this.#table
     const members = voters.map((id) => this.#candidate(id))
@@ -296,8 +307,8 @@ export type DirectoryOptions = {
   readonly read: (key: string) => ControlEntry | undefined
   readonly control: ControlStore
   /**
-   * `member` has lost partitions that it prefers to lead, because it was down, full or about to stop, even if this node has not
-   * noticed.
+   * `member` has lost partitions that it prefers to lead, because it was down, full or about to
+   * stop, even if this node has not noticed.
    */
   readonly relieved: (member: NodeId) => void
   /**
@@ -322,8 +333,9 @@ const MOVE_TICKS = Math.ceil(200 / ROLES_TICK_MS)
 const CALM_TICKS = Math.ceil(1_000 / ROLES_TICK_MS)
 
 /**
- * Several disks may become full at the same time, above all if they are one. Nodes check every second and may stall for two;
- * after this time all have reported, and no partition goes to a node that could not write.
+ * Several disks may become full at the same time, above all if they are one. Nodes check every
+ * second and may stall for two; after this time all have reported, and no partition goes to a node
+ * that could not write.
  */
 const FULL_TICKS = Math.ceil(5_000 / ROLES_TICK_MS)
 

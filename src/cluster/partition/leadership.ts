@@ -1,6 +1,7 @@
 /**
- * Changes roles when members go down, are about to stop, or come back. Pure. Nothing here moves data: the replicas of a partition
- * only change their role, with a new epoch for exactly the partitions concerned.
+ * Changes roles when members go down, are about to stop, or come back. Pure. Nothing here moves
+ * data: the replicas of a partition only change their role, with a new epoch for exactly the
+ * partitions concerned.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { majority } from '../rabia/index.ts'
@@ -11,8 +12,8 @@ import { type PartitionRow, type PartitionTable, partitionsLed } from './table.t
 export const ROLES_TICK_MS = 40
 
 /**
- * How suitable a node is as a primary. Steady ones have been in contact for a while; others lead if there is no better, and those
- * with a full disk only if there is nobody else.
+ * How suitable a node is as a primary. Steady ones have been in contact for a while; others lead if
+ * there is no better, and those with a full disk only if there is nobody else.
  */
 export type Standing = 'steady' | 'present' | 'full' | 'leaving' | 'down'
 
@@ -39,9 +40,9 @@ export type Transition = {
 }
 
 /**
- * The next table by the standings, with its changes; undefined when there are none. A replica that is behind becomes primary only
- * after a failover and without a better candidate, since it first has to fetch what it lacks. Without `mayRelieve`, members with
- * full disks keep their partitions.
+ * The next table by the standings, with its changes; undefined when there are none. A replica that
+ * is behind becomes primary only after a failover and without a better candidate, since it first
+ * has to fetch what it lacks. Without `mayRelieve`, members with full disks keep their partitions.
  */
 export function transition(
   table: PartitionTable,
@@ -78,7 +79,10 @@ export function transition(
   return { table: next, changes: [...changes.values()] }
 }
 
-/** How many partitions have fewer than `size` replicas, or one that is behind or on a node that is down. */
+/**
+ * How many partitions have fewer than `size` replicas, or one that is behind or on a node that is
+ * down.
+ */
 export function underReplicated(
   { rows }: PartitionTable,
   size: number,
@@ -102,7 +106,8 @@ function causeOf(
   const standing = standingOf(primary, standings)
   if (standing === 'down') return 'failover'
   if (standing === 'leaving') return 'hand-over'
-  // An epoch begins with a write. Without room for it on a quorum, the new primary could not even serve reads, while the current one can.
+  // An epoch begins with a write. Without room for it on a quorum, the new primary could not even
+  // serve reads, while the current one can.
   const writers = replicas.filter((id) => !isBehind(id) && hasRoom(id, standings))
   if (writers.length < majority(replicas.length)) return undefined
   if (standing === 'full') return 'relief'
@@ -113,8 +118,8 @@ function causeOf(
 }
 
 /**
- * The next primary: the preferred one if it is steady; otherwise, of those with the best standing, the one that leads the fewest
- * partitions.
+ * The next primary: the preferred one if it is steady; otherwise, of those with the best standing,
+ * the one that leads the fewest partitions.
  */
 function successor({ preferred, candidates, ranks, standings, led }: Succession) {
   for (const rank of ranks) {

@@ -1,9 +1,11 @@
 /**
- * Which nodes hold a partition. Pure: equal members, in whatever order, and an equal current placement give equal plans.
+ * Which nodes hold a partition. Pure: equal members, in whatever order, and an equal current
+ * placement give equal plans.
  *
- * 1. Each partition has an order of preference over all nodes, from a ring of consistent hashing: adding or removing a node does
- *    not change the order of the others.
- * 2. Replicas go to as many zones as there are, first of all. A node without a zone is a zone of its own.
+ * 1. Each partition has an order of preference over all nodes, from a ring of consistent hashing:
+ *    adding or removing a node does not change the order of the others.
+ * 2. Replicas go to as many zones as there are, first of all. A node without a zone is a zone of
+ *    its own.
  * 3. No node holds, and none leads, more than `SLACK` times the mean, as far as the zones permit.
  * 4. From a current placement, only excess replicas and those of removed nodes move.
  */
@@ -45,7 +47,10 @@ export function withBalancedPrimaries(sets: Placement, ids: readonly NodeId[]): 
   })
 }
 
-/** How much more than the mean a node may have: half of the tenth that is promised, so that a few moves too few do no harm. */
+/**
+ * How much more than the mean a node may have: half of the tenth that is promised, so that a few
+ * moves too few do no harm.
+ */
 const SLACK = 1.05
 
 class Draft {
@@ -187,7 +192,10 @@ function balance(leaders: NodeId[], sets: Placement, ids: readonly NodeId[]): vo
   }
 }
 
-/** The shortest chain of changes after which `from` leads one partition less and a node with room one more. */
+/**
+ * The shortest chain of changes after which `from` leads one partition less and a node with room
+ * one more.
+ */
 function chainFrom(
   from: NodeId,
   leaders: readonly NodeId[],

@@ -9,7 +9,10 @@ export type Progress = {
   readonly behind: PartitionSet
 }
 
-/** A set of partitions as text: a bit for each, the first in the lowest bit of the first hexadecimal digit. Empty for none. */
+/**
+ * A set of partitions as text: a bit for each, the first in the lowest bit of the first hexadecimal
+ * digit. Empty for none.
+ */
 export type PartitionSet = string
 
 export type IsBehind = (partition: number, node: NodeId) => boolean
@@ -32,15 +35,15 @@ export function contains(set: PartitionSet, partition: number): boolean {
 }
 
 /**
- * By the reports of the nodes for this table. A node that has not read it yet counts as behind everywhere, since it may have got
- * new replicas.
+ * By the reports of the nodes for this table. A node that has not read it yet counts as behind
+ * everywhere, since it may have got new replicas.
  */
 export function behindIn(
   table: Pick<PartitionTable, 'version'>,
   progress: ReadonlyMap<NodeId, Progress>,
 ): IsBehind {
   return (partition, node) => {
-    const said = progress.get(node)
-    return (said?.tableVersion ?? 0) < table.version || contains(said?.behind ?? '', partition)
+    const report = progress.get(node)
+    return (report?.tableVersion ?? 0) < table.version || contains(report?.behind ?? '', partition)
   }
 }

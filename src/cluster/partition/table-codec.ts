@@ -94,7 +94,10 @@ function parseExclusions(
   return excluded.size > 0 ? excluded : undefined
 }
 
-/** Undefined unless the row is sound. A list with unknown nodes is left out, which the caller notices. */
+/**
+ * Undefined unless the row is sound. A list with unknown nodes is left out, which the caller
+ * notices.
+ */
 function parseRow(line: string, nodes: readonly NodeId[]): PartitionRow | undefined {
   const [replicaList, primaryIndex, epoch, target, origin, learners, former] = line.split(':')
   const parseList = (text = '') => {

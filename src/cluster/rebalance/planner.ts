@@ -1,9 +1,11 @@
 /**
- * Where the replicas should be. Pure; it moves as little as it can, and leaves its own result alone.
+ * Where the replicas should be. Pure; it moves as little as it can, and leaves its own result
+ * alone.
  *
  * 1. Every partition gets its number of replicas, in as many zones as there are.
  * 2. A filling disk gives replicas to nodes with room.
- * 3. The bytes are levelled, if the steps above have moved anything or the gain is worth the copying.
+ * 3. The bytes are levelled, if the steps above have moved anything or the gain is worth the
+ *    copying.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -154,8 +156,8 @@ class Draft {
   }
 
   /**
-   * Makes the moves that `isGain` accepts by the loads of both nodes; each has to bring them closer.
-   * Partitions of all sizes take turns, so that the nodes also get similar numbers of them.
+   * Makes the moves that `isGain` accepts by the loads of both nodes; each has to bring them
+   * closer. Partitions of all sizes take turns, so that the nodes also get similar numbers of them.
    */
   #moveWhile(isGain: (fromLoad: number, toLoad: number, weight: number) => boolean): void {
     const moveOne = (partition: number) => {

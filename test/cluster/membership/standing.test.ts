@@ -84,7 +84,7 @@ test('a removed node stays until those that remain know it, however often it is 
   const { member, said } = await start({ ...setting, disk })
   await expect.poll(() => said).toContainEqual(expect.stringContaining('keeps running until'))
   expect(said.join()).toContain('{"peers":["n2"]}')
-  expect(member.obstacle()).toContain('stops when enough of n2 know it')
+  expect(member.unavailableReason()).toContain('stops when enough of n2 know it')
   let met = 0
   const n2Node = peerAt(n2, other, {
     says: { epoch: 6 },
@@ -95,9 +95,9 @@ test('a removed node stays until those that remain know it, however often it is 
   })
   await n2Node.start()
   await expect.poll(() => met).toBeGreaterThan(5)
-  expect(member.obstacle()).toContain('stops when enough of n2 know it')
+  expect(member.unavailableReason()).toContain('stops when enough of n2 know it')
   n2Node.says = { ...n2Node.says, epoch: 7 }
-  await expect.poll(() => member.obstacle()).toContain('stops soon')
+  await expect.poll(() => member.unavailableReason()).toContain('stops soon')
   expect(await member.failed).toMatchObject({
     code: 'membership-lost',
     message: 'n1 was removed from the cluster test',
@@ -148,12 +148,18 @@ test('a member that was away while all others were replaced says so, and how to 
   ]
   const disk = await diskAt(setting, { epoch: 3, members })
   const { member, said } = await start({ ...setting, disk })
-  expect(member.obstacle()).toBe('waits for n2: 1 of 2 voters can be reached, and 2 are needed')
+  expect(member.unavailableReason()).toBe(
+    'waits for n2: 1 of 2 voters can be reached, and 2 are needed',
+  )
   const n2Node = peerAt(n2, other, { says: { epoch: 9 } })
   await n2Node.start()
   n2Node.transport.setPeers([{ id: n1, address: setting.address, incarnation: undefined }])
-  await expect.poll(() => member.obstacle()).toContain('epoch 9 of the members, this node at 3')
-  expect(member.obstacle()).toContain('run `aether cluster remove n1` on n2; here empty the data')
+  await expect
+    .poll(() => member.unavailableReason())
+    .toContain('epoch 9 of the members, this node at 3')
+  expect(member.unavailableReason()).toContain(
+    'run `aether cluster remove n1` on n2; here empty the data',
+  )
   const log = () => said.filter((line) => line.startsWith('this node is left behind'))
   await expect.poll(log, { timeout: 10_000 }).toHaveLength(1)
   expect(log()[0]).toContain('aether cluster add n1')

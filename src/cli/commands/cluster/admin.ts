@@ -47,7 +47,9 @@ export async function clusterAdd(id: string, session: Session): Outcome {
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
-/** `aether cluster remove n4`: for good; the node may come back only with an empty data directory. */
+/**
+ * `aether cluster remove n4`: for good; the node may come back only with an empty data directory.
+ */
 export async function clusterRemove(id: string, { force }: RemoveFlags, session: Session): Outcome {
   const invalid = checkNodeId(id)
   if (invalid !== undefined) return err(invalid)

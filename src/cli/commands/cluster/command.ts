@@ -7,7 +7,10 @@ import type { RecoverFlags } from './recover.ts'
 import type { RollingRestartFlags } from './restart.ts'
 import type { ClusterStartFlags } from './start.ts'
 
-/** Adds `aether cluster …`. `run` runs commands that ask a server, `startTrial` the one that runs nodes. */
+/**
+ * Adds `aether cluster …`. `run` runs commands that ask a server, `startTrial` the one that runs
+ * nodes.
+ */
 export function defineCluster(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,

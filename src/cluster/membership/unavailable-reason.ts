@@ -5,7 +5,7 @@ import { missingQuorum } from './change-rules.ts'
 import type { Latest, Observations } from './view.ts'
 
 /** Why a node does not serve control state, in words for its operator; undefined when it does. */
-export function explainObstacle(view: ObstacleView): string | undefined {
+export function unavailableReason(view: MemberView): string | undefined {
   const { self, committed, contacts, refusals, stalled, unaware, latest } = view
   if (stalled !== undefined) return `a newer version of Aether is needed: ${stalled}`
   if (unaware !== undefined) {
@@ -16,16 +16,16 @@ export function explainObstacle(view: ObstacleView): string | undefined {
   const missing = missingQuorum(committed, view)
   if (missing === undefined) return undefined
   const { absent, reached, voters, needed } = missing
-  const said = absent.flatMap((node) => {
+  const refused = absent.flatMap((node) => {
     const reason = refusals.get(node)
     return reason === undefined ? [] : [`${node} ${REFUSALS[reason]}`]
   })
   const waits = `waits for ${listed(absent)}: ${reached} of ${voters} voters can be reached, and ${needed} are needed`
   const stranded = latest === undefined ? [] : [explainStranding(view, latest, absent)]
-  return [waits, ...said, ...stranded].join('; ')
+  return [waits, ...refused, ...stranded].join('; ')
 }
 
-export type ObstacleView = Pick<Observations, 'self' | 'connected'> & {
+export type MemberView = Pick<Observations, 'self' | 'connected'> & {
   readonly committed: MembershipSnapshot
   readonly contacts: readonly NodeId[]
   readonly refusals: ReadonlyMap<NodeId, RefusalReason>
@@ -35,9 +35,12 @@ export type ObstacleView = Pick<Observations, 'self' | 'connected'> & {
   readonly latest: Latest | undefined
 }
 
-/** Why a member waits that was away while the others were replaced: it trusts only members that it knows. */
+/**
+ * Why a member waits that was away while the others were replaced: it trusts only members that it
+ * knows.
+ */
 function explainStranding(
-  { self, committed }: ObstacleView,
+  { self, committed }: MemberView,
   { node, epoch }: Latest,
   absent: readonly NodeId[],
 ): string {
@@ -49,7 +52,7 @@ function explainStranding(
 function explainJoining(
   self: NodeId,
   contacts: readonly NodeId[],
-  refusals: ObstacleView['refusals'],
+  refusals: MemberView['refusals'],
 ): string {
   const reasons = [...refusals.values()]
   if (reasons.includes('other-incarnation')) {
