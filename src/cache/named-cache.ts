@@ -1,4 +1,5 @@
 import { bytesOfText, textOfBytes } from './byte-text.ts'
+import type { Changes } from './changes.ts'
 import { type Claim, Claims } from './claims.ts'
 import { type Entry, type Kind, NEVER, type Removal, type Span } from './engine.ts'
 import type { JournaledCache } from './persistent/index.ts'
@@ -10,20 +11,6 @@ import { LimitError, type UndoLog } from './undo-log.ts'
  * it expires or is evicted.
  */
 export type Watcher = { touched(): void }
-
-/** Hears of every change of a cache, in order, and before anybody else can see it. */
-export type Changes = {
-  put(key: Span, value: Span, kind: Kind, expiryMs: number): void
-  expire(key: Span, expiryMs: number): void
-  delete(key: Span): void
-  rename(key: Span, next: Span): void
-  putItem(key: Span, item: Span, value: Span): void
-  deleteItem(key: Span, item: Span): void
-  clear(): void
-  claim(claim: Claim): void
-  /** It has other settings. */
-  configured(): void
-}
 
 /** What has happened to a key, as the keyspace notifications of Redis call it. */
 export type KeyEvent =

@@ -1,5 +1,15 @@
-import type { Entry, Span } from './engine.ts'
-import type { NamedCache } from './named-cache.ts'
+import type { Engine, Entry, Kind, Span } from './engine.ts'
+
+/** The writes of a cache through which the log restores it. */
+type Undoable = {
+  readonly engine: Engine
+  put(key: Span, value: Span, kind: Kind, expiryMs: number): boolean
+  putItem(key: Span, entry: Entry, item: Span, value: Span): boolean
+  deleteItem(key: Span, entry: Entry, item: Span): boolean
+  expire(key: Span, entry: Entry, expiryMs: number): void
+  rename(key: Span, entry: Entry, next: Span): boolean
+  remove(key: Span, entry: Entry): void
+}
 
 /** A change cannot be made within a limit. The message is the error for the client. */
 export class LimitError extends Error {
@@ -14,7 +24,7 @@ export class UndoLog {
   isRecording = false
   /** Grows with each entry that is evicted while it records. */
   evictionCount = 0
-  readonly #caches: NamedCache[] = []
+  readonly #caches: Undoable[] = []
   /** The first one is used again, so that a short script allocates nothing. */
   readonly #first = new Chunk(CHUNK_BYTES)
   readonly #chunks = [this.#first]
@@ -43,7 +53,7 @@ export class UndoLog {
   }
 
   /** Before the entry under a key is replaced or deleted. Throws a `LimitError` when it is full. */
-  saveEntry(cache: NamedCache, key: Span): void {
+  saveEntry(cache: Undoable, key: Span): void {
     const entry = cache.engine.peek(key)
     this.#reserve(entry === 0 ? 0 : cache.engine.sizeOf(entry))
     if (entry === 0) this.saveAbsence(cache, key)
@@ -51,7 +61,7 @@ export class UndoLog {
   }
 
   /** Before an item is written or deleted. Throws like `saveEntry`. */
-  saveItem(cache: NamedCache, key: Span, entry: Entry, item: Span): void {
+  saveItem(cache: Undoable, key: Span, entry: Entry, item: Span): void {
     const { engine } = cache
     this.#reserve(0)
     const found = engine.findItem(entry, item)
@@ -60,13 +70,13 @@ export class UndoLog {
   }
 
   /** Before the expiry of an entry changes. Throws like `saveEntry`. */
-  saveExpiry(cache: NamedCache, key: Span, entry: Entry): void {
+  saveExpiry(cache: Undoable, key: Span, entry: Entry): void {
     this.#reserve(0)
     this.#add(EXPIRY, cache, key, NOTHING, NOTHING, 0, cache.engine.expiryOf(entry))
   }
 
   /** Before a cache is cleared. Throws like `saveEntry`. */
-  saveAll(cache: NamedCache): void {
+  saveAll(cache: Undoable): void {
     const { engine } = cache
     this.#reserve(engine.sizeBytes)
     let cursor = 0
@@ -76,18 +86,18 @@ export class UndoLog {
   }
 
   /** Before an entry is evicted. One for which there is no room stays evicted. */
-  saveEvicted(cache: NamedCache, key: Span, entry: Entry): void {
+  saveEvicted(cache: Undoable, key: Span, entry: Entry): void {
     this.evictionCount++
     if (this.#sizeBytes + cache.engine.sizeOf(entry) <= BYTES_MAX) this.#copy(cache, key, entry)
   }
 
   /** Undoing deletes the entry, or only its item. */
-  saveAbsence(cache: NamedCache, key: Span, item?: Span): void {
+  saveAbsence(cache: Undoable, key: Span, item?: Span): void {
     this.#add(item === undefined ? NO_ENTRY : NO_ITEM, cache, key, item ?? NOTHING, NOTHING)
   }
 
   /** After an entry has got another key. */
-  saveRename(cache: NamedCache, key: Span, next: Span): void {
+  saveRename(cache: Undoable, key: Span, next: Span): void {
     this.#add(RENAMED, cache, next, key, NOTHING)
   }
 
@@ -97,7 +107,7 @@ export class UndoLog {
     throw new LimitError(`OOM one request may overwrite, delete or evict ${most} at most`)
   }
 
-  #copy(cache: NamedCache, key: Span, entry: Entry): void {
+  #copy(cache: Undoable, key: Span, entry: Entry): void {
     const { engine } = cache
     for (let place = engine.itemCountOf(entry) - 1; place >= 0; place--) {
       const item = engine.itemAt(entry, place)
@@ -111,7 +121,7 @@ export class UndoLog {
 
   #add(
     type: number,
-    cache: NamedCache,
+    cache: Undoable,
     key: Span,
     item: Span,
     value: Span,
@@ -147,7 +157,7 @@ export class UndoLog {
     const value = chunk.takeLast(view.getUint32(at + VALUE_SIZE))
     const item = chunk.takeLast(view.getUint32(at + ITEM_SIZE))
     const key = chunk.takeLast(view.getUint32(at + KEY_SIZE))
-    const cache = this.#caches[view.getUint16(at + CACHE)] as NamedCache
+    const cache = this.#caches[view.getUint16(at + CACHE)] as Undoable
     const [type, expiryMs] = [view.getUint8(at + TYPE), view.getFloat64(at + EXPIRY_MS)]
     if (type === ENTRY && cache.put(key, value, view.getUint8(at + KIND), expiryMs)) return
     const entry = cache.engine.peek(key)

@@ -23,7 +23,11 @@ function formViolations(files: readonly SourceFile[]): string[] {
       violations.push(`${file.path} has "${word}" in its name, which names no idea`)
     }
     if (!file.path.startsWith('src/')) return violations
-    for (const { name, line } of factsOf(file).declared) {
+    const { declared, packedLines } = factsOf(file)
+    for (const line of packedLines) {
+      violations.push(`${file.path}:${line} spreads a literal or this: name the members instead`)
+    }
+    for (const { name, line } of declared) {
       if (!EMPTY_NAME.test(name)) continue
       violations.push(`${file.path}:${line} declares ${name}, a name without an idea`)
     }
@@ -49,6 +53,9 @@ test.each([
   ['src/a/a.ts', 'export type AbstractStore = 1', 'declares AbstractStore'],
   ['src/a/a.ts', 'export interface BaseStore {}', 'declares BaseStore'],
   ['src/a/a.ts', 'export function pathUtil() {}', 'declares pathUtil'],
+  ['src/a/a.ts', 'const a = { ...{ b, c }, d }', 'a.ts:1 spreads a literal'],
+  ['src/a/a.ts', 'const a = [\n  ...[1, 2],\n]', 'a.ts:2 spreads a literal'],
+  ['src/a/a.ts', 'class A { b = new B({ ...this }) }', 'spreads a literal or this'],
   ['src/a/a.ts', '// TODO later', 'a.ts:1 has a TODO'],
   ['src/a/a.ts', '// @ts-expect-error', 'has a @ts-expect-error'],
   ['src/a/a.ts', '// biome-ignore lint: because', 'has a biome-ignore'],

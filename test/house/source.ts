@@ -22,6 +22,8 @@ export type Facts = {
   readonly declared: readonly Named[]
   /** Free names that are read (`process`), static members (`Date.now`), and constructions without arguments (`new Date()`). */
   readonly uses: readonly Named[]
+  /** The lines with a spread of `this`, or of a literal into another literal. */
+  readonly packedLines: readonly number[]
 }
 
 /** Every TypeScript file under `folders` of the project, in order of path. */
@@ -47,13 +49,16 @@ export function isIoFile(path: string): boolean {
 /** What a file imports, declares and uses, read from its syntax tree. */
 export function factsOf(file: SourceFile): Facts {
   const found = { imports: [] as Import[], declared: [] as Named[], uses: [] as Named[] }
+  const packedLines: number[] = []
   const bindings = new Set<string>()
-  const lineOf = (node: Node) => file.text.slice(0, node.start).split('\n').length
+  const lineStarts = [...file.text.matchAll(/^/gm)].map(({ index }) => index)
+  const lineOf = (node: Node) => lineStarts.findLastIndex((start) => start <= node.start) + 1
 
   const visit = (node: Node, inType: boolean) => {
     const line = lineOf(node)
     const imported = importOf(node)
     if (imported !== undefined) found.imports.push({ ...imported, line })
+    if (isPacked(node)) packedLines.push(line)
     for (const name of bindingsOf(node)) bindings.add(name)
     const declared = DECLARATIONS.has(node.type) ? nameOf(node['id']) : undefined
     if (declared !== undefined) found.declared.push({ name: declared, line })
@@ -65,7 +70,7 @@ export function factsOf(file: SourceFile): Facts {
   for (const [, child] of childrenOf(program as unknown as Node)) visit(child, false)
 
   const isFree = (name: string) => !bindings.has(name.replace(/^new /, '').split(/[.(]/)[0] ?? '')
-  return { ...found, uses: found.uses.filter((use) => isFree(use.name)) }
+  return { ...found, packedLines, uses: found.uses.filter((use) => isFree(use.name)) }
 }
 
 type Node = { readonly type: string; readonly start: number; readonly [key: string]: unknown }
@@ -118,6 +123,11 @@ function importOf(node: Node): { specifier: string | undefined; names: string[] 
   }
   if (node.type === 'TSImportType') return { specifier, names: ['*'] }
   return undefined
+}
+
+function isPacked({ type, argument }: Node): boolean {
+  const spread = ['ThisExpression', 'ObjectExpression', 'ArrayExpression']
+  return type === 'SpreadElement' && isNode(argument) && spread.includes(argument.type)
 }
 
 function bindingsOf(node: Node): string[] {

@@ -124,7 +124,7 @@ function guarded(
     run.caller = caller
     run.leave(run.depth - depth)
     run.spend(FAULT_STEPS)
-    return new Several([false, handle(cause.value)])
+    return new Several([false, handle(cause.value as Value)])
   }
 }
 

@@ -1,14 +1,12 @@
-import type { Value } from './values.ts'
-
 /** What a script has raised, or what it did wrong. */
 export class ScriptFault extends Error {
   override readonly name = 'ScriptFault'
   /** What `pcall` gives to the script: the message, or any other value. */
-  readonly value: Value
+  readonly value: unknown
   /** Where it happened; 0 when that is not known. */
   readonly line: number
 
-  constructor(value: Value, line = 0) {
+  constructor(value: unknown, line = 0) {
     super(typeof value === 'string' ? value : 'not a text')
     this.value = value
     this.line = line

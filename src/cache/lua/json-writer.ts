@@ -1,20 +1,8 @@
 import type { ScriptFault } from './fault.ts'
 import { generalText, textOfNumber } from './number-text.ts'
-import type { Run } from './run.ts'
+import type { JsonSettings, Run } from './run.ts'
 import { Table } from './table.ts'
 import { NULL, typeOf, type Value } from './values.ts'
-
-/** What `cjson` may be told to do otherwise, until the script ends. */
-export type JsonSettings = {
-  encodeDepth: number
-  decodeDepth: number
-  digits: number
-  /** How many times longer than its number of items a list may be, unless it is short. */
-  sparseRatio: number
-  sparseSafe: number
-  /** A list with too many gaps becomes an object instead of a fault. */
-  convertsSparse: boolean
-}
 
 /** Writes a value as JSON, as `cjson.encode` does it. */
 export class JsonWriter {

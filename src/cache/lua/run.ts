@@ -1,5 +1,4 @@
 import { ExhaustionFault, LimitFault, ScriptFault } from './fault.ts'
-import type { JsonSettings } from './json-writer.ts'
 import type { Part } from './pattern.ts'
 import type { Table } from './table.ts'
 
@@ -166,3 +165,15 @@ export const TABLE_STEPS = 32
 /** For an entry, which may be the first of its key. */
 export const ENTRY_STEPS = 16
 const ADDRESS_STEP = 32
+
+/** What `cjson` may be told to do otherwise, until the script ends. */
+export type JsonSettings = {
+  encodeDepth: number
+  decodeDepth: number
+  digits: number
+  /** How many times longer than its number of items a list may be, unless it is short. */
+  sparseRatio: number
+  sparseSafe: number
+  /** A list with too many gaps becomes an object instead of a fault. */
+  convertsSparse: boolean
+}

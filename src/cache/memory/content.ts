@@ -1,9 +1,19 @@
 import type { Bounds, Removal } from '../engine.ts'
+import type { Arena } from './arena.ts'
 import { OWNER } from './entry.ts'
 import { type Eviction, LeastRecentlyUsed } from './eviction.ts'
-import type { Memory } from './memory.ts'
+import type { ExpiryQueue } from './expiry-queue.ts'
 import { HIGH, HIGH_SHARE_MAX, LOW, NORMAL, type Priority } from './priority.ts'
 import { WindowTinyLfu } from './tiny-lfu.ts'
+
+/** What the contents of all caches share. */
+type SharedMemory = {
+  readonly arena: Arena
+  readonly expiries: ExpiryQueue
+  readonly nowMs: number
+  countWords(words: number): void
+  free(entry: number): number
+}
 
 /** The entries of one priority. */
 type Tier = { eviction: Eviction; count: number; words: number }
@@ -11,7 +21,7 @@ type Tier = { eviction: Eviction; count: number; words: number }
 /** The entries that a cache has between two times that it is cleared. */
 export class Content {
   readonly number: number
-  readonly #memory: Memory
+  readonly #memory: SharedMemory
   readonly #tiers: readonly [Tier, Tier, Tier]
   #bounds: Bounds
   #removed: (why: Removal, entry: number) => void
@@ -24,7 +34,7 @@ export class Content {
 
   /** `removed` is called before an entry goes by itself. */
   constructor(
-    memory: Memory,
+    memory: SharedMemory,
     bounds: Bounds,
     number: number,
     removed: (why: Removal, entry: number) => void,

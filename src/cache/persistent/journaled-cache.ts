@@ -1,6 +1,6 @@
+import type { Changes } from '../changes.ts'
 import type { Entry, Kind, Removal, Span } from '../engine.ts'
 import { MemoryCache } from '../memory/index.ts'
-import type { Changes } from '../named-cache.ts'
 
 /** Writes down all changes of a cache. */
 export type Journal = Omit<Changes, 'configured' | 'claim'> & {

@@ -1,6 +1,6 @@
 import { ownValue } from '../../base/own-value.ts'
 import type { Span } from '../engine.ts'
-import { NO_INTEGER, SYNTAX } from './command.ts'
+import { NO_INTEGER, SYNTAX } from './errors.ts'
 import { integerIn } from './protocol/number.ts'
 
 /** The time that an option such as `PX 500` stands for, or the error of the command `name`. */

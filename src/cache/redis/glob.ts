@@ -1,5 +1,5 @@
 import type { Span } from '../engine.ts'
-import { copyOf } from './command.ts'
+import { copyOf } from './values.ts'
 
 /** Whether a key matches a pattern with `*`, `?`, `[a-z]`, `[^a]` and `\`, as in Redis. */
 export function globOf(span: Span): (key: Uint8Array) => boolean {

@@ -1,6 +1,6 @@
 import { ownValue } from '../../base/own-value.ts'
-import { textIn } from './command.ts'
 import type { Client } from './server/client.ts'
+import { textIn } from './values.ts'
 
 /** What a command does after its second word. */
 export type Part = {

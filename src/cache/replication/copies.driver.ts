@@ -1,6 +1,7 @@
+import type { Changes } from '../changes.ts'
 import type { Claim } from '../claims.ts'
 import type { Kind, Span } from '../engine.ts'
-import type { Changes, NamedCache } from '../named-cache.ts'
+import type { NamedCache } from '../named-cache.ts'
 import { type Argument, ReplyError } from '../redis/index.ts'
 import type { RedisConnection } from '../redis/protocol/connection.tcp.ts'
 import type { CacheDescription } from '../settings.ts'

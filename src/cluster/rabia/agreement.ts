@@ -1,12 +1,13 @@
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { Ballot, Phase, SlotNumber } from './ballot.ts'
+import type { Ballot, Phase } from './ballot.ts'
 import type { Batch, BatchId } from './batch.ts'
 import type { Coin } from './coin.ts'
 import type { Electorate } from './electorate.ts'
 import type { Ballots } from './message.ts'
 import type { LogRecord } from './record.ts'
 import { emptySlot, Slot, type SlotInput } from './slot.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /** One node's part in the current slot of the log: its `Slot`, and the bodies of the batches that its ballots name. */
 export class Agreement {

@@ -1,7 +1,6 @@
 import { assert } from '../../base/assert.ts'
 import { hex } from '../../base/bytes.ts'
 import { sha256 } from '../../base/hash.ts'
-import type { SlotNumber } from './ballot.ts'
 import type { Effect } from './effect.ts'
 import {
   CHUNK_BYTES_MAX,
@@ -9,6 +8,7 @@ import {
   type SnapshotFetch,
   type SnapshotOffer,
 } from './message.ts'
+import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 
 /** The node's durable snapshot, kept in memory for other nodes, and the next one on its way to the disk. */

@@ -1,8 +1,5 @@
 import type { BatchId } from './batch.ts'
 
-/** The place of a decision in the log, from 1. */
-export type SlotNumber = number
-
 /** A round of the binary agreement within one slot, from 1. Slots and phases never mix (R8). */
 export type Phase = number
 

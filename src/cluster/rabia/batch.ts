@@ -1,5 +1,5 @@
 import type { Brand, NodeId } from '../../base/ids.ts'
-import type { SlotNumber } from './ballot.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /** Names one batch and its content, `origin/boot/seq`; never reused. */
 export type BatchId = Brand<string, 'BatchId'>

@@ -1,8 +1,8 @@
 import { hex } from '../../base/bytes.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { SlotNumber } from './ballot.ts'
 import type { SnapshotChunk, SnapshotFetch, SnapshotOffer } from './message.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * Fetches a snapshot from another node, one chunk at a time. Equal snapshots have equal bytes, so another node can continue where

@@ -1,6 +1,7 @@
 import { utf8 } from '../../base/bytes.ts'
 import { sha256 } from '../../base/hash.ts'
-import type { Phase, SlotNumber } from './ballot.ts'
+import type { Phase } from './ballot.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /** The coin all members of a slot flip alike (R10); safety never depends on it, only the expected number of phases. */
 export type Coin = (epoch: number, slot: SlotNumber, phase: Phase) => 0 | 1

@@ -1,8 +1,10 @@
 import type { NodeId } from '../../base/ids.ts'
-import type { Phase, SlotNumber } from './ballot.ts'
+import type { Phase } from './ballot.ts'
 import type { BatchId, Request } from './batch.ts'
 import type { Message } from './message.ts'
 import type { LogRecord } from './record.ts'
+import type { Outcome } from './session.ts'
+import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 
 /**
@@ -73,17 +75,3 @@ export type Effect =
   | { readonly kind: 'violation'; readonly from: NodeId; readonly reason: string }
   | { readonly kind: 'stalled'; readonly slot: SlotNumber; readonly reason: string }
   | { readonly kind: 'fatal'; readonly reason: 'rolled-back' }
-
-/**
- * The outcome of a request.
- *
- * - `applied`: exactly once, with this result of the state machine (a retry gets the first result).
- * - `busy`: the bounded queue is full; nothing was sent, try again later.
- * - `expired`: too old to tell a first try from a retry; this try changed nothing, an earlier one may have.
- * - `superseded`: the client has since sent a request with a higher number; this try changed nothing.
- */
-export type Outcome =
-  | { readonly kind: 'applied'; readonly result: string }
-  | { readonly kind: 'busy'; readonly reason: string }
-  | { readonly kind: 'expired' }
-  | { readonly kind: 'superseded' }

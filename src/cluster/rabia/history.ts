@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts'
-import type { SlotNumber } from './ballot.ts'
 import { type Batch, type BatchId, partsOf } from './batch.ts'
 import { decodeBatch, encodeBatch } from './batch-codec.ts'
 import type { Message } from './message.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * The last decisions, kept for members that missed them (R5). Bounded in number and size: by the limits for what a durable

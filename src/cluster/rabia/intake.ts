@@ -1,10 +1,9 @@
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { SlotNumber } from './ballot.ts'
 import { type Batch, type BatchId, batchId, type Request } from './batch.ts'
-import type { Outcome } from './effect.ts'
 import type { EffectList } from './effect-list.ts'
-import type { Sessions } from './session.ts'
+import type { Outcome, Sessions } from './session.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /** The requests of this node's clients: matches answers with waiting clients, and forms batches of new requests. Bounded. */
 export class Intake {

@@ -1,12 +1,12 @@
 import { assert } from '../../base/assert.ts'
 import { sha256Hex } from '../../base/hash.ts'
-import type { SlotNumber } from './ballot.ts'
 import type { Batch, Request } from './batch.ts'
-import type { Outcome } from './effect.ts'
 import type { Electorate } from './electorate.ts'
 import { History } from './history.ts'
 import type { StateMachine } from './machine.ts'
+import type { Outcome } from './session.ts'
 import { Sessions } from './session.ts'
+import type { SlotNumber } from './slot-number.ts'
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from './snapshot.ts'
 
 /** The decided prefix of the log and the resulting state. Slots enter in order, each once (R7). */

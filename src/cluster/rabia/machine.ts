@@ -1,5 +1,5 @@
-import type { SlotNumber } from './ballot.ts'
 import type { Electorate } from './electorate.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * The state machine that the log drives. Deterministic: equal commands in equal order give equal results and states on every

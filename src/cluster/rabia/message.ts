@@ -1,5 +1,6 @@
-import type { Ballot, SlotNumber } from './ballot.ts'
+import type { Ballot } from './ballot.ts'
 import type { Batch } from './batch.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /** The messages between nodes. Any of them may be lost, delayed, repeated and reordered. */
 export type Message =

@@ -1,6 +1,7 @@
 import type { NodeId } from '../../base/ids.ts'
-import type { Phase, SlotNumber } from './ballot.ts'
+import type { Phase } from './ballot.ts'
 import type { StateMachine } from './machine.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 export type RabiaOptions = {
   readonly self: NodeId

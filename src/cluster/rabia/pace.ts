@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/ids.ts'
-import type { SlotNumber } from './ballot.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /** Decides when a replica repeats its messages and when it asks for missed decisions. Time is counted in ticks. */
 export class Pace {

@@ -1,7 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
-import { type Ballot, roundOf, type SlotNumber } from './ballot.ts'
+import { type Ballot, roundOf } from './ballot.ts'
 import { type Electorate, quorum } from './electorate.ts'
 import type { Ballots, Witness } from './message.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /** What this node learns about other nodes from their messages. */
 export class Peers {

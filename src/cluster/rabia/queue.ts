@@ -1,6 +1,6 @@
-import type { SlotNumber } from './ballot.ts'
 import { type Batch, type BatchId, bundle, PARTS_MAX, partsOf } from './batch.ts'
 import { sizeOf } from './history.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * Known batches that no slot has decided yet, ordered by (stamp, origin, seq, id) so that all nodes tend to propose the same one

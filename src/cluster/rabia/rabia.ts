@@ -8,7 +8,6 @@
  * The rules R1 to R18 are at the head of `index.ts`.
  */
 import type { NodeId } from '../../base/ids.ts'
-import type { SlotNumber } from './ballot.ts'
 import { type Batch, partsOf, type Request } from './batch.ts'
 import { commonCoin } from './coin.ts'
 import type { Effect, Input } from './effect.ts'
@@ -23,6 +22,7 @@ import { Peers } from './peers.ts'
 import { Reader } from './reader.ts'
 import type { Position } from './recall.ts'
 import { Sequencer } from './sequencer.ts'
+import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 import { Transfer } from './transfer.ts'
 

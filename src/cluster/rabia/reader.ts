@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { SlotNumber } from './ballot.ts'
 import type { EffectList } from './effect-list.ts'
 import { type Electorate, quorum } from './electorate.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * Linearizable reads without writing to the log (R14). A round asks all members for the highest slot they take part in; every

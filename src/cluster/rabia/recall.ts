@@ -1,7 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
-import { type Ballot, roundOf, type SlotNumber, sameBallot } from './ballot.ts'
+import { type Ballot, roundOf, sameBallot } from './ballot.ts'
 import { type Electorate, quorum } from './electorate.ts'
 import type { Witness } from './message.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * Asks the members what they remember of this node's ballots when it starts (R15). A disk that was restored from a copy looks

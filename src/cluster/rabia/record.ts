@@ -2,9 +2,10 @@ import { assert } from '../../base/assert.ts'
 import { BinaryReader, encodeBinary } from '../../base/binary.ts'
 import { concat, text } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
-import type { Ballot, SlotNumber } from './ballot.ts'
+import type { Ballot } from './ballot.ts'
 import type { Batch, BatchId } from './batch.ts'
 import { decodeBatch, encodeBatch } from './batch-codec.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * The records of the protocol in a node's log. A `ballot` is durable before it is sent; its `batch` is the body of a proposal. A

@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { Agreement, type AgreementEffect } from './agreement.ts'
-import type { Ballot, Phase, SlotNumber } from './ballot.ts'
+import type { Ballot, Phase } from './ballot.ts'
 import type { Batch, BatchId } from './batch.ts'
 import type { Coin } from './coin.ts'
 import type { EffectList } from './effect-list.ts'
@@ -11,6 +11,7 @@ import type { Ledger, Settled } from './ledger.ts'
 import type { Ballots, Decided } from './message.ts'
 import { BatchQueue } from './queue.ts'
 import type { LogRecord } from './record.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /** Runs the slots of the log one after the other: from the queue through agreement and disk to the ledger. */
 export class Sequencer {

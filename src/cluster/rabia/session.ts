@@ -1,7 +1,6 @@
-import type { SlotNumber } from './ballot.ts'
 import type { Request } from './batch.ts'
-import type { Outcome } from './effect.ts'
 import type { Applied } from './machine.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * Makes every request take effect once (R12), by the number and result of each client's last request. Part of the replicated
@@ -135,3 +134,17 @@ function knownTo(session: Session, seq: number): Known | undefined {
   if (seq > session.seq) return undefined
   return seq === session.seq ? { kind: 'applied', result: session.result } : { kind: 'superseded' }
 }
+
+/**
+ * The outcome of a request.
+ *
+ * - `applied`: exactly once, with this result of the state machine (a retry gets the first result).
+ * - `busy`: the bounded queue is full; nothing was sent, try again later.
+ * - `expired`: too old to tell a first try from a retry; this try changed nothing, an earlier one may have.
+ * - `superseded`: the client has since sent a request with a higher number; this try changed nothing.
+ */
+export type Outcome =
+  | { readonly kind: 'applied'; readonly result: string }
+  | { readonly kind: 'busy'; readonly reason: string }
+  | { readonly kind: 'expired' }
+  | { readonly kind: 'superseded' }

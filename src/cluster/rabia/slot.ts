@@ -16,10 +16,11 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { type Ballot, type Phase, roundOf, type SlotNumber, sameBallot } from './ballot.ts'
+import { type Ballot, type Phase, roundOf, sameBallot } from './ballot.ts'
 import type { BatchId } from './batch.ts'
 import type { Coin } from './coin.ts'
 import { type Electorate, majority, quorum, tolerated } from './electorate.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 export class Slot {
   readonly context: SlotContext

@@ -1,8 +1,8 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
-import type { SlotNumber } from './ballot.ts'
 import type { StateMachine } from './machine.ts'
 import type { SessionTable } from './session.ts'
+import type { SlotNumber } from './slot-number.ts'
 
 /**
  * The state after all slots up to `slot`, as bytes that are the same on all nodes. `slot` is the last applied one; 0 is the

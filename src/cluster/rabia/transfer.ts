@@ -1,12 +1,12 @@
 import type { NodeId } from '../../base/ids.ts'
 import { Archive } from './archive.ts'
-import type { SlotNumber } from './ballot.ts'
 import type { Batch } from './batch.ts'
 import { CatchUp } from './catch-up.ts'
 import type { EffectList } from './effect-list.ts'
 import { sizeOf } from './history.ts'
 import type { Ledger, LedgerLimits } from './ledger.ts'
 import type { SnapshotChunk, SnapshotFetch, SnapshotOffer } from './message.ts'
+import type { SlotNumber } from './slot-number.ts'
 import { isReadable, type Snapshot, snapshotOf } from './snapshot.ts'
 
 /**

@@ -10,9 +10,9 @@ import { literalUploads } from '../model/snapshot.ts'
 import { checksumOf } from '../store/content.ts'
 import { claimsKey, encodeClaims, encodeRecord, type FileRecord } from '../store/record.ts'
 import type { RecordKey, StoredFile } from '../store/store.ts'
-import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
 import { readBody } from './intake.ts'
 import { isRecent } from './replacement.ts'
+import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 const ATTEMPTS_MAX = 20
 

@@ -15,8 +15,9 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
 import { bytesOf, sumsOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import type { Deployer, Stored, UploadRequest } from './deployer.ts'
+import type { Deployer } from './deployer.ts'
 import type { Content } from './intake.ts'
+import type { Stored, UploadRequest } from './upload.ts'
 
 export type ComponentParts = { readonly deployer: Deployer; readonly store: ArtifactStore }
 

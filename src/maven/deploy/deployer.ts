@@ -1,70 +1,15 @@
-import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { AuditRecorder } from '../../slice/index.ts'
-import type { Blocks } from '../blocks/blocks.ts'
-import type { Quotas } from '../cleanup/quotas.ts'
-import type { FactSource } from '../metadata/facts.ts'
-import type { FileKind } from '../model/coordinates.ts'
 import { checkFileName } from '../model/file-name.ts'
-import { isStoredAsNamed, type LayoutPath, parseLayout } from '../model/layout.ts'
+import { isStoredAsNamed, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
+import { checkVersionPolicy } from '../repositories/repository.ts'
 import { pieces } from '../store/content.ts'
-import type { ArtifactStore } from '../store/store.ts'
-import type { Tree } from '../store/tree.ts'
-import type { Remover } from '../trash/remover.ts'
-import type { DownloadCounter } from '../usage/download-counter.ts'
 import { ChecksumUpload } from './checksum-upload.ts'
 import { FileUpload } from './file-upload.ts'
 import { type Content, takeIn } from './intake.ts'
 import { MetadataUpload } from './metadata-upload.ts'
-import { notConditional, type Precondition } from './precondition.ts'
-
-export type DeployerParts = {
-  readonly store: ArtifactStore
-  readonly facts: FactSource
-  readonly tree: Tree
-  readonly blocks: Blocks
-  readonly quotas: Quotas
-  readonly downloads: Pick<DownloadCounter, 'noteUse'>
-  readonly remover: Remover
-  /** The largest artifact accepted, in bytes. */
-  readonly uploadBytesMax: number
-  readonly audit: AuditRecorder
-}
-
-export type UploadRequest = {
-  readonly repository: HostedRepository
-  readonly path: string
-  /** Undefined when the client does not know. */
-  readonly sizeBytes: number | undefined
-  /** The principal's name. */
-  readonly publisher: string
-  /** The client's address. What a node stores for itself has none, and is not audited. */
-  readonly from?: string | undefined
-  /** Classifier and extension, if the client names them besides the path. */
-  readonly kind?: FileKind
-  /** The SHA-256 that the client announces in the request head. */
-  readonly sha256?: Digest
-  /** The condition on the file that the upload replaces. */
-  readonly precondition?: Precondition | undefined
-}
-
-/** An upload for which everything is decided that needs no body. */
-export interface Upload {
-  /** Stores the body; durable when it resolves with ok. Call it at most once. */
-  receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>>
-}
-
-export type Stored = {
-  /** `unchanged`: the same bytes, or the same fact, were there already. */
-  readonly outcome: 'created' | 'replaced' | 'unchanged'
-  /** The path under which it can be read. Differs from the request's path for a literal SNAPSHOT upload. */
-  readonly path: string
-}
-
-/** An upload whose place in the layout is known. */
-export type UploadOf<L extends LayoutPath> = UploadRequest & { readonly layout: L }
+import { notConditional } from './precondition.ts'
+import type { DeployerParts, Stored, Upload, UploadRequest } from './upload.ts'
 
 /** Puts artifacts into hosted repositories, one upload at a time. */
 export class Deployer {

@@ -22,11 +22,11 @@ import {
   isQuarantined,
 } from '../store/record.ts'
 import type { ArtifactStore, HeldClaims, RecordKey, StoredFile } from '../store/store.ts'
-import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
 import { type Content, takeIn, tooLarge } from './intake.ts'
 import { checkPrecondition } from './precondition.ts'
 import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
+import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 /** Writers of one key conflict only for as long as they overlap; more rounds than this mean that something is wrong. */
 const ATTEMPTS_MAX = 64

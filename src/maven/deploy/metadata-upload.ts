@@ -19,8 +19,8 @@ import { isFinished, timestampedVersion } from '../model/snapshot.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
 import type { XmlRefusal } from '../model/xml.ts'
 import { completeKey, encodeMark } from '../store/record.ts'
-import type { DeployerParts, Stored, Upload, UploadOf } from './deployer.ts'
 import { readMetadataBody } from './metadata-body.ts'
+import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 /** Each is an entry of its group's directory, with the artifactId in its key. Real ones have some hundred bytes. */
 const PLUGIN_BYTES_MAX = 1_024

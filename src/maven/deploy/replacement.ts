@@ -10,7 +10,7 @@ import type { ArtifactPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { completeKey, type FileRecord, isQuarantined } from '../store/record.ts'
-import type { DeployerParts, UploadOf } from './deployer.ts'
+import type { DeployerParts, UploadOf } from './upload.ts'
 
 /** No deploy pauses this long between two files of one version. */
 const PAUSE_MS_MAX = 60 * 60_000

@@ -1,8 +1,8 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { type AnnouncedSums, CheckedBody } from '../deploy/announced-sums.ts'
-import type { Stored } from '../deploy/deployer.ts'
 import { recordOperations } from '../deploy/file-upload.ts'
 import { type Content, takeIn } from '../deploy/intake.ts'
+import type { Stored } from '../deploy/upload.ts'
 import { METADATA_BYTES_MAX, parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { CHECKSUM_ALGORITHMS } from '../model/checksum.ts'
 import {

@@ -8,8 +8,8 @@ import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { SnapshotDirectory } from '../model/snapshot.ts'
+import type { FoundFile } from '../read/found-file.ts'
 import { isDirectory } from '../read/listing.ts'
-import type { FoundFile } from '../read/reader.ts'
 import {
   type ProxyRepository,
   proxiesOf,

@@ -1,6 +1,6 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { FoundFile } from '../read/reader.ts'
+import type { FoundFile } from '../read/found-file.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { RemoteCopies } from './remote-copies.ts'
 import type { RemoteStorage, Usage } from './remote-storage.ts'

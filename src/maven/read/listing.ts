@@ -2,7 +2,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
 import { maySeeDirectory, maySeeFile, withoutHiddenVersions } from '../access/readable.ts'
 import { checksumExtension } from '../model/checksum.ts'
-import { METADATA_FILE, parseLayout } from '../model/layout.ts'
+import { METADATA_FILE, type MetadataPath, parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
@@ -10,14 +10,15 @@ import { hostedOf, type Member, membersOf, type Repository } from '../repositori
 import { decodeRecord, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import type { Reader } from './reader.ts'
 
 export type Child = { readonly name: string; readonly isDirectory: boolean }
 
 export type ListingParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
-  readonly reader: Reader
+  readonly reader: {
+    metadata(repository: Repository, layout: MetadataPath): Promise<Result<unknown, Refusal>>
+  }
 }
 
 /** The most directories to search for a file below one. After that it is listed without knowing, which does no harm. */

@@ -17,17 +17,8 @@ import { type Member, membersOf, proxiesOf, type Repository } from '../repositor
 import { checksumOf, type Source } from '../store/content.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { RecordKey, StoredFile } from '../store/store.ts'
+import type { FoundFile } from './found-file.ts'
 import { type Generated, MetadataReader, notFound, type ReaderParts } from './metadata-reader.ts'
-
-/** A stored file. `stored` is the same object while the record is unchanged, so derived values can be cached with it. */
-export type FoundFile = {
-  readonly place: RecordKey
-  readonly stored: StoredFile
-  /** Nobody can replace it any more. */
-  readonly isFinal: boolean
-  /** It came from another server for this request. */
-  readonly isFetched?: true
-}
 
 /** Reads repositories. Group repositories are asked member by member; a member that cannot answer ends the search. */
 export class Reader {

@@ -1,7 +1,8 @@
-import { NO_INTEGER, SYNTAX, spanOf } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { globOf } from '../glob.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
+import { spanOf } from '../values.ts'
 import type { Collection } from './collection.ts'
 
 /** What a scan shows of its items: those from `start` to before `end`. */

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import { spanOf } from '../command.ts'
+import { spanOf } from '../values.ts'
 import type { Collection } from './collection.ts'
 
 export type End = 'left' | 'right'

@@ -1,4 +1,4 @@
-import { NO_INTEGER } from '../command.ts'
+import { NO_INTEGER } from '../errors.ts'
 import { integerIn } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { randomIndexes } from './random-indexes.ts'

@@ -1,7 +1,9 @@
 import { ownValue } from '../../../base/own-value.ts'
-import { type Commands, NO_INTEGER, STRING, SYNTAX, spanOf } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
+import { STRING, spanOf } from '../values.ts'
 import { replace } from './string.ts'
 
 const KEY = [1, 1, 1] as const

@@ -1,4 +1,5 @@
-import { type Commands, NO_INTEGER, SYNTAX } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { replace } from './string.ts'

@@ -1,8 +1,10 @@
-import { type Commands, NO_INTEGER, SYNTAX, textIn } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { answerPart, type Parts } from '../parts.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
+import { textIn } from '../values.ts'
 
 /** What clients say and ask about their connections, on whichever node those are. */
 export const CLIENT_COMMANDS: Commands = {

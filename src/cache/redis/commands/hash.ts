@@ -1,10 +1,12 @@
 import type { Collection } from '../collections/collection.ts'
 import { scanItems } from '../collections/item-scan.ts'
 import { replyRandom } from '../collections/random-items.ts'
-import { type Commands, HASH, NO_INTEGER, SYNTAX, spanOf } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decimalIn, decimalText, integerIn, sumOf, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
+import { HASH, spanOf } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 

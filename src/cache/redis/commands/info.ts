@@ -1,9 +1,10 @@
 import type { Counts } from '../../engine.ts'
 import { type CacheSettings, DATABASES } from '../../settings.ts'
-import { type Commands, textIn } from '../command.ts'
+import type { Commands } from '../command.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import type { Service } from '../server/service.ts'
+import type { ServerState } from '../server/server-state.ts'
+import { textIn } from '../values.ts'
 
 /** INFO, which describes a blueprint's databases and clients on all nodes as one server. */
 export const INFO_COMMANDS: Commands = {
@@ -49,7 +50,7 @@ type Database = Counts & {
   readonly averageTtlMs: number
 }
 
-function statusOf(service: Service, space: string): Status {
+function statusOf(service: ServerState<Client>, space: string): Status {
   const { caches, channels, counts, places } = service
   const clients = service.clientsOf(space)
   const databases = DATABASES.flatMap((number) => {

@@ -1,22 +1,13 @@
 import { copyEntry } from '../../copy-entry.ts'
 import { type Entry, NEVER, type Span } from '../../engine.ts'
 import type { NamedCache } from '../../named-cache.ts'
-import {
-  type Commands,
-  HASH,
-  LIST,
-  NO_INTEGER,
-  NO_KEY,
-  SET,
-  SORTED_SET,
-  STREAM,
-  STRING,
-  SYNTAX,
-} from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
 import { globOf } from '../glob.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
+import { HASH, LIST, SET, SORTED_SET, STREAM, STRING } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 const KEYS = [1, -1, 1] as const

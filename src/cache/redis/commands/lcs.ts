@@ -1,7 +1,9 @@
 import { type Match, matchesOf } from '../collections/sequence-matches.ts'
-import { type Commands, NO_INTEGER, STRING, SYNTAX } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
+import { STRING } from '../values.ts'
 
 export const LCS_COMMANDS: Commands = {
   lcs: { arity: -3, keys: [1, 2, 1], run: lcs },

@@ -1,8 +1,9 @@
-import { type Commands, STRING, textIn } from '../command.ts'
+import type { Commands } from '../command.ts'
 import { expiryIn } from '../expiry-option.ts'
 import { textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
+import { STRING, textIn } from '../values.ts'
 
 /** For `getOrSet` of slices: one of all who miss a value loads it. */
 export const LOADING_COMMANDS: Commands = {

@@ -1,16 +1,9 @@
 import type { Collection } from '../collections/collection.ts'
-import {
-  type Commands,
-  HASH,
-  LIST,
-  SORTED_SET,
-  STREAM,
-  STRING,
-  SYNTAX,
-  spanOf,
-} from '../command.ts'
+import type { Commands } from '../command.ts'
+import { SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
+import { HASH, LIST, SORTED_SET, STREAM, STRING, spanOf } from '../values.ts'
 
 /** What tools ask of a value besides its type. */
 export const OBJECT_COMMANDS: Commands = {

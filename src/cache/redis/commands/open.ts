@@ -8,9 +8,10 @@ import {
   isDatabase,
   PLAIN,
 } from '../../settings.ts'
-import { type Commands, textIn } from '../command.ts'
+import type { Commands } from '../command.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
+import { textIn } from '../values.ts'
 
 /** For slices, which name their caches and say how they should be. */
 export const OPEN_COMMANDS: Commands = {

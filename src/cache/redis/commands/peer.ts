@@ -1,9 +1,10 @@
 import { createHmac } from 'node:crypto'
 import { hex, utf8 } from '../../../base/bytes.ts'
-import { type Commands, textIn } from '../command.ts'
+import type { Commands } from '../command.ts'
 import { integerIn } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
+import { textIn } from '../values.ts'
 
 /**
  * What the processes of the caches ask of each other. For everybody else these commands do not

@@ -1,7 +1,9 @@
-import { type Commands, copyOf, SYNTAX, textIn } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { SYNTAX } from '../errors.ts'
 import { answerPart, type Parts } from '../parts.ts'
 import { databaseOf, type Kind } from '../server/channels.ts'
 import type { Client } from '../server/client.ts'
+import { copyOf, textIn } from '../values.ts'
 
 /** Messages to whoever listens now. What SPUBLISH sends is for SSUBSCRIBE alone. */
 export const CHANNEL_COMMANDS: Commands = {

@@ -15,13 +15,15 @@ import {
   type Value,
 } from '../../lua/index.ts'
 import { LimitError } from '../../undo-log.ts'
-import { type Commands, copyOf, NO_INTEGER, spanOf } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER } from '../errors.ts'
 import { answerPart, type Parts } from '../parts.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK, Reply } from '../protocol/reply.ts'
 import { replyWith } from '../script-reply.ts'
 import type { Client } from '../server/client.ts'
-import type { Service } from '../server/service.ts'
+import type { ServerState } from '../server/server-state.ts'
+import { copyOf, spanOf } from '../values.ts'
 
 /** Scripts in Lua 5.1, whose commands nothing comes between. */
 export const SCRIPT_COMMANDS: Commands = {
@@ -123,7 +125,7 @@ function load(client: Client, source: Span): Uint8Array | undefined {
   return text
 }
 
-function forget({ scripts, loadedScripts }: Service): void {
+function forget({ scripts, loadedScripts }: ServerState<Client>): void {
   scripts.clear()
   loadedScripts.clear()
 }

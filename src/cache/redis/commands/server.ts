@@ -1,10 +1,11 @@
 import { ownValue } from '../../../base/own-value.ts'
-import { type Commands, textIn } from '../command.ts'
+import type { Commands } from '../command.ts'
 import { keysIn } from '../command-keys.ts'
 import { globOf } from '../glob.ts'
 import { answerPart, type Parts } from '../parts.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
+import { textIn } from '../values.ts'
 import { CONNECTIONS_MAX, policyOf, settingsOf } from './info.ts'
 
 /** What clients and people ask about the server. */

@@ -10,10 +10,12 @@ import {
   membersOf,
   union,
 } from '../collections/set-algebra.ts'
-import { type Commands, NO_INTEGER, SET, SYNTAX, spanOf } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { replacementFor } from '../replacement.ts'
 import type { Client } from '../server/client.ts'
+import { SET, spanOf } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 const KEYS = [1, -1, 1] as const

@@ -2,21 +2,13 @@ import { compareBytes } from '../../../base/bytes.ts'
 import type { Span } from '../../engine.ts'
 import { List } from '../collections/list.ts'
 import { type Lookup, lookupOf } from '../collections/sort-pattern.ts'
-import {
-  type Commands,
-  copyOf,
-  LIST,
-  NO_INTEGER,
-  SET,
-  SORTED_SET,
-  SYNTAX,
-  spanOf,
-  WRONG_TYPE,
-} from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, SYNTAX, WRONG_TYPE } from '../errors.ts'
 import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
 import { replacementFor } from '../replacement.ts'
 import type { Client } from '../server/client.ts'
 import { SortedSet } from '../sorted-sets/index.ts'
+import { copyOf, LIST, SET, SORTED_SET, spanOf } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 

@@ -1,7 +1,8 @@
 import type { Span } from '../../engine.ts'
-import { type Commands, copyOf, spanOf } from '../command.ts'
+import type { Commands } from '../command.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
+import { copyOf, spanOf } from '../values.ts'
 
 /** Requests that run one after the other with nothing between them. */
 export const TRANSACTION_COMMANDS: Commands = {

@@ -1,5 +1,5 @@
 import { textOfBytes } from '../../byte-text.ts'
-import { textIn } from '../command.ts'
+import { textIn } from '../values.ts'
 import { doubleIn } from './number.ts'
 
 /**

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import { textIn } from '../command.ts'
+import { textIn } from '../values.ts'
 
 /**
  * Of the next request: it is whole, its other bytes have yet to come, a part of it is too large, or

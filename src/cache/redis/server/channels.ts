@@ -2,9 +2,8 @@ import { utf8 } from '../../../base/bytes.ts'
 import type { Span } from '../../engine.ts'
 import type { KeyEvent, KeyEvents } from '../../named-cache.ts'
 import { spaceOf } from '../../settings.ts'
-import { copyOf, spanOf } from '../command.ts'
 import { globOf } from '../glob.ts'
-import type { Client } from './client.ts'
+import { copyOf, spanOf } from '../values.ts'
 
 /**
  * The database whose leader has all who listen to a channel. Messages about the entries of a
@@ -19,7 +18,14 @@ function channelOf(cache: string, event: KeyEvent): string {
 }
 
 /** A subscriber, and what comes before the message. */
-type Receiver = readonly [client: Client, head: readonly string[]]
+/** A client, as far as its subscriptions go. */
+type Subscriber = Readonly<Record<Kind | 'patterns', ReadonlySet<string>>> & {
+  readonly space: string
+  readonly isSubscribed: boolean
+  deliver(head: readonly string[], message: Span): void
+}
+
+type Receiver = readonly [client: Subscriber, head: readonly string[]]
 
 export type Kind = 'channels' | 'shardChannels'
 
@@ -28,19 +34,19 @@ type Held = { readonly deliver: () => void; readonly isUndoable: boolean }
 
 /** Who listens to which channels. Blueprints do not hear each other. */
 export class Channels implements KeyEvents {
-  readonly #clients = new Set<Client>()
+  readonly #clients = new Set<Subscriber>()
   /** By event and cache, whether it has subscribers; forgotten when subscriptions change. */
   readonly #heard = new Map<KeyEvent, Map<string, boolean>>()
   #held: Held[] | undefined
 
   /** Call it whenever the subscriptions of a client have changed. */
-  update(client: Client): void {
+  update(client: Subscriber): void {
     if (client.isSubscribed) this.#clients.add(client)
     else this.#clients.delete(client)
     this.#heard.clear()
   }
 
-  delete(client: Client): void {
+  delete(client: Subscriber): void {
     if (this.#clients.delete(client)) this.#heard.clear()
   }
 
@@ -110,13 +116,13 @@ export class Channels implements KeyEvents {
     if (receivers.length === 0) return
     const kept = this.#held === undefined ? message : spanOf(copyOf(message))
     const deliver = () => {
-      for (const [client, head] of receivers) client.tell(head, kept)
+      for (const [client, head] of receivers) client.deliver(head, kept)
     }
     if (this.#held === undefined) deliver()
     else this.#held.push({ deliver, isUndoable })
   }
 
-  #in(space: string): Client[] {
+  #in(space: string): Subscriber[] {
     return [...this.#clients].filter((client) => client.space === space)
   }
 }

@@ -4,11 +4,12 @@ import { TOO_LARGE_REQUEST } from '../commands/connection.ts'
 import { channelBindingOf } from '../protocol/peer-tls.tcp.ts'
 import type { Reply } from '../protocol/reply.ts'
 import type { ReaderLimits } from '../protocol/request-reader.ts'
-import type { Client, User } from './client.ts'
+import type { Client } from './client.ts'
 import { ClientSocket } from './client-socket.tcp.ts'
 import { ForwardingConnection, keyOf } from './forwarding-connection.tcp.ts'
 import { confirmWrites, type Location, type Locations } from './locations.ts'
 import type { Service } from './service.ts'
+import type { User } from './user.ts'
 import { Wait } from './wait.tcp.ts'
 
 export type ConnectionParts = {

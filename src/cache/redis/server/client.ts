@@ -4,18 +4,12 @@ import type { NamedCache } from '../../named-cache.ts'
 import { wholeCacheOf } from '../../partitions.ts'
 import { CACHE_NAME, DATABASES } from '../../settings.ts'
 import { Collection } from '../collections/collection.ts'
-import { type Command, STRING, WRONG_TYPE } from '../command.ts'
+import { WRONG_TYPE } from '../errors.ts'
 import { QUEUED, type Reply } from '../protocol/reply.ts'
-import type { Service } from './service.ts'
-
-/** Who a client is, and which caches it may use. */
-export type User = {
-  readonly name: string
-  /** The blueprint whose databases and caches these are. */
-  readonly space: string
-  /** Whether its token was taken back since it was shown. */
-  readonly isRevoked?: () => boolean
-}
+import { STRING } from '../values.ts'
+import type { CommandSpec } from './command-spec.ts'
+import type { ServerState } from './server-state.ts'
+import type { User } from './user.ts'
 
 /** A key of which the next transaction depends. */
 export type WatchedKey = {
@@ -45,7 +39,7 @@ export type ClientOptions = {
   readonly localAddress?: string
   /** Of a TLS session whose other end has a certificate of the cluster. */
   readonly channelBinding?: string | undefined
-  readonly service: Service
+  readonly service: ServerState<Client>
   readonly reply: Reply
   /** Undefined until it has authenticated itself. */
   readonly user: User | undefined
@@ -60,7 +54,7 @@ export class Client {
   address: string
   localAddress: string
   connectedMs: number
-  readonly service: Service
+  readonly service: ServerState<Client>
   reply: Reply
   /** The first `count` are of the request; the first of all is the name of the command. */
   args: readonly Span[] = []
@@ -79,7 +73,7 @@ export class Client {
   /** Its last request was passed on to another process. */
   isForwarding = false
   /** Its last request that was answered here, and when. */
-  command: Command | undefined
+  command: CommandSpec<Client> | undefined
   subcommand = ''
   activeMs: number
   /** As CLIENT REPLY sets it. `skip-next` becomes `skip`, and then `on`, with each request. */
@@ -365,8 +359,8 @@ export class Client {
     this.isTouched = false
   }
 
-  /** A message that it has subscribed to. */
-  tell(head: readonly string[], message: Span): void {
+  /** Sends the client a message that it has subscribed to. */
+  deliver(head: readonly string[], message: Span): void {
     this.reply.push(head.length + 1)
     for (const part of head) this.reply.text(part)
     this.reply.span(message)

@@ -1,7 +1,6 @@
 import type { NodeTls } from 'aether/slice'
 import type { NamedCache } from '../../named-cache.ts'
 import type { Argument } from '../protocol/request-writer.ts'
-import type { Client } from './client.ts'
 
 /** Where a cache is answered: by this process, by another one, or by nobody at this moment. */
 export type Location = 'here' | 'nowhere' | PeerAddress
@@ -46,7 +45,10 @@ export type Locations = {
 }
 
 /** `confirm` for all caches that the client's request may have written to. */
-export function confirmWrites(client: Client, places: Locations): Promise<boolean> | undefined {
+export function confirmWrites(
+  client: { readonly cache: NamedCache; readonly visited: Set<NamedCache> },
+  places: Locations,
+): Promise<boolean> | undefined {
   const { cache, visited } = client
   if (visited.size === 0) return places.confirm(cache)
   const all = [...visited.add(cache)].flatMap((it) => places.confirm(it) ?? [])

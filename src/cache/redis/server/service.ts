@@ -1,8 +1,8 @@
 import { ownValue } from '../../../base/own-value.ts'
 import type { Caches } from '../../caches.ts'
-import type { Guard, Script } from '../../lua/index.ts'
+import type { Script } from '../../lua/index.ts'
 import { LimitError } from '../../undo-log.ts'
-import { type Command, type Commands, textIn } from '../command.ts'
+import type { Command, Commands } from '../command.ts'
 import { BIT_COMMANDS } from '../commands/bit.ts'
 import { BITFIELD_COMMANDS } from '../commands/bitfield.ts'
 import { CLIENT_COMMANDS } from '../commands/client.ts'
@@ -26,35 +26,19 @@ import { TRANSACTION_COMMANDS } from '../commands/transaction.ts'
 import { textOf } from '../protocol/number.ts'
 import { SORTED_SET_COMMANDS } from '../sorted-sets/index.ts'
 import { STREAM_COMMANDS } from '../streams/index.ts'
+import { textIn } from '../values.ts'
 import { Channels, databaseOf } from './channels.ts'
-import { Client, type ClientOptions, type User } from './client.ts'
+import { Client, type ClientOptions } from './client.ts'
 import { Cursors } from './cursors.ts'
 import { refusalWhileFull } from './full-cache.ts'
 import type { Locations } from './locations.ts'
 import { refusalOfPartitioning } from './partition-check.ts'
+import type { ServerState } from './server-state.ts'
+import type { ServiceOptions } from './service-options.ts'
 import { Waiters } from './waiters.ts'
 
-export type ProcessUsage = {
-  readonly rssBytes: number
-  readonly userMs: number
-  readonly systemMs: number
-}
-
-export type ServiceOptions = {
-  readonly caches: Caches
-  readonly valueBytesMax: number
-  /** Who shows this name and token; when they are wrong, perhaps a sentence that says why. */
-  readonly userOf: (name: string, token: string) => User | string | undefined
-  /** Up to 2^32. */
-  readonly random: () => number
-  /** What INFO says about this process. */
-  readonly process?: { readonly id: number; readonly port: number; usage(): ProcessUsage }
-  /** Makes what stops one script; without it a script has a fixed number of steps. */
-  readonly scriptGuard?: (() => Guard) | undefined
-}
-
 /** Answers the requests of Redis clients from the caches of this process. */
-export class Service {
+export class Service implements ServerState<Client> {
   readonly caches: Caches
   readonly valueBytesMax: number
   readonly userOf: ServiceOptions['userOf']

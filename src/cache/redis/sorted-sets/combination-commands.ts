@@ -1,7 +1,9 @@
 import type { Span } from '../../engine.ts'
-import { type Commands, NO_INTEGER, SET, SORTED_SET, SYNTAX } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
+import { SET, SORTED_SET } from '../values.ts'
 import {
   type Aggregate,
   differenceOf,

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import { NO_INTEGER, SYNTAX } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import type { Area } from './geo-area.ts'

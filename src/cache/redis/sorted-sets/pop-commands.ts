@@ -1,8 +1,10 @@
 import type { Span } from '../../engine.ts'
-import { type Commands, SORTED_SET, SYNTAX } from '../command.ts'
+import type { Commands } from '../command.ts'
+import { SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { timeoutIn } from '../timeout.ts'
+import { SORTED_SET } from '../values.ts'
 import { replyMember, replyMembers, replyPairs } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 

@@ -1,5 +1,5 @@
 import type { Span } from '../../engine.ts'
-import { NO_INTEGER } from '../command.ts'
+import { NO_INTEGER } from '../errors.ts'
 import { decimalIn, integerIn } from '../protocol/number.ts'
 import type { Scored, SortedSet } from './sorted-set.ts'
 

@@ -1,8 +1,8 @@
 import type { Span } from '../../engine.ts'
 import { Collection } from '../collections/collection.ts'
-import { SORTED_SET } from '../command.ts'
 import type { Reply } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
+import { SORTED_SET } from '../values.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
 /** Answers with some members. In RESP3 those with scores are pairs. */

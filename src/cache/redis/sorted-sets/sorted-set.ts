@@ -1,6 +1,6 @@
 import type { Span } from '../../engine.ts'
 import { type Collection, EMPTY } from '../collections/collection.ts'
-import { spanOf } from '../command.ts'
+import { spanOf } from '../values.ts'
 
 export type Scored = { readonly member: Span; readonly score: number }
 

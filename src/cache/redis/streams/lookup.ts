@@ -1,7 +1,7 @@
 import type { Span } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
-import { copyOf, STREAM, textIn } from '../command.ts'
 import type { Client } from '../server/client.ts'
+import { copyOf, STREAM, textIn } from '../values.ts'
 import { Group } from './group.ts'
 import { Stream } from './stream.ts'
 

@@ -1,7 +1,8 @@
 import type { Span } from '../../engine.ts'
-import { copyOf, NO_INTEGER, SYNTAX } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
+import { copyOf } from '../values.ts'
 import { replyEntries, type StreamEntry } from './entry.ts'
 
 /** What XREAD or XREADGROUP asks for. */

@@ -1,4 +1,4 @@
-import { NO_INTEGER, SYNTAX } from '../command.ts'
+import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { INVALID_ID, idIn, type StreamId } from './id.ts'

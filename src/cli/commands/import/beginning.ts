@@ -1,6 +1,7 @@
 import { type PomFacts, parsePom } from '../../../maven/index.ts'
+import type { Child, FileTree } from './file-tree.ts'
 import { isNote } from './notes.ts'
-import type { Child, FileTree, Position } from './tree.ts'
+import type { Position } from './tree.ts'
 
 /** Most POMs are much smaller, and one is enough. */
 const POM_BYTES_MAX = 1_024 * 1_024

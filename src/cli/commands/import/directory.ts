@@ -2,8 +2,8 @@ import { createReadStream } from 'node:fs'
 import { readdir, readFile, realpath, stat } from 'node:fs/promises'
 import { sep } from 'node:path'
 import { fileFailure } from '../../output/failure.ts'
+import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { LeftOut, Opened } from './source.ts'
-import type { Child, FileTree, Listed } from './tree.ts'
 
 /** Text, or bytes where a name is not UTF-8. */
 type Path = string | Buffer

@@ -1,6 +1,6 @@
 import { isSnapshot, parseLayout } from '../../../maven/index.ts'
+import type { Child, FileTree } from './file-tree.ts'
 import type { Finding } from './source.ts'
-import type { Child, FileTree } from './tree.ts'
 
 /** A directory in Gradle's cache, whose files lie in `group/name/version/<their SHA-1>/`. */
 export type CachePosition<At> = {

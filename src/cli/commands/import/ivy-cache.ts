@@ -1,4 +1,4 @@
-import type { Child, FileTree } from './tree.ts'
+import type { Child, FileTree } from './file-tree.ts'
 
 /** `~/.ivy2`, its `cache`, an organisation, a module. */
 const DEPTH_MAX = 3

@@ -5,8 +5,9 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { loginFor } from '../../client/netrc.ts'
 import { badUsage, type Failure, refused } from '../../output/failure.ts'
 import { CATALOGS, itemsOf } from './catalog.ts'
+import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { KnownSum, LeftOut, Opened } from './source.ts'
-import type { Child, FileTree, Listed, Position } from './tree.ts'
+import type { Position } from './tree.ts'
 
 /** Where a directory is listed, and where its files are: Nexus has two addresses for them. A file has only the second. */
 type At = { readonly listing: string; readonly files: string; readonly depth: number }

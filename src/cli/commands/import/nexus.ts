@@ -1,7 +1,7 @@
 import { checksumExtension, METADATA_FILE } from '../../../maven/index.ts'
 import { parseProperties } from '../../input/properties.ts'
+import type { Child, FileTree } from './file-tree.ts'
 import type { Finding, SourceFile } from './source.ts'
-import type { Child, FileTree } from './tree.ts'
 
 /**
  * Where blobs are, from a blob store, from the directory of all stores, or from the data directory of Nexus. Below `content` each blob has its bytes

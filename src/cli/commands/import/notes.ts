@@ -1,6 +1,6 @@
 import { parseProperties } from '../../input/properties.ts'
+import type { Child, FileTree } from './file-tree.ts'
 import type { Origin } from './source.ts'
-import type { Child, FileTree } from './tree.ts'
 
 /** What programs keep for themselves among the files of a repository: clients, servers, and what shows directories. */
 export function isNote(name: string): boolean {

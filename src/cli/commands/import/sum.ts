@@ -6,8 +6,8 @@ import {
   textOf,
 } from '../../../maven/index.ts'
 import { decodeUserText } from '../../input/user-text.ts'
+import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { KnownSum } from './source.ts'
-import type { Child, FileTree, Listed } from './tree.ts'
 
 /** A checksum file has one line, and Artifactory's description of a file some dozen. */
 const BYTES_MAX = 64 * 1_024

@@ -1,21 +1,8 @@
-import { isDamage } from '../../../base/fault.ts'
 import type { Condition, Conflict, Version } from '../../../base/port.ts'
 import { decodeEntry } from '../entry.ts'
 import { entryKey, entryName } from '../key.ts'
 import type { MapWrite } from './effect.ts'
-
-/** The engine's `get`. */
-export type View = (key: Uint8Array) => Uint8Array | undefined
-
-/** As `view`, but a damaged value is returned empty. No entry and no record is empty. */
-export function readOrEmpty(view: View, key: Uint8Array): Uint8Array | undefined {
-  try {
-    return view(key)
-  } catch (fault) {
-    if (isDamage(fault)) return new Uint8Array()
-    throw fault
-  }
-}
+import type { View } from './view.ts'
 
 /** The effect of a write in flight on an entry: its `live` version, or none if it is deleted. */
 export type Pending = { readonly version: Version; readonly live: Version | undefined }

@@ -11,7 +11,6 @@ import {
 import type { EngineEntry, EngineOperation } from '../../../storage/index.ts'
 import { recordKey } from '../key.ts'
 import type { ReplicaBounds } from './bound.ts'
-import { readOrEmpty, type View } from './condition.ts'
 import type { Placement } from './effect.ts'
 import type { EffectList } from './effect-list.ts'
 import { Fetch, type LogChange } from './fetch.ts'
@@ -23,6 +22,7 @@ import { purgeOperations } from './purge.ts'
 import { decodeRecord, findRecord } from './record.ts'
 import { planRepair, type RepairData, type RepairRequest } from './repair.ts'
 import { Source } from './source.ts'
+import { readOrEmpty, type View } from './view.ts'
 
 /**
  * This node's data of a partition, whatever its role: the log, the promise to accept nothing of

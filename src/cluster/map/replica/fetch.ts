@@ -11,7 +11,6 @@ import type { EngineEntry, EngineOperation, EngineRange } from '../../../storage
 import { decodeEntry } from '../entry.ts'
 import { keyAfter, partitionPrefix, partitionRange, recordKey } from '../key.ts'
 import { PULLED_BYTES_MAX, type ReplicaBounds } from './bound.ts'
-import type { View } from './condition.ts'
 import type { Retained } from './history.ts'
 import { endOf, type Log, type Run } from './log.ts'
 import type { DifferencePage, EntryPage, FetchRequest, Page, RecordPage } from './message.ts'
@@ -28,6 +27,7 @@ import {
   windowScan,
 } from './range-hash.ts'
 import { decodeRecord, keysWrittenBy } from './record.ts'
+import type { View } from './view.ts'
 
 /**
  * Makes this replica equal to another, the source: undoes writes that the source lacks, and fetches

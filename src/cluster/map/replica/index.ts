@@ -3,7 +3,6 @@
  * of its records.
  */
 export { BOUNDS } from './bound.ts'
-export { readOrEmpty } from './condition.ts'
 export type {
   ClientReply,
   Forgotten,
@@ -52,3 +51,4 @@ export { beginRemoval, endRemoval, mayRemove } from './removal.ts'
 export type { RepairData, RepairRequest } from './repair.ts'
 export { Replica } from './replica.ts'
 export { inspectReplica, salvageOperations } from './salvage.ts'
+export { readOrEmpty } from './view.ts'

@@ -2,11 +2,11 @@ import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
 import type { Consistency } from '../quorum.ts'
 import type { ReplicaBounds } from './bound.ts'
-import type { View } from './condition.ts'
 import type { ClientReply } from './effect.ts'
 import type { Retained } from './history.ts'
 import type { Log } from './log.ts'
 import type { AppendedWrite, ReplicaMessage } from './message.ts'
+import type { View } from './view.ts'
 
 /** Fixed for the life of the process. */
 export type ReplicaOptions = {

@@ -10,8 +10,8 @@ import { compareWriteVersions } from '../../../base/write-version.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry, isTombstone } from '../entry.ts'
 import { entryName, keyInPartition, keySuffix, parseEntryKey } from '../key.ts'
-import { readOrEmpty, type View } from './condition.ts'
 import type { Purged } from './record.ts'
+import { readOrEmpty, type View } from './view.ts'
 
 /** Those of the engine keys that have a tombstone which no write in flight changes. */
 export function purgeable(

@@ -4,7 +4,7 @@ import type { Version } from '../../../base/port.ts'
 import { isSameVersion, readVersion, writeVersion } from '../../../base/write-version.ts'
 import { assertFormat } from '../entry.ts'
 import { entryKey, entryPrefix, keyInPartition, recordKey } from '../key.ts'
-import { readOrEmpty, type View } from './condition.ts'
+import { readOrEmpty, type View } from './view.ts'
 
 /**
  * One write of a partition. A record names the entries that the write put or deleted; values and

@@ -5,9 +5,9 @@
 import type { PartitionId } from '../../../base/ids.ts'
 import type { EngineEntry, EngineOperation } from '../../../storage/index.ts'
 import { recordKey } from '../key.ts'
-import type { View } from './condition.ts'
 import { HAD_UNKNOWN, incompleteOperation, readPromise, sealOperation } from './promise.ts'
 import { decodeRecord } from './record.ts'
+import type { View } from './view.ts'
 
 /**
  * Whether there is a copy, with these records, that a row of `epoch` without this node has made

@@ -13,9 +13,9 @@ import { compareWriteVersions } from '../../../base/write-version.ts'
 import type { EngineOperation } from '../../../storage/index.ts'
 import { decodeEntry } from '../entry.ts'
 import { RECORD } from '../key.ts'
-import { readOrEmpty, type View } from './condition.ts'
 import type { Log } from './log.ts'
 import { decodeRecord, keysWrittenBy } from './record.ts'
+import { readOrEmpty, type View } from './view.ts'
 
 /** Entries or records of a complete replica at `at`. An empty value is a damaged one. */
 export type RepairData = {

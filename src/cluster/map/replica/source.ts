@@ -6,11 +6,11 @@ import { type EngineEntry, type EngineRange, isCut } from '../../../storage/inde
 import { decodeEntry } from '../entry.ts'
 import { keyAfter, partitionPrefix, prefixEnd } from '../key.ts'
 import { PAGE_BYTES_MAX, PULLED_BYTES_MAX, type ReplicaBounds } from './bound.ts'
-import { readOrEmpty, type View } from './condition.ts'
 import type { Log } from './log.ts'
 import type { FetchRequest, Page, Pull, RecordPage } from './message.ts'
 import { compareRanges, coveredBy, windowOf, windowScan } from './range-hash.ts'
 import { decodeRecord, findRecord, keysOf } from './record.ts'
+import { readOrEmpty, type View } from './view.ts'
 
 /**
  * Answers the requests of a `Fetch` from the durable state here. Keeps nothing between two of them.
