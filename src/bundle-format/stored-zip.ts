@@ -22,8 +22,13 @@ export function localHeader({
   const nameBytes = utf8(name)
   const size = clipped(sizeBytes)
   const fields = [
-    ...[u32(0x04034b50), ...shared(extra)],
-    ...[u32(crc32), u32(size), u32(size), u16(nameBytes.length), u16(extra.length)],
+    u32(0x04034b50),
+    ...shared(extra),
+    u32(crc32),
+    u32(size),
+    u32(size),
+    u16(nameBytes.length),
+    u16(extra.length),
   ]
   return concat([...fields, nameBytes, extra])
 }
@@ -35,15 +40,32 @@ export function centralDirectory(entries: readonly ZipEntry[], offset: number): 
   const end = offset + headers.length
   const count = Math.min(entries.length, LIMIT_16)
   const zip64 = [
-    ...[u32(0x06064b50), u64(44), u16(VERSION), u16(VERSION), u32(0), u32(0)],
-    ...[u64(entries.length), u64(entries.length), u64(headers.length), u64(offset)],
-    ...[u32(0x07064b50), u32(0), u64(end), u32(1)],
+    u32(0x06064b50),
+    u64(44),
+    u16(VERSION),
+    u16(VERSION),
+    u32(0),
+    u32(0),
+    u64(entries.length),
+    u64(entries.length),
+    u64(headers.length),
+    u64(offset),
+    u32(0x07064b50),
+    u32(0),
+    u64(end),
+    u32(1),
   ]
   return concat([
     headers,
     ...(isLarge ? zip64 : []),
-    ...[u32(0x06054b50), u16(0), u16(0), u16(count), u16(count)],
-    ...[u32(clipped(headers.length)), u32(clipped(offset)), u16(0)],
+    u32(0x06054b50),
+    u16(0),
+    u16(0),
+    u16(count),
+    u16(count),
+    u32(clipped(headers.length)),
+    u32(clipped(offset)),
+    u16(0),
   ])
 }
 
@@ -56,9 +78,19 @@ function centralHeader({ name, sizeBytes, crc32, offset }: ZipEntry): Uint8Array
   const nameBytes = utf8(name)
   const size = clipped(sizeBytes)
   const fields = [
-    ...[u32(0x02014b50), u16(VERSION), ...shared(extra)],
-    ...[u32(crc32), u32(size), u32(size), u16(nameBytes.length), u16(extra.length)],
-    ...[u16(0), u16(0), u16(0), u32(0), u32(clipped(offset))],
+    u32(0x02014b50),
+    u16(VERSION),
+    ...shared(extra),
+    u32(crc32),
+    u32(size),
+    u32(size),
+    u16(nameBytes.length),
+    u16(extra.length),
+    u16(0),
+    u16(0),
+    u16(0),
+    u32(0),
+    u32(clipped(offset)),
   ]
   return concat([...fields, nameBytes, extra])
 }

@@ -15,8 +15,12 @@ export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcom
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(Math.max(1, wholeMs(waitMs)))
     const outgoing = request({
-      ...{ host: '127.0.0.1', port, method: 'POST', path: `/${encodeURIComponent(method)}` },
-      ...{ agent: AGENT, signal },
+      host: '127.0.0.1',
+      port,
+      method: 'POST',
+      path: `/${encodeURIComponent(method)}`,
+      agent: AGENT,
+      signal,
       headers: {
         'Content-Type': 'application/json',
         'Content-Length': Buffer.byteLength(body),

@@ -9,7 +9,11 @@ export function connectTrunk(
 ): Promise<Trunk | undefined> {
   return new Promise((resolve) => {
     const outgoing = request({
-      ...{ ...address, method: 'OPTIONS', path: '*', agent: false, timeout: CONNECT_MS },
+      ...address,
+      method: 'OPTIONS',
+      path: '*',
+      agent: false,
+      timeout: CONNECT_MS,
       headers: { Connection: 'Upgrade', Upgrade: TRUNK_PROTOCOL },
     })
     outgoing.on('upgrade', (_, socket: Socket, first) =>

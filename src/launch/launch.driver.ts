@@ -185,7 +185,10 @@ async function startModule(
   const own = env['NODE_OPTIONS'] ?? ''
   const mine = [...new Set([work, cwd, tmpdir()])]
   const permissions = [
-    ...['--permission', '--allow-net', '--allow-worker', ...WARNED_OF],
+    '--permission',
+    '--allow-net',
+    '--allow-worker',
+    ...WARNED_OF,
     ...[PROGRAM, files, ...mine].map((path) => `--allow-fs-read=${path}`),
     ...mine.map((path) => `--allow-fs-write=${path}`),
   ]

@@ -36,7 +36,9 @@ export class MetricReports implements Metrics {
 
   async #report(): Promise<void> {
     const metrics = [...this.#metrics].map(([name, { help, type, values }]) => ({
-      ...{ name, help, type },
+      name,
+      help,
+      type,
       values: [...values].map(([labels, value]) => ({ labels: JSON.parse(labels), value })),
     }))
     const path = `/api/v1/self/${process.env['PORT']}/metrics`

@@ -72,11 +72,17 @@ async function makeArchive(
   const list = await completeList(work, key)
   if (list === undefined) return false
   const args = [
-    ...['-Xshare:dump', `-XX:SharedClassListFile=${list}`, `-XX:SharedArchiveFile=${archive}`],
+    '-Xshare:dump',
+    `-XX:SharedClassListFile=${list}`,
+    `-XX:SharedArchiveFile=${archive}`,
     // Only with G1 the archive also contains objects, which every collector can use. The other
     // options keep the load low.
-    ...['-XX:+UseG1GC', '-XX:ParallelGCThreads=1', '-XX:TieredStopAtLevel=1', '-Xmx512m'],
-    ...['-jar', jar],
+    '-XX:+UseG1GC',
+    '-XX:ParallelGCThreads=1',
+    '-XX:TieredStopAtLevel=1',
+    '-Xmx512m',
+    '-jar',
+    jar,
   ]
   const isDone = await turns.take(async () => {
     const options = { cwd: work, env: {}, stdio: 'ignore', timeout: ARCHIVE_MS, ...user } as const

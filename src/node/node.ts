@@ -153,7 +153,13 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const host = (): RepositoryHost =>
     repositoryHost({ cluster, platform, tokens: bringUp.access.tokens, bundleKeys: config.mirror })
   const bringUp = new BringUp({
-    ...{ cluster, loaded, platform, http, newRequestId, boot: vitals.boot, log: logger },
+    cluster,
+    loaded,
+    platform,
+    http,
+    newRequestId,
+    boot: vitals.boot,
+    log: logger,
     isAlone: config.cluster === undefined,
     accessSettings: accessSettingsOf(config),
     audit: parts.auditor,

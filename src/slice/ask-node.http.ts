@@ -31,7 +31,11 @@ export function askNode(
   return new Promise((resolve, reject) => {
     // The path stays apart, since a URL would lose the keys `.` and `..`.
     const outgoing = send(url, {
-      ...{ method, path, agent, signal, ...ON_THIS_MACHINE },
+      method,
+      path,
+      agent,
+      signal,
+      ...ON_THIS_MACHINE,
       headers: {
         ...headers,
         Authorization: `Bearer ${token}`,

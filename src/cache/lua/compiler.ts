@@ -74,7 +74,11 @@ class FunctionCompiler {
     const captured = parameters.filter((it) => it.isCaptured).map(({ slot }) => slot)
     const execute = this.#block(statements)
     return {
-      ...{ parameterCount: parameters.length, captured, isVariadic, slotCount, execute },
+      parameterCount: parameters.length,
+      captured,
+      isVariadic,
+      slotCount,
+      execute,
       hasCells: this.#hasCells || captured.length > 0,
       levels: this.#levels + CALL_LEVELS,
     }

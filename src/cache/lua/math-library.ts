@@ -7,8 +7,22 @@ export const MATH: Readonly<Record<string, Value>> = {
   ...Object.fromEntries(
     (
       [
-        ...['abs', 'acos', 'asin', 'atan', 'ceil', 'cos', 'cosh', 'exp', 'floor'],
-        ...['log', 'log10', 'sin', 'sinh', 'sqrt', 'tan', 'tanh'],
+        'abs',
+        'acos',
+        'asin',
+        'atan',
+        'ceil',
+        'cos',
+        'cosh',
+        'exp',
+        'floor',
+        'log',
+        'log10',
+        'sin',
+        'sinh',
+        'sqrt',
+        'tan',
+        'tanh',
       ] as const
     ).map((name) => [name, ofOne(Math[name as 'abs'])]),
   ),

@@ -34,8 +34,12 @@ export class Run {
   readonly patterns = new Map<string, readonly Part[]>()
   seed = 0
   readonly json: JsonSettings = {
-    ...{ encodeDepth: 1_000, decodeDepth: 1_000, digits: 14 },
-    ...{ sparseRatio: 2, sparseSafe: 10, convertsSparse: false },
+    encodeDepth: 1_000,
+    decodeDepth: 1_000,
+    digits: 14,
+    sparseRatio: 2,
+    sparseSafe: 10,
+    convertsSparse: false,
   }
   /** The version of the protocol in which commands answer the script. */
   protocol: 2 | 3 = 2

@@ -74,8 +74,20 @@ function fieldsOf(run: Run, format: string): readonly Field[] {
 const STEPS_PER_LETTER = 16
 const SIZES: ReadonlyMap<string, number> = new Map(
   Object.entries({
-    ...{ x: 1, c: 1, s: 0, T: 8, f: 4, d: 8 },
-    ...{ b: 1, h: 2, i: 4, l: 8, B: 1, H: 2, I: 4, L: 8 },
+    x: 1,
+    c: 1,
+    s: 0,
+    T: 8,
+    f: 4,
+    d: 8,
+    b: 1,
+    h: 2,
+    i: 4,
+    l: 8,
+    B: 1,
+    H: 2,
+    I: 4,
+    L: 8,
   }),
 )
 

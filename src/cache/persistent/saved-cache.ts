@@ -18,8 +18,13 @@ export function savedIn(firstFrame: Uint8Array): SavedCache | undefined {
     saved = JSON.parse(text)
   }
   readFrame(firstFrame, {
-    ...{ about, put: ignore, expire: ignore, delete: ignore },
-    ...{ rename: ignore, putItem: ignore, deleteItem: ignore },
+    about,
+    put: ignore,
+    expire: ignore,
+    delete: ignore,
+    rename: ignore,
+    putItem: ignore,
+    deleteItem: ignore,
   })
   return saved?.format === FORMAT ? saved : undefined
 }

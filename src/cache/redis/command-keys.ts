@@ -29,8 +29,20 @@ const STORING = /^(sort|georadius|georadiusbymember)$/
 
 /** Where the argument is that says how many keys follow. */
 const COUNTS: Readonly<Partial<Record<string, number>>> = {
-  ...{ eval: 2, evalsha: 2, eval_ro: 2, evalsha_ro: 2 },
-  ...{ sintercard: 1, zintercard: 1, zinter: 1, zunion: 1, zdiff: 1 },
-  ...{ zinterstore: 2, zunionstore: 2, zdiffstore: 2 },
-  ...{ lmpop: 1, zmpop: 1, blmpop: 2, bzmpop: 2 },
+  eval: 2,
+  evalsha: 2,
+  eval_ro: 2,
+  evalsha_ro: 2,
+  sintercard: 1,
+  zintercard: 1,
+  zinter: 1,
+  zunion: 1,
+  zdiff: 1,
+  zinterstore: 2,
+  zunionstore: 2,
+  zdiffstore: 2,
+  lmpop: 1,
+  zmpop: 1,
+  blmpop: 2,
+  bzmpop: 2,
 }

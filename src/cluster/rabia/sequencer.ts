@@ -226,7 +226,11 @@ export class Sequencer {
     const { slot: number, electorate } = ledger
     const find = (id: BatchId) => this.queue.find(id)
     return new Agreement({
-      ...{ self, coin, number, electorate, find },
+      self,
+      coin,
+      number,
+      electorate,
+      find,
       isPatient: this.#isPatient,
       carriesBody: this.#forfeitsInRow > 0,
     })

@@ -69,7 +69,9 @@ export class ArrivalStore {
       return known.ok ? ok(undefined) : known
     }
     const arrival: Arrival = {
-      ...{ createdMs, sha256, sizeBytes },
+      createdMs,
+      sha256,
+      sizeBytes,
       ...(source.kind === 'inline' ? { list: text(source.bytes) } : {}),
       ...(reference === undefined ? {} : { reference }),
     }

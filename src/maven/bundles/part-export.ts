@@ -130,7 +130,10 @@ export class PartExport {
     }
     const sizeBytes = sizeOf(chosen)
     return ok({
-      ...{ manifest: `${JSON.stringify(manifest, null, 1)}\n`, sbom, set, sizeBytes },
+      manifest: `${JSON.stringify(manifest, null, 1)}\n`,
+      sbom,
+      set,
+      sizeBytes,
       bytes: this.#bytesOf(chosen),
       gone,
       left: {
@@ -323,8 +326,13 @@ function partFileOf({ place, stored }: FoundFile): PartFile {
   const { sizeBytes, timeMs, publisher, sums, origin } = stored.record
   const repository = place.partitionKey.slice(0, place.partitionKey.indexOf('/'))
   return {
-    ...{ repository, path: place.path, sizeBytes, sha256: sums.sha256, sha1: sums.sha1 },
-    ...{ timeMs, publisher },
+    repository,
+    path: place.path,
+    sizeBytes,
+    sha256: sums.sha256,
+    sha1: sums.sha1,
+    timeMs,
+    publisher,
     ...(origin === undefined ? {} : { origin }),
   }
 }

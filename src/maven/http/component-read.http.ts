@@ -132,7 +132,9 @@ function wantedBy(query: URLSearchParams): Result<Wanted, Refusal> {
     return err(refusal('invalid', 'Only sort=version is supported, with the newest version first.'))
   }
   return ok({
-    ...{ groupId, artifactId, extension },
+    groupId,
+    artifactId,
+    extension,
     version: given.get('maven.baseVersion') || undefined,
     ...(classifier ? { classifier } : {}),
     isNewest: sort !== '',

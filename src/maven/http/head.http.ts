@@ -31,8 +31,10 @@ export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolea
   const cacheControl = isFinal && isImmutable(layout) ? IMMUTABLE : REVALIDATE
   const fields = [
     ...commonFields(mediaType, sums, timeMs, sizeBytes),
-    ...['Cache-Control', cacheControl],
-    ...['Content-Security-Policy', isPage(mediaType) ? PAGE_SANDBOX : SANDBOX],
+    'Cache-Control',
+    cacheControl,
+    'Content-Security-Policy',
+    isPage(mediaType) ? PAGE_SANDBOX : SANDBOX,
   ]
   return { fields, validators: { etag: sums.sha256, modifiedMs: timeMs, isDated: true, sizeBytes } }
 }
@@ -45,8 +47,10 @@ export function arrivingHead(
   const mediaType = mediaTypeOf(layout.path)
   const fields = [
     ...commonFields(mediaType, sums, timeMs, sizeBytes),
-    ...['Cache-Control', isImmutable(layout) ? IMMUTABLE : REVALIDATE],
-    ...['Content-Security-Policy', isPage(mediaType) ? PAGE_SANDBOX : SANDBOX],
+    'Cache-Control',
+    isImmutable(layout) ? IMMUTABLE : REVALIDATE,
+    'Content-Security-Policy',
+    isPage(mediaType) ? PAGE_SANDBOX : SANDBOX,
   ]
   const etag = sums.sha256 ?? ''
   return { fields, validators: { etag, modifiedMs: timeMs, isDated: true, sizeBytes } }
@@ -57,8 +61,10 @@ export function generatedHead(mediaType: string, bytes: Uint8Array, modifiedMs?:
   const sums = sumsOf(bytes)
   const fields = [
     ...commonFields(mediaType, sums, modifiedMs, bytes.length),
-    ...['Cache-Control', REVALIDATE],
-    ...['Content-Security-Policy', SANDBOX],
+    'Cache-Control',
+    REVALIDATE,
+    'Content-Security-Policy',
+    SANDBOX,
   ]
   const validators = { etag: sums.sha256, modifiedMs, isDated: false, sizeBytes: bytes.length }
   return { fields, validators }

@@ -133,8 +133,13 @@ function parseUncommonUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
   if (!checked.ok) return checked
   const hasQuery = query.length > 0
   return ok({
-    ...{ repository, path, segments: checked.value },
-    ...{ isDirectory, isResolved, hasQuery, authority },
+    repository,
+    path,
+    segments: checked.value,
+    isDirectory,
+    isResolved,
+    hasQuery,
+    authority,
   })
 }
 

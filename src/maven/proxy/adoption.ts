@@ -133,7 +133,11 @@ export class Adoption {
     const added = await tree.add(proxy.name, layout.home)
     if (!added.ok) return added
     const record: FileRecord = {
-      ...{ sizeBytes, timeMs: store.nowMs(), sums, mismatched: [], origin },
+      sizeBytes,
+      timeMs: store.nowMs(),
+      sums,
+      mismatched: [],
+      origin,
       verified: CHECKSUM_ALGORITHMS.filter((algorithm) => expected[algorithm] !== undefined),
       inline: source.kind === 'inline',
       publisher: proxy.name,

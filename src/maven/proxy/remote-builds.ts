@@ -32,7 +32,10 @@ function factOf(
   { groupId, artifactId, baseVersion }: SnapshotDirectory,
 ): FileFact[] {
   const coordinates = {
-    ...{ groupId, artifactId, version: value, extension },
+    groupId,
+    artifactId,
+    version: value,
+    extension,
     ...(classifier === undefined ? {} : { classifier }),
   }
   const layout = parseLayout(artifactPath(coordinates))

@@ -205,7 +205,14 @@ export class RemoteCopies {
     const headers = viaHeader(proxy, this.#parts.serverId)
     const request = { path: encodePath(layout.path), headers, conditions: conditionsOf(existing) }
     const arriving = {
-      ...{ proxy, upstream, request, layout, place: placeOf(proxy, layout), existing, begin, fail },
+      proxy,
+      upstream,
+      request,
+      layout,
+      place: placeOf(proxy, layout),
+      existing,
+      begin,
+      fail,
       passedOn: (sums: Sums) => this.#notePassedOn(keyOf(proxy, layout), sums),
     }
     return upstream.fetch(request, async (answer) => {

@@ -57,8 +57,14 @@ export class RemoteReport {
     const waitMs = offline || admission.kind === 'open' ? {} : { waitMs: admission.waitMs }
     const { files, bytes } = stored.value
     return ok({
-      ...{ name, url, state, ...waitMs, requests, ...this.#of(name) },
-      ...{ stored: { files, bytes }, errors },
+      name,
+      url,
+      state,
+      ...waitMs,
+      requests,
+      ...this.#of(name),
+      stored: { files, bytes },
+      errors,
     })
   }
 

@@ -109,9 +109,16 @@ function lineOf(
   const { method, headers, url = '' } = request
   const { requestId, address } = client
   return JSON.stringify({
-    ...{ level: 'info', message: 'request', requestId, method, host: headers.host },
-    ...{ path: url.replace(/\?.*$/s, ''), status, durationMs: Math.round(seconds * 1e5) / 100 },
-    ...{ sentBytes, remote: address },
+    level: 'info',
+    message: 'request',
+    requestId,
+    method,
+    host: headers.host,
+    path: url.replace(/\?.*$/s, ''),
+    status,
+    durationMs: Math.round(seconds * 1e5) / 100,
+    sentBytes,
+    remote: address,
     ...(route !== '' && { route, slice: `${blueprint}.${slice}`, program: programs.at(-1) }),
     ...(programs.length > 1 && { tried: programs.slice(0, -1) }),
   })

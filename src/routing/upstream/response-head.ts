@@ -21,8 +21,15 @@ export type BodyFraming = number | 'chunked' | 'until-close'
  * what the router has told the program.
  */
 const SPECIAL = new Set([
-  ...['connection', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'transfer-encoding'],
-  ...['upgrade', 'content-length', 'x-request-id'],
+  'connection',
+  'keep-alive',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+  'content-length',
+  'x-request-id',
 ])
 /** Most headers are told by their length alone to be none of these. */
 const SPECIAL_LENGTHS = new Set([...SPECIAL].map(({ length }) => length))

@@ -152,7 +152,9 @@ function hscan(client: Client): undefined {
       if (textOf(client.arg(at)).toLowerCase() === 'novalues') hasValues = false
     }
     scanItems(client, hash, {
-      ...{ start: 0, end: hash.count, width: hasValues ? 2 : 1 },
+      start: 0,
+      end: hash.count,
+      width: hasValues ? 2 : 1,
       nameOf: (item) => item,
       tell: (item, place) => {
         client.reply.bulk(item)
@@ -170,7 +172,8 @@ function hrandfield(client: Client): undefined {
     // RESP3 has a pair for each field.
     const isPaired = hasValues && reply.version === 3
     replyRandom(client, {
-      ...{ count: hash.count, width: hasValues && !isPaired ? 2 : 1 },
+      count: hash.count,
+      width: hasValues && !isPaired ? 2 : 1,
       tell: (place) => {
         if (isPaired) reply.array(2)
         reply.bulkOrNull(hash.keyAt(place))

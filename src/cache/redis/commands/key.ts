@@ -90,8 +90,12 @@ export const KEY_COMMANDS: Commands = {
 }
 
 const TYPES: Readonly<Record<number, string>> = {
-  ...{ [STRING]: 'string', [HASH]: 'hash', [LIST]: 'list', [SET]: 'set' },
-  ...{ [SORTED_SET]: 'zset', [STREAM]: 'stream' },
+  [STRING]: 'string',
+  [HASH]: 'hash',
+  [LIST]: 'list',
+  [SET]: 'set',
+  [SORTED_SET]: 'zset',
+  [STREAM]: 'stream',
 }
 
 function countFound(client: Client, found: (key: Span, entry: Entry) => unknown): undefined {

@@ -67,7 +67,9 @@ export const SET_COMMANDS: Commands = {
     run: (client) =>
       read(client, (set) =>
         scanItems(client, set, {
-          ...{ start: 0, end: set.count, width: 1 },
+          start: 0,
+          end: set.count,
+          width: 1,
           nameOf: (member) => member,
           tell: (member) => client.reply.bulk(member),
         }),
@@ -124,7 +126,8 @@ function srandmember(client: Client): undefined {
   read(client, (set) => {
     const member = (place: number) => set.keyAt(place) ?? EMPTY.bytes
     replyRandom(client, {
-      ...{ count: set.count, width: 1 },
+      count: set.count,
+      width: 1,
       tell: (place) => client.reply.bulk(member(place)),
     })
   })

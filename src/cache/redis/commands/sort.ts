@@ -54,9 +54,14 @@ function sort(client: Client, isReading: boolean): undefined {
 /** The options, or why they are none. */
 function optionsIn(client: Client, isReading: boolean): Options | string {
   const options: Options = {
-    ...{ isDescending: false, isAlphabetic: false, isUnsorted: false },
-    ...{ start: 0, count: Number.POSITIVE_INFINITY },
-    ...{ by: undefined, shown: [], target: undefined },
+    isDescending: false,
+    isAlphabetic: false,
+    isUnsorted: false,
+    start: 0,
+    count: Number.POSITIVE_INFINITY,
+    by: undefined,
+    shown: [],
+    target: undefined,
   }
   for (let at = 2; at < client.count; at++) {
     const word = textOf(client.arg(at)).toLowerCase()

@@ -270,7 +270,9 @@ export class ClientConnection {
     }
     if (this.#forwarding === undefined) {
       const forwarding: ForwardingConnection = new ForwardingConnection({
-        ...{ place, secret, client },
+        place,
+        secret,
+        client,
         take: (bytes) => {
           this.#socket.write(bytes)
           this.#send()

@@ -178,8 +178,16 @@ const OPEN_MS = 2_000
  * is.
  */
 const WAITING = new Set([
-  ...['blpop', 'brpop', 'blmpop', 'blmove', 'brpoplpush', 'bzpopmin', 'bzpopmax', 'bzmpop'],
-  ...['xread', 'xreadgroup'],
+  'blpop',
+  'brpop',
+  'blmpop',
+  'blmove',
+  'brpoplpush',
+  'bzpopmin',
+  'bzpopmax',
+  'bzmpop',
+  'xread',
+  'xreadgroup',
 ])
 /** Passed on only within a transaction or subscription, where they may change the connection. */
 const CHANGING = new Set(['select', 'auth', 'hello', 'reset', 'client'])

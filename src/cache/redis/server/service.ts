@@ -313,8 +313,15 @@ function refusalWhileSubscribed(client: Client): string | undefined {
 }
 
 const WHILE_SUBSCRIBED = new Set([
-  ...['subscribe', 'unsubscribe', 'psubscribe', 'punsubscribe', 'ssubscribe', 'sunsubscribe'],
-  ...['ping', 'quit', 'reset'],
+  'subscribe',
+  'unsubscribe',
+  'psubscribe',
+  'punsubscribe',
+  'ssubscribe',
+  'sunsubscribe',
+  'ping',
+  'quit',
+  'reset',
 ])
 
 /** As Redis says it; some clients look for these words. */

@@ -144,7 +144,9 @@ function zscan(client: Client): undefined {
   if (items === undefined) return
   scanItems(client, items, {
     // In the order of names, so that a member is not missed when its score changes.
-    ...{ start: 0, end: new SortedSet(items).count, width: 2 },
+    start: 0,
+    end: new SortedSet(items).count,
+    width: 2,
     nameOf: (item) => item.subarray(1),
     tell: (item, place) => {
       client.reply.span({ bytes: item, start: 1, end: item.length })

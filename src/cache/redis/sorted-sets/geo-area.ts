@@ -26,8 +26,12 @@ export type Found = Scored & { readonly position: Position; readonly distanceM: 
 export function* membersIn(set: SortedSet, area: Area): Generator<Found> {
   const size = 2 ** (2 * BITS)
   yield* search(set, area, boundsOf(area), {
-    ...{ first: 0, size, west: -LONGITUDE_MAX, south: -LATITUDE_MAX },
-    ...{ width: 2 * LONGITUDE_MAX, height: 2 * LATITUDE_MAX },
+    first: 0,
+    size,
+    west: -LONGITUDE_MAX,
+    south: -LATITUDE_MAX,
+    width: 2 * LONGITUDE_MAX,
+    height: 2 * LATITUDE_MAX,
   })
 }
 
@@ -49,9 +53,12 @@ function* search(set: SortedSet, area: Area, bounds: Bounds, part: Part): Genera
   if (end - start > FEW && size > 1) {
     for (const quarter of [0, 1, 2, 3]) {
       yield* search(set, area, bounds, {
-        ...{ first: first + (quarter * size) / 4, size: size / 4 },
-        ...{ west: part.west + (quarter >> 1) * (width / 2), width: width / 2 },
-        ...{ south: part.south + (quarter & 1) * (height / 2), height: height / 2 },
+        first: first + (quarter * size) / 4,
+        size: size / 4,
+        west: part.west + (quarter >> 1) * (width / 2),
+        width: width / 2,
+        south: part.south + (quarter & 1) * (height / 2),
+        height: height / 2,
       })
     }
     return

@@ -161,8 +161,11 @@ function xautoclaim(client: Client): undefined {
   const { group } = grouped
   const consumer = group.welcome(copyOf(client.arg(3)), nowMs)
   const how = {
-    ...{ idleMsMin: Number(idleMsMin), timeMs: nowMs, count: undefined },
-    ...{ isOnlyId, isForced: false },
+    idleMsMin: Number(idleMsMin),
+    timeMs: nowMs,
+    count: undefined,
+    isOnlyId,
+    isForced: false,
   }
   const claimed: StreamEntry[] = []
   const deleted: StreamId[] = []

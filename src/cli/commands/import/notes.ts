@@ -12,9 +12,18 @@ const TRACKERS = ['_remote.repositories', '_maven.repositories']
 
 const NOTES: ReadonlySet<string> = new Set([
   ...TRACKERS,
-  ...['resolver-status.properties', 'm2e-lastUpdated.properties', '.cache', '.locks'],
-  ...['.nexus', '.archiva', '.index', '.meta', '.artifactory-metadata'],
-  ...['.DS_Store', 'Thumbs.db', 'desktop.ini'],
+  'resolver-status.properties',
+  'm2e-lastUpdated.properties',
+  '.cache',
+  '.locks',
+  '.nexus',
+  '.archiva',
+  '.index',
+  '.meta',
+  '.artifactory-metadata',
+  '.DS_Store',
+  'Thumbs.db',
+  'desktop.ini',
 ])
 
 /** Coursier's are hidden files such as `.lib-1.0.jar__sha1` and `.lib-1.0.pom.checked`. */

@@ -56,7 +56,10 @@ async function filesIn<At>(
     }
     const [isMetadata, remote] = METADATA.exec(name) ?? []
     const as = (origin: Origin, named = name): SourceFile => ({
-      ...{ repository, path: [...path, named].join('/'), origin, place },
+      repository,
+      path: [...path, named].join('/'),
+      origin,
+      place,
       open: async () => {
         const opened = await tree.open(file)
         const sum = opened.sum ?? (isMetadata ? undefined : await sumBeside(tree, file, listed))

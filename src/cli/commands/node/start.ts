@@ -12,7 +12,12 @@ export async function start(
   { startNode, env, stdout, stderr }: Surroundings,
 ): Promise<number> {
   const node = await startNode({
-    ...{ flags, newAdminToken, env, stdout, stderr, json },
+    flags,
+    newAdminToken,
+    env,
+    stdout,
+    stderr,
+    json,
     command: ownCommand(),
     keepToken: (url, token) => keepToken(url, token, env),
   })
