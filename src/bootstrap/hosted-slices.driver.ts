@@ -30,7 +30,7 @@ export class HostedSlices implements Iterable<HostedSlice> {
   }
 
   /** Why the node is not fully ready; undefined when it is. */
-  obstacle(): string | undefined {
+  notReadyReason(): string | undefined {
     const missing = this.#slices.find(({ state }) => state !== 'ACTIVE')
     return missing === undefined ? undefined : `${missing.name} is not active`
   }

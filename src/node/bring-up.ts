@@ -85,7 +85,7 @@ export class BringUp {
       )
       await this.#slicesStart
     }
-    await this.#until(() => (cluster.catchUpReason() ?? slices.obstacle()) === undefined)
+    await this.#until(() => (cluster.catchUpReason() ?? slices.notReadyReason()) === undefined)
     if (!this.#isStopped) await platform.open(() => this.#untilAnswering())
     await this.restarts.ready()
     // Last, since the token is shown only once, and a node that fails to start could not show it.

@@ -225,7 +225,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
 
 function reasonNotReady(http: HttpServer, { cluster, loaded }: NodeParts): string | undefined {
   if (http.isDraining) return 'the node is stopping'
-  return cluster.unavailableReason() ?? cluster.catchUpReason() ?? loaded.slices.obstacle()
+  return cluster.unavailableReason() ?? cluster.catchUpReason() ?? loaded.slices.notReadyReason()
 }
 
 /** Logs when the node is ready, or resolves with the reason why it cannot be. */

@@ -7,10 +7,10 @@ import type { NodeId } from '../../src/base/ids.ts'
 import {
   type Applied,
   type Effect,
-  electorate,
   type Input,
   Rabia,
   type StateMachine,
+  voterSet,
 } from '../../src/cluster/rabia/index.ts'
 
 const SECONDS = Number(process.argv[2] ?? 5)
@@ -33,10 +33,10 @@ for (const [clients, label] of [
 /** Every client sends its next command as soon as the one before is answered. */
 function run(clients: number): Measured {
   const nodes = ['a', 'b', 'c'] as NodeId[]
-  const members = electorate(1, nodes)
+  const members = voterSet(1, nodes)
   const machine: StateMachine = {
     apply: (): Applied => ({ kind: 'applied', result: 'done' }),
-    electorate: () => members,
+    voterSet: () => members,
     snapshot: () => '',
     restore: () => {},
   }

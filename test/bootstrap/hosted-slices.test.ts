@@ -89,7 +89,7 @@ test('a slice that fails leaves the others alone, and the node is not ready with
     ['late', 'FAILED'],
     ['beta', 'ACTIVE'],
   ])
-  expect(slices.obstacle()).toBe('cut is not active')
+  expect(slices.notReadyReason()).toBe('cut is not active')
   expect([await statusOf('/alpha/'), await statusOf('/late/')]).toEqual([200, 503])
   expect(readdirSync(modules)).not.toContain('of-an-older-version')
   await slices.stop()
@@ -107,7 +107,7 @@ test('one slice is stopped and started again while the other serves', async () =
   const slices = slicesOf('alpha', 'beta')
   await slices.load()
   await slices.start(platform)
-  expect(slices.obstacle()).toBeUndefined()
+  expect(slices.notReadyReason()).toBeUndefined()
   const [alpha] = slices
   await alpha?.stop()
   const refused = await fetch(`${url}/alpha/x`)

@@ -5,7 +5,7 @@ const SLOT = 'src/cluster/rabia/slot.ts'
 const RABIA = 'src/cluster/rabia/rabia.ts'
 const SEQUENCER = 'src/cluster/rabia/sequencer.ts'
 const AGREEMENT = 'src/cluster/rabia/agreement.ts'
-const ELECTORATE = 'src/cluster/rabia/electorate.ts'
+const VOTER_SET = 'src/cluster/rabia/voter-set.ts'
 const SESSION = 'src/cluster/rabia/session.ts'
 const READER = 'src/cluster/rabia/reader.ts'
 const LEDGER = 'src/cluster/rabia/ledger.ts'
@@ -38,8 +38,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'let the coin decide',
     SLOT,
-    'return stateFrom(phase + 1, coin(electorate.epoch, number, phase) === 1 ? batch : undefined)',
-    'return { decided: coin(electorate.epoch, number, phase) === 1 ? batch : undefined }',
+    'return stateFrom(phase + 1, coin(voterSet.epoch, number, phase) === 1 ? batch : undefined)',
+    'return { decided: coin(voterSet.epoch, number, phase) === 1 ? batch : undefined }',
   ),
   mutant(
     'count messages instead of senders',
@@ -95,19 +95,19 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'take one ballot fewer for a quorum',
-    ELECTORATE,
+    VOTER_SET,
     'return n - tolerated(n)',
     'return Math.max(1, n - tolerated(n) - 1)',
   ),
   mutant(
     'take half for a majority',
-    ELECTORATE,
+    VOTER_SET,
     'return Math.floor(n / 2) + 1',
     'return Math.ceil(n / 2)',
   ),
   mutant(
     'wait for all members',
-    ELECTORATE,
+    VOTER_SET,
     'return n - tolerated(n)',
     'return n - 0 * tolerated(n)',
   ),
@@ -116,12 +116,12 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: SLOT,
-        find: 'const n = this.context.electorate.members.length\n    const round = this.#round()',
+        find: 'const n = this.context.voterSet.members.length\n    const round = this.#round()',
         put: 'const round = this.#round()\n    const n = this.#tally(round).filter((ballot) => ballot !== undefined).length',
       },
       {
         file: SLOT,
-        find: 'const n = this.context.electorate.members.length\n    const { stage',
+        find: 'const n = this.context.voterSet.members.length\n    const { stage',
         put: 'const n = ballots.length\n    const { stage',
       },
     ],
@@ -165,20 +165,20 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'forget R8: take ballots of any slot',
     SLOT,
-    'if (input.epoch !== electorate.epoch || input.slot !== number) return',
-    'if (input.epoch !== electorate.epoch || number < 0) return',
+    'if (input.epoch !== voterSet.epoch || input.slot !== number) return',
+    'if (input.epoch !== voterSet.epoch || number < 0) return',
   ),
   mutant(
     'take ballots of any epoch',
     SLOT,
-    'if (input.epoch !== electorate.epoch || input.slot !== number) return',
+    'if (input.epoch !== voterSet.epoch || input.slot !== number) return',
     'if (input.slot !== number) return',
   ),
   mutant(
     'count ballots of strangers',
     SLOT,
-    'const sender = electorate.members.indexOf(input.from)',
-    'const sender = (electorate.members.indexOf(input.from) + 3) % 3',
+    'const sender = voterSet.members.indexOf(input.from)',
+    'const sender = (voterSet.members.indexOf(input.from) + 3) % 3',
   ),
   mutant(
     'forget R10: flip the same coins in every slot',
@@ -278,9 +278,9 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant('forget R12: serve a client that is unknown', SESSION, 'seq > 1 || at.stamp', 'at.stamp'),
   mutant(
-    'keep the electorate of the start',
+    'keep the voter set of the start',
     LEDGER,
-    '    this.#slot++\n    this.#electorate = this.#machine.electorate()\n',
+    '    this.#slot++\n    this.#voterSet = this.#machine.voterSet()\n',
     '    this.#slot++\n',
   ),
   mutant(
@@ -304,8 +304,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'forget R14: do not ask again in another epoch',
     READER,
-    'if (round.electorate.epoch !== electorate.epoch) {',
-    'if (round.electorate.epoch > electorate.epoch) {',
+    'if (round.voterSet.epoch !== voterSet.epoch) {',
+    'if (round.voterSet.epoch > voterSet.epoch) {',
   ),
   mutant('believe marks for an earlier start', READER, '{this.#boot}', '{this.#boot.length}'),
   mutant(

@@ -8,7 +8,7 @@ const CATCH_UP = 'src/cluster/rabia/catch-up.ts'
 const ARCHIVE = 'src/cluster/rabia/archive.ts'
 const RECALL = 'src/cluster/rabia/recall.ts'
 const PEERS = 'src/cluster/rabia/peers.ts'
-const FRANCHISE = 'src/cluster/rabia/franchise.ts'
+const FRANCHISE = 'src/cluster/rabia/voting-right.ts'
 const MEMBERS = 'src/cluster/control/members.ts'
 const ADMISSION = 'src/cluster/membership/admission.ts'
 
@@ -74,26 +74,26 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   mutant(
     'keep the old members over a snapshot',
     LEDGER,
-    '    this.#digest = digest\n    this.#electorate = this.#machine.electorate()\n',
+    '    this.#digest = digest\n    this.#voterSet = this.#machine.voterSet()\n',
     '    this.#digest = digest\n',
   ),
   mutant(
     'let the old members decide one slot more',
     LEDGER,
-    '    this.#slot++\n    this.#electorate = this.#machine.electorate()\n',
-    '    this.#slot++\n    if (settled.length > 0) return settled\n    this.#electorate = this.#machine.electorate()\n',
+    '    this.#slot++\n    this.#voterSet = this.#machine.voterSet()\n',
+    '    this.#slot++\n    if (settled.length > 0) return settled\n    this.#voterSet = this.#machine.voterSet()\n',
   ),
   mutant(
     'let learners vote',
     FRANCHISE,
-    'electorate.members.includes(self) && (isSelf?.() ?? true)',
-    'electorate.epoch > 0 && (isSelf?.() ?? true)',
+    'voterSet.members.includes(self) && (isSelf?.() ?? true)',
+    'voterSet.epoch > 0 && (isSelf?.() ?? true)',
   ),
   mutant(
     'let a node without a state begin on its own',
     LEDGER,
-    'this.#electorate.members.length > 0 ? 1 : 0',
-    'this.#electorate.members.length > 0 ? 1 : 1',
+    'this.#voterSet.members.length > 0 ? 1 : 0',
+    'this.#voterSet.members.length > 0 ? 1 : 1',
   ),
   mutant(
     'forget R15: vote without being recalled',

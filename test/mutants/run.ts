@@ -191,7 +191,7 @@ async function tryMutant(mutant: Mutant, directory: string): Promise<Verdict> {
 function checksOf(mutant: Mutant, directory: string): (() => Promise<Verdict>)[] {
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
   if (other === undefined) {
-    const scope = mutant.edits.some(({ file }) => /slot|electorate/.test(file)) ? 'slot' : 'log'
+    const scope = mutant.edits.some(({ file }) => /slot|voterSet/.test(file)) ? 'slot' : 'log'
     const scenarios = SCENARIOS.map((names) => () => tryScenarios(names, directory))
     return [() => tryProperties(directory, [CONSENSUS, scope]), ...scenarios]
   }

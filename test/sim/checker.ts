@@ -53,7 +53,7 @@ export class Checker implements Observer {
     cluster.observers.push(this)
   }
 
-  /** How often the electorate has changed. */
+  /** How often the voter set has changed. */
   get changes(): number {
     return this.#quorums.changes
   }
@@ -238,7 +238,7 @@ export class Checker implements Observer {
     if (savedSlot === undefined || savedSlot < below - 1)
       fail('compaction', `${node} trims below ${below}, its durable snapshot is of ${savedSlot}`)
     const { membership } = this.#cluster.process(node)!.registers
-    const { members } = membership.electorate
+    const { members } = membership.voterSet
     const level = members.filter((member) => {
       const { incarnation } = membership.find(member)!
       const deeds = this.#deeds.get(`${member} ${incarnation}`) ?? this.#nodes.get(member)

@@ -11,7 +11,7 @@ export class PropertyViolation extends Error {
 
 /**
  * - `single-configuration`: an epoch has one membership, which begins with one slot.
- * - `electorate`: ballots come from voters of the slot's epoch, and its decision has the votes of enough of them.
+ * - `voterSet`: ballots come from voters of the slot's epoch, and its decision has the votes of enough of them.
  * - `no-regress`: what a node has applied never goes back, except that a crash loses what was not durable.
  * - `compaction`: a log loses only what its node's durable snapshot covers and a quorum has applied.
  * - `single-primary`: in an epoch one node leads a partition, and nobody else acknowledges anything.
@@ -25,7 +25,7 @@ export type Property =
   | 'exactly-once'
   | 'order'
   | 'single-configuration'
-  | 'electorate'
+  | 'voter set'
   | 'snapshot'
   | 'no-regress'
   | 'compaction'

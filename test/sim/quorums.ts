@@ -52,7 +52,7 @@ export class Quorums {
   assertMaySay(node: NodeId, epoch: number, slot: SlotNumber): void {
     const reign = this.#at(slot)
     if (reign.epoch !== epoch || !reign.voters.includes(node))
-      fail('electorate', `${node} votes in slot ${slot} of epoch ${epoch}: ${describe(reign)}`)
+      fail('voter set', `${node} votes in slot ${slot} of epoch ${epoch}: ${describe(reign)}`)
   }
 
   /** A node has this on its disk. */
@@ -82,7 +82,7 @@ export class Quorums {
         voters.filter((voter) => nodes.has(voter)).length > tolerated(voters.length),
     )
     if (!isDecided && !this.#isSettled(slot, batch))
-      fail('electorate', `slot ${slot} is ${batch} without the votes of enough of ${voters}`)
+      fail('voter set', `slot ${slot} is ${batch} without the votes of enough of ${voters}`)
     this.#votes.delete(slot)
     this.#proposals.delete(slot)
   }

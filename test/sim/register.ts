@@ -6,12 +6,7 @@ import {
   type MembershipChange,
   type MembershipSnapshot,
 } from '../../src/cluster/control/members.ts'
-import type {
-  Applied,
-  Electorate,
-  SlotNumber,
-  StateMachine,
-} from '../../src/cluster/rabia/index.ts'
+import type { Applied, SlotNumber, StateMachine, VoterSet } from '../../src/cluster/rabia/index.ts'
 import type { SequentialModel } from './linearizability.ts'
 
 export type RegisterInput =
@@ -81,8 +76,8 @@ export class Registers implements Replica {
     return encodeChange(tag, change)
   }
 
-  electorate(): Electorate {
-    return this.membership.electorate
+  voterSet(): VoterSet {
+    return this.membership.voterSet
   }
 
   snapshot(): string {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import { type Coin, commonCoin } from '../../src/cluster/rabia/coin.ts'
-import { type Ballot, electorate } from '../../src/cluster/rabia/index.ts'
+import { type Ballot, voterSet } from '../../src/cluster/rabia/index.ts'
 import { Slot, type SlotEffect } from '../../src/cluster/rabia/slot.ts'
 import { appliedBy, n1, n2, n3, onSeeds } from './fixture.ts'
 import { encodeCommand } from './register.ts'
@@ -19,7 +19,7 @@ class Puppets {
 
   constructor(coin: Coin) {
     this.slots = members.map((self) => {
-      const slot = new Slot({ self, electorate: electorate(1, members), number: 1, coin })
+      const slot = new Slot({ self, voterSet: voterSet(1, members), number: 1, coin })
       this.said.set(slot, [])
       return slot
     })

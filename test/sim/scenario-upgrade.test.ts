@@ -9,7 +9,7 @@ import {
   type OrderedCommand,
   type OrderedResult,
 } from '../../src/cluster/control/ordered-command.ts'
-import type { Applied, Electorate, SlotNumber } from '../../src/cluster/rabia/index.ts'
+import type { Applied, SlotNumber, VoterSet } from '../../src/cluster/rabia/index.ts'
 import { bounce, n1, n2, n3, onSeeds } from './fixture.ts'
 import { type RegisterListener, type Replica, rosterOf } from './register.ts'
 import type { Stage } from './stage.ts'
@@ -43,8 +43,8 @@ class ControlReplica implements Replica {
     return encodeOrdered(change)
   }
 
-  electorate(): Electorate {
-    return this.#machine.electorate()
+  voterSet(): VoterSet {
+    return this.#machine.voterSet()
   }
 
   snapshot(): string {

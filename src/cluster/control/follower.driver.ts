@@ -13,11 +13,11 @@ export class ControlFollower {
     this.#options = options
   }
 
-  /** Calls `look` at once, and again after each change of a key that begins with `prefix`; resolves after the first time. */
-  async follow(prefix: string, look: () => Promise<unknown>): Promise<void> {
+  /** Calls `refresh` at once, and again after each change of a key that begins with `prefix`; resolves after the first time. */
+  async follow(prefix: string, refresh: () => Promise<unknown>): Promise<void> {
     this.#watch(prefix)
-    await look()
-    void this.#lookAfterChanges(prefix, look)
+    await refresh()
+    void this.#followChanges(prefix, refresh)
   }
 
   /** Repeats a question until the control state answers, also after an unknown outcome. Undefined once this is closed. */
@@ -47,7 +47,7 @@ export class ControlFollower {
     this.#changes = this.#options.control.watch(prefix)[Symbol.asyncIterator]()
   }
 
-  async #lookAfterChanges(prefix: string, look: () => Promise<unknown>): Promise<void> {
+  async #followChanges(prefix: string, refresh: () => Promise<unknown>): Promise<void> {
     while (!this.#isClosed) {
       try {
         const change = await this.#changes?.next()
@@ -56,7 +56,7 @@ export class ControlFollower {
         // It fell behind the history, and starts again from now.
         this.#watch(prefix)
       }
-      await look()
+      await refresh()
     }
   }
 }

@@ -11,7 +11,7 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import { FEATURES, FIRST_LEVEL, LEVEL } from '../feature.ts'
-import type { Applied, Electorate, StateMachine } from '../rabia/index.ts'
+import type { Applied, StateMachine, VoterSet } from '../rabia/index.ts'
 import {
   type Member,
   Membership,
@@ -63,8 +63,8 @@ export class ControlMachine implements StateMachine {
     return applied(this.#execute(command))
   }
 
-  electorate(): Electorate {
-    return this.membership.electorate
+  voterSet(): VoterSet {
+    return this.membership.voterSet
   }
 
   snapshot(): string {
@@ -101,7 +101,7 @@ export class ControlMachine implements StateMachine {
         this.#announced.set(command.node, command.knows)
         return { kind: 'done' }
       case 'enable':
-        if (!this.#isKnownBy(this.electorate().members, command.upTo)) {
+        if (!this.#isKnownBy(this.voterSet().members, command.upTo)) {
           return { kind: 'refused', why: 'format-not-known-by-all' }
         }
         this.#gate = Math.max(this.#gate, command.upTo)

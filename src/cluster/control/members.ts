@@ -6,7 +6,7 @@
  * 3. An incarnation is bound to its name for as long as the node is a member. A node that lost its disk is a new one.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { type Electorate, electorate } from '../rabia/index.ts'
+import { type VoterSet, voterSet } from '../rabia/index.ts'
 
 /** A node of the cluster. A founder's `incarnation` is not known until it is bound. `address` is where peers reach it. */
 export type Member = {
@@ -61,13 +61,13 @@ export class Membership {
   #epoch: number
   /** Ascending by id. */
   #members: readonly Member[]
-  #electorate: Electorate
+  #voterSet: VoterSet
 
   /** The roster of a new cluster, at epoch 1; empty and at epoch 0 until it is restored. */
   constructor(roster: readonly Member[] = []) {
     this.#epoch = roster.length > 0 ? 1 : 0
     this.#members = [...roster].sort((a, b) => (a.id < b.id ? -1 : 1))
-    this.#electorate = this.#voters()
+    this.#voterSet = this.#voters()
   }
 
   get epoch(): number {
@@ -80,8 +80,8 @@ export class Membership {
   }
 
   /** Who votes; the same object until the epoch changes. */
-  get electorate(): Electorate {
-    return this.#electorate
+  get voterSet(): VoterSet {
+    return this.#voterSet
   }
 
   find(id: NodeId): Member | undefined {
@@ -102,7 +102,7 @@ export class Membership {
     switch (change.kind) {
       case 'promote':
         if (member.role === 'voter') return 'not-a-learner'
-        if (this.#electorate.members.length >= VOTERS_MAX) return 'too-many-voters'
+        if (this.#voterSet.members.length >= VOTERS_MAX) return 'too-many-voters'
         return this.#change([...others, { ...member, role: 'voter' }])
       case 'remove':
         if (!others.some(({ role }) => role === 'voter')) return 'last-voter'
@@ -125,7 +125,7 @@ export class Membership {
   restore({ epoch, members }: MembershipSnapshot): void {
     this.#epoch = epoch
     this.#members = members
-    this.#electorate = this.#voters()
+    this.#voterSet = this.#voters()
   }
 
   #change(members: readonly Member[]): undefined {
@@ -135,9 +135,9 @@ export class Membership {
     })
   }
 
-  #voters(): Electorate {
+  #voters(): VoterSet {
     const voters = this.#members.filter(({ role }) => role === 'voter')
-    return electorate(
+    return voterSet(
       this.#epoch,
       voters.map(({ id }) => id),
     )

@@ -3,16 +3,16 @@ import type { NodeId } from '../../base/ids.ts'
 import type { Ballot, Phase } from './ballot.ts'
 import type { Batch, BatchId } from './batch.ts'
 import type { Coin } from './coin.ts'
-import type { Electorate } from './electorate.ts'
 import type { Ballots } from './message.ts'
 import type { LogRecord } from './record.ts'
 import { emptySlot, Slot, type SlotInput } from './slot.ts'
 import type { SlotNumber } from './slot-number.ts'
+import type { VoterSet } from './voter-set.ts'
 
 /** One node's part in the current slot of the log: its `Slot`, and the bodies of the batches that its ballots name. */
 export class Agreement {
   readonly number: SlotNumber
-  readonly electorate: Electorate
+  readonly voterSet: VoterSet
   readonly #self: NodeId
   readonly #coin: Coin
   readonly #bodies = new Map<BatchId, Batch>()
@@ -27,7 +27,7 @@ export class Agreement {
 
   constructor(options: AgreementOptions) {
     this.number = options.number
-    this.electorate = options.electorate
+    this.voterSet = options.voterSet
     this.#self = options.self
     this.#coin = options.coin
     this.#find = options.find
@@ -52,7 +52,7 @@ export class Agreement {
 
   /** Whether every other member has said something in this slot. */
   get hasHeardAll(): boolean {
-    return this.#heard.size >= this.electorate.members.length - 1
+    return this.#heard.size >= this.voterSet.members.length - 1
   }
 
   /** The last phase in which this node has voted. */
@@ -101,8 +101,8 @@ export class Agreement {
   /** Handles a member's ballots for this slot. */
   hear(from: NodeId, message: Ballots): readonly AgreementEffect[] {
     const { epoch, slot, batch, ballots } = message
-    if (batch && epoch === this.electorate.epoch) this.#bodies.set(batch.id, batch)
-    if (epoch === this.electorate.epoch && this.electorate.members.includes(from)) {
+    if (batch && epoch === this.voterSet.epoch) this.#bodies.set(batch.id, batch)
+    if (epoch === this.voterSet.epoch && this.voterSet.members.includes(from)) {
       this.#heard.add(from)
       if (ballots.some(({ stage }) => stage !== 'proposal')) this.#isPatient = false
     }
@@ -158,7 +158,7 @@ export class Agreement {
 
   #record(ballot: Ballot): LogRecord {
     const batch = ballot.stage === 'proposal' ? this.body(ballot.batch) : undefined
-    return { kind: 'ballot', epoch: this.electorate.epoch, slot: this.number, ballot, batch }
+    return { kind: 'ballot', epoch: this.voterSet.epoch, slot: this.number, ballot, batch }
   }
 
   /** The origin has sent the batch to all members; its body is repeated only if that may have been lost (R2). */
@@ -166,13 +166,13 @@ export class Agreement {
     const [first] = ballots
     const isNeeded = (repeats || this.#carriesBody) && first?.stage === 'proposal'
     const batch = isNeeded ? this.body(first.batch) : undefined
-    const { epoch } = this.electorate
+    const { epoch } = this.voterSet
     return { kind: 'ballots', epoch, slot: this.number, ballots, batch, repeats }
   }
 
   #context(): Slot['context'] {
-    const { number, electorate } = this
-    return { self: this.#self, electorate, number, coin: this.#coin }
+    const { number, voterSet } = this
+    return { self: this.#self, voterSet, number, coin: this.#coin }
   }
 }
 
@@ -180,7 +180,7 @@ type AgreementOptions = {
   readonly self: NodeId
   readonly coin: Coin
   readonly number: SlotNumber
-  readonly electorate: Electorate
+  readonly voterSet: VoterSet
   /** Finds bodies that came without a ballot. */
   readonly find: (id: BatchId) => Batch | undefined
   /** Whether it waits for the proposals of all members. */

@@ -1,13 +1,13 @@
 import { assert } from '../../base/assert.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Batch, Request } from './batch.ts'
-import type { Electorate } from './electorate.ts'
 import { History } from './history.ts'
 import type { StateMachine } from './machine.ts'
 import type { Outcome } from './session.ts'
 import { Sessions } from './session.ts'
 import type { SlotNumber } from './slot-number.ts'
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from './snapshot.ts'
+import type { VoterSet } from './voter-set.ts'
 
 /** The decided prefix of the log and the resulting state. Slots enter in order, each once (R7). */
 export class Ledger {
@@ -16,7 +16,7 @@ export class Ledger {
   readonly #limits: LedgerLimits
   #history: History
   #slot: SlotNumber
-  #electorate: Electorate
+  #voterSet: VoterSet
   #digest = ''
   #stalled: string | undefined
 
@@ -24,8 +24,8 @@ export class Ledger {
     this.sessions = new Sessions(limits.sessions)
     this.#machine = machine
     this.#limits = limits
-    this.#electorate = machine.electorate()
-    this.#slot = this.#electorate.members.length > 0 ? 1 : 0
+    this.#voterSet = machine.voterSet()
+    this.#slot = this.#voterSet.members.length > 0 ? 1 : 0
     this.#history = new History(this.#slot, limits)
   }
 
@@ -40,8 +40,8 @@ export class Ledger {
   }
 
   /** Who votes in `slot`. */
-  get electorate(): Electorate {
-    return this.#electorate
+  get voterSet(): VoterSet {
+    return this.#voterSet
   }
 
   /** Equal digests: equal decisions with equal outcomes in all slots so far. */
@@ -72,7 +72,7 @@ export class Ledger {
     this.sessions.restore(sessions)
     this.#slot = slot + 1
     this.#digest = digest
-    this.#electorate = this.#machine.electorate()
+    this.#voterSet = this.#machine.voterSet()
     this.#history = new History(this.#slot, this.#limits)
     this.#history.cover(slot)
   }
@@ -97,7 +97,7 @@ export class Ledger {
     }
     this.#digest = sha256Hex(account)
     this.#slot++
-    this.#electorate = this.#machine.electorate()
+    this.#voterSet = this.#machine.voterSet()
     return settled
   }
 }

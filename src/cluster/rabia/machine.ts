@@ -1,5 +1,5 @@
-import type { Electorate } from './electorate.ts'
 import type { SlotNumber } from './slot-number.ts'
+import type { VoterSet } from './voter-set.ts'
 
 /**
  * The state machine that the log drives. Deterministic: equal commands in equal order give equal results and states on every
@@ -9,7 +9,7 @@ export interface StateMachine {
   /** Applies the next command of the log, or reports that this program does not know its format. */
   apply(command: string, slot: SlotNumber): Applied
   /** Who votes in the slot after the last applied one. Nobody before the machine has its first state. */
-  electorate(): Electorate
+  voterSet(): VoterSet
   /** The whole state; the same text on all nodes that applied the same. */
   snapshot(): string
   /** Replaces the state by the result of `snapshot` on this or another node. */

@@ -10,14 +10,14 @@ export type RabiaOptions = {
   /** Never the same for two starts of this node. */
   readonly boot: string
   /**
-   * The state machine before slot 1, owned by this replica from now on. Without an electorate the replica is at slot 0 and takes
+   * The state machine before slot 1, owned by this replica from now on. Without a voter set the replica is at slot 0 and takes
    * part in nothing until it gets a snapshot.
    */
   readonly machine: StateMachine
   /** Nodes that a replica without a vote asks for decisions and snapshots, besides the voters. */
   readonly contacts?: readonly NodeId[]
   /**
-   * Whether the voter with this node's name is this incarnation; true if absent. Asked for every electorate. Otherwise the
+   * Whether the voter with this node's name is this incarnation; true if absent. Asked for every voter set. Otherwise the
    * replica does not vote.
    */
   readonly isSelf?: () => boolean

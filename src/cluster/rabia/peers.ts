@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
 import { type Ballot, roundOf } from './ballot.ts'
-import { type Electorate, quorum } from './electorate.ts'
 import type { Ballots, Witness } from './message.ts'
 import type { SlotNumber } from './slot-number.ts'
+import { quorum, type VoterSet } from './voter-set.ts'
 
 /** What this node learns about other nodes from their messages. */
 export class Peers {
@@ -45,7 +45,7 @@ export class Peers {
   }
 
   /** The last slot that n − f members are known to have applied, of which this one has applied `own`. */
-  appliedByQuorum({ members }: Electorate, self: NodeId, own: SlotNumber): SlotNumber {
+  appliedByQuorum({ members }: VoterSet, self: NodeId, own: SlotNumber): SlotNumber {
     const slots = members.map((node) => (node === self ? own : (this.#applied.get(node) ?? 0)))
     slots.sort((one, other) => other - one)
     return slots[quorum(members.length) - 1] ?? 0

@@ -1,7 +1,7 @@
 /**
  * The replicated log: one slot after the other, each decided by weak multi-valued consensus (`slot.ts`).
  *
- * 1. One slot at a time: slot s + 1 begins when s is applied, so its electorate is known (R7, R9).
+ * 1. One slot at a time: slot s + 1 begins when s is applied, so its voter set is known (R7, R9).
  * 2. Every batch that a message contains is queued (R2), and a node that hears of the current slot takes part in it (R6).
  * 3. Messages are repeated until the slot is over (R4); afterwards the decision is sent instead (R5).
  *
@@ -12,7 +12,6 @@ import { type Batch, partsOf, type Request } from './batch.ts'
 import { commonCoin } from './coin.ts'
 import type { Effect, Input } from './effect.ts'
 import { EffectList } from './effect-list.ts'
-import { Franchise } from './franchise.ts'
 import { Intake } from './intake.ts'
 import { Ledger, type Settled } from './ledger.ts'
 import type { Ballots, Decided, Message, Witness } from './message.ts'
@@ -25,6 +24,7 @@ import { Sequencer } from './sequencer.ts'
 import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 import { Transfer } from './transfer.ts'
+import { VotingRight } from './voting-right.ts'
 
 /** A node's replica of the log. Sans-IO: synchronous, no clock, no randomness; equal inputs give equal effects. */
 export class Rabia {
@@ -35,7 +35,7 @@ export class Rabia {
   readonly #ledger: Ledger
   readonly #intake: Intake
   readonly #reader: Reader
-  readonly #franchise: Franchise
+  readonly #votingRight: VotingRight
   readonly #sequencer: Sequencer
   readonly #transfer: Transfer
   /** Ballots of the next slot, from members that are ahead; and of this one while `Recall` is not done. */
@@ -48,7 +48,7 @@ export class Rabia {
     this.#ledger = new Ledger(machine, limits)
     this.#intake = new Intake({ origin: self, boot, out: this.#out, limits })
     this.#reader = new Reader(boot, this.#out)
-    this.#franchise = new Franchise(options, this.#ledger, this.#out)
+    this.#votingRight = new VotingRight(options, this.#ledger, this.#out)
     this.#transfer = new Transfer(this.#ledger, limits, this.#out)
     this.#sequencer = new Sequencer({
       self,
@@ -56,8 +56,8 @@ export class Rabia {
       ledger: this.#ledger,
       out: this.#out,
       host: {
-        mayVote: () => this.#franchise.mayVote,
-        speaks: () => this.#franchise.speak(),
+        mayVote: () => this.#votingRight.mayVote,
+        speaks: () => this.#votingRight.speak(),
         proposing: () => this.#seal(),
         applied: (batch, settled) => this.#applied(batch, settled),
         entered: () => this.#enter(),
@@ -73,14 +73,14 @@ export class Rabia {
 
   /** The state for operators and tests. Takes constant time. */
   status(): RabiaStatus {
-    const { slot, electorate, digest, sessions, history } = this.#ledger
+    const { slot, voterSet, digest, sessions, history } = this.#ledger
     return {
       slot,
       phase: this.#sequencer.phase,
-      epoch: electorate.epoch,
+      epoch: voterSet.epoch,
       digest,
-      isVoter: this.#franchise.isVoter,
-      isRecalled: this.#franchise.isRecalled,
+      isVoter: this.#votingRight.isVoter,
+      isRecalled: this.#votingRight.isRecalled,
       snapshot: this.#transfer.slot,
       applied: this.#peers.applied,
       queued: this.#sequencer.queue.size,
@@ -103,7 +103,7 @@ export class Rabia {
         break
       case 'start':
         this.#sequencer.start()
-        this.#franchise.start(this.#position())
+        this.#votingRight.start(this.#position())
         this.#repeatTo(this.#out.peers)
         break
       case 'tick':
@@ -152,12 +152,12 @@ export class Rabia {
       this.#repeatTo(peers)
     } else this.#reader.ask(peers)
     // A node without a vote has to ask for decisions.
-    if (action === 'ask' || !this.#franchise.isVoter) this.#ask(this.#pace.turn(peers))
+    if (action === 'ask' || !this.#votingRight.isVoter) this.#ask(this.#pace.turn(peers))
   }
 
   #isBusy(): boolean {
     if (this.#sequencer.isJoined || this.#intake.waiting > 0 || this.#reader.size > 0) return true
-    return this.#franchise.isWaiting
+    return this.#votingRight.isWaiting
   }
 
   /** Repeats everything that `peers` may have missed (R4), and asks for what this node may have missed. */
@@ -169,7 +169,7 @@ export class Rabia {
       this.#out.send(peers, { kind: 'forward', batch })
     }
     this.#ask(peers)
-    this.#franchise.ask(peers)
+    this.#votingRight.ask(peers)
     this.#reader.ask(peers)
     this.#sequencer.propose()
   }
@@ -197,7 +197,7 @@ export class Rabia {
 
   /** Batches that get a slot first. Zero without a vote, since the queue may then contain batches that were decided long ago. */
   get #ahead(): number {
-    return this.#franchise.isVoter ? this.#sequencer.queue.size : 0
+    return this.#votingRight.isVoter ? this.#sequencer.queue.size : 0
   }
 
   /**
@@ -217,12 +217,12 @@ export class Rabia {
 
   /** Answers the reads whose round is over and begins the next round. */
   #read(): void {
-    const { electorate } = this.#ledger
+    const { voterSet } = this.#ledger
     for (;;) {
-      const reads = this.#reader.finish(this.#ledger.slot - 1, electorate)
+      const reads = this.#reader.finish(this.#ledger.slot - 1, voterSet)
       for (const id of reads) this.#out.push({ kind: 'readable', id })
-      if (this.#franchise.isWaiting) return
-      const round = this.#reader.begin(electorate)
+      if (this.#votingRight.isWaiting) return
+      const round = this.#reader.begin(voterSet)
       if (round === undefined) return
       this.#reader.answer(this.#options.self, round, this.#sequencer.mark)
       this.#reader.ask(this.#out.peers)
@@ -258,7 +258,7 @@ export class Rabia {
         this.#transfer.add(message)
         break
       case 'mark-query':
-        if (!this.#franchise.mayVote) break
+        if (!this.#votingRight.mayVote) break
         this.#out.send([from], { kind: 'mark', round: message.round, slot: this.#sequencer.mark })
         break
       case 'mark':
@@ -278,7 +278,7 @@ export class Rabia {
 
   #receiveBallots(from: NodeId, message: Ballots): void {
     // Epochs only grow, so no member can have said this in the current slot or a later one.
-    const { epoch } = this.#ledger.electorate
+    const { epoch } = this.#ledger.voterSet
     if (message.slot >= this.#ledger.slot && message.epoch < epoch) return
     this.#peers.hear(from, message)
     this.#peers.hasReached(from, message.slot - 1)
@@ -287,10 +287,10 @@ export class Rabia {
     if (message.slot < history.end) {
       if (this.#sequencer.needsHelp(message)) this.#transfer.answer(from, message.slot)
       this.#sequencer.propose()
-    } else if (message.slot === slot && this.#franchise.mayVote) {
+    } else if (message.slot === slot && this.#votingRight.mayVote) {
       this.#sequencer.hear(from, message)
     } else {
-      const isSoon = this.#franchise.isVoter && message.slot <= slot + 1
+      const isSoon = this.#votingRight.isVoter && message.slot <= slot + 1
       if (isSoon && this.#early.length < EARLY_MAX) this.#early.push({ from, message })
       this.#hearOf(from, message.slot)
     }
@@ -305,8 +305,8 @@ export class Rabia {
   }
 
   #receiveWitness(from: NodeId, witness: Witness): void {
-    this.#franchise.hear(from, witness, this.#position())
-    if (!this.#franchise.mayVote) return
+    this.#votingRight.hear(from, witness, this.#position())
+    if (!this.#votingRight.mayVote) return
     this.#sequencer.propose()
     this.#read()
     this.#hearEarly()
@@ -326,7 +326,7 @@ export class Rabia {
       this.#intake.settle(request, outcome)
     }
     this.#transfer.count(batch)
-    this.#franchise.update()
+    this.#votingRight.update()
   }
 
   /** Begins the slot after the last applied one. */
@@ -361,14 +361,14 @@ export class Rabia {
     this.#ledger.restore(snapshot)
     this.#sequencer.reset()
     this.#early = []
-    this.#franchise.update()
+    this.#votingRight.update()
     this.#out.push({ kind: 'restored', slot: snapshot.slot, digest: snapshot.digest })
   }
 
   /** The last slot that n − f members are known to have applied. */
   #agreed(): SlotNumber {
-    const { electorate, slot } = this.#ledger
-    return this.#peers.appliedByQuorum(electorate, this.#options.self, slot - 1)
+    const { voterSet, slot } = this.#ledger
+    return this.#peers.appliedByQuorum(voterSet, this.#options.self, slot - 1)
   }
 }
 

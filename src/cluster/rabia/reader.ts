@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { EffectList } from './effect-list.ts'
-import { type Electorate, quorum } from './electorate.ts'
 import type { SlotNumber } from './slot-number.ts'
+import { quorum, type VoterSet } from './voter-set.ts'
 
 /**
  * Linearizable reads without writing to the log (R14). A round asks all members for the highest slot they take part in; every
@@ -42,10 +42,10 @@ export class Reader {
   }
 
   /** Begins a round for the waiting reads, unless one is under way, and returns its name. */
-  begin(electorate: Electorate): string | undefined {
+  begin(voterSet: VoterSet): string | undefined {
     if (this.#round || this.#queued.length === 0) return undefined
     const name = `${this.#boot}/${++this.#rounds}`
-    this.#round = { name, electorate, reads: this.#queued, marks: new Map(), target: undefined }
+    this.#round = { name, voterSet, reads: this.#queued, marks: new Map(), target: undefined }
     this.#queued = []
     return name
   }
@@ -54,21 +54,21 @@ export class Reader {
   answer(from: NodeId, name: string, slot: SlotNumber): void {
     const round = this.#round
     if (!round || round.name !== name || round.target !== undefined) return
-    const { members } = round.electorate
+    const { members } = round.voterSet
     if (!members.includes(from)) return
     round.marks.set(from, slot)
     if (round.marks.size >= quorum(members.length)) round.target = Math.max(...round.marks.values())
   }
 
   /**
-   * The reads that may now look at the local state, in which everything up to `applied` is applied. If the electorate has
+   * The reads that may now look at the local state, in which everything up to `applied` is applied. If the voter set has
    * changed, a later write may have only voters that were not asked, so the reads wait for another round.
    */
-  finish(applied: SlotNumber, electorate: Electorate): readonly number[] {
+  finish(applied: SlotNumber, voterSet: VoterSet): readonly number[] {
     const round = this.#round
     if (!round) return []
-    if (round.electorate.epoch !== electorate.epoch) {
-      assert(round.electorate.epoch < electorate.epoch, 'epochs only grow')
+    if (round.voterSet.epoch !== voterSet.epoch) {
+      assert(round.voterSet.epoch < voterSet.epoch, 'epochs only grow')
       this.#queued = [...round.reads, ...this.#queued]
       this.#round = undefined
       return []
@@ -87,7 +87,7 @@ const QUEUED_MAX = 2 * 65_536
 
 type Round = {
   readonly name: string
-  readonly electorate: Electorate
+  readonly voterSet: VoterSet
   readonly reads: readonly number[]
   readonly marks: Map<NodeId, SlotNumber>
   target: SlotNumber | undefined

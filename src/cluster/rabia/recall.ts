@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
 import { type Ballot, roundOf, sameBallot } from './ballot.ts'
-import { type Electorate, quorum } from './electorate.ts'
 import type { Witness } from './message.ts'
 import type { SlotNumber } from './slot-number.ts'
+import { quorum, type VoterSet } from './voter-set.ts'
 
 /**
  * Asks the members what they remember of this node's ballots when it starts (R15). A disk that was restored from a copy looks
@@ -32,7 +32,7 @@ export class Recall {
   }
 
   /** Whether n − f members, this one included, have answered since the start, and none has contradicted the log. */
-  isDone({ members }: Electorate): boolean {
+  isDone({ members }: VoterSet): boolean {
     if (this.#isRefuted) return false
     let answers = 0
     for (const node of members) if (node === this.#self || this.#answered.has(node)) answers++

@@ -223,13 +223,13 @@ export class Sequencer {
 
   #nextAgreement(): Agreement {
     const { self, coin, ledger } = this.#options
-    const { slot: number, electorate } = ledger
+    const { slot: number, voterSet } = ledger
     const find = (id: BatchId) => this.queue.find(id)
     return new Agreement({
       self,
       coin,
       number,
-      electorate,
+      voterSet,
       find,
       isPatient: this.#isPatient,
       carriesBody: this.#forfeitsInRow > 0,

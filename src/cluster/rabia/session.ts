@@ -35,7 +35,7 @@ export class Sessions {
    * session must send its first request, in a batch younger than anything forgotten. Otherwise it could be a second copy whose
    * session is gone.
    */
-  execute(request: Request, at: Place, apply: () => Applied): Executed {
+  execute(request: Request, at: Position, apply: () => Applied): Executed {
     const { client, seq } = request
     const session = this.#byClient.get(client)
     const known = session && knownTo(session, seq)
@@ -124,7 +124,7 @@ type Session = {
   newer: Session | undefined
 }
 
-type Place = { readonly stamp: SlotNumber; readonly slot: SlotNumber }
+type Position = { readonly stamp: SlotNumber; readonly slot: SlotNumber }
 
 type Known = Exclude<Outcome, { kind: 'busy' }>
 

@@ -19,8 +19,8 @@ import type { NodeId } from '../../base/ids.ts'
 import { type Ballot, type Phase, roundOf, sameBallot } from './ballot.ts'
 import type { BatchId } from './batch.ts'
 import type { Coin } from './coin.ts'
-import { type Electorate, majority, quorum, tolerated } from './electorate.ts'
 import type { SlotNumber } from './slot-number.ts'
+import { majority, quorum, tolerated, type VoterSet } from './voter-set.ts'
 
 export class Slot {
   readonly context: SlotContext
@@ -28,7 +28,7 @@ export class Slot {
 
   /** `state` is owned by the slot from now on. */
   constructor(context: SlotContext, state: SlotState = emptySlot()) {
-    assert(context.electorate.members.includes(context.self), 'only members have a slot')
+    assert(context.voterSet.members.includes(context.self), 'only members have a slot')
     this.context = context
     this.state = state
   }
@@ -72,16 +72,16 @@ export class Slot {
   }
 
   #hearOwn(effects: SlotEffect[]): void {
-    const { electorate, self } = this.context
+    const { voterSet, self } = this.context
     const round = this.state.own.length - 1
-    this.#tally(round)[electorate.members.indexOf(self)] = this.state.own[round]
+    this.#tally(round)[voterSet.members.indexOf(self)] = this.state.own[round]
     this.#advance(effects)
   }
 
   #hear(input: BallotInput, effects: SlotEffect[]): void {
-    const { electorate, number } = this.context
-    if (input.epoch !== electorate.epoch || input.slot !== number) return
-    const sender = electorate.members.indexOf(input.from)
+    const { voterSet, number } = this.context
+    if (input.epoch !== voterSet.epoch || input.slot !== number) return
+    const sender = voterSet.members.indexOf(input.from)
     const round = roundOf(input.ballot)
     const current = this.#round()
     if (this.state.decision || sender < 0) return
@@ -100,7 +100,7 @@ export class Slot {
   #advance(effects: SlotEffect[], isHurried = false): void {
     const { own, pending, decision, heard } = this.state
     if (pending || decision || own.length === 0) return
-    const n = this.context.electorate.members.length
+    const n = this.context.voterSet.members.length
     const round = this.#round()
     const ballots = this.#tally(round).filter((ballot) => ballot !== undefined)
     if (ballots.length < quorum(n)) return
@@ -117,7 +117,7 @@ export class Slot {
 
   /** Rule 4. */
   #decide(tally: readonly (Ballot | undefined)[], effects: SlotEffect[]): void {
-    const n = this.context.electorate.members.length
+    const n = this.context.voterSet.members.length
     const votes = tally.filter((vote) => vote !== undefined)
     const outcome = votes.length < quorum(n) ? undefined : decisionOf(votes, n)
     if (outcome === undefined) return
@@ -127,7 +127,7 @@ export class Slot {
 
   /** What n − f ballots of the current round lead to. */
   #conclude(ballots: readonly Ballot[]): Ballot | SlotDecision {
-    const n = this.context.electorate.members.length
+    const n = this.context.voterSet.members.length
     const { stage, phase } = ballots[0] as Ballot
     if (stage === 'proposal') return this.#concludeProposals(ballots)
     const batch = soleBatch(ballots)
@@ -141,13 +141,13 @@ export class Slot {
     if (decision !== undefined) return decision
     if (ones > 0) return stateFrom(phase + 1, batch)
     if (zeros > 0) return stateFrom(phase + 1, undefined)
-    const { coin, electorate, number } = this.context
-    return stateFrom(phase + 1, coin(electorate.epoch, number, phase) === 1 ? batch : undefined)
+    const { coin, voterSet, number } = this.context
+    return stateFrom(phase + 1, coin(voterSet.epoch, number, phase) === 1 ? batch : undefined)
   }
 
   /** A batch is what n − f proposals name, and n − f are a majority: without one there is no state but 0. */
   #concludeProposals(ballots: readonly Ballot[]): Ballot | SlotDecision {
-    const n = this.context.electorate.members.length
+    const n = this.context.voterSet.members.length
     const batch = proposedByMajority(ballots, majority(n))
     const isSure = batch === undefined || ballots.every((ballot) => ballot.batch === batch)
     return ballots.length === n && isSure ? { decided: batch } : stateFrom(1, batch)
@@ -160,7 +160,7 @@ export class Slot {
   #tally(round: number): (Ballot | undefined)[] {
     let tally = this.state.heard.get(round)
     if (!tally) {
-      tally = this.context.electorate.members.map(() => undefined)
+      tally = this.context.voterSet.members.map(() => undefined)
       this.state.heard.set(round, tally)
     }
     return tally
@@ -170,7 +170,7 @@ export class Slot {
 /** What never changes in a slot. `self` is one of the members. */
 export type SlotContext = {
   readonly self: NodeId
-  readonly electorate: Electorate
+  readonly voterSet: VoterSet
   readonly number: SlotNumber
   readonly coin: Coin
 }

@@ -19,7 +19,7 @@ export type Start = {
   /** Whether deploys need a token. */
   readonly needsToken: boolean
   /** Why the node cannot serve now. */
-  readonly obstacle: string | undefined
+  readonly notReadyReason: string | undefined
   readonly repositories: readonly Repository[]
   readonly remotes: UpstreamSummaries | undefined
   readonly cluster: ClusterStatus | undefined
@@ -62,7 +62,7 @@ const ICON = `data:image/svg+xml,${encodeURIComponent(
 )}`
 
 export function startPage(start: Start): Promise<string> {
-  const { principal, cluster, obstacle } = start
+  const { principal, cluster, notReadyReason } = start
   const reader = principal.isAnonymous
     ? html`<a href="sign-in">Sign in</a>`
     : html`signed in as ${principal.name}`
@@ -70,7 +70,7 @@ export function startPage(start: Start): Promise<string> {
     title: 'Aether',
     query: '',
     note: cluster === undefined ? reader : html`${cluster.self} · ${reader}`,
-    main: html`${obstacle === undefined ? '' : html`<p class="bad state">Not ready: ${obstacle}</p>`}
+    main: html`${notReadyReason === undefined ? '' : html`<p class="bad state">Not ready: ${notReadyReason}</p>`}
 <div>${setUp(start)}</div>
 <div>${repositoriesOf(start)}${remotesOf(start)}${nodesOf(start)}${applicationsOf(start)}</div>`,
   })

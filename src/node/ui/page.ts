@@ -80,7 +80,7 @@ async function startOf({ request, principal }: Exchange, parts: PageParts): Prom
     principal,
     snippets: snippetsOf({ baseUrl, anonymous }),
     needsToken: !anonymous.may('deploy'),
-    obstacle: parts.notReady(),
+    notReadyReason: parts.notReady(),
     repositories: shownTo(principal, listed?.repositories ?? []),
     remotes: principal.may('read') ? remotes : undefined,
     cluster: principal.may('read') ? parts.members.status() : undefined,

@@ -40,7 +40,7 @@ export class Reconciler {
    * Since when the change of a blueprint seems to have failed; a node's report may just be late.
    */
   readonly #failingSince = new Map<string, number>()
-  #firstLookMs: number | undefined
+  #leaderSinceMs: number | undefined
   #isAsking = false
   /** By blueprint, what was reported last of what could not be carried out. */
   readonly #faults = new Map<string, string>()
@@ -112,11 +112,11 @@ export class Reconciler {
     if (blueprints.size === 0 && assignments.size === 0) return false
     const status = this.#options.members.status()
     if (!isLeader(status)) {
-      this.#firstLookMs = undefined
+      this.#leaderSinceMs = undefined
       return false
     }
-    this.#firstLookMs ??= this.#clock.nowMs()
-    if (this.#clock.nowMs() - this.#firstLookMs >= SETTLE_MS) return true
+    this.#leaderSinceMs ??= this.#clock.nowMs()
+    if (this.#clock.nowMs() - this.#leaderSinceMs >= SETTLE_MS) return true
     const known = this.#options.statusReports.nodes()
     if (status.members.every(({ id }) => known.has(id))) return true
     this.#ask()

@@ -18,8 +18,8 @@ export class LogWriter {
   #writing: Promise<void> | undefined
   #file: LogFile | undefined
   #isClosing = false
-  /** Since the last line that says so, which was written at `toldMs`. */
-  #dropped = { bytes: 0, reason: '', toldMs: Number.NEGATIVE_INFINITY }
+  /** Since the last line that says so, which was written at `reportedMs`. */
+  #dropped = { bytes: 0, reason: '', reportedMs: Number.NEGATIVE_INFINITY }
   /** What may still come at once, and since when. */
   #budgetBytes = BURST_BYTES
   #budgetMs = performance.now()
@@ -102,8 +102,8 @@ export class LogWriter {
     while (this.#queue.length > 0 || this.#dropped.bytes > 0) {
       // What is dropped is reported in sums, not chunk by chunk.
       if (this.#queue.length === 0) await sleep(DROPPED_MS)
-      const { dropped, confession } = this.#confess()
-      const bytes = Buffer.concat([...this.#queue, ...confession])
+      const { dropped, notice } = this.#confess()
+      const bytes = Buffer.concat([...this.#queue, ...notice])
       this.#queue = []
       this.#queuedBytes = 0
       try {
@@ -122,15 +122,15 @@ export class LogWriter {
    * Takes what was dropped off the account, with the line that says so; nothing so soon after the
    * last one.
    */
-  #confess(): { readonly dropped: number; readonly confession: readonly Uint8Array[] } {
-    const { bytes, reason, toldMs } = this.#dropped
+  #confess(): { readonly dropped: number; readonly notice: readonly Uint8Array[] } {
+    const { bytes, reason, reportedMs } = this.#dropped
     const nowMs = performance.now()
-    if (bytes === 0 || nowMs - toldMs < DROPPED_MS) return { dropped: 0, confession: [] }
-    this.#dropped = { bytes: 0, reason, toldMs: nowMs }
+    if (bytes === 0 || nowMs - reportedMs < DROPPED_MS) return { dropped: 0, notice: [] }
+    this.#dropped = { bytes: 0, reason, reportedMs: nowMs }
     const text = `${Math.ceil(bytes / 1_000)} KB of output were dropped: ${reason}`
     return {
       dropped: bytes,
-      confession: [Buffer.from(`${formatLogHead(Date.now(), 'aether')}${text}\n`)],
+      notice: [Buffer.from(`${formatLogHead(Date.now(), 'aether')}${text}\n`)],
     }
   }
 }

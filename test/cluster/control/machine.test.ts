@@ -59,7 +59,7 @@ test('a node that does not know the enabled formats gets no vote', () => {
   expect(run(machine, promote)).toEqual({ kind: 'refused', why: 'format-not-known-by-all' })
   run(machine, { kind: 'announce', node: b, knows: 2 })
   expect(run(machine, promote)).toEqual({ kind: 'done' })
-  expect(machine.electorate()).toEqual({ epoch: 3, members: [a, b] })
+  expect(machine.voterSet()).toEqual({ epoch: 3, members: [a, b] })
 })
 
 test.each([

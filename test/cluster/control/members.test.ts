@@ -18,9 +18,9 @@ function add(epoch: number, node: NodeId): MembershipChange {
 
 test('a node joins without a vote and gets one later, an epoch each', () => {
   const membership = new Membership(rosterOf([a]))
-  expect(membership.electorate).toEqual({ epoch: 1, members: [a] })
+  expect(membership.voterSet).toEqual({ epoch: 1, members: [a] })
   expect(membership.apply(add(1, b))).toBeUndefined()
-  expect(membership.electorate).toEqual({ epoch: 2, members: [a] })
+  expect(membership.voterSet).toEqual({ epoch: 2, members: [a] })
   expect(membership.find(b)).toEqual({
     id: b,
     incarnation: 'disk of b',
@@ -28,7 +28,7 @@ test('a node joins without a vote and gets one later, an epoch each', () => {
     role: 'learner',
   })
   expect(membership.apply({ kind: 'promote', epoch: 2, node: b })).toBeUndefined()
-  expect(membership.electorate).toEqual({ epoch: 3, members: [a, b] })
+  expect(membership.voterSet).toEqual({ epoch: 3, members: [a, b] })
 })
 
 test('a change for another epoch is refused, and of two at once one takes place', () => {
@@ -82,9 +82,9 @@ test('a restored membership is the same, in equal bytes', () => {
   membership.apply(add(1, c))
   const text = JSON.stringify(membership.snapshot())
   const copy = new Membership()
-  expect(copy.electorate.members).toEqual([])
+  expect(copy.voterSet.members).toEqual([])
   copy.restore(JSON.parse(text))
-  expect(copy.electorate).toEqual(membership.electorate)
+  expect(copy.voterSet).toEqual(membership.voterSet)
   expect(copy.members).toEqual(membership.members)
   expect(JSON.stringify(copy.snapshot())).toBe(text)
 })

@@ -66,7 +66,7 @@ test('a restored control state goes on as the one it was taken of, in equal byte
     put(one, 'k', '3')
   }
   expect(copy.state.revision).toBe(5)
-  expect(copy.electorate()).toEqual(machine.electorate())
+  expect(copy.voterSet()).toEqual(machine.voterSet())
   expect(copy.snapshot()).toBe(machine.snapshot())
 })
 
@@ -87,9 +87,9 @@ test('founders that name each other in any order begin with the same bytes', () 
   expect(other).toEqual(one)
   expect(one).toMatchObject({ slot: 0, digest: '' })
   const machine = new ControlMachine()
-  expect(machine.electorate()).toEqual({ epoch: 0, members: [] })
+  expect(machine.voterSet()).toEqual({ epoch: 0, members: [] })
   machine.restore(decodeSnapshot(one.bytes).machine)
-  expect(machine.electorate()).toEqual({ epoch: 1, members: [a, b] })
+  expect(machine.voterSet()).toEqual({ epoch: 1, members: [a, b] })
 })
 
 test('the genesis of a node that was alone until now has its control state', () => {

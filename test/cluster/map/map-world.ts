@@ -37,7 +37,7 @@ export class MapWorld {
   /** What some nodes take for the table. */
   readonly #frozen = new Map<NodeId, ReadonlyMap<PartitionId, PartitionRow>>()
   /** While nodes look through the whole table. */
-  #isTelling = false
+  #returnsOld = false
   #isTableClosed = false
 
   private constructor(options: MapWorldOptions) {
@@ -82,9 +82,9 @@ export class MapWorld {
 
   /** Starts those nodes that are not there, on what their disks have. */
   async start(): Promise<void> {
-    this.#isTelling = true
+    this.#returnsOld = true
     for (const id of this.ids) if (!this.#nodes.has(id)) await this.#start(id)
-    this.#isTelling = false
+    this.#returnsOld = false
   }
 
   /** The process of a node ends at once. The table goes on to name it. */
@@ -175,7 +175,7 @@ export class MapWorld {
 
   #row(partition: PartitionId): PartitionRow | undefined {
     const known = this.#rows.get(partition)
-    if (known !== undefined || this.#isTelling || this.#isTableClosed) return known
+    if (known !== undefined || this.#returnsOld || this.#isTableClosed) return known
     const { leader = () => 1, replicas: places = [1, 2, 3] } = this.#options
     const primary = this.id(leader(partition))
     const replicas = places.map((place) => this.id(place))
@@ -192,9 +192,9 @@ export class MapWorld {
   }
 
   #tell(): void {
-    this.#isTelling = true
+    this.#returnsOld = true
     for (const listeners of this.#listeners.values()) for (const listener of listeners) listener()
-    this.#isTelling = false
+    this.#returnsOld = false
   }
 }
 

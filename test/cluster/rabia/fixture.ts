@@ -2,8 +2,6 @@ import type { NodeId } from '../../../src/base/ids.ts'
 import {
   type Applied,
   type Effect,
-  type Electorate,
-  electorate,
   genesis,
   type Input,
   type LogRecord,
@@ -12,6 +10,8 @@ import {
   type RabiaLimits,
   type Snapshot,
   type StateMachine,
+  type VoterSet,
+  voterSet,
 } from '../../../src/cluster/rabia/index.ts'
 
 /** Node names in order. */
@@ -24,41 +24,41 @@ export const [a, b, c, d, e] = ['a', 'b', 'c', 'd', 'e'] as NodeId[] as [
 ]
 
 /**
- * A machine that lists what it applied. `members a,b` changes the electorate, `?` is a command it does not know, and
+ * A machine that lists what it applied. `members a,b` changes the voter set, `?` is a command it does not know, and
  * every other command answers with its place in the list.
  */
 export class ListMachine implements StateMachine {
   applied: string[] = []
   /** It does know `?`. */
   isNewer = false
-  #electorate: Electorate
+  #voterSet: VoterSet
 
   constructor(members: readonly NodeId[]) {
-    this.#electorate = electorate(1, members)
+    this.#voterSet = voterSet(1, members)
   }
 
   apply(command: string): Applied {
     if (command === '?' && !this.isNewer) return { kind: 'stalled', reason: 'not known here' }
     const [kind, members] = command.split(' ')
     if (kind === 'members' && members !== undefined) {
-      this.#electorate = electorate(this.#electorate.epoch + 1, members.split(',') as NodeId[])
+      this.#voterSet = voterSet(this.#voterSet.epoch + 1, members.split(',') as NodeId[])
     }
     this.applied.push(command)
     return { kind: 'applied', result: String(this.applied.length) }
   }
 
-  electorate(): Electorate {
-    return this.#electorate
+  voterSet(): VoterSet {
+    return this.#voterSet
   }
 
   snapshot(): string {
-    return JSON.stringify({ applied: this.applied, electorate: this.#electorate })
+    return JSON.stringify({ applied: this.applied, voterSet: this.#voterSet })
   }
 
   restore(snapshot: string): void {
-    const { applied, electorate } = JSON.parse(snapshot)
+    const { applied, voterSet } = JSON.parse(snapshot)
     this.applied = applied
-    this.#electorate = electorate
+    this.#voterSet = voterSet
   }
 }
 
@@ -244,7 +244,7 @@ export class Cluster {
         if (!isUp) return true
         const { digest, waiting, queued } = rabia.status()
         // Who has no vote proposes nothing of what others have asked for.
-        const isLeft = machine.electorate().members.includes(node) ? queued : 0
+        const isLeft = machine.voterSet().members.includes(node) ? queued : 0
         return digest === first?.rabia.status().digest && waiting + isLeft === 0
       })
       if (isQuiet) return

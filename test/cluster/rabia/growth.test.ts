@@ -20,7 +20,7 @@ test('a cluster grows from one node to five and back to one, one node at a time'
   for (const node of all) expect(cluster.applied(node)).toEqual(cluster.applied(a))
 })
 
-test('the electorate of a slot is that of the slots before it, also after a restart', () => {
+test('the voter set of a slot is that of the slots before it, also after a restart', () => {
   const cluster = new Cluster([a, b], { nodes: [a, b, c] })
   cluster.settle()
   cluster.request(a, 'admin', 'members a,b,c')

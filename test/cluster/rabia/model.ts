@@ -13,8 +13,8 @@
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { Ballot } from '../../../src/cluster/rabia/ballot.ts'
 import type { BatchId } from '../../../src/cluster/rabia/batch.ts'
-import { type Electorate, electorate } from '../../../src/cluster/rabia/electorate.ts'
 import { emptySlot, Slot, type SlotInput, type SlotState } from '../../../src/cluster/rabia/slot.ts'
+import { type VoterSet, voterSet } from '../../../src/cluster/rabia/voter-set.ts'
 
 /** Explores every state and returns how many there are; throws a `Violation` at the first bad one. */
 export function check(model: Model): Explored {
@@ -55,7 +55,7 @@ export class TooManyStates extends Error {
 
 /** One member's part in one slot: its memory, its disk, and what it has sent. */
 type Life = {
-  readonly electorate: Electorate
+  readonly voterSet: VoterSet
   readonly memory: SlotState
   readonly disk: readonly Ballot[]
   readonly unsynced: Ballot | undefined
@@ -134,7 +134,7 @@ class Checker {
   }
 
   #start(): State {
-    const first = electorate(1, this.#nodes.slice(0, this.#model.members))
+    const first = voterSet(1, this.#nodes.slice(0, this.#model.members))
     const member = this.#intern([emptyLife(first)], 0)
     return { members: this.#nodes.map(() => member), decisions: [] }
   }
@@ -181,7 +181,7 @@ class Checker {
       const life = lives[slot - 1]
       if (!life || this.#model.everything) return 0
       const hasLeft = (lives[slot]?.disk.length ?? 0) > 0
-      const isVoter = life.electorate.members.includes(this.#nodes[i]!)
+      const isVoter = life.voterSet.members.includes(this.#nodes[i]!)
       if (isVoter && !hasLeft) over = Math.min(over, Math.max(0, life.disk.length - 1))
     }
     return over
@@ -242,7 +242,7 @@ class Checker {
         if (decision) yield { kind: 'learn', batch: decision.decided }
       }
     }
-    if (memory.decision || !life.electorate.members.includes(this.#nodes[self]!)) return
+    if (memory.decision || !life.voterSet.members.includes(this.#nodes[self]!)) return
     if (memory.own.length === 0 && !memory.pending) {
       for (const batch of this.#proposals(state, lives.length)) yield { kind: 'propose', batch }
       return
@@ -253,7 +253,7 @@ class Checker {
       for (const ballots of singles(state, self)) yield { kind: 'hear', ballots, thenSync: false }
       return
     }
-    const n = life.electorate.members.length
+    const n = life.voterSet.members.length
     // n − f, told here once more: the checker must not believe what it checks.
     const needed = n - Math.floor((n - 1) / 2)
     const stray = strays(state, self)
@@ -343,20 +343,20 @@ class Checker {
 
   /** The next slot begins where one more is to be checked. */
   #moveOn(lives: readonly Life[]): readonly Life[] {
-    const { memory, electorate: current } = lives.at(-1)!
+    const { memory, voterSet: current } = lives.at(-1)!
     if (!this.#model.growth || lives.length > 1 || !memory.decision) return lives
     const grows = memory.decision.decided === 'join'
-    return [...lives, emptyLife(grows ? electorate(2, this.#nodes) : current)]
+    return [...lives, emptyLife(grows ? voterSet(2, this.#nodes) : current)]
   }
 
   #slot(life: Life, self: number, number: number, memory: SlotState): Slot | undefined {
     const node = this.#nodes[self]!
-    if (!life.electorate.members.includes(node)) return undefined
+    if (!life.voterSet.members.includes(node)) return undefined
     const coin = (): 0 | 1 => {
       this.#wasFlipped = true
       return this.#coin
     }
-    return new Slot({ self: node, electorate: life.electorate, number, coin }, memory)
+    return new Slot({ self: node, voterSet: life.voterSet, number, coin }, memory)
   }
 
   #intern(lives: readonly Life[], self: number): Member {
@@ -418,9 +418,9 @@ class Run {
   }
 
   life(): Life {
-    const { electorate: current, memory } = this.#life
+    const { voterSet: current, memory } = this.#life
     return {
-      electorate: current,
+      voterSet: current,
       memory: this.#slot?.state ?? memory,
       disk: this.#disk,
       unsynced: this.#unsynced,
@@ -532,7 +532,7 @@ function ballotsOfOthers(state: State, self: number, slot: number): Heard[] {
   return state.members.flatMap(({ lives }, sender) => {
     const life = lives[slot - 1]
     if (sender === self || !life) return []
-    return life.sent.map((ballot) => ({ sender, slot, epoch: life.electorate.epoch, ballot }))
+    return life.sent.map((ballot) => ({ sender, slot, epoch: life.voterSet.epoch, ballot }))
   })
 }
 
@@ -544,8 +544,8 @@ function roundOf({ stage, phase }: Ballot): number {
   return stage === 'proposal' ? 0 : stage === 'state' ? 2 * phase - 1 : 2 * phase
 }
 
-function emptyLife(members: Electorate): Life {
-  return { electorate: members, memory: emptySlot(), disk: [], unsynced: undefined, sent: [] }
+function emptyLife(members: VoterSet): Life {
+  return { voterSet: members, memory: emptySlot(), disk: [], unsynced: undefined, sent: [] }
 }
 
 /** Nothing is remembered of others: just the own ballot of a round that is open. */
@@ -561,7 +561,7 @@ function plain(life: Life): Life {
 }
 
 /** The memory as `self` has it: the inverse of `plain`. */
-function remembered({ memory, electorate: { members } }: Life, self: number): SlotState {
+function remembered({ memory, voterSet: { members } }: Life, self: number): SlotState {
   const { own, pending, decision } = memory
   const heard = new Map([...memory.heard].map(([round, tally]) => [round, [...tally]]))
   if (heard.size === 0 && own.length > 0 && !pending && !decision) {
@@ -574,7 +574,7 @@ function remembered({ memory, electorate: { members } }: Life, self: number): Sl
 }
 
 /** Everything about a life, except what was said in rounds that are `over`. */
-function keyOf({ electorate: { epoch }, memory, disk, unsynced, sent }: Life, over = 0): string {
+function keyOf({ voterSet: { epoch }, memory, disk, unsynced, sent }: Life, over = 0): string {
   const list = (ballots: readonly Ballot[]): string =>
     ballots.map((ballot) => (roundOf(ballot) < over ? '' : text(ballot))).join()
   const own = list(memory.own)

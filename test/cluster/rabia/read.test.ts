@@ -112,7 +112,7 @@ test('an answer that was meant for an earlier life of the node does not count', 
   expect(readable(cluster, c)).toEqual([])
 })
 
-test('a read that meets a change of the electorate asks again (R14)', () => {
+test('a read that meets a change of the voter set asks again (R14)', () => {
   const cluster = new Cluster([a, b, c], { nodes: [a, b, c, d] })
   cluster.settle()
   const asked = new Set<string>()

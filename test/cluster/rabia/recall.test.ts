@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
-import { type Ballot, electorate, Rabia } from '../../../src/cluster/rabia/index.ts'
+import { type Ballot, Rabia, voterSet } from '../../../src/cluster/rabia/index.ts'
 import { Recall } from '../../../src/cluster/rabia/recall.ts'
 import { a, b, Cluster, c, d, e, ListMachine } from './fixture.ts'
 
@@ -20,7 +20,7 @@ test('n − f members have to answer, the own node among them', () => {
     const recall = new Recall(a, '1')
     const witness = { kind: 'witness', boot: '1', slot: 0, ballot: undefined } as const
     const now = { slot: 1, own: [] }
-    const all = electorate(1, members)
+    const all = voterSet(1, members)
     let answers = 0
     for (const peer of members.slice(1)) {
       if (recall.isDone(all)) break

@@ -3,8 +3,8 @@ import type { NodeId } from '../../../src/base/ids.ts'
 import type { Ballot, Stage, Value } from '../../../src/cluster/rabia/ballot.ts'
 import type { BatchId } from '../../../src/cluster/rabia/batch.ts'
 import { commonCoin } from '../../../src/cluster/rabia/coin.ts'
-import { electorate } from '../../../src/cluster/rabia/electorate.ts'
 import { emptySlot, Slot, type SlotEffect } from '../../../src/cluster/rabia/slot.ts'
+import { voterSet } from '../../../src/cluster/rabia/voter-set.ts'
 import { a, b, c, d, e } from './fixture.ts'
 
 const m = 'm' as BatchId
@@ -33,7 +33,7 @@ class Bench {
   ) {
     this.#isPatient = options.isPatient ?? false
     const coin = () => options.coin ?? 0
-    const context = { self: a, electorate: electorate(7, members), number: 5, coin }
+    const context = { self: a, voterSet: voterSet(7, members), number: 5, coin }
     this.slot = new Slot(context, emptySlot(options.own))
     if (options.own) this.take(this.slot.step({ kind: 'resume' }))
   }
@@ -180,7 +180,7 @@ test('n − f equal states do not decide', () => {
 test('no ballot is sent, counted or followed by another before it is durable', () => {
   const context = {
     self: a,
-    electorate: electorate(7, [a, b, c]),
+    voterSet: voterSet(7, [a, b, c]),
     number: 5,
     coin: () => 0 as const,
   }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
-import { decodeSnapshot, electorate, type LogRecord } from '../../../src/cluster/rabia/index.ts'
+import { decodeSnapshot, type LogRecord, voterSet } from '../../../src/cluster/rabia/index.ts'
 import { Peers } from '../../../src/cluster/rabia/peers.ts'
 import { a, b, Cluster, c } from './fixture.ts'
 
@@ -158,7 +158,7 @@ test('one snapshot is saved at a time, and a refused one comes again later as it
 
 test('the log goes no further than what n − f members are known to have applied', () => {
   const peers = new Peers()
-  const members = electorate(1, [a, b, c])
+  const members = voterSet(1, [a, b, c])
   expect(peers.appliedByQuorum(members, a, 9)).toBe(0)
   peers.hasReached(b, 4)
   expect(peers.appliedByQuorum(members, a, 9)).toBe(4)
@@ -168,7 +168,7 @@ test('the log goes no further than what n − f members are known to have applie
   expect(peers.appliedByQuorum(members, a, 9)).toBe(7)
   peers.hasApplied(c, 2)
   expect(peers.appliedByQuorum(members, a, 9)).toBe(4)
-  expect(peers.appliedByQuorum(electorate(2, [a]), a, 9)).toBe(9)
+  expect(peers.appliedByQuorum(voterSet(2, [a]), a, 9)).toBe(9)
 })
 
 test('a member that is ahead keeps its log until others are known to have applied it', () => {

@@ -89,7 +89,7 @@ class Soaking {
     this.#cluster.crash(node, Math.floor(this.#next() * 3))
   }
 
-  /** A new client, an earlier one again through any node, or another electorate. */
+  /** A new client, an earlier one again through any node, or another voter set. */
   #request(node: NodeId): void {
     const chance = this.#next()
     if (this.#canChange && chance < 0.1) {

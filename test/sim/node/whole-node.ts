@@ -193,7 +193,7 @@ export class WholeNode {
     this.#sayProgress()
     this.#detect({ kind: 'tick', elapsedMs })
     const health = this.detector.health()
-    const voters = this.#state.electorate().members
+    const voters = this.#state.voterSet().members
     const situation = { standings: standingsOf(health), progress: progressOf(health), voters }
     const heard = health.filter(({ silentMs }) => silentMs < SILENCE_MS)
     const hasQuorum = heard.length >= quorum(voters.length)
@@ -207,7 +207,7 @@ export class WholeNode {
     if (membership.epoch === this.#membersEpoch) return
     this.#membersEpoch = membership.epoch
     const members = membership.snapshot().members.map(({ id }) => id)
-    this.#detect({ kind: 'members', members, voters: this.#state.electorate().members })
+    this.#detect({ kind: 'members', members, voters: this.#state.voterSet().members })
   }
 
   /** Dials whoever is not there; some machines answer that nobody listens. */

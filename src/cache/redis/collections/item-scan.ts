@@ -12,7 +12,7 @@ export type Scanned = {
   /** What the pattern is compared with. */
   nameOf(item: Uint8Array): Uint8Array
   /** Answers with one, in `width` replies. */
-  tell(item: Uint8Array, place: number): undefined
+  send(item: Uint8Array, place: number): undefined
   readonly width: number
 }
 
@@ -20,7 +20,7 @@ export type Scanned = {
 export function scanItems(
   client: Client,
   collection: Collection,
-  { start, end, nameOf, tell, width }: Scanned,
+  { start, end, nameOf, send, width }: Scanned,
 ): undefined {
   const cursor = integerIn(client.arg(2))
   if (cursor === undefined) return client.reply.error('ERR invalid cursor')
@@ -43,7 +43,7 @@ export function scanItems(
   client.reply.array(2)
   client.reply.text(stop < end && seen !== undefined ? cursors.keep(seen, random()) : '0')
   client.reply.array(found.length * width)
-  for (const { item, place } of found) tell(item, place)
+  for (const { item, place } of found) send(item, place)
 }
 
 type Options = { readonly count: number; readonly matches: (name: Uint8Array) => boolean }

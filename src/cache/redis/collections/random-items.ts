@@ -7,8 +7,8 @@ import { randomIndexes } from './random-indexes.ts'
 export type Choice = {
   readonly count: number
   /** Answers with the item after so many others. */
-  tell(place: number): undefined
-  /** How many replies `tell` writes. */
+  send(place: number): undefined
+  /** How many replies `send` writes. */
   readonly width: number
 }
 
@@ -16,11 +16,11 @@ export type Choice = {
  * Answers SRANDMEMBER or HRANDFIELD, whose third argument is how many items there shall be: all
  * different, or, when it is negative, each chosen anew. Without it there is one.
  */
-export function replyRandom(client: Client, { count, tell, width }: Choice): undefined {
+export function replyRandom(client: Client, { count, send, width }: Choice): undefined {
   const { reply, service } = client
   if (client.count === 2) {
     const [place] = randomIndexes(count, 1, service.random)
-    return place === undefined ? reply.null() : tell(place)
+    return place === undefined ? reply.null() : send(place)
   }
   const wanted = integerIn(client.arg(2))
   if (wanted === undefined) return reply.error(NO_INTEGER)
@@ -31,7 +31,7 @@ export function replyRandom(client: Client, { count, tell, width }: Choice): und
   const start = reply.size
   reply.array(places.length * width)
   for (const place of places) {
-    tell(place)
+    send(place)
     if (wanted < 0 && reply.size - start > REPEATED_BYTES_MAX) {
       reply.remove(start, reply.size)
       return reply.error('ERR so many items of this size are more than 64 MB')

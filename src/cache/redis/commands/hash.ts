@@ -156,7 +156,7 @@ function hscan(client: Client): undefined {
       end: hash.count,
       width: hasValues ? 2 : 1,
       nameOf: (item) => item,
-      tell: (item, place) => {
+      send: (item, place) => {
         client.reply.bulk(item)
         if (hasValues) client.reply.bulkOrNull(hash.valueAt(place))
       },
@@ -174,7 +174,7 @@ function hrandfield(client: Client): undefined {
     replyRandom(client, {
       count: hash.count,
       width: hasValues && !isPaired ? 2 : 1,
-      tell: (place) => {
+      send: (place) => {
         if (isPaired) reply.array(2)
         reply.bulkOrNull(hash.keyAt(place))
         if (hasValues) reply.bulkOrNull(hash.valueAt(place))

@@ -71,13 +71,13 @@ export const SET_COMMANDS: Commands = {
           end: set.count,
           width: 1,
           nameOf: (member) => member,
-          tell: (member) => client.reply.bulk(member),
+          send: (member) => client.reply.bulk(member),
         }),
       ),
   },
-  sinter: { arity: -2, keys: KEYS, run: (client) => tell(client, intersection) },
-  sunion: { arity: -2, keys: KEYS, run: (client) => tell(client, union) },
-  sdiff: { arity: -2, keys: KEYS, run: (client) => tell(client, difference) },
+  sinter: { arity: -2, keys: KEYS, run: (client) => send(client, intersection) },
+  sunion: { arity: -2, keys: KEYS, run: (client) => send(client, union) },
+  sdiff: { arity: -2, keys: KEYS, run: (client) => send(client, difference) },
   sinterstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, intersection) },
   sunionstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, union) },
   sdiffstore: { arity: -3, keys: KEYS, isWrite: true, run: (it) => store(it, difference) },
@@ -128,7 +128,7 @@ function srandmember(client: Client): undefined {
     replyRandom(client, {
       count: set.count,
       width: 1,
-      tell: (place) => client.reply.bulk(member(place)),
+      send: (place) => client.reply.bulk(member(place)),
     })
   })
 }
@@ -162,7 +162,7 @@ function setsIn(client: Client, first: number, end: number): Collection[] | unde
   return sets
 }
 
-function tell(client: Client, combine: Combination): undefined {
+function send(client: Client, combine: Combination): undefined {
   const sets = setsIn(client, 1, client.count)
   if (sets === undefined) return
   const members = combine(sets)

@@ -31,7 +31,7 @@ export const STRING_COMMANDS: Commands = {
     isWrite: true,
     run: (client) => {
       const before = client.reply.size
-      if (tell(client) === undefined) return
+      if (send(client) === undefined) return
       const told = client.reply.size
       if (!store(client, client.arg(1), client.arg(2))) client.reply.remove(before, told)
     },
@@ -41,7 +41,7 @@ export const STRING_COMMANDS: Commands = {
     keys: KEY,
     isWrite: true,
     run: (client) => {
-      const entry = tell(client)
+      const entry = send(client)
       if (entry) client.cache.delete(client.arg(1), entry)
     },
   },
@@ -106,14 +106,14 @@ export const STRING_COMMANDS: Commands = {
 }
 
 function get(client: Client): undefined {
-  tell(client)
+  send(client)
 }
 
 /**
  * Answers with the value under the first key, or null. Returns its entry, 0 without one, and
  * undefined after an error.
  */
-function tell(client: Client): number | undefined {
+function send(client: Client): number | undefined {
   const entry = client.find(client.arg(1))
   if (entry === undefined) return undefined
   if (entry === 0) client.reply.null()
@@ -138,7 +138,7 @@ function set(client: Client): undefined {
   const found = engine.peek(key)
   const isWanted = options.only === undefined || (options.only === 'xx') === (found !== 0)
   const start = client.reply.size
-  if (options.isTelling && tell(client) === undefined) return
+  if (options.returnsOld && send(client) === undefined) return
   const told = client.reply.size
   if (isWanted) {
     const kept = found === 0 ? client.cache.expiryFrom(client.nowMs) : engine.expiryOf(found)
@@ -151,14 +151,14 @@ function set(client: Client): undefined {
     }
     if (options.expiryMs !== undefined) client.cache.notify('expire', key)
   }
-  if (options.isTelling) return
+  if (options.returnsOld) return
   if (isWanted) client.reply.ready(OK)
   else client.reply.null()
 }
 
 type SetOptions = {
   only: 'nx' | 'xx' | undefined
-  isTelling: boolean
+  returnsOld: boolean
   isKeeping: boolean
   expiryMs: number | undefined
 }
@@ -167,7 +167,7 @@ type SetOptions = {
 function setOptions(client: Client): SetOptions | string {
   const options: SetOptions = {
     only: undefined,
-    isTelling: false,
+    returnsOld: false,
     isKeeping: false,
     expiryMs: undefined,
   }
@@ -175,7 +175,7 @@ function setOptions(client: Client): SetOptions | string {
     const word = textOf(client.arg(at)).toLowerCase()
     const hasExpiry = options.isKeeping || options.expiryMs !== undefined
     if (word === 'get') {
-      options.isTelling = true
+      options.returnsOld = true
     } else if ((word === 'nx' || word === 'xx') && (options.only ?? word) === word) {
       options.only = word
     } else if (word === 'keepttl' && !hasExpiry) {
@@ -209,7 +209,7 @@ function getex(client: Client): undefined {
     else expiry = count === 4 ? expiryIn(word, client.arg(3), nowMs, 'getex') : SYNTAX
   }
   if (typeof expiry === 'string') return client.reply.error(expiry)
-  const entry = tell(client)
+  const entry = send(client)
   if (entry && expiry !== undefined) client.cache.expire(client.arg(1), entry, expiry)
 }
 

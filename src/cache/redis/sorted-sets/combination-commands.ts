@@ -22,9 +22,9 @@ const KEY = [1, 1, 1] as const
 
 /** What makes one sorted set of several, and of sets. */
 export const SORTED_SET_COMBINATION_COMMANDS: Commands = {
-  zunion: { arity: -3, keys: KEYS, run: (client) => tell(client, 'union') },
-  zinter: { arity: -3, keys: KEYS, run: (client) => tell(client, 'intersection') },
-  zdiff: { arity: -3, keys: KEYS, run: (client) => tell(client, 'difference') },
+  zunion: { arity: -3, keys: KEYS, run: (client) => send(client, 'union') },
+  zinter: { arity: -3, keys: KEYS, run: (client) => send(client, 'intersection') },
+  zdiff: { arity: -3, keys: KEYS, run: (client) => send(client, 'difference') },
   zunionstore: { arity: -4, keys: KEY, isWrite: true, run: (it) => store(it, 'union') },
   zinterstore: { arity: -4, keys: KEY, isWrite: true, run: (it) => store(it, 'intersection') },
   zdiffstore: { arity: -4, keys: KEY, isWrite: true, run: (it) => store(it, 'difference') },
@@ -39,7 +39,7 @@ type Options = {
   readonly hasScores: boolean
 }
 
-function tell(client: Client, combination: Combination): undefined {
+function send(client: Client, combination: Combination): undefined {
   const found = combine(client, 1, combination)
   if (found !== undefined) replyMembers(client.reply, found.members, found.hasScores)
 }

@@ -128,7 +128,7 @@ function randomMembers(client: Client): undefined {
     replyRandom(client, {
       count: set.count,
       width: hasScores && !hasPairs ? 2 : 1,
-      tell: (place) => {
+      send: (place) => {
         const found = set.at(place)
         if (found === undefined) return
         if (hasPairs) reply.array(2)
@@ -148,7 +148,7 @@ function zscan(client: Client): undefined {
     end: new SortedSet(items).count,
     width: 2,
     nameOf: (item) => item.subarray(1),
-    tell: (item, place) => {
+    send: (item, place) => {
       client.reply.span({ bytes: item, start: 1, end: item.length })
       client.reply.text(doubleText(new SortedSet(items).namedAt(place)?.score ?? 0))
     },

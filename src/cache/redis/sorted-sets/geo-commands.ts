@@ -58,14 +58,14 @@ function geoadd(client: Client): undefined {
 const ADD_OPTIONS = new Set(['nx', 'xx', 'ch'])
 
 /** Answers with something for each member that the request names. */
-function replyEach(client: Client, tell: (position: Position | undefined) => undefined): undefined {
+function replyEach(client: Client, send: (position: Position | undefined) => undefined): undefined {
   const items = client.collection(client.arg(1), SORTED_SET)
   if (items === undefined) return
   const set = new SortedSet(items)
   client.reply.array(client.count - 2)
   for (let at = 2; at < client.count; at++) {
     const cell = set.scoreOf(client.arg(at))
-    tell(cell === undefined ? undefined : positionOf(cell))
+    send(cell === undefined ? undefined : positionOf(cell))
   }
 }
 

@@ -83,7 +83,7 @@ function search(client: Client, key: Span, query: Query): undefined {
   if (items === undefined) return
   const found = find(new SortedSet(items), query)
   if (found === undefined) return reply.error('ERR could not decode requested zset member')
-  if (target === undefined) return tell(client, found, query)
+  if (target === undefined) return send(client, found, query)
   const members = found.map(({ member, score, distanceM }) => ({
     member,
     score: storesDistance ? distanceM / unitM : score,
@@ -114,7 +114,7 @@ function centerOf(set: SortedSet, center: Query['center']): Position | undefined
   return cell === undefined ? undefined : positionOf(cell)
 }
 
-function tell({ reply }: Client, found: readonly Found[], query: Query): undefined {
+function send({ reply }: Client, found: readonly Found[], query: Query): undefined {
   const { hasDistance, hasCell, hasPosition, unitM } = query
   const facts = [hasDistance, hasCell, hasPosition].filter((it) => it).length
   reply.array(found.length)

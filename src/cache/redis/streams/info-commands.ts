@@ -28,9 +28,9 @@ const PARTS: Parts = {
 function replyFields(reply: Reply, facts: Readonly<Record<string, () => void>>): undefined {
   const entries = Object.entries(facts)
   reply.map(entries.length)
-  for (const [name, tell] of entries) {
+  for (const [name, send] of entries) {
     reply.text(name)
-    tell()
+    send()
   }
 }
 
@@ -135,11 +135,11 @@ function replyWholeGroup(client: Client, stream: Stream, group: Group, most: num
 }
 
 function progressOf(reply: Reply, stream: Stream, group: Group) {
-  const tell = (number: number | undefined) => () =>
+  const send = (number: number | undefined) => () =>
     number === undefined ? reply.null() : reply.integer(number)
   return {
-    'entries-read': tell(group.read === READ_UNKNOWN ? undefined : group.read),
-    lag: tell(lagOf(group, stream)),
+    'entries-read': send(group.read === READ_UNKNOWN ? undefined : group.read),
+    lag: send(lagOf(group, stream)),
   }
 }
 

@@ -4,10 +4,10 @@ import type { NodeId } from '../../base/ids.ts'
  * The voters of a slot. Committed by earlier slots, never a count of live connections (R9): `members` is ascending and without
  * duplicates, and `epoch` grows by one with each change.
  */
-export type Electorate = { readonly epoch: number; readonly members: readonly NodeId[] }
+export type VoterSet = { readonly epoch: number; readonly members: readonly NodeId[] }
 
 /** An electorate of `members` in any order. */
-export function electorate(epoch: number, members: readonly NodeId[]): Electorate {
+export function voterSet(epoch: number, members: readonly NodeId[]): VoterSet {
   return { epoch, members: [...new Set(members)].sort() }
 }
 

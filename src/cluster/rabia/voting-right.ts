@@ -1,18 +1,18 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { EffectList } from './effect-list.ts'
-import type { Electorate } from './electorate.ts'
 import type { Ledger } from './ledger.ts'
 import type { Witness } from './message.ts'
 import type { RabiaOptions } from './options.ts'
 import { type Position, Recall } from './recall.ts'
+import type { VoterSet } from './voter-set.ts'
 
 /** Whether this node votes in the current slot, and who else does. */
-export class Franchise {
+export class VotingRight {
   readonly #options: RabiaOptions
   readonly #ledger: Ledger
   readonly #out: EffectList
   readonly #recall: Recall
-  #electorate: Electorate | undefined
+  #voterSet: VoterSet | undefined
   #isVoter = false
   #hasStarted = false
 
@@ -31,7 +31,7 @@ export class Franchise {
 
   /** Whether enough members have told what they heard from this node, and none of it is missing in its log. */
   get isRecalled(): boolean {
-    return this.#recall.isDone(this.#ledger.electorate)
+    return this.#recall.isDone(this.#ledger.voterSet)
   }
 
   /** Whether it may say anything. */
@@ -58,12 +58,12 @@ export class Franchise {
   /** The ledger has moved, so the electorate and the peers may have changed. */
   update(): void {
     const { self, contacts = [], isSelf } = this.#options
-    const { electorate } = this.#ledger
-    if (electorate === this.#electorate) return
-    this.#electorate = electorate
-    this.#isVoter = electorate.members.includes(self) && (isSelf?.() ?? true)
+    const { voterSet } = this.#ledger
+    if (voterSet === this.#voterSet) return
+    this.#voterSet = voterSet
+    this.#isVoter = voterSet.members.includes(self) && (isSelf?.() ?? true)
     // The voters of the first slots, where a joining node begins, may be long gone.
-    const known = this.#isVoter ? electorate.members : [...electorate.members, ...contacts]
+    const known = this.#isVoter ? voterSet.members : [...voterSet.members, ...contacts]
     this.#out.peers = [...new Set(known)].filter((node) => node !== self)
     if (this.#hasStarted) this.ask(this.#out.peers)
   }
