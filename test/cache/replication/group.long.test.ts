@@ -1,7 +1,7 @@
 /** @module-tag ci */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, expect, test } from 'vitest'
-import { proofOf } from '../../../src/cache/redis/index.ts'
+import { proofOf } from '../../../src/cache/redis/commands/peer.ts'
 import { span } from '../../conformance/cache-engine.ts'
 import { Circle, SECRET } from './circle.ts'
 
