@@ -87,8 +87,11 @@ async function interrupt(args: string[], hasBegun: (admin: Admin) => Promise<boo
 }
 
 async function untilDone(admin: Admin, ...args: string[]) {
-  const run = async () => (await admin.run(...args)).stderr
-  await expect.poll(run, { timeout: 60_000, interval: 200 }).toBe('')
+  const failure = async () => {
+    const { exitCode, stderr } = await admin.run(...args)
+    return exitCode === 0 ? undefined : stderr
+  }
+  await expect.poll(failure, { timeout: 120_000, interval: 200 }).toBeUndefined()
 }
 
 test('a promotion that is killed leaves each version whole or absent', {

@@ -1,3 +1,4 @@
+import { concurrently } from '../../base/concurrently.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import type { Quotas } from '../cleanup/quotas.ts'
@@ -47,6 +48,9 @@ type Plan = {
 /** Each round means that a deploy or another promotion has written the same version. */
 const ATTEMPTS_MAX = 8
 
+/** They share their syncs, which keeps the time short in which only a part of a build is there. */
+const MODULES_AT_ONCE = 8
+
 /** Makes releases of one hosted repository appear in another. They stay where they were, too. */
 export class Promotion {
   readonly #parts: PromotionParts
@@ -61,25 +65,22 @@ export class Promotion {
     if (isSnapshot(version)) {
       return err(refusal('policy', `Only releases are promoted, and ${version} is a SNAPSHOT.`))
     }
-    const plans: Plan[] = []
-    for (const home of homes) {
-      const plan = await this.#plan(request, home)
-      if (!plan.ok) return plan
-      plans.push(plan.value)
-    }
-    const lacking = plans.flatMap(({ files, otherFiles }) => [...files, ...otherFiles])
-    const fits =
-      newBytesIn(lacking) > 0 && (await this.#parts.quotas.check(to, newBytesIn(lacking)))
-    if (fits && !fits.ok) return fits
-    const promoted: Promoted[] = []
-    for (const plan of plans.sort((a, b) => Number(b.isParent) - Number(a.isParent))) {
-      const done = isDryRun ? ok(undefined) : await this.#commit(request, plan)
+    const planned = await mapModules(homes, (home) => this.#plan(request, home))
+    if (!planned.ok) return planned
+    const parents = planned.value.filter(({ isParent }) => isParent)
+    const others = planned.value.filter(({ isParent }) => !isParent)
+    const bytes = newBytesIn(planned.value.flatMap((plan) => [...plan.files, ...plan.otherFiles]))
+    const fits = bytes > 0 ? await this.#parts.quotas.check(to, bytes) : ok(undefined)
+    if (!fits.ok) return fits
+    for (const plans of isDryRun ? [] : [parents, others]) {
+      const done = await mapModules(plans, async (plan) => {
+        const committed = await this.#commit(request, plan)
+        if (committed.ok) await onPromoted?.(summarize(plan, version), plan.home)
+        return committed
+      })
       if (!done.ok) return done
-      const summary = summarize(plan, version)
-      promoted.push(summary)
-      if (!isDryRun) await onPromoted?.(summary, plan.home)
     }
-    return ok(promoted)
+    return ok([...parents, ...others].map((plan) => summarize(plan, version)))
   }
 
   async #plan(request: PromotionRequest, home: string): Promise<Result<Plan, Refusal>> {
@@ -189,6 +190,22 @@ export class Promotion {
     }
     return ok(true)
   }
+}
+
+/** The results of `work` in order. After a refusal nothing more is begun. */
+async function mapModules<In, Out>(
+  modules: readonly In[],
+  work: (module: In) => Promise<Result<Out, Refusal>>,
+): Promise<Result<readonly Out[], Refusal>> {
+  const results: Out[] = []
+  let failure: Refusal | undefined
+  await concurrently(modules.entries(), MODULES_AT_ONCE, async ([index, module]) => {
+    if (failure !== undefined) return
+    const done = await work(module)
+    if (done.ok) results[index] = done.value
+    else failure ??= done.error
+  })
+  return failure === undefined ? ok(results) : err(failure)
 }
 
 function newBytesIn(files: readonly PromotedFile[]): number {

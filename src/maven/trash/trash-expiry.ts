@@ -18,8 +18,8 @@ const MiB = 1_024 * 1_024
 /** Items expire to the hour. */
 const EXPIRY_INTERVAL_MS = 60 * 60_000
 
-/** Chunks leave the disk some seconds after their records. Until then it looks as full as before. */
-const SWEEP_DELAY_MS = 15_000
+/** Purged bytes leave the disk within this time, unless other files share them. */
+const SWEEP_MS_MAX = 2 * 60_000
 
 /**
  * How many bytes the trash should give up. A disk is short below 5% or 5 GiB, whichever is less,
@@ -35,7 +35,9 @@ export function bytesToFree({ freeBytes, totalBytes }: DiskSpace): number {
 export class TrashExpiry {
   readonly #parts: TrashExpiryParts
   #expiredMs: number
-  #freedMs = Number.NEGATIVE_INFINITY
+  /** Purged, and not yet seen as free space. Purging as much again would empty the trash. */
+  #unswept = { bytes: 0, untilMs: 0 }
+  #lastFreeBytes = 0
 
   constructor(parts: TrashExpiryParts) {
     this.#parts = parts
@@ -45,25 +47,35 @@ export class TrashExpiry {
 
   /** Call it every few seconds. What fails is tried again when it is next due. */
   async poll(isStopping: () => boolean): Promise<void> {
-    const { freeSpace, log } = this.#parts
     const nowMs = this.#parts.nowMs()
     if (Math.abs(nowMs - this.#expiredMs) >= EXPIRY_INTERVAL_MS) {
       this.#expiredMs = nowMs
       const isExpired: ItemFilter = ({ deletion }) => nowMs - deletion.timeMs >= RETENTION_MS
       await this.#purge('after 14 days', (item) => !isStopping() && isExpired(item))
     }
-    if (Math.abs(nowMs - this.#freedMs) < SWEEP_DELAY_MS) return
-    const space = await freeSpace()
-    let missingBytes = space === undefined ? 0 : bytesToFree(space)
-    if (missingBytes === 0) return
-    const bytes = await this.#purge('since a disk is short of space', (item) => {
+    const space = await this.#parts.freeSpace()
+    if (space !== undefined) await this.#makeRoom(space, isStopping)
+  }
+
+  async #makeRoom(space: DiskSpace, isStopping: () => boolean): Promise<void> {
+    const { nowMs, log } = this.#parts
+    const sweptBytes = Math.max(0, space.freeBytes - this.#lastFreeBytes)
+    const { bytes, untilMs } = this.#unswept
+    const unsweptBytes = nowMs() < untilMs ? Math.max(0, bytes - sweptBytes) : 0
+    this.#unswept = { bytes: unsweptBytes, untilMs }
+    this.#lastFreeBytes = space.freeBytes
+    let missingBytes = bytesToFree(space) - unsweptBytes
+    if (missingBytes <= 0) return
+    const purgedBytes = await this.#purge('since a disk is short of space', (item) => {
       const isDue = missingBytes > 0 && !isStopping()
       missingBytes -= item.bytes
       return isDue
     })
-    if (bytes === 0) return
-    this.#freedMs = this.#parts.nowMs()
-    log.warn({ bytes, ...space }, 'the disk is short of space: purged the oldest of the trash')
+    if (purgedBytes === 0) return
+    // Later purges do not extend the time, or shared bytes would be waited for without end.
+    const until = unsweptBytes > 0 ? untilMs : nowMs() + SWEEP_MS_MAX
+    this.#unswept = { bytes: unsweptBytes + purgedBytes, untilMs: until }
+    log.warn({ purgedBytes, ...space }, 'the disk is short of space: purged the oldest trash')
   }
 
   /** Resolves with the bytes that were purged. */

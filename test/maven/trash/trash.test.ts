@@ -182,11 +182,16 @@ describe('the trash empties itself', () => {
   })
 
   test('oldest first, as far as a disk that is short needs it', async () => {
-    const { left, space } = await open()
+    const { left, space, pass } = await open()
     space.freeBytes = 5 * GiB - 100_000
     expect(await left()).toEqual(['g:a:3'])
     // The chunks have not left the disk yet.
+    pass(1)
+    space.freeBytes -= 10_000
     expect(await left()).toEqual(['g:a:3'])
+    // They never do, since other files share them.
+    pass(2)
+    expect(await left()).toEqual([])
   })
 
   test.each([

@@ -106,7 +106,8 @@ test('blocks and quotas exclude an older artifact-repo, and the other way round'
   const infra = join(unpackReleased020Program(home), 'lib/infra')
   const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
   const node = await startNode(home)
-  const { version } = await node.json('infra', 'install', join(infra, old))
+  await node.json('infra', 'install', join(infra, old))
+  const version = old.slice('artifact-repo-'.length, -'.jar'.length)
   const change = (to: string) =>
     node.send('PUT', '/api/v1/services/artifact-repo', JSON.stringify({ version: to }))
   await node.json('block', 'g:a', '--reason', 'CVE-1')
@@ -118,7 +119,7 @@ test('blocks and quotas exclude an older artifact-repo, and the other way round'
     expect(await (await change(version)).text()).toContain('older than 0.3.0')
     await node.json(...lift)
   }
-  expect((await change(version)).status).toBe(200)
+  expect((await change(version)).status).toBe(202)
   for (const set of [
     ['block', 'g:a', '--reason', 'CVE-1'],
     ['repo', 'set', 'releases', '--quota', '1GB'],
@@ -159,16 +160,17 @@ test('the trash gives way when the disk runs short', async ({ skip }) => {
     disk.unmount()
   })
   const admin = new Admin(server.url, server.token!, '')
-  // Together they are larger than the disk.
-  for (let version = 0; version < 24; version++) {
-    const put = () => admin.send('PUT', jarPath('big', `${version}`), bytesOf(`${version}`, 40e6))
+  // Uploads are refused below 192 MiB, so these would not fit.
+  disk.fill(320e6)
+  for (let version = 0; version < 16; version++) {
+    const put = () => admin.send('PUT', jarPath('big', `${version}`), bytesOf(`${version}`, 10e6))
     await expect
       .poll(() => put().then(({ status }) => status, String), { timeout: 60_000, interval: 1_000 })
       .toBe(201)
     await admin.json('delete', `com.acme:big:${version}`)
   }
   const names = (await admin.json('trash')).items.map(({ name }) => name)
-  expect(names).toContain('com.acme:big:23')
+  expect(names).toContain('com.acme:big:15')
   expect(names).not.toContain('com.acme:big:0')
   expect((await admin.run('audit')).stdout).toContain('short of space')
 })
