@@ -112,6 +112,8 @@ export const ArtifactSource = z.object({
   artifact: z.string(),
   /** The repository from which it is resolved. */
   through: z.string(),
+  /** The block that keeps it from all builds. */
+  blocked: z.optional(z.object({ target: z.string(), reason: z.string() })),
   /** The member that has it. `url` is that of the upstream from which it was fetched. */
   found: z.optional(
     z.object({

@@ -113,13 +113,13 @@ export const slice = defineSlice({
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (home: string) => proxies?.forget(home)
     const anyIn = (repository: string) => active(sources).anyIn(repository)
-    lifecycle = new Lifecycle({ context, store, tree, facts, repositories, storage, sleep })
+    lifecycle = new Lifecycle({ context, audit, store, tree, facts, repositories, storage, sleep })
     const { hooks, blocks, quotas, remover, counter: downloads } = lifecycle
     registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn, hooks })
     await Promise.all([registry.open(), lifecycle.open()])
     void storage.run()
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
-    sources = new ArtifactSources({ repositories, ownership, store, tree, facts })
+    sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks })
     const search = new ArtifactSearch({ repositories, tree, facts, sleep, ...context.clock })
     const reader = new Reader({ store, tree, facts, proxies, blocks })
     const deployer = new Deployer({

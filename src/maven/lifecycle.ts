@@ -1,6 +1,6 @@
 /** Connects what decides which artifacts stay: trash, clean-up, quotas, blocks, download counts. */
 import { err, ok, type Result } from '../base/result.ts'
-import type { AdminMethod, InlineContext, WriteAudit } from '../slice/index.ts'
+import type { AdminMethod, AuditRecorder, InlineContext, WriteAudit } from '../slice/index.ts'
 import { blockMethods } from './blocks/block-admin.ts'
 import { BlockStore } from './blocks/block-store.ts'
 import { Blocks } from './blocks/blocks.ts'
@@ -28,7 +28,8 @@ import { DownloadStore } from './usage/download-store.ts'
 import { usageMethod } from './usage/usage-admin.ts'
 
 export type LifecycleParts = {
-  readonly context: Pick<InlineContext, 'control' | 'map' | 'log' | 'hosting' | 'audit'>
+  readonly context: Pick<InlineContext, 'control' | 'map' | 'log' | 'hosting'>
+  readonly audit: AuditRecorder
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly facts: FactSource
@@ -163,8 +164,7 @@ export class Lifecycle {
 
   /** For what the server does by itself. */
   #auditAs(action: string): WriteAudit {
-    return async (subject, more) =>
-      this.#parts.context.audit?.record({ by: SERVER, action, subject, ...more })
+    return (subject, more) => this.#parts.audit.record({ by: SERVER, action, subject, ...more })
   }
 
   async #repeat(intervalMs: number, work: () => Promise<void>): Promise<void> {

@@ -53,7 +53,8 @@ export async function openRepository(
   const stores = { store, tree: new Tree(store), facts: new FactSource(store) }
   const lifecycle = new Lifecycle({
     ...stores,
-    context: { map, audit },
+    context: { map },
+    audit,
     repositories: new Repositories({ r: repository }),
   })
   const { blocks, quotas, remover, counter } = lifecycle

@@ -122,7 +122,10 @@ function advice(
   }
   if (statusCode === 413) return 'The server, or a proxy before it, takes no file of this size.'
   if (statusCode === 421) return 'Add the name to the setting hosts of the server.'
-  if (statusCode === 507) return 'Free space on the disk of the server.'
+  if (statusCode === 507) {
+    // The refusal of a quota names its own remedy.
+    return /\bquota\b/.test(said) ? undefined : 'Free space on the disk of the server.'
+  }
   if (statusCode >= 500) return 'The log of the server says more.'
   return undefined
 }

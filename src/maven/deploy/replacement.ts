@@ -93,6 +93,6 @@ export function existsRefusal(
   const advice =
     why === BUILD
       ? 'Deploy it again, which makes a new one.'
-      : `Deploy a new version. If nobody uses this one, an administrator can delete it: curl -X DELETE <server>/repository/${name}/${directory}`
+      : `Deploy a new version. If nobody uses this one, an administrator can delete it: aether delete ${directory} --repository ${name}`
   return refusal('exists', `'${name}' has ${layout.path} with other bytes, and ${why}. ${advice}`)
 }

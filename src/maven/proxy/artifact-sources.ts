@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Block, Blocks } from '../blocks/blocks.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
 import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
 import { type ArtifactPath, METADATA_FILE, parseLayout } from '../model/layout.ts'
@@ -14,6 +15,7 @@ type ArtifactSourcesParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly facts: FactSource
+  readonly blocks: Blocks
 }
 
 /** Where a version comes from. Nobody is asked to find out. */
@@ -21,6 +23,8 @@ export type Source = {
   readonly artifact: string
   /** The repository from which it is resolved. */
   readonly through: string
+  /** Why no build gets it. */
+  readonly blocked?: { readonly target: string; readonly reason: string } | undefined
   /** The member that has it. `url` is that of the remote from which it was fetched. */
   readonly found?: {
     readonly repository: string
@@ -68,6 +72,7 @@ export class ArtifactSources {
     const source = {
       artifact: `${groupId}:${artifactId}:${version}`,
       through,
+      blocked: describeBlock(this.#parts.blocks.onVersion(layout.value.home, version)),
       asked: verdict.value.asked.filter((proxy) => !proxy.offline).map(({ name }) => name),
       spared: [...spared, ...resting],
     }
@@ -82,9 +87,19 @@ export class ArtifactSources {
       if (stored.value === undefined) continue
       const { publisher, timeMs, origin } = stored.value.record
       const url = origin === undefined ? {} : { url: origin.url }
-      return ok({ ...source, found: { repository: member.name, publisher, timeMs, ...url } })
+      const blocked = source.blocked ?? this.#blockOnFiles(known.value, version)
+      return ok({
+        ...source,
+        blocked,
+        found: { repository: member.name, publisher, timeMs, ...url },
+      })
     }
     return ok(source)
+  }
+
+  #blockOnFiles({ files }: ArtifactFacts, version: string): Source['blocked'] {
+    const own = files.filter(({ fileVersion }) => fileVersion === version)
+    return describeBlock(own.map((file) => this.#parts.blocks.onChecksum(file)).find(Boolean))
   }
 
   /** What was deployed, ascending. Repositories for administrators only have services, of which no remote knows. */
@@ -150,6 +165,10 @@ export class ArtifactSources {
     }
     return ok(home)
   }
+}
+
+function describeBlock(block: Block | undefined): Source['blocked'] {
+  return block && { target: block.target, reason: block.reason }
 }
 
 function layoutOf(text: string): Result<ArtifactPath, Refusal> {

@@ -57,7 +57,8 @@ export class DownloadCounter {
 
   /** Writes what was counted before this call. What fails is written with the next one. */
   flush(): Promise<void> {
-    this.#flushed = this.#flushed.then(() => this.#write())
+    const write = () => this.#write()
+    this.#flushed = this.#flushed.then(write, write)
     return this.#flushed
   }
 

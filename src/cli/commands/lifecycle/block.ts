@@ -1,11 +1,12 @@
 import { addBlock, listBlocks, removeBlock } from '../../../api-types/lifecycle.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { err, ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { SERVICE, showTime } from './format.ts'
+import { showTime } from './format.ts'
 
 /** `aether block 'g:a:[2.0,2.17.1)' --reason CVE-2021-44228` */
 export async function block(
@@ -21,7 +22,7 @@ export async function block(
   if (session.repository !== undefined) {
     return err(badUsage('a block holds in every repository', 'Leave out --repository.'))
   }
-  const added = await callAdmin(session, SERVICE, addBlock, { target, reason })
+  const added = await callAdmin(session, ARTIFACT_REPO, addBlock, { target, reason })
   if (!added.ok) return added
   const lines = [`Blocked ${added.value.target} in every repository.`]
   const [groupId = '', artifactId] = added.value.target.split(':')
@@ -35,7 +36,7 @@ export async function block(
 
 /** `aether block list` */
 export async function blockList(session: Session): Outcome {
-  const listed = await callAdmin(session, SERVICE, listBlocks, {})
+  const listed = await callAdmin(session, ARTIFACT_REPO, listBlocks, {})
   if (!listed.ok) return listed
   const rows = listed.value.blocks.map((it) => [it.target, it.reason, showTime(it.timeMs), it.by])
   const table = plainTable(['target', 'reason', 'since (UTC)', 'by'], rows)
@@ -44,7 +45,7 @@ export async function blockList(session: Session): Outcome {
 
 /** `aether unblock 'g:a:[2.0,2.17.1)'` */
 export async function unblock(target: string, session: Session): Outcome {
-  const removed = await callAdmin(session, SERVICE, removeBlock, { target })
+  const removed = await callAdmin(session, ARTIFACT_REPO, removeBlock, { target })
   if (!removed.ok) return removed
   return ok({ data: removed.value, text: plain(`Lifted the block on ${removed.value.target}.`) })
 }

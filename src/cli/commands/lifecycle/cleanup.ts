@@ -1,10 +1,11 @@
 import { cleanUp } from '../../../api-types/lifecycle.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plainTable } from '../../output/table.ts'
-import { counted, SERVICE } from './format.ts'
+import { counted } from './format.ts'
 
 type CleanupRequest = {
   readonly repository: string
@@ -18,7 +19,7 @@ const ROWS_MAX = 50
 
 /** `aether repo cleanup snapshots`, and `aether repo set snapshots --keep-versions 5 --dry-run` */
 export async function cleanup(request: CleanupRequest, session: Session): Outcome {
-  const done = await callAdmin(session, SERVICE, cleanUp, request)
+  const done = await callAdmin(session, ARTIFACT_REPO, cleanUp, request)
   if (!done.ok) return done
   const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } = done.value
   const rows = listed.slice(0, ROWS_MAX).map((it) => [it.artifact, showBytes(it.bytes)])

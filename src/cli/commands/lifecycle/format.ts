@@ -1,6 +1,3 @@
-/** The service whose admin methods these commands call. */
-export const SERVICE = 'artifact-repo'
-
 /** `1 file`, `1,200 files` */
 export function counted(count: number, noun: string): string {
   return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`

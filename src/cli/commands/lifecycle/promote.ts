@@ -1,10 +1,11 @@
 import { promote } from '../../../api-types/lifecycle.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
-import { counted, SERVICE } from './format.ts'
+import { counted } from './format.ts'
 
 export type PromoteFlags = {
   readonly from: string
@@ -19,7 +20,7 @@ export async function promoteBuild(
   flags: PromoteFlags,
   session: Session,
 ): Outcome {
-  const promoted = await callAdmin(session, SERVICE, promote, { artifact, ...flags })
+  const promoted = await callAdmin(session, ARTIFACT_REPO, promote, { artifact, ...flags })
   if (!promoted.ok) return promoted
   const { from, to, dryRun, artifacts } = promoted.value
   const lines = artifacts.map(({ artifact, files, bytes, isNew }) => {

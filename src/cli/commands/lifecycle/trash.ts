@@ -4,6 +4,7 @@ import {
   purgeTrash,
   restoreFromTrash,
 } from '../../../api-types/lifecycle.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
@@ -11,7 +12,7 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { counted, SERVICE, showTime } from './format.ts'
+import { counted, showTime } from './format.ts'
 
 export type TrashFlags = {
   readonly deletion?: string
@@ -22,7 +23,7 @@ export type TrashFlags = {
 /** `aether delete com.acme:app:1.0` */
 export async function remove(target: string, purge: true | undefined, session: Session): Outcome {
   const input = { target, repository: session.repository, purge }
-  const deleted = await callAdmin(session, SERVICE, deleteArtifacts, input)
+  const deleted = await callAdmin(session, ARTIFACT_REPO, deleteArtifacts, input)
   if (!deleted.ok) return deleted
   const { repository, purgedFiles, deletion } = deleted.value
   const lines = [`Deleted ${target} from ${repository}: ${showAmount(deleted.value)}.`]
@@ -41,7 +42,7 @@ export async function list(
   session: Session,
 ): Outcome {
   const input = { target, repository: session.repository, ...flags }
-  const listed = await callAdmin(session, SERVICE, listTrash, input)
+  const listed = await callAdmin(session, ARTIFACT_REPO, listTrash, input)
   if (!listed.ok) return listed
   const { items, total } = listed.value
   if (items.length === 0) {
@@ -72,7 +73,7 @@ export async function restore(
     return err(badUsage('name what to restore, or a --deletion', 'See both with aether trash.'))
   }
   const input = { target, deletion, repository: session.repository }
-  const restored = await callAdmin(session, SERVICE, restoreFromTrash, input)
+  const restored = await callAdmin(session, ARTIFACT_REPO, restoreFromTrash, input)
   if (!restored.ok) return restored
   const { items, skipped, skippedItems, hasEarlier } = restored.value
   const lines = [`Restored ${counted(items, 'item')}: ${showAmount(restored.value)}.`]
@@ -93,7 +94,7 @@ export async function purge(
     return err(badUsage('name either what to purge, or a --deletion, or --all'))
   }
   const input = { target, repository: session.repository, ...flags }
-  const purged = await callAdmin(session, SERVICE, purgeTrash, input)
+  const purged = await callAdmin(session, ARTIFACT_REPO, purgeTrash, input)
   if (!purged.ok) return purged
   const text = `Purged ${counted(purged.value.items, 'item')}: ${showAmount(purged.value)}.`
   return ok({ data: purged.value, text })

@@ -1,10 +1,11 @@
 import { getUsage } from '../../../api-types/lifecycle.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { SERVICE, showTime } from './format.ts'
+import { showTime } from './format.ts'
 
 type User = { readonly name: string; readonly lastUsedMs: number }
 
@@ -13,7 +14,7 @@ const USERS_MAX = 3
 
 /** `aether usage com.acme:app:1.0` */
 export async function usage(artifact: string | undefined, session: Session): Outcome {
-  const found = await callAdmin(session, SERVICE, getUsage, {
+  const found = await callAdmin(session, ARTIFACT_REPO, getUsage, {
     artifact,
     repository: session.repository,
   })

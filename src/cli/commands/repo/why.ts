@@ -16,7 +16,11 @@ export async function why(artifact: string, { server, repository = 'public' }: S
   }
   const source = await callRepository(server, explainArtifact, { artifact, repository })
   if (!source.ok) return source
-  return ok({ data: source.value, text: textOf(source.value).map(plain).join('\n') })
+  const { blocked } = source.value
+  const block = blocked
+    ? [`No build gets it: ${blocked.target} is blocked (${blocked.reason}).`]
+    : []
+  return ok({ data: source.value, text: [...textOf(source.value), ...block].map(plain).join('\n') })
 }
 
 /** `aether refresh com.acme:app` */

@@ -95,6 +95,10 @@ test('a block withdraws a file that was fetched, until it is lifted', async () =
     expect([status, reason]).toEqual([403, expect.stringContaining('CVE-2021-44228 X-Evil: 1')])
   }
   expect(await node.versions('org/bad/lib')).toEqual(['2.17.1'])
+  expect(await output('why', 'org.bad:lib:2.14.1')).toContain(`${range} is blocked (CVE-2021`)
+  const { stderr } = await node.run(['resolve', 'org.bad:lib:2.14.1', '-o', '-'])
+  expect(stderr).toContain('CVE-2021-44228')
+  expect(stderr).not.toMatch(/token/i)
   expect(await output('block', 'list')).toContain(range)
   await output('unblock', range)
   expect(await node.get(jar)).toBe('org.bad:lib:2.14.1')
