@@ -48,7 +48,10 @@ let registry: RepositoryRegistry | undefined
 let sources: ArtifactSources | undefined
 let lifecycle: Lifecycle | undefined
 
-/** The artifact repository: Maven's protocol below `/repository/`, and methods for other slices and the node. */
+/**
+ * The artifact repository: Maven's protocol below `/repository/`, and methods for other slices and
+ * the node.
+ */
 export const slice = defineSlice({
   settings,
 

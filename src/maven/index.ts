@@ -1,4 +1,7 @@
-/** The part of the Maven rules that clients of a repository need too. The service itself is loaded from its jar. */
+/**
+ * The part of the Maven rules that clients of a repository need too. The service itself is loaded
+ * from its jar.
+ */
 
 export { groupIdOfDirectory, groupIdOfFile } from './access/group-id.ts'
 export type { Backend } from './admin/backend.ts'

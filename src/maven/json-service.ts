@@ -18,7 +18,10 @@ const Given = z.strictObject({
   content: z.string().check(z.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'must be base64')),
 })
 
-/** The repository for slices and administrators that call it by name: JSON in and out, with the rights of the caller's token. */
+/**
+ * The repository for slices and administrators that call it by name: JSON in and out, with the
+ * rights of the caller's token.
+ */
 export class JsonService {
   readonly #service: ArtifactService
   readonly #repositories: Repositories

@@ -22,7 +22,10 @@ export type ServiceParts = {
   readonly tree: Tree
 }
 
-/** The bytes of an artifact, read as they are asked for. A piece is valid only until the next one is asked for. */
+/**
+ * The bytes of an artifact, read as they are asked for. A piece is valid only until the next one is
+ * asked for.
+ */
 export type Resolved = {
   readonly sizeBytes: number
   readonly sha256: Digest
@@ -30,8 +33,8 @@ export type Resolved = {
 }
 
 /**
- * The repository as other slices call it: the four operations of the platform's artifact service. Coordinates are text in
- * Maven's form (`g:a:v`, `g:a:extension:v`, `g:a:extension:classifier:v`).
+ * The repository as other slices call it: the four operations of the platform's artifact service.
+ * Coordinates are text in Maven's form (`g:a:v`, `g:a:extension:v`, `g:a:extension:classifier:v`).
  */
 export class ArtifactService {
   readonly #parts: ServiceParts
@@ -40,7 +43,10 @@ export class ArtifactService {
     this.#parts = parts
   }
 
-  /** Stores an artifact; durable and readable when it resolves with ok. Sending the same bytes again is no error. */
+  /**
+   * Stores an artifact; durable and readable when it resolves with ok. Sending the same bytes again
+   * is no error.
+   */
   async deploy(
     repository: string,
     coordinates: string,

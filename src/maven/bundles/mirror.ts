@@ -42,7 +42,10 @@ export type Missing = {
   readonly missing: readonly Listed[]
 }
 
-/** Carries files into closed networks. One side notes what sites need and fills parts, the other takes parts in. */
+/**
+ * Carries files into closed networks. One side notes what sites need and fills parts, the other
+ * takes parts in.
+ */
 export class Mirror {
   readonly sites: SiteStore
   readonly answers: SiteAnswers

@@ -37,10 +37,15 @@ type PartExportParts = {
   readonly blocks: Blocks
 }
 
-/** Small enough for slow scanners and for FAT32, and little is lost with one that cannot be read. */
+/**
+ * Small enough for slow scanners and for FAT32, and little is lost with one that cannot be read.
+ */
 const PART_BYTES_MAX = 1_024 * 1_024 * 1_024
 
-/** Longer than it takes to write a part to a slow medium. A file that was deleted meanwhile ends the export, and the next one knows. */
+/**
+ * Longer than it takes to write a part to a slow medium. A file that was deleted meanwhile ends the
+ * export, and the next one knows.
+ */
 const STOCK_AGE_MS_MAX = 10 * 60_000
 
 /** Files that are looked up, and perhaps fetched, at the same time. */
@@ -80,7 +85,7 @@ type Stock = {
 export class PartExport {
   readonly #parts: PartExportParts
   /** What the last call has looked up, for the next part of the same site. */
-  #looked:
+  #lastStock:
     | (Stock & { readonly site: string; readonly wanted: number; readonly timeMs: number })
     | undefined
 
@@ -88,7 +93,10 @@ export class PartExport {
     this.#parts = parts
   }
 
-  /** The next part for the site; undefined when it has everything. The same again until `confirm` was called. */
+  /**
+   * The next part for the site; undefined when it has everything. The same again until `confirm`
+   * was called.
+   */
   async next(siteName: string): Promise<Result<NextPart | undefined, Refusal>> {
     const read = await this.#parts.sites.read(siteName)
     if (!read.ok) return read
@@ -104,7 +112,7 @@ export class PartExport {
     if (!withdrawn.ok) return withdrawn
     const lacking = present.filter(({ file }) => !has(site, nameOf(file), file.sha256))
     if (lacking.length === 0 && withdrawn.value.length === 0 && hasAnswers.value) {
-      this.#looked = undefined
+      this.#lastStock = undefined
       return ok(undefined)
     }
     const chosen = firstOf(lacking)
@@ -171,10 +179,13 @@ export class PartExport {
     return read.ok ? ok({ ...read.value, plugins }) : read
   }
 
-  /** Looks everything up that the site wants. What is gone from a remote repository's copies is fetched again. */
+  /**
+   * Looks everything up that the site wants. What is gone from a remote repository's copies is
+   * fetched again.
+   */
   async #stockOf(site: string, { wanted }: Site): Promise<Result<Stock, Refusal>> {
     const timeMs = this.#parts.store.nowMs()
-    const last = this.#looked
+    const last = this.#lastStock
     const blocks = this.#parts.blocks.all
     const isFresh = last?.blocks === blocks && timeMs - last.timeMs < STOCK_AGE_MS_MAX
     if (isFresh && last.site === site && last.wanted === wanted.length) return ok(last)
@@ -183,21 +194,21 @@ export class PartExport {
     const prefixes: PluginName[] = []
     for (let at = 0; at < wanted.length; at += LOOKUPS_MAX) {
       const names = wanted.slice(at, at + LOOKUPS_MAX)
-      const looks = await Promise.all(names.map((name) => this.#lookUp(name)))
-      for (const [index, looked] of looks.entries()) {
-        if (!looked.ok) {
-          if (!IS_GONE.has(looked.error.kind)) return looked
+      const lookups = await Promise.all(names.map((name) => this.#lookUp(name)))
+      for (const [index, found] of lookups.entries()) {
+        if (!found.ok) {
+          if (!IS_GONE.has(found.error.kind)) return found
           gone.push(names[index] as string)
-        } else if (looked.value.kind === 'plugins') {
-          prefixes.push(...looked.value.plugins)
+        } else if (found.value.kind === 'plugins') {
+          prefixes.push(...found.value.plugins)
         } else {
-          present.set(nameOf(looked.value.file), looked.value)
+          present.set(nameOf(found.value.file), found.value)
         }
       }
     }
     const sorted = [...present].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, found]) => found)
     const stock = { present: sorted, gone, plugins: pluginsAmong(sorted, prefixes), blocks }
-    this.#looked = { ...stock, site, wanted: wanted.length, timeMs }
+    this.#lastStock = { ...stock, site, wanted: wanted.length, timeMs }
     return ok(stock)
   }
 
@@ -306,7 +317,7 @@ export class PartExport {
       }
     } catch (cause) {
       // Somebody may have deleted a file since it was looked up.
-      this.#looked = undefined
+      this.#lastStock = undefined
       throw cause
     }
   }

@@ -82,15 +82,15 @@ export class PartImport {
     const { files, createdMs } = manifest
     for (let at = 0; at < files.length; at += LOOKUPS_MAX) {
       const some = files.slice(at, at + LOOKUPS_MAX)
-      const looks = await Promise.all(some.map((file) => this.#lookUp(file, isOutdated(file))))
-      for (const [index, looked] of looks.entries()) {
+      const lookups = await Promise.all(some.map((file) => this.#lookUp(file, isOutdated(file))))
+      for (const [index, found] of lookups.entries()) {
         const file = some[index] as PartFile
         const name = nameOf(file)
         const since = withdrawals.value.get(name)
-        if (!looked.ok && !OF_THE_FILE.has(looked.error.kind)) return looked
+        if (!found.ok && !OF_THE_FILE.has(found.error.kind)) return found
         if (since?.sha256 === file.sha256 && since.createdMs > createdMs) withdrawn.push(name)
-        else if (!looked.ok) refused.push({ name, why: looked.error.detail })
-        else if (looked.value === undefined) lacking.push(at + index)
+        else if (!found.ok) refused.push({ name, why: found.error.detail })
+        else if (found.value === undefined) lacking.push(at + index)
       }
     }
     const needed = neededRepositories(files, this.#parts.repositories)
@@ -98,8 +98,8 @@ export class PartImport {
   }
 
   /**
-   * Stores files in the order in which the frame has them, each as soon as it is whole and its digest matches. What cannot be stored
-   * is left to the next `examine`, which says why.
+   * Stores files in the order in which the frame has them, each as soon as it is whole and its
+   * digest matches. What cannot be stored is left to the next `examine`, which says why.
    */
   async take(manifest: Manifest, sent: Sending, frame: Frame): Promise<Result<void, Refusal>> {
     const underWay = new Set<Promise<void>>()
@@ -223,7 +223,10 @@ export class PartImport {
     return commit ?? refuse('mismatch', `${path} has arrived damaged.`)
   }
 
-  /** Removes a file that was withdrawn where it came from, unless something newer has taken its place. */
+  /**
+   * Removes a file that was withdrawn where it came from, unless something newer has taken its
+   * place.
+   */
   async #withdraw(file: Withdrawn, createdMs: number): Promise<Result<void, Refusal>> {
     const { arrivals, store } = this.#parts
     const noted = await arrivals.withdraw(file, createdMs)
@@ -269,7 +272,10 @@ type Body = {
   readonly isRead: Promise<void>
 }
 
-/** The next file of a frame: a small one in memory, so that it can be written while the next one arrives. */
+/**
+ * The next file of a frame: a small one in memory, so that it can be written while the next one
+ * arrives.
+ */
 async function bodyIn(frame: Frame, sizeBytes: number): Promise<Body> {
   const bytes = frame.file(sizeBytes)
   if (sizeBytes <= INLINE_BODY_BYTES_MAX) {

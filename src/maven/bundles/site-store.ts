@@ -15,7 +15,7 @@ export type Sent = {
   readonly sha256: Digest
   /** The round of the site in which it was sent. */
   readonly round: number
-  /** It was told that the file is withdrawn. */
+  /** A part has withdrawn the file. */
   readonly isWithdrawn?: true
 }
 
@@ -35,8 +35,9 @@ const RECORDINGS_MAX = 16
 const SITES = 'sites'
 
 /**
- * The closed sites: what recorded builds have used, and what was sent. In the map, so that all nodes note for one recording. Kept by
- * whoever fills bundles; the sites themselves know nothing of it.
+ * The closed sites: what recorded builds have used, and what was sent. In the map, so that all
+ * nodes note for one recording. Kept by whoever fills bundles; the sites themselves know nothing of
+ * it.
  */
 export class SiteStore {
   readonly #space: MapSpace
@@ -61,8 +62,8 @@ export class SiteStore {
   }
 
   /**
-   * Notes that a recorded build needs this file; durable when it resolves. Notes that come while one is being written are written
-   * together.
+   * Notes that a recorded build needs this file; durable when it resolves. Notes that come while
+   * one is being written are written together.
    */
   note(site: string, recording: string, name: string): Promise<Result<void, Refusal>> {
     let known = this.#recordings.get(recording)

@@ -41,7 +41,9 @@ export type CleanupOptions = {
   readonly repository: HostedRepository
   /** Under which versions go to the trash. Without one nothing is changed. */
   readonly deletion: Deletion | undefined
-  /** Nobody has asked for this run, so a version that no client has named gets an hour to finish. */
+  /**
+   * Nobody has asked for this run, so a version that no client has named gets an hour to finish.
+   */
   readonly isScheduled: boolean
   readonly isCancelled: () => boolean
   /** Gets an entry for each version that is taken. */

@@ -9,7 +9,9 @@ export type AnnouncedSums = Readonly<Partial<Record<ChecksumAlgorithm, string>>>
 
 type Headers = Readonly<Record<string, string | readonly string[] | undefined>>
 
-/** Reads every header that has a checksum of the body. Unknown algorithms are ignored (RFC 9530 §2). */
+/**
+ * Reads every header that has a checksum of the body. Unknown algorithms are ignored (RFC 9530 §2).
+ */
 export function announcedSums(headers: Headers): Result<AnnouncedSums, Refusal> {
   const sums: Partial<Record<ChecksumAlgorithm, string>> = {}
   for (const { header, algorithm, sum } of claimsIn(headers)) {
@@ -24,7 +26,10 @@ export function announcedSums(headers: Headers): Result<AnnouncedSums, Refusal> 
   return ok(sums)
 }
 
-/** A body that fails at its end, so that nothing is stored, when it does not match the announced checksums. */
+/**
+ * A body that fails at its end, so that nothing is stored, when it does not match the announced
+ * checksums.
+ */
 export class CheckedBody implements AsyncIterableIterator<Uint8Array, undefined> {
   /** Set when it failed for that reason. */
   refusal: Refusal | undefined

@@ -12,8 +12,9 @@ type Known = {
 }
 
 /**
- * The body of an upload by checksum alone, as clients of Artifactory begin (`X-Checksum-Deploy`): a large file that the server has under another name.
- * Without one they send the whole file after the 404.
+ * The body of an upload by checksum alone, as clients of Artifactory begin (`X-Checksum-Deploy`): a
+ * large file that the server has under another name. Without one they send the whole file after the
+ * 404.
  */
 export async function knownBody(
   blobs: BlobStore,

@@ -16,12 +16,16 @@ import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 const ATTEMPTS_MAX = 20
 
-/** The most uploads of one literal SNAPSHOT name that are compared; each may need a checksum to be computed. */
+/**
+ * The most uploads of one literal SNAPSHOT name that are compared; each may need a checksum to be
+ * computed.
+ */
 const BUILDS_MAX = 8
 
 /**
- * The upload of a checksum file. It is never stored as a file: checksums are served from what was computed. An uploaded checksum
- * is compared, and a mismatch hides the artifact from readers, because Maven ignores a refused checksum.
+ * The upload of a checksum file. It is never stored as a file: checksums are served from what was
+ * computed. An uploaded checksum is compared, and a mismatch hides the artifact from readers,
+ * because Maven ignores a refused checksum.
  */
 export class ChecksumUpload implements Upload {
   readonly #parts: DeployerParts
@@ -68,7 +72,10 @@ export class ChecksumUpload implements Upload {
     return this.#refuse(target, place, found.value, mismatch)
   }
 
-  /** The file has not arrived yet, since parallel clients and proxies reorder. It is checked against this when it does. */
+  /**
+   * The file has not arrived yet, since parallel clients and proxies reorder. It is checked against
+   * this when it does.
+   */
   async #hold(place: RecordKey, claimed: string): Promise<Result<Stored | 'changed', Refusal>> {
     const held = await this.#parts.store.claims(place)
     if (!held.ok) return held
@@ -122,7 +129,10 @@ export class ChecksumUpload implements Upload {
     )
   }
 
-  /** Once a checksum has matched, or the release is complete, a wrong checksum fails its own request and hides nothing. */
+  /**
+   * Once a checksum has matched, or the release is complete, a wrong checksum fails its own request
+   * and hides nothing.
+   */
   async #isSettled(
     target: ArtifactPath | OtherPath,
     record: FileRecord,
@@ -150,9 +160,9 @@ export class ChecksumUpload implements Upload {
   }
 
   /**
-   * The earlier build that the checksum belongs to, when another upload of the same literal name came between the two. Builds
-   * that have their checksum do not count: then this one belongs to the next upload of the same bytes, which were damaged on the
-   * way.
+   * The earlier build that the checksum belongs to, when another upload of the same literal name
+   * came between the two. Builds that have their checksum do not count: then this one belongs to
+   * the next upload of the same bytes, which were damaged on the way.
    */
   async #awaiting(
     earlier: readonly RecordKey[],
@@ -173,7 +183,8 @@ export class ChecksumUpload implements Upload {
   }
 
   /**
-   * The places where the file can be: a literal SNAPSHOT upload was stored under its build, mostly the newest, which comes first.
+   * The places where the file can be: a literal SNAPSHOT upload was stored under its build, mostly
+   * the newest, which comes first.
    */
   async #placesOf(
     target: ArtifactPath | OtherPath,

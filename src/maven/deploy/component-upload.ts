@@ -22,8 +22,9 @@ import type { Stored, UploadRequest } from './upload.ts'
 export type ComponentParts = { readonly deployer: Deployer; readonly store: ArtifactStore }
 
 /**
- * The files of one version in one form, as Sonatype Nexus takes them (its Components API). A field may follow the file that it
- * describes, so files are stored as they arrive and get their paths when the form has ended.
+ * The files of one version in one form, as Sonatype Nexus takes them (its Components API). A field
+ * may follow the file that it describes, so files are stored as they arrive and get their paths
+ * when the form has ended.
  */
 export class ComponentUpload {
   readonly #parts: ComponentParts
@@ -70,8 +71,9 @@ export class ComponentUpload {
   }
 
   /**
-   * Stores the files when the form has ended: none unless all are allowed, and the POM last, since it makes the version visible.
-   * Files of a SNAPSHOT become one build. If this fails on the way, sending the same form again stores the rest.
+   * Stores the files when the form has ended: none unless all are allowed, and the POM last, since
+   * it makes the version visible. Files of a SNAPSHOT become one build. If this fails on the way,
+   * sending the same form again stores the rest.
    */
   async store(): Promise<Result<void, Refusal>> {
     const assets = await this.#assets()
@@ -193,7 +195,10 @@ type Project = Pick<Coordinates, 'groupId' | 'artifactId' | 'version'>
 
 type Asset = { readonly name: string; readonly content: Content; readonly kind: FileKind }
 
-/** A file or a checksum with the function that stores it; a file of a SNAPSHOT goes into the given build. */
+/**
+ * A file or a checksum with the function that stores it; a file of a SNAPSHOT goes into the given
+ * build.
+ */
 type PendingFile = Omit<Asset, 'kind'> & {
   readonly isFile: boolean
   readonly store: (build?: string) => Promise<Result<Stored, Refusal>>
@@ -214,7 +219,10 @@ function isPom({ kind: { extension, classifier } }: Asset): boolean {
   return extension === 'pom' && classifier === undefined
 }
 
-/** The POM comes last. A checksum comes after its file; before it, it would be compared with the previous build of a SNAPSHOT. */
+/**
+ * The POM comes last. A checksum comes after its file; before it, it would be compared with the
+ * previous build of a SNAPSHOT.
+ */
 function compareTurns(a: Asset, b: Asset): number {
   return turnOf(a.kind) - turnOf(b.kind)
 }
@@ -225,7 +233,10 @@ function turnOf({ extension, classifier }: FileKind): number {
   return (isOfPom ? 2 : 0) + (sum === undefined ? 0 : 1)
 }
 
-/** With all five parts none can be taken for another. Scripts often cut the extension from a file's name at the wrong dot. */
+/**
+ * With all five parts none can be taken for another. Scripts often cut the extension from a file's
+ * name at the wrong dot.
+ */
 function pathOf(coordinates: Project & FileKind): Result<string, Refusal> {
   const { groupId, artifactId, extension, classifier = '', version } = coordinates
   const parsed = parseCoordinates([groupId, artifactId, extension, classifier, version].join(':'))

@@ -41,15 +41,18 @@ export class Deployer {
     }
   }
 
-  /** Takes in a body whose path is not known yet. It is invisible until `beginTaken` has stored it. */
+  /**
+   * Takes in a body whose path is not known yet. It is invisible until `beginTaken` has stored it.
+   */
   takeIn(body: AsyncIterable<Uint8Array>): Promise<Result<Content, Refusal>> {
     const { store, uploadBytesMax } = this.#parts
     return takeIn(body, store.blobs, { maxBytes: uploadBytesMax })
   }
 
   /**
-   * Decides on such a body as `begin` does, and returns a function that stores the file; call it at most once. A file with a
-   * literal SNAPSHOT name goes into the build with this version, unless that build has such a file.
+   * Decides on such a body as `begin` does, and returns a function that stores the file; call it at
+   * most once. A file with a literal SNAPSHOT name goes into the build with this version, unless
+   * that build has such a file.
    */
   async beginTaken(
     request: Pick<UploadRequest, 'repository' | 'path' | 'publisher' | 'from' | 'kind'>,

@@ -28,7 +28,10 @@ import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
-/** Writers of one key conflict only for as long as they overlap; more rounds than this mean that something is wrong. */
+/**
+ * Writers of one key conflict only for as long as they overlap; more rounds than this mean that
+ * something is wrong.
+ */
 const ATTEMPTS_MAX = 64
 
 /** The path under which a file is stored, and its time. */
@@ -49,7 +52,10 @@ const NO_CLAIMS: HeldClaims = { claims: {}, condition: 'absent' }
 export class FileUpload implements Upload {
   readonly #parts: DeployerParts
   readonly #request: UploadOf<ArtifactPath | OtherPath>
-  /** The file at the path when the upload began. A conditional write finds out whether it is still there. */
+  /**
+   * The file at the path when the upload began. A conditional write finds out whether it is still
+   * there.
+   */
   readonly #before: StoredFile | undefined
   /** Why that file cannot be replaced; then the upload has to have the same bytes. */
   readonly #refusal: Refusal | undefined
@@ -68,7 +74,10 @@ export class FileUpload implements Upload {
     this.#refusal = refusal
   }
 
-  /** An existing release with another size is refused here; with the same size its bytes have to be compared. */
+  /**
+   * An existing release with another size is refused here; with the same size its bytes have to be
+   * compared.
+   */
   static async begin(
     parts: DeployerParts,
     request: UploadOf<ArtifactPath | OtherPath>,
@@ -152,7 +161,10 @@ export class FileUpload implements Upload {
     })
   }
 
-  /** Writes the record under the condition that nothing it was decided on has changed, again until that holds. */
+  /**
+   * Writes the record under the condition that nothing it was decided on has changed, again until
+   * that holds.
+   */
   async #store(content: Content, build: string | undefined): Promise<Result<Stored, Refusal>> {
     const blocked = this.#parts.blocks.check(this.#request.layout, content.sums)
     if (blocked !== undefined) return err(blocked)
@@ -169,7 +181,8 @@ export class FileUpload implements Upload {
       if (!found.ok) return found
       const existing = found.value
       const isAssigned = path !== this.#request.path
-      // Another upload of the literal name has got the same build meanwhile; this one needs the next.
+      // Another upload of the literal name has got the same build meanwhile; this one needs the
+      // next.
       if (isAssigned && existing !== undefined) {
         wanted = undefined
         continue
@@ -177,7 +190,8 @@ export class FileUpload implements Upload {
       const allowed = await this.#replace(existing, content.sums.sha256)
       if (!allowed.ok) return allowed
       if (allowed.value === 'unchanged') return ok({ outcome: 'unchanged', path })
-      // Most files come before their checksums. A write that finds some changes nothing, and they are read then.
+      // Most files come before their checksums. A write that finds some changes nothing, and they
+      // are read then.
       const claims = attempt === 0 ? ok(NO_CLAIMS) : await this.#parts.store.claims(claimed)
       if (!claims.ok) return claims
       const decided = { existing, checks: allowed.value, held: claims.value, timeMs }
@@ -190,7 +204,10 @@ export class FileUpload implements Upload {
     return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
   }
 
-  /** The conditions for replacing the existing file; `unchanged` if it is a release with the same bytes. */
+  /**
+   * The conditions for replacing the existing file; `unchanged` if it is a release with the same
+   * bytes.
+   */
   async #replace(
     existing: StoredFile | undefined,
     digest: Digest,
@@ -199,7 +216,8 @@ export class FileUpload implements Upload {
     const { record, version } = existing
     if (isImmutable(this.#request.layout) && !isQuarantined(record)) {
       if (record.sums.sha256 === digest) return ok('unchanged')
-      // A file that was not there when this upload began was uploaded at the same time. The first one wins.
+      // A file that was not there when this upload began was uploaded at the same time. The first
+      // one wins.
       const isFound = this.#before !== undefined && isSameVersion(version, this.#before.version)
       if (!isFound) return err(existsRefusal(this.#request, 'they came at the same time'))
     }
@@ -273,8 +291,8 @@ export class FileUpload implements Upload {
   }
 
   /**
-   * The request's path and time. For a literal SNAPSHOT name, the path in `build`, or in a new build that is later than all
-   * others by any clock.
+   * The request's path and time. For a literal SNAPSHOT name, the path in `build`, or in a new
+   * build that is later than all others by any clock.
    */
   async #target(build: string | undefined): Promise<Result<Target, Refusal>> {
     const { layout, repository, path } = this.#request
@@ -294,7 +312,9 @@ export class FileUpload implements Upload {
     })
   }
 
-  /** What a POM says of its packaging; undefined for other files and for a POM that cannot be read. */
+  /**
+   * What a POM says of its packaging; undefined for other files and for a POM that cannot be read.
+   */
   async #packagingOf(content: Content): Promise<string | undefined> {
     const { layout } = this.#request
     const isPom =

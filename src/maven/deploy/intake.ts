@@ -7,7 +7,10 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { type Source, sumsOf } from '../store/content.ts'
 import { INLINE_BODY_BYTES_MAX, type Sums } from '../store/record.ts'
 
-/** A body that has arrived whole. Small ones come as bytes; large ones are in the blob store, durable. */
+/**
+ * A body that has arrived whole. Small ones come as bytes; large ones are in the blob store,
+ * durable.
+ */
 export type Content = {
   readonly sizeBytes: number
   readonly sums: Sums
@@ -25,8 +28,9 @@ export type IntakeLimits = {
 }
 
 /**
- * Takes a body in and hashes it while it arrives. Nothing remains of one that is refused or interrupted. The iterator is closed
- * even if the body was not read to its end, so that the rest can be drained.
+ * Takes a body in and hashes it while it arrives. Nothing remains of one that is refused or
+ * interrupted. The iterator is closed even if the body was not read to its end, so that the rest
+ * can be drained.
  */
 export async function takeIn(
   body: AsyncIterable<Uint8Array>,
@@ -116,7 +120,7 @@ async function storeBlob(
     return ok({ sizeBytes, sums: { sha256: digest, sha1 }, source, reference })
   }
   const { error } = put
-  assert(error.kind !== 'digest-mismatch', 'the blob store was told no digest')
+  assert(error.kind !== 'digest-mismatch', 'the blob store was given no digest')
   switch (error.kind) {
     case 'size-mismatch':
       return err(sizeMismatch(error.actual))

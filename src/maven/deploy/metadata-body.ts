@@ -4,12 +4,16 @@ import { METADATA_BYTES_MAX } from '../metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { interrupted, tooLarge } from './intake.ts'
 
-/** A version in a list, with the space after it. One that is written in another way stays where it is. */
+/**
+ * A version in a list, with the space after it. One that is written in another way stays where it
+ * is.
+ */
 const VERSION = /<version>\s*([^<>&\s]+)\s*<\/version>\s*/g
 
 /**
- * The bytes of an uploaded `maven-metadata.xml` without versions that are already known. There can be any number of those, and a
- * client sends all of them with each deploy. Undefined when the rest is too large.
+ * The bytes of an uploaded `maven-metadata.xml` without versions that are already known. There can
+ * be any number of those, and a client sends all of them with each deploy. Undefined when the rest
+ * is too large.
  */
 export async function readMetadataBody(
   body: AsyncIterable<Uint8Array>,

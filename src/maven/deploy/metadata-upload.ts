@@ -22,16 +22,20 @@ import { completeKey, encodeMark } from '../store/record.ts'
 import { readMetadataBody } from './metadata-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
-/** Each is an entry of its group's directory, with the artifactId in its key. Real ones have some hundred bytes. */
+/**
+ * Each is an entry of its group's directory, with the artifactId in its key. Real ones have some
+ * hundred bytes.
+ */
 const PLUGIN_BYTES_MAX = 1_024
 
 /** Refusals of documents that may be valid but are too large to read. */
 const TOO_MUCH: ReadonlySet<XmlRefusal['kind']> = new Set(['too-large', 'too-complex'])
 
 /**
- * The upload of a `maven-metadata.xml`. The server derives metadata from the artifacts, so this is only a hint: it tells
- * that the versions it names are complete, and which plugin prefixes a group has. It is also the one request whose refusal
- * fails a Maven build, so it is refused when a file of the version did not match its checksum.
+ * The upload of a `maven-metadata.xml`. The server derives metadata from the artifacts, so this is
+ * only a hint: it tells that the versions it names are complete, and which plugin prefixes a group
+ * has. It is also the one request whose refusal fails a Maven build, so it is refused when a file
+ * of the version did not match its checksum.
  */
 export class MetadataUpload implements Upload {
   readonly #parts: DeployerParts
@@ -72,10 +76,10 @@ export class MetadataUpload implements Upload {
     if (layout.level.kind === 'version') {
       return this.#finish(facts.value, layout.level.baseVersion, hint)
     }
-    for (const told of hint.plugins) {
+    for (const named of hint.plugins) {
       // The name is for people only.
-      const { name: _name, ...nameless } = told
-      const plugin = [told, nameless].find(isKeepable)
+      const { name: _name, ...nameless } = named
+      const plugin = [named, nameless].find(isKeepable)
       if (plugin === undefined) continue
       const added = await this.#parts.tree.addPlugin(repository.name, layout.directory, plugin)
       if (!added.ok) return added
@@ -83,7 +87,10 @@ export class MetadataUpload implements Upload {
     return this.#complete(facts.value, hint)
   }
 
-  /** Marks the build that the metadata of a `-SNAPSHOT` directory names, unless its files tell that it is finished. */
+  /**
+   * Marks the build that the metadata of a `-SNAPSHOT` directory names, unless its files tell that
+   * it is finished.
+   */
   async #finish(
     { files, marks }: ArtifactFacts,
     baseVersion: string,
@@ -101,8 +108,9 @@ export class MetadataUpload implements Upload {
   }
 
   /**
-   * Stores the client's classifier and extension of a file where they differ from the default. The first statement about a file
-   * counts, since clients repeat what they have read here about earlier files.
+   * Stores the client's classifier and extension of a file where they differ from the default. The
+   * first statement about a file counts, since clients repeat what they have read here about
+   * earlier files.
    */
   async #call(files: readonly FileFact[], hint: MetadataHint): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
@@ -150,7 +158,10 @@ export class MetadataUpload implements Upload {
     return ok(undefined)
   }
 
-  /** Metadata of other coordinates in this place is a client's mistake that would mislead every reader. */
+  /**
+   * Metadata of other coordinates in this place is a client's mistake that would mislead every
+   * reader.
+   */
   #checkCoordinates(hint: MetadataHint): Result<void, Refusal> {
     const { level } = this.#request.layout
     const { groupId, artifactId, version } = hint
@@ -191,8 +202,8 @@ function unnamedVersions({ files, marks }: ArtifactFacts): ReadonlyMap<string, F
 }
 
 /**
- * The files that the metadata confirms: all of a release; of a SNAPSHOT those of the builds that it names and of the newest one.
- * A wrong checksum in an older build does not concern this deploy.
+ * The files that the metadata confirms: all of a release; of a SNAPSHOT those of the builds that it
+ * names and of the newest one. A wrong checksum in an older build does not concern this deploy.
  */
 function filesOfBuild(
   files: readonly FileFact[],

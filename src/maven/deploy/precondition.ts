@@ -1,6 +1,6 @@
 /**
- * Conditions on uploads and removals (RFC 9110 §13.1.1, §13.1.2), with which several writers can share a file. No build tool
- * sends any.
+ * Conditions on uploads and removals (RFC 9110 §13.1.1, §13.1.2), with which several writers can
+ * share a file. No build tool sends any.
  */
 import { err, ok, type Result } from '../../base/result.ts'
 import { namesEtag } from '../http/conditional.ts'
@@ -24,10 +24,16 @@ export function preconditionOf(headers: Headers): Precondition | undefined {
   return ifMatch === undefined && ifNoneMatch === undefined ? undefined : { ifMatch, ifNoneMatch }
 }
 
-/** `*`, or ETags with their quotes. Anything else is refused: ignoring it would overwrite what the client meant to protect. */
+/**
+ * `*`, or ETags with their quotes. Anything else is refused: ignoring it would overwrite what the
+ * client meant to protect.
+ */
 const ETAGS = /^(?:\*|(?:W\/)?"[^"]*"(?: *, *(?:W\/)?"[^"]*")*)$/
 
-/** Refuses unless the condition holds for `record`. A quarantined file counts as absent, since nobody can read it. */
+/**
+ * Refuses unless the condition holds for `record`. A quarantined file counts as absent, since
+ * nobody can read it.
+ */
 export function checkPrecondition(
   { ifMatch, ifNoneMatch }: Precondition,
   record: FileRecord | undefined,

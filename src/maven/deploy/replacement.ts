@@ -1,7 +1,7 @@
 /**
- * Which stored files may be replaced. A release never changes once its version is complete: when a client's metadata has named
- * it, or, since some clients send none, when nothing has come for an hour. Until then its publisher may send rebuilt files, for
- * instance after an interrupted deploy.
+ * Which stored files may be replaced. A release never changes once its version is complete: when a
+ * client's metadata has named it, or, since some clients send none, when nothing has come for an
+ * hour. Until then its publisher may send rebuilt files, for instance after an interrupted deploy.
  */
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -15,13 +15,18 @@ import type { DeployerParts, UploadOf } from './upload.ts'
 /** No deploy pauses this long between two files of one version. */
 const PAUSE_MS_MAX = 60 * 60_000
 
-/** After this, a file can no longer change even if its version still grows: no build runs longer. */
+/**
+ * After this, a file can no longer change even if its version still grows: no build runs longer.
+ */
 const DEPLOY_MS_MAX = 6 * 60 * 60_000
 
 /** Readers wait a little longer, since the clocks of nodes differ. */
 const FINAL_AFTER_MS = DEPLOY_MS_MAX + PAUSE_MS_MAX
 
-/** Whether a release's file can no longer be replaced, judged by its record and the versions that clients named. */
+/**
+ * Whether a release's file can no longer be replaced, judged by its record and the versions that
+ * clients named.
+ */
 export function isFinal(
   { timeMs, origin }: Pick<FileRecord, 'timeMs' | 'origin'>,
   mark: VersionMark | undefined,
@@ -33,8 +38,8 @@ export function isFinal(
 }
 
 /**
- * Whether the upload may replace the existing file: the conditions for it, or a refusal of the kind `exists` that says what to
- * do.
+ * Whether the upload may replace the existing file: the conditions for it, or a refusal of the kind
+ * `exists` that says what to do.
  */
 export async function checkReplacement(
   { store, facts }: Pick<DeployerParts, 'store' | 'facts'>,

@@ -54,7 +54,10 @@ export interface Upload {
 export type Stored = {
   /** `unchanged`: the same bytes, or the same fact, were there already. */
   readonly outcome: 'created' | 'replaced' | 'unchanged'
-  /** The path under which it can be read. Differs from the request's path for a literal SNAPSHOT upload. */
+  /**
+   * The path under which it can be read. Differs from the request's path for a literal SNAPSHOT
+   * upload.
+   */
   readonly path: string
 }
 

@@ -2,8 +2,9 @@ import type { IncomingMessage } from 'node:http'
 import { giveBack } from '../../base/transient.ts'
 
 /**
- * The body of a request, in pieces that are valid only until the next one is asked for: their memory is then given back. Ask for
- * one piece at a time. To stop early, call `return`; the rest is discarded as it arrives.
+ * The body of a request, in pieces that are valid only until the next one is asked for: their
+ * memory is then given back. Ask for one piece at a time. To stop early, call `return`; the rest is
+ * discarded as it arrives.
  */
 export function bodyOf(request: IncomingMessage): AsyncIterableIterator<Uint8Array, undefined> {
   return new Body(request)
@@ -11,7 +12,10 @@ export function bodyOf(request: IncomingMessage): AsyncIterableIterator<Uint8Arr
 
 type Step = IteratorResult<Uint8Array, undefined>
 
-/** Replaces the request's own iterator, which uses two generators and a dozen promises for bodies that mostly have one piece. */
+/**
+ * Replaces the request's own iterator, which uses two generators and a dozen promises for bodies
+ * that mostly have one piece.
+ */
 class Body implements AsyncIterableIterator<Uint8Array, undefined> {
   readonly #request: IncomingMessage
   /** Pieces that came before they were asked for; the request is paused meanwhile. */

@@ -13,13 +13,16 @@ import { bodyOf } from './body.http.ts'
 import { type ReadParts, readOfNexus } from './component-read.http.ts'
 import { refuse } from './problem.http.ts'
 
-/** Enough for twenty files with their fields. Files of up to 64 KiB are in memory until the form has ended. */
+/**
+ * Enough for twenty files with their fields. Files of up to 64 KiB are in memory until the form has
+ * ended.
+ */
 const PARTS_MAX = 64
 /** Together they hold some hundred megabytes at most, and mostly next to nothing. */
 const FORMS_MAX = 64
 /**
- * Parts are parsed while an earlier file is still being stored, and wait in memory. One more than allowed is enough to refuse the
- * form; the rest is discarded.
+ * Parts are parsed while an earlier file is still being stored, and wait in memory. One more than
+ * allowed is enough to refuse the form; the rest is discarded.
  */
 const LIMITS = {
   fields: PARTS_MAX + 1,
@@ -30,7 +33,10 @@ const LIMITS = {
 
 const COMPONENTS = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/components(?:\?(.*))?$/i
 
-/** What scripts use of the interface of Sonatype Nexus: `POST /service/rest/v1/components?repository=<name>`, and some that read. */
+/**
+ * What scripts use of the interface of Sonatype Nexus:
+ * `POST /service/rest/v1/components?repository=<name>`, and some that read.
+ */
 export class ComponentHttp {
   readonly #parts: ComponentParts & ReadParts
   #forms = 0
@@ -95,7 +101,9 @@ const NO_FORM = 'Send a form (multipart/form-data), as curl does with -F.'
 /** A part of the form: a field with its value, or a file. */
 type Part = { readonly name: string | undefined; readonly content: string | Readable }
 
-/** Passes the parts to `upload` as they arrive. After a refusal the rest of the body is discarded. */
+/**
+ * Passes the parts to `upload` as they arrive. After a refusal the rest of the body is discarded.
+ */
 async function readForm(
   body: AsyncIterable<Uint8Array>,
   form: busboy.Busboy,

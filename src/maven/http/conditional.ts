@@ -1,17 +1,19 @@
 /**
- * Conditional and range requests (RFC 9110 §13, §14) as pure decisions on header values. All validators here are strong:
- * an ETag is the SHA-256 of the bytes.
+ * Conditional and range requests (RFC 9110 §13, §14) as pure decisions on header values. All
+ * validators here are strong: an ETag is the SHA-256 of the bytes.
  */
 import type { ByteRange } from '../../base/port.ts'
 
 export type Validators = {
   /** Without quotes. */
   readonly etag: string
-  /** Milliseconds since 1970, if known; compared in whole seconds, since HTTP dates have no more. */
+  /**
+   * Milliseconds since 1970, if known; compared in whole seconds, since HTTP dates have no more.
+   */
   readonly modifiedMs: number | undefined
   /**
-   * Whether other bytes always have another `modifiedMs`. False for metadata, whose time does not change when a version is
-   * deleted.
+   * Whether other bytes always have another `modifiedMs`. False for metadata, whose time does not
+   * change when a version is deleted.
    */
   readonly isDated: boolean
   readonly sizeBytes: number
@@ -55,7 +57,8 @@ export function decide(conditions: RequestConditions, validators: Validators): D
 function decideRange({ range, ifRange }: RequestConditions, validators: Validators): Decision {
   if (range === undefined || (ifRange !== undefined && !isCurrent(ifRange, validators))) return FULL
   const { sizeBytes } = validators
-  // Several ranges may be ignored (§14.2): no Maven client asks for them, and attackers could multiply work with them.
+  // Several ranges may be ignored (§14.2): no Maven client asks for them, and attackers could
+  // multiply work with them.
   const match = /^bytes=(?:(\d{1,15})-(\d{1,15})?|-(\d{1,15}))$/.exec(range.trim())
   if (match === null) return FULL
   const [, first, last, suffix] = match
@@ -78,14 +81,17 @@ function isCurrent(ifRange: string, validators: Validators): boolean {
 }
 
 /**
- * Whether a client with this date has these bytes. A later date proves nothing: when the newest build of a SNAPSHOT is deleted,
- * its name refers to an older one.
+ * Whether a client with this date has these bytes. A later date proves nothing: when the newest
+ * build of a SNAPSHOT is deleted, its name refers to an older one.
  */
 function isDateOf(date: string, { isDated, modifiedMs }: Validators): boolean {
   return isDated && seconds(Date.parse(date)) === seconds(modifiedMs)
 }
 
-/** Whether a list of ETags, or `*`, names this one. Weak ETags only count when compared weakly (§8.8.3.2). */
+/**
+ * Whether a list of ETags, or `*`, names this one. Weak ETags only count when compared weakly
+ * (§8.8.3.2).
+ */
 export function namesEtag(list: string, etag: string, how: 'strongly' | 'weakly'): boolean {
   if (list.trim() === '*') return true
   return list.split(',').some((entry) => {
@@ -94,7 +100,10 @@ export function namesEtag(list: string, etag: string, how: 'strongly' | 'weakly'
   })
 }
 
-/** NaN of an unknown or unreadable date makes every comparison false, so that the condition has no effect. */
+/**
+ * NaN of an unknown or unreadable date makes every comparison false, so that the condition has no
+ * effect.
+ */
 function seconds(ms = Number.NaN): number {
   return Math.floor(ms / 1_000)
 }

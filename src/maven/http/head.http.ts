@@ -5,26 +5,36 @@ import { sumsOf } from '../store/content.ts'
 import type { FileRecord, Sums } from '../store/record.ts'
 import type { Validators } from './conditional.ts'
 
-/** The head of an answer, prepared once for each state of a file: flat name-value pairs, as Node writes them fastest. */
+/**
+ * The head of an answer, prepared once for each state of a file: flat name-value pairs, as Node
+ * writes them fastest.
+ */
 export type Head = { readonly fields: string[]; readonly validators: Validators }
 
 /**
- * Whatever was uploaded is shown as data, and no browser guesses a type. Sandboxed, a document has an origin of its own: it can
- * read nothing here, and the node refuses what it would change. `allow-downloads` lets links in a listing save files.
+ * Whatever was uploaded is shown as data, and no browser guesses a type. Sandboxed, a document has
+ * an origin of its own: it can read nothing here, and the node refuses what it would change.
+ * `allow-downloads` lets links in a listing save files.
  */
 const SANDBOX = 'sandbox allow-downloads'
 
 /**
- * The pages of a site may run their scripts, and open links in new windows, which are then as free as any. Never add
- * `allow-same-origin`: a page could then do here whatever its reader may.
+ * The pages of a site may run their scripts, and open links in new windows, which are then as free
+ * as any. Never add `allow-same-origin`: a page could then do here whatever its reader may.
  */
 const PAGE_SANDBOX = `${SANDBOX} allow-scripts allow-popups allow-popups-to-escape-sandbox`
 
-/** A year, the customary "for ever". Not `public`, which would let a shared cache hand it to those without a token. */
+/**
+ * A year, the customary "for ever". Not `public`, which would let a shared cache hand it to those
+ * without a token.
+ */
 const IMMUTABLE = 'max-age=31536000, immutable'
 const REVALIDATE = 'no-cache'
 
-/** The head for a stored file under the name that was asked for. `isFinal`: under that name there will be no other. */
+/**
+ * The head for a stored file under the name that was asked for. `isFinal`: under that name there
+ * will be no other.
+ */
 export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolean): Head {
   const { sums, sizeBytes, timeMs } = record
   const mediaType = mediaTypeOf(layout.path)

@@ -53,8 +53,8 @@ export type MavenHttpParts = DeleteRequestParts & {
 const UPLOADS_MAX = 512
 
 /**
- * Maven 4 asks for the groups that a repository has, and never asks it for others; a stale answer hides artifacts. This one
- * says that there is no such list (maven-resolver's PrefixesSource).
+ * Maven 4 asks for the groups that a repository has, and never asks it for others; a stale answer
+ * hides artifacts. This one says that there is no such list (maven-resolver's PrefixesSource).
  */
 const PREFIXES_PATH = '.meta/prefixes.txt'
 const NO_PREFIXES = Buffer.from('## repository-prefixes/2.0\n@ unsupported\n')
@@ -296,7 +296,10 @@ export class MavenHttp {
     return head
   }
 
-  /** A file has one head, unless it is also read under its SNAPSHOT name; the last one used is cached. */
+  /**
+   * A file has one head, unless it is also read under its SNAPSHOT name; the last one used is
+   * cached.
+   */
   #headOf({ place, stored, isFinal }: FoundFile, path: string): Head {
     const known = this.#heads.get(stored)
     if (known?.path === path && known.isFinal === isFinal) return known.head

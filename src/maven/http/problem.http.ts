@@ -32,9 +32,9 @@ const STATUS: Readonly<Record<RefusalKind, { readonly status: number; readonly t
 }
 
 /**
- * For answers to readers after which they should go on. From 3.9.11 on, Maven takes every `application/problem+json` for a
- * failure: after a 404 it would not look elsewhere for a file, nor deploy an artifact that has no metadata yet; after a 412 it
- * would not restart a download.
+ * For answers to readers after which they should go on. From 3.9.11 on, Maven takes every
+ * `application/problem+json` for a failure: after a 404 it would not look elsewhere for a file, nor
+ * deploy an artifact that has no metadata yet; after a 412 it would not restart a download.
  */
 export const NOT_A_FAILURE = { 'Content-Type': 'application/json' }
 

@@ -24,21 +24,27 @@ export function sendBytes(exchange: Exchange, head: Head, bytes: Uint8Array): vo
   endWith(response, bytes)
 }
 
-/** Up to this size a body is sent as text: Node then writes head and body as one piece, without more memory. */
+/**
+ * Up to this size a body is sent as text: Node then writes head and body as one piece, without more
+ * memory.
+ */
 const SENT_AS_TEXT_BYTES_MAX = 12 * 1_024
 
-/** From 350 to 520 KiB the size makes no difference. Smaller pieces cost the server more, larger ones the client. */
+/**
+ * From 350 to 520 KiB the size makes no difference. Smaller pieces cost the server more, larger
+ * ones the client.
+ */
 const PIECE_BYTES = 384 * 1_024
 
 /**
- * With TLS each connection keeps a copy of its piece until it is closed. This size costs 5 % more processor time than the one
- * above.
+ * With TLS each connection keeps a copy of its piece until it is closed. This size costs 5 % more
+ * processor time than the one above.
  */
 const ENCRYPTED_PIECE_BYTES = 128 * 1_024
 
 /**
- * Ends the response with `bytes`. Other connections are served between the pieces of a large body, so that everything in flight
- * still fits into the processor's cache.
+ * Ends the response with `bytes`. Other connections are served between the pieces of a large body,
+ * so that everything in flight still fits into the processor's cache.
  */
 function endWith(response: ServerResponse, bytes: Uint8Array): void {
   if (bytes.length <= SENT_AS_TEXT_BYTES_MAX) {
@@ -60,15 +66,18 @@ function endWith(response: ServerResponse, bytes: Uint8Array): void {
 }
 
 /**
- * Pins a blob that the memory cache has just returned until the client has the answer or is gone. Otherwise slow clients would
- * hold more and more memory that the cache no longer counts.
+ * Pins a blob that the memory cache has just returned until the client has the answer or is gone.
+ * Otherwise slow clients would hold more and more memory that the cache no longer counts.
  */
 export function pinWhileSent(response: ServerResponse, blobs: BlobStore, digest: Digest): void {
   // A client that is gone already causes no further event.
   if (!response.destroyed) response.once('close', blobs.pin(digest))
 }
 
-/** Answers with a blob: in one piece from the memory cache, or streamed from the disk in bounded memory. */
+/**
+ * Answers with a blob: in one piece from the memory cache, or streamed from the disk in bounded
+ * memory.
+ */
 export async function sendFile(
   exchange: Exchange,
   head: Head,
@@ -97,7 +106,10 @@ export async function sendFile(
   }
 }
 
-/** Answers with a file that is still being fetched. Its client notices that a body which fails is incomplete. */
+/**
+ * Answers with a file that is still being fetched. Its client notices that a body which fails is
+ * incomplete.
+ */
 export async function sendArriving(
   exchange: Exchange,
   head: Head,
@@ -124,7 +136,10 @@ export function isConditional({ headers }: IncomingMessage): boolean {
   return CONDITIONS.some((name) => name !== 'range' && headers[name] !== undefined)
 }
 
-/** The head is sent with the first intact piece, so that damage at the beginning can still be answered with a refusal. */
+/**
+ * The head is sent with the first intact piece, so that damage at the beginning can still be
+ * answered with a refusal.
+ */
 async function stream(
   reader: BlobReader,
   response: ServerResponse,
@@ -160,8 +175,9 @@ function isEncrypted({ socket }: ServerResponse): boolean {
 }
 
 /**
- * Resolves when the system has taken the piece and its memory can be reused; false when the client is gone. A response that waits
- * behind another one on its connection gets no error for a failed write, only `close`.
+ * Resolves when the system has taken the piece and its memory can be reused; false when the client
+ * is gone. A response that waits behind another one on its connection gets no error for a failed
+ * write, only `close`.
  */
 function written(response: ServerResponse, piece: Uint8Array): Promise<boolean> {
   return new Promise((resolve) => {

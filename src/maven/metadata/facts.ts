@@ -13,7 +13,10 @@ import {
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import type { FileFact, VersionMark } from './metadata.ts'
 
-/** Everything needed to derive an artifact's metadata. Never modified, so the object identifies the state. */
+/**
+ * Everything needed to derive an artifact's metadata. Never modified, so the object identifies the
+ * state.
+ */
 export type ArtifactFacts = {
   readonly files: readonly FileFact[]
   readonly marks: readonly VersionMark[]
@@ -23,8 +26,9 @@ export type ArtifactFacts = {
 const REMEMBERED_MAX = 50_000
 
 /**
- * Reads the facts of artifacts and caches them while it knows of every write to them. An unchanged version proves that there was
- * no write; a write of this node that reports the cached version as the previous one was the only one.
+ * Reads the facts of artifacts and caches them while it knows of every write to them. An unchanged
+ * version proves that there was no write; a write of this node that reports the cached version as
+ * the previous one was the only one.
  */
 export class FactSource {
   readonly #store: ArtifactStore
@@ -167,7 +171,9 @@ function factOf(path: string, record: FileRecord): FileFact | undefined {
   }
 }
 
-/** An artifact without files counts too, so that requests for unknown ones cannot fill the cache. */
+/**
+ * An artifact without files counts too, so that requests for unknown ones cannot fill the cache.
+ */
 function sizeOf({ files }: Remembered): number {
   return 1 + files.size
 }

@@ -28,7 +28,10 @@ export function parseMetadataHint(bytes: Uint8Array): Result<MetadataHint, XmlRe
   })
 }
 
-/** The content of the file, checked only for its form. A client's claims count only where the records confirm them. */
+/**
+ * The content of the file, checked only for its form. A client's claims count only where the
+ * records confirm them.
+ */
 export type MetadataHint = Metadata
 
 /** Metadata with 10,000 versions are a third of this. */

@@ -1,7 +1,8 @@
 /**
- * The content of every `maven-metadata.xml`, as pure functions of the files' records; `snapshot.ts` has those of a `-SNAPSHOT`
- * directory. No client's file is ever kept, so concurrent deploys cannot lose a version. Laws: equal records give equal metadata,
- * in whatever order they come; `mergeMetadata` is commutative, associative and, for metadata made here, idempotent.
+ * The content of every `maven-metadata.xml`, as pure functions of the files' records; `snapshot.ts`
+ * has those of a `-SNAPSHOT` directory. No client's file is ever kept, so concurrent deploys cannot
+ * lose a version. Laws: equal records give equal metadata, in whatever order they come;
+ * `mergeMetadata` is commutative, associative and, for metadata made here, idempotent.
  */
 import type { Digest } from '../../base/ids.ts'
 import type { FileKind } from '../model/coordinates.ts'
@@ -33,9 +34,10 @@ export function artifactMetadata(
 }
 
 /**
- * The versions to list, ascending. A version is listed when it is complete, which means that it has its POM and, unless that has
- * packaging `pom`, a main file; or when a client named it and it has any file. A release that no client has named is not complete
- * while one of its files is quarantined: the next deploy would name it, and be refused.
+ * The versions to list, ascending. A version is listed when it is complete, which means that it has
+ * its POM and, unless that has packaging `pom`, a main file; or when a client named it and it has
+ * any file. A release that no client has named is not complete while one of its files is
+ * quarantined: the next deploy would name it, and be refused.
  */
 export function listedVersions(
   facts: readonly FileFact[],
@@ -54,15 +56,20 @@ export function listedVersions(
   return sortVersions(listed.map(([version]) => version))
 }
 
-/** Metadata of a group's directory: the plugins by whose prefix Maven finds them; undefined when it has none. */
+/**
+ * Metadata of a group's directory: the plugins by whose prefix Maven finds them; undefined when it
+ * has none.
+ */
 export function groupMetadata(plugins: readonly PluginPrefix[]): Metadata | undefined {
   if (plugins.length === 0) return undefined
   return { versions: [], snapshotVersions: [], plugins: uniquePlugins(plugins) }
 }
 
 /**
- * One metadata out of several of the same path: of the members of a group repository, or of a directory read as a group
- * and as an artifact; `SnapshotBuilds` joins those of a `-SNAPSHOT` directory. Every version of every member is there; `latest` and `release` are the highest that any names.
+ * One metadata out of several of the same path: of the members of a group repository, or of a
+ * directory read as a group and as an artifact; `SnapshotBuilds` joins those of a `-SNAPSHOT`
+ * directory. Every version of every member is there; `latest` and `release` are the highest that
+ * any names.
  */
 export function mergeMetadata(members: readonly Metadata[]): Metadata | undefined {
   if (members.length === 0) return undefined
@@ -137,20 +144,32 @@ export type FileFact = {
   readonly snapshot?: SnapshotName | undefined
   /** When the file's record was written. */
   readonly timeMs: number
-  /** The packaging that a `.pom` names; undefined for other files and for a `.pom` that could not be read. */
+  /**
+   * The packaging that a `.pom` names; undefined for other files and for a `.pom` that could not be
+   * read.
+   */
   readonly packaging?: string | undefined
   /** Ignored, except that its build number is taken. */
   readonly quarantined: boolean
-  /** Uploaded under its literal `-SNAPSHOT` name, and given its timestamp and build number by the server. */
+  /**
+   * Uploaded under its literal `-SNAPSHOT` name, and given its timestamp and build number by the
+   * server.
+   */
   readonly assigned?: boolean | undefined
-  /** Classifier and extension as the publisher named them. They override those that were read from the file's name. */
+  /**
+   * Classifier and extension as the publisher named them. They override those that were read from
+   * the file's name.
+   */
   readonly kind?: FileKind | undefined
   /** Absent for a file that is only known from an upstream's metadata. */
   readonly sha1?: string
   readonly sha256?: Digest
 }
 
-/** A version, or a build of a SNAPSHOT, that a client's metadata named, and when: it vouches for the files of that time. */
+/**
+ * A version, or a build of a SNAPSHOT, that a client's metadata named, and when: it vouches for the
+ * files of that time.
+ */
 export type VersionMark = { readonly version: string; readonly timeMs: number }
 
 /** Extensions of files that describe or sign others, or came along from a local repository. */
@@ -175,7 +194,10 @@ export function marksByVersion(marks: readonly VersionMark[]): ReadonlyMap<strin
   return new Map(marks.map((mark) => [mark.version, mark]))
 }
 
-/** Whether a client has named the version since the oldest of these files came, so its deploy was complete. */
+/**
+ * Whether a client has named the version since the oldest of these files came, so its deploy was
+ * complete.
+ */
 export function isNamed(
   files: readonly Pick<FileFact, 'timeMs'>[],
   mark: VersionMark | undefined,

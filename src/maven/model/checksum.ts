@@ -22,8 +22,9 @@ export type ChecksumRefusal = {
 export const CHECKSUM_FILE_BYTES_MAX = 4_096
 
 /**
- * The digest in a checksum file, as lowercase hex. Accepts the forms that tools have published: the bare digest, the lines of
- * `sha1sum` and of `openssl` (or BSD `md5`), and the groups of `gpg --print-md`, with or without a file name.
+ * The digest in a checksum file, as lowercase hex. Accepts the forms that tools have published: the
+ * bare digest, the lines of `sha1sum` and of `openssl` (or BSD `md5`), and the groups of
+ * `gpg --print-md`, with or without a file name.
  */
 export function parseChecksumFile(
   text: string,
@@ -60,7 +61,10 @@ export function checksumExtension(
   return dot < 1 || algorithm === undefined ? undefined : { algorithm, target: path.slice(0, dot) }
 }
 
-/** Old Gradle wrote digests as numbers, without leading zeros. More than four are missing once in a million files. */
+/**
+ * Old Gradle wrote digests as numbers, without leading zeros. More than four are missing once in a
+ * million files.
+ */
 const MISSING_ZEROS_MAX = 4
 
 const FORMS = [
@@ -70,7 +74,10 @@ const FORMS = [
   /^[\w-]+ ?\(.*\) ?= ?([0-9a-f]+)$/i,
 ]
 
-/** `gpg --print-md` writes MD5 by two digits, SHA-1 by four and the longer digests by eight, over several lines. */
+/**
+ * `gpg --print-md` writes MD5 by two digits, SHA-1 by four and the longer digests by eight, over
+ * several lines.
+ */
 const GROUPED = [2, 4, 8].map(
   (size) =>
     new RegExp(

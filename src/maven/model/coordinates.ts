@@ -22,8 +22,9 @@ export type FileKind = {
 export type CoordinatesRefusal = { readonly kind: 'bad-coordinates'; readonly detail: string }
 
 /**
- * Reads `group:artifact:version`, Maven's `group:artifact:extension[:classifier]:version` and Gradle's
- * `group:artifact:version[:classifier]@extension`, and checks them: the coordinates have a path in a repository.
+ * Reads `group:artifact:version`, Maven's `group:artifact:extension[:classifier]:version` and
+ * Gradle's `group:artifact:version[:classifier]@extension`, and checks them: the coordinates have a
+ * path in a repository.
  */
 export function parseCoordinates(text: string): Result<Coordinates, CoordinatesRefusal> {
   const coordinates = splitMaven(text) ?? splitGradle(text)
@@ -63,14 +64,20 @@ export function formatCoordinates(coordinates: Coordinates): string {
   return `${groupId}:${artifactId}:${version}`
 }
 
-/** The file's path in a repository, in Maven's default layout (maven-resolver's Maven2RepositoryLayoutFactory). */
+/**
+ * The file's path in a repository, in Maven's default layout (maven-resolver's
+ * Maven2RepositoryLayoutFactory).
+ */
 export function artifactPath(coordinates: Coordinates): string {
   const { groupId, artifactId, version } = coordinates
   const directory = `${groupId.replaceAll('.', '/')}/${artifactId}/${baseVersionOf(version)}`
   return `${directory}/${artifactId}-${version}${endingOf(coordinates)}`
 }
 
-/** The part of a file's name after the version: the same text for `type1` with `img.gz` and for `type1.img` with `gz`. */
+/**
+ * The part of a file's name after the version: the same text for `type1` with `img.gz` and for
+ * `type1.img` with `gz`.
+ */
 export function endingOf({ classifier, extension }: FileKind): string {
   const qualifier = classifier === undefined ? '' : `-${classifier}`
   return extension === '' ? qualifier : `${qualifier}.${extension}`

@@ -2,16 +2,17 @@ import { compareText, type FileFact } from '../metadata/metadata.ts'
 import { endingOf, type FileKind } from './coordinates.ts'
 
 /**
- * Classifier and extension of an artifact's files. A name such as `app-1.0-disk.img.gz` can be split in several ways, and clients
- * ask for a file in the way its publisher meant. If the publisher has not named them for a file, those of the latest file with
- * the same ending count, and otherwise those of the layout.
+ * Classifier and extension of an artifact's files. A name such as `app-1.0-disk.img.gz` can be
+ * split in several ways, and clients ask for a file in the way its publisher meant. If the
+ * publisher has not named them for a file, those of the latest file with the same ending count, and
+ * otherwise those of the layout.
  */
 export class FileKinds {
   readonly #said = new Map<string, FileKind>()
 
   constructor(files: readonly FileFact[]) {
-    const told = files.filter(({ kind }) => kind !== undefined).sort(compareAge)
-    for (const { kind } of told) if (kind !== undefined) this.#said.set(endingOf(kind), kind)
+    const withKind = files.filter(({ kind }) => kind !== undefined).sort(compareAge)
+    for (const { kind } of withKind) if (kind !== undefined) this.#said.set(endingOf(kind), kind)
   }
 
   of({ kind, classifier, extension }: FileFact): FileKind {

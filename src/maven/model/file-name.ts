@@ -1,6 +1,6 @@
 /**
- * Whether a path can name a file. Maven's own files are not checked; others are named by people, who forget the last part of a
- * URL: `curl -T app.jar …/com/acme/app/1.0`.
+ * Whether a path can name a file. Maven's own files are not checked; others are named by people,
+ * who forget the last part of a URL: `curl -T app.jar …/com/acme/app/1.0`.
  */
 import { err, ok, type Result } from '../../base/result.ts'
 import { isDirectory } from '../read/listing.ts'
@@ -15,7 +15,10 @@ type Parts = { readonly store: ArtifactStore; readonly tree: Tree }
 /** `1.0`, `2.1.0-jre`, `3.0.Final`, `1-SNAPSHOT`; neither `1.0.jar`, `1.0.PNG` nor a digest. */
 const VERSION = /^(?!.*\.(?:[0-9]*[a-z]|[A-Z]{3,4}$))[0-9]+(?:\.[0-9]|-SNAPSHOT$)/
 
-/** Refuses the name of a directory, and a file below a file. Two uploads at the same time may still make one of each. */
+/**
+ * Refuses the name of a directory, and a file below a file. Two uploads at the same time may still
+ * make one of each.
+ */
 export async function checkFileName(
   parts: Parts,
   repository: HostedRepository,

@@ -1,21 +1,27 @@
 /**
  * What paths mean in Maven's default layout:
- * `group/as/directories/artifactId/baseVersion/artifactId-version[-classifier][.extension]`. The result decides what is derived
- * from a file, never where it is stored. Law: `artifactPath` of the result is the same path, so no two paths are one artifact;
- * every other path is `other`.
+ * `group/as/directories/artifactId/baseVersion/artifactId-version[-classifier][.extension]`. The
+ * result decides what is derived from a file, never where it is stored. Law: `artifactPath` of the
+ * result is the same path, so no two paths are one artifact; every other path is `other`.
  */
 import { remembered } from '../../base/remembered.ts'
 import { type ChecksumAlgorithm, checksumExtension } from './checksum.ts'
 import type { Coordinates } from './coordinates.ts'
 import { baseVersionOf, isSnapshot } from './version.ts'
 
-/** False for files that the server makes itself, and for literal SNAPSHOT names, whose uploads become builds with other names. */
+/**
+ * False for files that the server makes itself, and for literal SNAPSHOT names, whose uploads
+ * become builds with other names.
+ */
 export function isStoredAsNamed(layout: LayoutPath): boolean {
   if (layout.kind === 'artifact') return layout.snapshot?.kind !== 'literal'
   return layout.kind === 'other'
 }
 
-/** Reads a path that has passed `checkPath`. Every request asks several times for the same few paths. */
+/**
+ * Reads a path that has passed `checkPath`. Every request asks several times for the same few
+ * paths.
+ */
 export const parseLayout = remembered(2_048, readLayout)
 
 function readLayout(path: string): LayoutPath {
@@ -27,7 +33,10 @@ function readLayout(path: string): LayoutPath {
   return { kind: 'checksum', path, home: target.home, algorithm: checksum.algorithm, target }
 }
 
-/** The partition key of the file's record. Everything that depends on one artifact's files has the same key. */
+/**
+ * The partition key of the file's record. Everything that depends on one artifact's files has the
+ * same key.
+ */
 export function partitionKeyOf(repository: string, path: string): string {
   return `${repository}/${parseLayout(path).home}`
 }
@@ -46,7 +55,9 @@ export type SnapshotName =
 
 type Located = {
   readonly path: string
-  /** The directory in the partition key: the artifact's for all its files, otherwise the file's own. */
+  /**
+   * The directory in the partition key: the artifact's for all its files, otherwise the file's own.
+   */
   readonly home: string
 }
 
@@ -65,7 +76,10 @@ export type ArtifactPath = Located & {
   readonly signatureOf: string | undefined
 }
 
-/** `maven-metadata.xml` of a `-SNAPSHOT` directory, or of a directory that can be a group, an artifact or both. */
+/**
+ * `maven-metadata.xml` of a `-SNAPSHOT` directory, or of a directory that can be a group, an
+ * artifact or both.
+ */
 export type MetadataPath = Located & {
   readonly kind: 'metadata'
   readonly directory: string
@@ -94,23 +108,32 @@ export type ChecksumPath = Located & {
 /** Stored and served by its path; nothing is derived from it. */
 export type OtherPath = Located & {
   readonly kind: 'other'
-  /** The version of a file of an sbt plugin, whose name lacks the versions of Scala and sbt in the directory above; else undefined. */
+  /**
+   * The version of a file of an sbt plugin, whose name lacks the versions of Scala and sbt in the
+   * directory above; else undefined.
+   */
   readonly version: string | undefined
 }
 
 export const METADATA_FILE = 'maven-metadata.xml'
 
-/** What follows a `-SNAPSHOT` version's text without `SNAPSHOT`. Fifteen digits are exact in a number. */
+/**
+ * What follows a `-SNAPSHOT` version's text without `SNAPSHOT`. Fifteen digits are exact in a
+ * number.
+ */
 const BUILD = /^([0-9]{8}\.[0-9]{6})-([0-9]{1,15})/
 
 /**
- * What follows the version in a file's name when there is a classifier. Either part may contain dots: an extension does
- * when it is a known pair (or compresses one), or signs something.
+ * What follows the version in a file's name when there is a classifier. Either part may contain
+ * dots: an extension does when it is a known pair (or compresses one), or signs something.
  */
 const CLASSIFIER_AND_EXTENSION =
   /^-(.+?)\.((?:(?:tar|cpio)\.[^.]+|(?:cyclonedx|spdx)\.(?:json|xml)|nk\.os|[^.]+)(?:(?:\.(?:md5|sha1|sha256|sha512))?\.(?:asc|sigstore\.json|sigstore))?)$/
 
-/** Directories of a plugin of sbt, with the versions of Scala and of sbt: `com/acme/tool_2.12_1.0/1.3`. */
+/**
+ * Directories of a plugin of sbt, with the versions of Scala and of sbt:
+ * `com/acme/tool_2.12_1.0/1.3`.
+ */
 const SBT_PLUGIN = /(?:^|\/)([^/]+)_[0-9][0-9.]*_[0-9][0-9.]*\/([0-9][^/]*)$/
 
 const SIGNATURE = /(?<=.)\.(?:asc|sigstore\.json|sigstore)$/
@@ -172,7 +195,8 @@ function parseVersion(
     }
   | undefined {
   const isOfSnapshot = isSnapshot(baseVersion)
-  // Clients keep a version like `1.0-20240102.030405-6` below `1.0-SNAPSHOT`, never in a directory of its own.
+  // Clients keep a version like `1.0-20240102.030405-6` below `1.0-SNAPSHOT`, never in a directory
+  // of its own.
   if (isOfSnapshot && baseVersionOf(baseVersion) !== baseVersion) return
   if (text.startsWith(baseVersion)) {
     return {
@@ -200,7 +224,8 @@ function parseEnding(
   if (rest === '') return { extension: '' }
   if (rest.startsWith('.')) {
     const extension = rest.slice(1)
-    // `app-1.0.1.jar` in directory `1.0` is in the wrong place, not a file with the extension `1.jar`.
+    // `app-1.0.1.jar` in directory `1.0` is in the wrong place, not a file with the extension
+    // `1.jar`.
     return extension === '' || /^[0-9]+(?:\.|$)/.test(extension) ? undefined : { extension }
   }
   const [, classifier, extension] = CLASSIFIER_AND_EXTENSION.exec(rest) ?? []
@@ -240,7 +265,10 @@ function parseMetadataPath(path: string, directories: readonly string[]): Metada
   }
 }
 
-/** Undefined when no group has these directories: a dot in one of them would become another directory. */
+/**
+ * Undefined when no group has these directories: a dot in one of them would become another
+ * directory.
+ */
 function groupIdOf(directories: readonly string[]): string | undefined {
   if (directories.length === 0 || directories.some((name) => name.includes('.'))) return
   return directories.join('.')

@@ -2,16 +2,20 @@ import type { LayoutPath } from './layout.ts'
 import { isSnapshot } from './version.ts'
 
 /**
- * The Content-Type of a file, by the end of its name. Responses also need `nosniff` and a sandbox. Otherwise pages, and XML that
- * can become one, could act with the rights of the person who opens them (CVE-2024-36115). PDF and other types with a viewer of
- * their own do not open in a sandbox, so they are offered for saving.
+ * The Content-Type of a file, by the end of its name. Responses also need `nosniff` and a sandbox.
+ * Otherwise pages, and XML that can become one, could act with the rights of the person who opens
+ * them (CVE-2024-36115). PDF and other types with a viewer of their own do not open in a sandbox,
+ * so they are offered for saving.
  */
 export function mediaTypeOf(path: string): string {
   const extension = path.slice(path.lastIndexOf('.') + 1).toLowerCase()
   return MEDIA_TYPES.get(extension) ?? 'application/octet-stream'
 }
 
-/** Whether a browser runs scripts of a document of this type: a page, or a drawing that stands alone. */
+/**
+ * Whether a browser runs scripts of a document of this type: a page, or a drawing that stands
+ * alone.
+ */
 export function isPage(mediaType: string): boolean {
   return PAGES.has(mediaType)
 }
@@ -19,8 +23,9 @@ export function isPage(mediaType: string): boolean {
 const PAGES: ReadonlySet<string> = new Set(['text/html', 'application/xhtml+xml', 'image/svg+xml'])
 
 /**
- * Whether the bytes at this path never change once they are readable: files of releases and of timestamped snapshots,
- * and their checksums. Metadata, literal `-SNAPSHOT` names and files that have no version can change.
+ * Whether the bytes at this path never change once they are readable: files of releases and of
+ * timestamped snapshots, and their checksums. Metadata, literal `-SNAPSHOT` names and files that
+ * have no version can change.
  */
 export function isImmutable(layout: LayoutPath): boolean {
   switch (layout.kind) {

@@ -1,13 +1,16 @@
 /**
- * Reads request targets that name a file of a repository. Everything is decided on the raw target, resolved and decoded exactly
- * once, before any framework has normalised it: two readings of one path are how repository servers were broken into
- * (CVE-2024-4956, CVE-2024-5083, CVE-2024-6915, CVE-2026-42018).
+ * Reads request targets that name a file of a repository. Everything is decided on the raw target,
+ * resolved and decoded exactly once, before any framework has normalised it: two readings of one
+ * path are how repository servers were broken into (CVE-2024-4956, CVE-2024-5083, CVE-2024-6915,
+ * CVE-2026-42018).
  */
 import { utf8 } from '../../base/bytes.ts'
 import { remembered } from '../../base/remembered.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 
-/** Reads a raw request target, in origin or absolute form, that begins `/repository/<repository>`. */
+/**
+ * Reads a raw request target, in origin or absolute form, that begins `/repository/<repository>`.
+ */
 export function parseRequestUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
   return rawUrl.length <= SEGMENT_BYTES_MAX ? parseShortUrl(rawUrl) : parseUncommonUrl(rawUrl)
 }
@@ -30,7 +33,10 @@ const parseShortUrl = remembered(2_048, (rawUrl): Result<RequestPath, PathRefusa
   })
 })
 
-/** Checks a decoded path against the rules for request paths, and returns its segments. It has no slash at either end. */
+/**
+ * Checks a decoded path against the rules for request paths, and returns its segments. It has no
+ * slash at either end.
+ */
 export function checkPath(path: string): Result<readonly string[], PathRefusal> {
   if (utf8(path).length > PATH_BYTES_MAX) {
     return refuse('too-long', `The path is longer than ${PATH_BYTES_MAX} bytes of UTF-8.`)
@@ -61,7 +67,10 @@ export type RequestPath = {
   readonly isResolved: boolean
   /** It was sent with a query, which means nothing here. */
   readonly hasQuery: boolean
-  /** Host and port of an absolute-form target: it takes the place of the Host header (RFC 9112 §3.2.2). */
+  /**
+   * Host and port of an absolute-form target: it takes the place of the Host header (RFC 9112
+   * §3.2.2).
+   */
   readonly authority: string | undefined
 }
 
@@ -95,20 +104,29 @@ const REPOSITORY_NAME_LENGTH_MAX = 64
 const PREFIX = '/repository/'
 
 /**
- * Targets that break no rule and need no decoding, which is nearly all of them: one match instead of many checks. Others are
- * checked in detail.
+ * Targets that break no rule and need no decoding, which is nearly all of them: one match instead
+ * of many checks. Others are checked in detail.
  */
 const PLAIN_TARGET = /^\/repository\/([A-Za-z0-9][\w.-]*)((?:\/[\w+~$@!-][\w.+~$@!-]*)*)(\/?)$/
 
 const ABSOLUTE_FORM = /^https?:\/\/([\w.:[\]-]+)(\/.*)$/i
 
-/** Read by tools at the root of a repository: the Nexus index, and the prefixes file of maven-resolver. */
+/**
+ * Read by tools at the root of a repository: the Nexus index, and the prefixes file of
+ * maven-resolver.
+ */
 const HIDDEN_ROOTS = ['.index', '.meta']
 
-/** Forbidden in file names on some system or in Maven's versions, or with a meaning of its own in a URL. */
+/**
+ * Forbidden in file names on some system or in Maven's versions, or with a meaning of its own in a
+ * URL.
+ */
 const FORBIDDEN = /[\\;?#:<>|*"]/
 
-/** Control and formatting characters, for paths that look the same must be the same; lone surrogates have no UTF-8. */
+/**
+ * Control and formatting characters, for paths that look the same must be the same; lone surrogates
+ * have no UTF-8.
+ */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u
 
 function parseUncommonUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
@@ -146,9 +164,10 @@ function parseUncommonUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
 type Resolved = Pick<RequestPath, 'segments' | 'isDirectory' | 'isResolved'>
 
 /**
- * The decoded segments, the repository first, without `.`, `..` and empty ones, which build tools leave in URLs that they join
- * (`registry/.//index.html`). Slashes in a row count as one. Dropped segments have to obey the rules too, so that no proxy can have
- * read another path: only some programs recognise an encoded dot segment.
+ * The decoded segments, the repository first, without `.`, `..` and empty ones, which build tools
+ * leave in URLs that they join (`registry/.//index.html`). Slashes in a row count as one. Dropped
+ * segments have to obey the rules too, so that no proxy can have read another path: only some
+ * programs recognise an encoded dot segment.
  */
 function resolve(rawPath: string): Result<Resolved, PathRefusal> {
   const decoded = decodeOnce(rawPath)

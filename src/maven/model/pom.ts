@@ -2,7 +2,9 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Coordinates } from './coordinates.ts'
 import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from './xml.ts'
 
-/** Reads the parts of a POM that the server needs. No parent is fetched and no property replaced. */
+/**
+ * Reads the parts of a POM that the server needs. No parent is fetched and no property replaced.
+ */
 export function parsePom(bytes: Uint8Array): Result<PomFacts, XmlRefusal> {
   const document = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children: READ })
   if (!document.ok) return document
@@ -37,11 +39,17 @@ export function synthesizePom(
 }
 
 export type PomFacts = {
-  /** Its own or its parent's. Undefined when missing or made of properties, as are artifactId and version. */
+  /**
+   * Its own or its parent's. Undefined when missing or made of properties, as are artifactId and
+   * version.
+   */
   readonly groupId: string | undefined
   readonly artifactId: string | undefined
   readonly version: string | undefined
-  /** `jar` when the POM names none; as written when made of properties. At most 1,024 characters, as are the next two. */
+  /**
+   * `jar` when the POM names none; as written when made of properties. At most 1,024 characters, as
+   * are the next two.
+   */
   readonly packaging: string
   readonly name: string | undefined
   readonly description: string | undefined
@@ -65,7 +73,10 @@ export type Relocation = {
   readonly message: string | undefined
 }
 
-/** A larger POM is stored and served, but not read. Those of the largest platforms have about one MiB. */
+/**
+ * A larger POM is stored and served, but not read. Those of the largest platforms have about one
+ * MiB.
+ */
 export const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
 /** Everything else in a POM, such as thousands of dependencies, is skipped. */

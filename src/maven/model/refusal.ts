@@ -25,7 +25,10 @@ export type RefusalKind =
   /** The repository's policy does not allow it. */
   | 'policy'
   | 'not-found'
-  /** It may exist elsewhere, and is not to be had here. No client remembers that for longer than its build. */
+  /**
+   * It may exist elsewhere, and is not to be had here. No client remembers that for longer than its
+   * build.
+   */
   | 'withheld'
   /** A block or the minimum age keeps it from all builds. */
   | 'blocked'
@@ -59,7 +62,10 @@ export function forbidden(needed?: Permission): Refusal {
   return { kind: 'forbidden', detail: 'This needs a token that allows it.', needed }
 }
 
-/** Translates a refusal of the store for a client. A conflict here means that others keep writing the same key. */
+/**
+ * Translates a refusal of the store for a client. A conflict here means that others keep writing
+ * the same key.
+ */
 export function storeRefusal(
   error: Unavailable | OutcomeUnknown | NoSpace | Pick<Conflict, 'kind'>,
 ): Refusal {

@@ -1,11 +1,14 @@
 /**
- * The builds of a `-SNAPSHOT` version, derived from the files' records: the newest, its files, and the name of the next one.
+ * The builds of a `-SNAPSHOT` version, derived from the files' records: the newest, its files, and
+ * the name of the next one.
  *
- * A client names a build and deploys it as a whole. A file with a literal name such as `app-1.0-SNAPSHOT.jar` gets a build of its
- * own from the server; that build inherits all other files from earlier ones, as if the file was replaced in a directory.
+ * A client names a build and deploys it as a whole. A file with a literal name such as
+ * `app-1.0-SNAPSHOT.jar` gets a build of its own from the server; that build inherits all other
+ * files from earlier ones, as if the file was replaced in a directory.
  *
- * Builds are ordered by their timestamps. A timestamp in the future, from a client whose clock is ahead, counts as the time of
- * arrival. Build numbers cannot order them: they start again with each client that may not read the metadata.
+ * Builds are ordered by their timestamps. A timestamp in the future, from a client whose clock is
+ * ahead, counts as the time of arrival. Build numbers cannot order them: they start again with each
+ * client that may not read the metadata.
  */
 
 import type { ArtifactFacts } from '../metadata/facts.ts'
@@ -26,7 +29,9 @@ import { endingOf, type FileKind } from './coordinates.ts'
 import { FileKinds } from './file-kind.ts'
 import type { ArtifactPath, SnapshotName } from './layout.ts'
 
-/** The builds of one `-SNAPSHOT` version in one state of the records; quarantined files are ignored. */
+/**
+ * The builds of one `-SNAPSHOT` version in one state of the records; quarantined files are ignored.
+ */
 export class SnapshotBuilds {
   readonly #directory: SnapshotDirectory
   /** The oldest first. */
@@ -65,8 +70,8 @@ export class SnapshotBuilds {
   }
 
   /**
-   * Metadata of the directory; undefined when it has no timestamped file. Gradle takes all files from the build that it names as
-   * the newest, Maven takes each from the newest that has it.
+   * Metadata of the directory; undefined when it has no timestamped file. Gradle takes all files
+   * from the build that it names as the newest, Maven takes each from the newest that has it.
    */
   get metadata(): Metadata | undefined {
     this.#metadata ??= this.#newest && this.#describe(this.#newest)
@@ -74,7 +79,8 @@ export class SnapshotBuilds {
   }
 
   /**
-   * The file that a literal name refers to: the one in the metadata, or one stored under that very name if its record is newer.
+   * The file that a literal name refers to: the one in the metadata, or one stored under that very
+   * name if its record is newer.
    */
   newest(file: FileKind): FileFact | undefined {
     const timestamped = this.#current.get(endingOf(file))?.fact
@@ -83,15 +89,18 @@ export class SnapshotBuilds {
     return literal.timeMs > timestamped.timeMs ? literal : timestamped
   }
 
-  /** The file that a server-made build inherits from earlier ones. `version` is the version in the names of the build's files. */
+  /**
+   * The file that a server-made build inherits from earlier ones. `version` is the version in the
+   * names of the build's files.
+   */
   inherited(version: string, file: FileKind): FileFact | undefined {
     const at = this.#offered.findIndex((build) => build.isOfServer && build.version === version)
     return currentOf(this.#offered.slice(0, at + 1)).get(endingOf(file))?.fact
   }
 
   /**
-   * The files of builds older than the newest `count` complete ones, except those that the metadata names or that newer builds
-   * inherit.
+   * The files of builds older than the newest `count` complete ones, except those that the metadata
+   * names or that newer builds inherit.
    */
   surplus(count: number): readonly FileFact[] {
     const at = this.#offered.length - count
@@ -137,8 +146,8 @@ export function literalUploads(
 }
 
 /**
- * The build for a file that is uploaded under its literal name: newer than all others of the version, whose `files` these are, even
- * if their clocks were ahead.
+ * The build for a file that is uploaded under its literal name: newer than all others of the
+ * version, whose `files` these are, even if their clocks were ahead.
  */
 export function nextSnapshotBuild(files: readonly FileFact[], nowMs: number): SnapshotBuild {
   const builds = buildsOf(files)
@@ -159,7 +168,10 @@ export function timestampedVersion(
   return `${baseVersion.slice(0, -'SNAPSHOT'.length)}${timestamp}-${buildNumber}`
 }
 
-/** Whether the build with these readable files is finished: it is complete, or a client has named it. */
+/**
+ * Whether the build with these readable files is finished: it is complete, or a client has named
+ * it.
+ */
 export function isFinished(files: readonly FileFact[], mark: VersionMark | undefined): boolean {
   return isComplete(files) || isNamed(files, mark)
 }

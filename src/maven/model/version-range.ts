@@ -3,10 +3,14 @@ import { compareVersions } from './version.ts'
 /** Whether a version is within. */
 export type VersionRange = (version: string) => boolean
 
-/** One interval of a range and the comma before the next: `[1.0,2.0)`, `(,1.0]`, `[1.5]`, `[1.2.*]`. */
+/**
+ * One interval of a range and the comma before the next: `[1.0,2.0)`, `(,1.0]`, `[1.5]`, `[1.2.*]`.
+ */
 const INTERVAL = /([[(])([^[\](),]*)(?:(,)([^[\](),]*))?([\])])(,\s*(?=.)|$)/y
 
-/** Reads a range as Maven does (maven-resolver's GenericVersionScheme); undefined when it is none. */
+/**
+ * Reads a range as Maven does (maven-resolver's GenericVersionScheme); undefined when it is none.
+ */
 export function parseVersionRange(text: string): VersionRange | undefined {
   const intervals: VersionRange[] = []
   INTERVAL.lastIndex = 0

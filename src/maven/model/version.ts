@@ -1,20 +1,27 @@
 /**
- * The version order of maven-resolver 2, `GenericVersion`: the one that ranges and metadata use in Maven 4 and from 3.10 on. In
- * that of older Mavens `main` is higher than `0.0.0`. (Maven has a second, `ComparableVersion`, which differs on about one pair
- * in twenty of odd versions.)
+ * The version order of maven-resolver 2, `GenericVersion`: the one that ranges and metadata use in
+ * Maven 4 and from 3.10 on. In that of older Mavens `main` is higher than `0.0.0`. (Maven has a
+ * second, `ComparableVersion`, which differs on about one pair in twenty of odd versions.)
  *
- * A version is a list of numbers and words, split at `.`, `-`, `_` and where digits meet other characters. Known words (alpha <
- * beta < milestone < rc = cr < snapshot < "" = ga = final = release < sp) come before unknown ones, which compare as lowercase
- * text. Missing items count as zero or "", so `1`, `1.0` and `1-ga` are equal. Versions that begin with a word come before all
+ * A version is a list of numbers and words, split at `.`, `-`, `_` and where digits meet other
+ * characters. Known words (alpha < beta < milestone < rc = cr < snapshot < "" = ga = final =
+ * release < sp) come before unknown ones, which compare as lowercase text. Missing items count as
+ * zero or "", so `1`, `1.0` and `1-ga` are equal. Versions that begin with a word come before all
  * that begin with a number.
  */
 
-/** Negative, zero or positive in maven-resolver's `GenericVersion` order. Different texts can be equal. */
+/**
+ * Negative, zero or positive in maven-resolver's `GenericVersion` order. Different texts can be
+ * equal.
+ */
 export function compareVersions(a: string, b: string): number {
   return compareItems(parseItems(a), parseItems(b))
 }
 
-/** The versions ascending, equal ones by their text, each text once. The same set gives the same list whatever its order. */
+/**
+ * The versions ascending, equal ones by their text, each text once. The same set gives the same
+ * list whatever its order.
+ */
 export function sortVersions(versions: Iterable<string>): string[] {
   return [...new Set(versions)]
     .sort()
@@ -24,15 +31,18 @@ export function sortVersions(versions: Iterable<string>): string[] {
 }
 
 /**
- * Whether a version is a SNAPSHOT: `-SNAPSHOT` at its end, or a timestamp and build number in that place. `1.0SNAPSHOT` and
- * `1.0.SNAPSHOT` are releases, because maven-resolver would not recognise them with a timestamp in that place; so is
- * `1.0-snapshot`, since case matters.
+ * Whether a version is a SNAPSHOT: `-SNAPSHOT` at its end, or a timestamp and build number in that
+ * place. `1.0SNAPSHOT` and `1.0.SNAPSHOT` are releases, because maven-resolver would not recognise
+ * them with a timestamp in that place; so is `1.0-snapshot`, since case matters.
  */
 export function isSnapshot(version: string): boolean {
   return SNAPSHOT.test(version) || TIMESTAMPED.test(version)
 }
 
-/** The name of the version's directory (maven-resolver's base version): `1.0-20240102.030405-6` → `1.0-SNAPSHOT`. */
+/**
+ * The name of the version's directory (maven-resolver's base version): `1.0-20240102.030405-6` →
+ * `1.0-SNAPSHOT`.
+ */
 export function baseVersionOf(version: string): string {
   return version.replace(TIMESTAMPED, '$1SNAPSHOT')
 }
@@ -41,8 +51,8 @@ const SNAPSHOT = /(?:^|-)SNAPSHOT$/
 const TIMESTAMPED = /^(|.*-)[0-9]{8}\.[0-9]{6}-[0-9]+$/
 
 /**
- * Two items of one sort compare by weight, then text; a missing item weighs 0. A number weighs its count of significant
- * digits, which are its text, so that it may have any size.
+ * Two items of one sort compare by weight, then text; a missing item weighs 0. A number weighs its
+ * count of significant digits, which are its text, so that it may have any size.
  */
 type Item = { readonly isNumber: boolean; readonly weight: number; readonly text: string }
 
@@ -87,7 +97,8 @@ function compareItems(these: readonly Item[], those: readonly Item[]): number {
     if (b === undefined) return compareToNothing(these, i)
     if (a.isNumber !== b.isNumber) {
       if (i === 0) return a.isNumber ? compareToWord(a) : -compareToWord(b)
-      // The side that continues with the same kind of item is compared with missing items of that kind.
+      // The side that continues with the same kind of item is compared with missing items of that
+      // kind.
       if (a.isNumber === previousIsNumber) return compareToNothing(these, i, previousIsNumber)
       return -compareToNothing(those, i, previousIsNumber)
     }
@@ -150,7 +161,10 @@ function wordItem(text: string, place: { beforeDigit: boolean; atEnd: boolean })
   return QUALIFIERS.get(word) ?? { isNumber: false, weight: UNKNOWN_WORD_WEIGHT, text }
 }
 
-/** Drops zeros at the end of each run of one sort; only the run that ends the version may vanish altogether. */
+/**
+ * Drops zeros at the end of each run of one sort; only the run that ends the version may vanish
+ * altogether.
+ */
 function trimZeros(items: Item[]): void {
   let atRunEnd = true
   for (let i = items.length - 1; i > 0; i--) {

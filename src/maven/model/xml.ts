@@ -1,6 +1,7 @@
 /**
- * XML from outside: uploads, other repositories. A document is parsed only when it is known to be small and shallow, and without
- * its document type: like Maven, this ignores entities that are declared there, so none is ever expanded (CVE-2020-29436).
+ * XML from outside: uploads, other repositories. A document is parsed only when it is known to be
+ * small and shallow, and without its document type: like Maven, this ignores entities that are
+ * declared there, so none is ever expanded (CVE-2020-29436).
  */
 import sax from 'sax'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -61,7 +62,10 @@ export type XmlRefusal = {
 /** No POM nests its configuration half as deep. */
 const DEPTH_MAX = 100
 
-/** Reading this many holds up the node's only thread for a fifth of a second. Metadata with 10,000 versions are read. */
+/**
+ * Reading this many holds up the node's only thread for a fifth of a second. Metadata with 10,000
+ * versions are read.
+ */
 const ELEMENTS_MAX = 20_000
 
 /** Not an XML 1.0 character. The parser checks only those that are spelled as references. */
@@ -101,8 +105,8 @@ const UNKNOWN_ENTITY =
 type OpenElement = { readonly name: string; text: string; readonly children: OpenElement[] }
 
 /**
- * The source without its document type and without the root's children that are not read. The parser has no limits of its own, so
- * its input is bounded here, in one pass.
+ * The source without its document type and without the root's children that are not read. The
+ * parser has no limits of its own, so its input is bounded here, in one pass.
  */
 function prune(source: string, children?: readonly string[]): Result<string, XmlRefusal> {
   if (ILLEGAL.test(source)) return malformed('contains a character that XML does not allow')
@@ -254,8 +258,9 @@ const CLOSING = new Map([
 ])
 
 /**
- * Decodes as Maven does: by the first bytes, then by the declared encoding, then as UTF-8. Undecodable letters become replacement
- * characters, since only ASCII matters here. Undefined when the document claims to be UTF-16 and is not.
+ * Decodes as Maven does: by the first bytes, then by the declared encoding, then as UTF-8.
+ * Undecodable letters become replacement characters, since only ASCII matters here. Undefined when
+ * the document claims to be UTF-16 and is not.
  */
 export function decodeXml(bytes: Uint8Array): string | undefined {
   const [first, second] = bytes

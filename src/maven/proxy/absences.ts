@@ -5,7 +5,7 @@ const BELIEVED_MS_MAX = 6 * 60 * 60_000
 /** Each takes a few hundred bytes. */
 const KNOWN_MAX = 50_000
 
-type Absence = { readonly sinceMs: number; readonly looks: number }
+type Absence = { readonly sinceMs: number; readonly misses: number }
 
 /** Remembers, in this node's memory, which files the remotes do not have. */
 export class Absences {
@@ -15,22 +15,22 @@ export class Absences {
   countMiss(key: string, nowMs: number): number {
     const known = this.#known.get(key)
     if (known === undefined) return 0
-    const believedMs = Math.min(BELIEVED_MS * 2 ** (known.looks - 1), BELIEVED_MS_MAX)
+    const believedMs = Math.min(BELIEVED_MS * 2 ** (known.misses - 1), BELIEVED_MS_MAX)
     const passedMs = nowMs - known.sinceMs
-    return passedMs >= 0 && passedMs < believedMs ? known.looks : 0
+    return passedMs >= 0 && passedMs < believedMs ? known.misses : 0
   }
 
   /** Records that the remote does not have the file. Returns how many times in a row. */
   add(key: string, nowMs: number): number {
-    const looks = (this.#known.get(key)?.looks ?? 0) + 1
+    const misses = (this.#known.get(key)?.misses ?? 0) + 1
     // Moves it to the end: the entry confirmed last is forgotten last.
     this.#known.delete(key)
-    this.#known.set(key, { sinceMs: nowMs, looks })
+    this.#known.set(key, { sinceMs: nowMs, misses })
     for (const oldest of this.#known.keys()) {
       if (this.#known.size <= KNOWN_MAX) break
       this.#known.delete(oldest)
     }
-    return looks
+    return misses
   }
 
   forget(key: string): void {

@@ -5,14 +5,20 @@ import type { RequestPath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import type { Adoption } from './adoption.ts'
 
-/** Marks the upload of a file that another server has published; its value is the address of the repository there. */
+/**
+ * Marks the upload of a file that another server has published; its value is the address of the
+ * repository there.
+ */
 const ORIGIN = 'aether-origin'
 
 export function isAdoption({ request }: Exchange): boolean {
   return request.headers[ORIGIN] !== undefined
 }
 
-/** `PUT /repository/<name>/<path>` with an `Aether-Origin`, for administrators: answers, or returns why not. */
+/**
+ * `PUT /repository/<name>/<path>` with an `Aether-Origin`, for administrators: answers, or returns
+ * why not.
+ */
 export async function adopt(
   adoption: Adoption,
   exchange: Exchange,

@@ -30,7 +30,10 @@ type AdoptionParts = {
   readonly uploadBytesMax: number
 }
 
-/** A file of another server that was fetched by somebody else, such as another cluster or a build tool. */
+/**
+ * A file of another server that was fetched by somebody else, such as another cluster or a build
+ * tool.
+ */
 export type Adoptee = {
   /** The `proxy` repository to which it belongs. */
   readonly repository: string
@@ -38,8 +41,8 @@ export type Adoptee = {
   /** Checksums that it must have. */
   readonly sums: AnnouncedSums
   /**
-   * What is known of its origin; by default the repository's own address. Without `checkedMs` a file that can change is refreshed when it is
-   * first needed.
+   * What is known of its origin; by default the repository's own address. Without `checkedMs` a
+   * file that can change is refreshed when it is first needed.
    */
   readonly origin?: Partial<Origin>
 }
@@ -52,7 +55,10 @@ type Adopting = {
   readonly origin: Origin
 }
 
-/** Takes in files as if a `proxy` repository had fetched them, so that it works without its server from the start. */
+/**
+ * Takes in files as if a `proxy` repository had fetched them, so that it works without its server
+ * from the start.
+ */
 export class Adoption {
   readonly #parts: AdoptionParts
 
@@ -61,8 +67,8 @@ export class Adoption {
   }
 
   /**
-   * Stores the file, durable when this resolves with ok. The body is not opened when the file is known to be there, and
-   * releases are not replaced.
+   * Stores the file, durable when this resolves with ok. The body is not opened when the file is
+   * known to be there, and releases are not replaced.
    */
   async take(
     file: Adoptee,

@@ -7,7 +7,10 @@ import { isErrorPage, START_BYTES, textOf } from './error-page.ts'
 /** What a server says of a file; empty when it says nothing. */
 export type ExpectedSums = Partial<Pick<Sums, 'sha256' | 'sha1'>>
 
-/** Central, Nexus and Artifactory send the first; copies of Central in the stores of Google and Amazon the others. */
+/**
+ * Central, Nexus and Artifactory send the first; copies of Central in the stores of Google and
+ * Amazon the others.
+ */
 const SUM_HEADERS = ['x-checksum-', 'x-goog-meta-checksum-', 'x-amz-meta-checksum-']
 
 /** The checksums that a server sends along with a file. */
@@ -91,13 +94,19 @@ export function flawByForm(path: string, start: Uint8Array, end: Uint8Array): st
   return undefined
 }
 
-/** Works for UTF-16 too: without its zero bytes, element names are the same in all encodings that POMs use. */
+/**
+ * Works for UTF-16 too: without its zero bytes, element names are the same in all encodings that
+ * POMs use.
+ */
 function endsAsXml(path: string, end: Uint8Array): boolean {
   const ending = String.fromCharCode(...end.subarray(-START_BYTES)).replaceAll('\0', '')
   return path.endsWith('.pom') ? /<\/(?:[\w.-]+:)?project\s*>/.test(ending) : />\s*$/.test(ending)
 }
 
-/** The end of the central directory, which says how long the comment after it is (PKWARE's APPNOTE, 4.3.16). */
+/**
+ * The end of the central directory, which says how long the comment after it is (PKWARE's APPNOTE,
+ * 4.3.16).
+ */
 function endsAsZip(end: Uint8Array): boolean {
   for (let at = end.length - 22; at >= 0; at--) {
     const isRecord =

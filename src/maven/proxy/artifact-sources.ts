@@ -102,16 +102,19 @@ export class ArtifactSources {
     return describeBlock(own.map((file) => this.#parts.blocks.onChecksum(file)).find(Boolean))
   }
 
-  /** What was deployed, ascending. Repositories for administrators only have services, of which no remote knows. */
+  /**
+   * What was deployed, ascending. Repositories for administrators only have services, of which no
+   * remote knows.
+   */
   async deployed(): Promise<Result<Deployed, Refusal>> {
     const found = new Set<string>()
-    let looks = 0
+    let lookups = 0
     for (const { name, adminOnly } of this.#parts.repositories.hosted()) {
       if (adminOnly) continue
       for await (const artifact of this.#artifactsIn(name)) {
         if (!artifact.ok) return artifact
         if (artifact.value !== undefined) found.add(artifact.value)
-        if (++looks >= DIRECTORIES_MAX)
+        if (++lookups >= DIRECTORIES_MAX)
           return ok({ artifacts: [...found].sort(), isComplete: false })
       }
     }
@@ -142,8 +145,8 @@ export class ArtifactSources {
   }
 
   /**
-   * Has the copies of an artifact's metadata confirmed by their remotes at the next request. Returns the directory of the artifact, given
-   * as `groupId:artifactId`.
+   * Has the copies of an artifact's metadata confirmed by their remotes at the next request.
+   * Returns the directory of the artifact, given as `groupId:artifactId`.
    */
   async outdate(artifact: string): Promise<Result<string, Refusal>> {
     const layout = layoutOf(`${artifact}:1`)

@@ -2,17 +2,19 @@ import type { Condition, Version } from '../../base/port.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import type { ArtifactStore, RecordKey } from '../store/store.ts'
 
-/** A fetch that takes longer tells other nodes. Most are over by then. */
+/** A fetch that takes longer is announced to other nodes. Most are over by then. */
 const ANNOUNCE_AFTER_MS = 250
 const RENEW_MS = 2_000
 
-/** While another node fetches a file, this one looks so often whether it is here. */
+/** While another node fetches a file, this one polls whether it is here. */
 const POLL_INTERVAL_MS = 100
 
 /** The node that fetched has died, or is cut off. */
 const SILENCE_MS_MAX = 10_000
 
-/** Clients give up after 30 seconds without a byte. Until then a second fetch is the better choice. */
+/**
+ * Clients give up after 30 seconds without a byte. Until then a second fetch is the better choice.
+ */
 const WAIT_MS_MAX = 20_000
 
 const NOTHING = new Uint8Array()
@@ -23,8 +25,8 @@ export type FetchLeasesParts = {
 }
 
 /**
- * Lets one node fetch a file while others wait for its copy. No clocks are compared: a lease is alive while its version changes. If
- * anything goes wrong, each node fetches for itself.
+ * Lets one node fetch a file while others wait for its copy. No clocks are compared: a lease is
+ * alive while its version changes. If anything goes wrong, each node fetches for itself.
  */
 export class FetchLeases {
   readonly #parts: FetchLeasesParts
@@ -33,7 +35,9 @@ export class FetchLeases {
     this.#parts = parts
   }
 
-  /** Does `fetch`, unless another node is at it; then its outcome is that there may be a copy now. */
+  /**
+   * Does `fetch`, unless another node is at it; then its outcome is that there may be a copy now.
+   */
   async share<Outcome>(
     place: RecordKey,
     fetch: () => Promise<Outcome>,

@@ -1,4 +1,7 @@
-/** Repositories of other servers: who is asked, what their answers mean, and the copies that are kept. */
+/**
+ * Repositories of other servers: who is asked, what their answers mean, and the copies that are
+ * kept.
+ */
 export { Adoption } from './adoption.ts'
 export type { ArrivingFile } from './arriving-file.ts'
 export { ArtifactSources } from './artifact-sources.ts'

@@ -1,4 +1,7 @@
-/** A body whose reading can be ended by others. A source that is silent then ends by itself, some time later. */
+/**
+ * A body whose reading can be ended by others. A source that is silent then ends by itself, some
+ * time later.
+ */
 export class Interruptible implements AsyncIterable<Uint8Array> {
   readonly #source: AsyncIterator<Uint8Array>
   #reject: ((cause: Error) => void) | undefined

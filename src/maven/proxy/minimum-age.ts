@@ -28,7 +28,9 @@ const FRESH_MAX = 32
 /** POMs that are fetched at a time. */
 const FETCHES_AT_ONCE = 4
 
-/** Applies the `minAge` of proxy repositories to releases. Builds of a SNAPSHOT are always fresh. */
+/**
+ * Applies the `minAge` of proxy repositories to releases. Builds of a SNAPSHOT are always fresh.
+ */
 export class MinimumAge {
   readonly #parts: MinimumAgeParts
 

@@ -42,8 +42,9 @@ const LOOKUPS_MAX = 50
 const SHARED_MAX = 10_000
 
 /**
- * Decides which artifacts are our own, and from which remote the others come. Otherwise anyone who publishes a higher version under
- * the same name elsewhere would get into every build (dependency confusion). A remote whose `allow` names a group is trusted with it.
+ * Decides which artifacts are our own, and from which remote the others come. Otherwise anyone who
+ * publishes a higher version under the same name elsewhere would get into every build (dependency
+ * confusion). A remote whose `allow` names a group is trusted with it.
  */
 export class Ownership {
   readonly #parts: OwnershipParts
@@ -98,11 +99,11 @@ export class Ownership {
     const { privateGroups, repositories } = this.#parts
     const group = privateGroups.find((each) => isBelow([each], layout))
     if (group !== undefined) return ok(`${group} is one of the private_groups`)
-    const looks = repositories.hosted().map(async ({ name }) => ({
+    const lookups = repositories.hosted().map(async ({ name }) => ({
       name,
       has: await this.#has(name, layout),
     }))
-    for (const { name, has } of await Promise.all(looks)) {
+    for (const { name, has } of await Promise.all(lookups)) {
       if (!has.ok) return has
       if (has.value) return ok(`this artifact is deployed to '${name}'`)
     }

@@ -39,8 +39,9 @@ const PARSED_MAX = 1_000
 type Parsed = { readonly sha256: Digest; readonly metadata: Metadata }
 
 /**
- * The files of `proxy` repositories. Each is fetched at its first request, and is then a record like any other: all nodes serve
- * it, even when the remote is down. This decides which remotes are asked, and what their answers mean together.
+ * The files of `proxy` repositories. Each is fetched at its first request, and is then a record
+ * like any other: all nodes serve it, even when the remote is down. This decides which remotes are
+ * asked, and what their answers mean together.
  */
 export class ProxyCache {
   readonly #parts: ProxyCacheParts
@@ -64,7 +65,10 @@ export class ProxyCache {
     this.#report = new RemoteReport(this.#copies, parts.storage)
   }
 
-  /** Asks the remotes for a file that no member has. True when a member has it now, false when it does not exist. */
+  /**
+   * Asks the remotes for a file that no member has. True when a member has it now, false when it
+   * does not exist.
+   */
   async fetch(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
@@ -142,7 +146,10 @@ export class ProxyCache {
     return sums.find((known) => known !== undefined)
   }
 
-  /** The next requests ask for files of the artifact in this directory that were missing a moment ago. */
+  /**
+   * The next requests ask for files of the artifact in this directory that were missing a moment
+   * ago.
+   */
   forget(home: string): void {
     this.#copies.forget(home)
   }
@@ -189,7 +196,7 @@ export class ProxyCache {
   async #search<Found>(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
-    look: (proxy: ProxyRepository) => Promise<Result<boolean | Found, Refusal>>,
+    ask: (proxy: ProxyRepository) => Promise<Result<boolean | Found, Refusal>>,
   ): Promise<Result<boolean | Found, Refusal>> {
     const all = proxiesOf(repository)
     if (all.length === 0 && this.#parts.repositories.proxies().length === 0) {
@@ -209,7 +216,7 @@ export class ProxyCache {
         if (!has.ok) lacking ??= has.error
         continue
       }
-      const found = await look(proxy)
+      const found = await ask(proxy)
       if (found.ok ? found.value !== false : found.error.kind !== 'looped') return found
       if (!found.ok) lacking ??= found.error
     }
@@ -243,7 +250,10 @@ export class ProxyCache {
     return opened.value ? this.#read(proxy, layout) : ok(undefined)
   }
 
-  /** Of an offline repository, the metadata list what is here: builds resolve ranges to versions that they can get. */
+  /**
+   * Of an offline repository, the metadata list what is here: builds resolve ranges to versions
+   * that they can get.
+   */
   async #metadataHere(
     proxy: ProxyRepository,
     layout: MetadataPath,

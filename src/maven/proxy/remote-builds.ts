@@ -6,7 +6,10 @@ import { artifactPath, type FileKind } from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
 import { type SnapshotDirectory, timestampedVersion } from '../model/snapshot.ts'
 
-/** The files of a `-SNAPSHOT` version that a remote's metadata name. All its builds count as complete. */
+/**
+ * The files of a `-SNAPSHOT` version that a remote's metadata name. All its builds count as
+ * complete.
+ */
 export function buildsIn(metadata: Metadata, version: SnapshotDirectory): ArtifactFacts {
   const files = listedFiles(metadata, version).flatMap((listed) => factOf(listed, version))
   return {

@@ -37,8 +37,9 @@ const PASSED_ON_MAX = 10_000
 type SharedFetch = Fetch<Result<boolean, Refusal>>
 
 /**
- * The copies of remote files, each in the repository of its remote. What never changes is fetched once; metadata and others are
- * refreshed when they are old, and served as they are while that fails.
+ * The copies of remote files, each in the repository of its remote. What never changes is fetched
+ * once; metadata and others are refreshed when they are old, and served as they are while that
+ * fails.
  */
 export class RemoteCopies {
   readonly #parts: RemoteCopiesParts
@@ -62,13 +63,19 @@ export class RemoteCopies {
     this.#leases = new FetchLeases(parts)
   }
 
-  /** Resolves with true when there is a copy to read, and with false when the remote has no such file. */
+  /**
+   * Resolves with true when there is a copy to read, and with false when the remote has no such
+   * file.
+   */
   async fetch(proxy: ProxyRepository, path: RemotePath): Promise<Result<boolean, Refusal>> {
     const copy = await this.#changing(proxy, path)
     return copy ?? this.#once(proxy, path).ended
   }
 
-  /** The same, but the file can be read as soon as it begins to arrive, if it is large or cannot be stored. */
+  /**
+   * The same, but the file can be read as soon as it begins to arrive, if it is large or cannot be
+   * stored.
+   */
   async open(
     proxy: ProxyRepository,
     path: RemotePath,
@@ -103,7 +110,10 @@ export class RemoteCopies {
     return this.#upstreamOf(proxy).state
   }
 
-  /** These versions exist, so their files are requested again, although they were missing a moment ago. */
+  /**
+   * These versions exist, so their files are requested again, although they were missing a moment
+   * ago.
+   */
   expect(proxy: ProxyRepository, home: string, versions: readonly string[]): void {
     this.#absences.forgetBelow(
       new Set(versions.map((version) => `${serverOf(proxy)}/${home}/${version}`)),
@@ -115,7 +125,10 @@ export class RemoteCopies {
     this.#absences.forgetArtifact(home)
   }
 
-  /** An existing copy of a file that can change, refreshed if that is soon done. Undefined when there is none. */
+  /**
+   * An existing copy of a file that can change, refreshed if that is soon done. Undefined when
+   * there is none.
+   */
   async #changing(
     proxy: ProxyRepository,
     path: RemotePath,
@@ -155,7 +168,7 @@ export class RemoteCopies {
     if (copy !== undefined && this.isCurrent(proxy, path, copy)) return ok(true)
     const key = keyOf(proxy, path)
     // When there was a file before, one missing answer is not enough.
-    const isGone = (looks: number) => looks >= (copy === undefined ? 1 : 2)
+    const isGone = (misses: number) => misses >= (copy === undefined ? 1 : 2)
     const known = this.#absences.countMiss(key, this.#clock.nowMs())
     if (known > 0) return ok(!isGone(known))
     const ask = () => this.#ask(proxy, path, copy, fetch)

@@ -1,7 +1,9 @@
 /** After this many failures in a row the remote is blocked. */
 const FAILURES_MAX = 3
 
-/** How long a failing remote gets no requests: this, and twice as long after each further failure. */
+/**
+ * How long a failing remote gets no requests: this, and twice as long after each further failure.
+ */
 const BLOCK_MS = 10_000
 const BLOCK_MS_MAX = 10 * 60_000
 
@@ -14,13 +16,19 @@ export type Admission =
   | { readonly kind: 'open' }
   | { readonly kind: 'blocked' | 'rests'; readonly waitMs: number }
 
-/** A circuit breaker: decides from a remote's answers when it gets requests. All times are those of one clock, which may jump. */
+/**
+ * A circuit breaker: decides from a remote's answers when it gets requests. All times are those of
+ * one clock, which may jump.
+ */
 export class RemoteHealth {
   #failures = 0
   #blocked: Pause | undefined
   #rest: Pause | undefined
 
-  /** After a block one request probes the remote; until it is answered, the others are still refused. */
+  /**
+   * After a block one request probes the remote; until it is answered, the others are still
+   * refused.
+   */
   admit(nowMs: number): Admission {
     const restMs = leftOf(this.#rest, nowMs)
     if (restMs > 0) return { kind: 'rests', waitMs: restMs }

@@ -56,11 +56,17 @@ export type Arriving = Requested & {
   readonly passedOn: (sums: Sums) => void
 }
 
-/** For the latest bytes of all files that are being fetched. They are on the disk too as soon as 4 MiB are complete. */
+/**
+ * For the latest bytes of all files that are being fetched. They are on the disk too as soon as 4
+ * MiB are complete.
+ */
 const WINDOWS_BYTES_MAX = 16 * 1_024 * 1_024
 const WINDOW_BYTES_MAX = 5 * 1_024 * 1_024
 
-/** Stores what remotes send. A file gets a record, and so becomes visible, only after it was verified. */
+/**
+ * Stores what remotes send. A file gets a record, and so becomes visible, only after it was
+ * verified.
+ */
 export class RemoteIntake {
   readonly #parts: IntakeParts
   #sharedBodies = 0
@@ -245,7 +251,9 @@ export class RemoteIntake {
     return ok(undefined)
   }
 
-  /** Clients get a small file as soon as it is verified. They need not wait until it is on the disk. */
+  /**
+   * Clients get a small file as soon as it is verified. They need not wait until it is on the disk.
+   */
   async #passOn(arrived: Arrived, { source, sums }: Content): Promise<void> {
     if (source.kind !== 'inline') return
     offer(arrived, await SharedBody.of(source.bytes, this.#parts.store.blobs), sums)

@@ -3,8 +3,8 @@ import { isSnapshot } from '../model/version.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 
 /**
- * Why this remote is never asked for the path, as a clause; undefined when it may be asked. Decided by the settings alone: `offline`,
- * and what is our own, are other matters.
+ * Why this remote is never asked for the path, as a clause; undefined when it may be asked. Decided
+ * by the settings alone: `offline`, and what is our own, are other matters.
  */
 export function reasonNotToAsk(
   remote: Pick<ProxyRepository, 'versions' | 'allow' | 'deny'>,
@@ -29,7 +29,10 @@ function versionKindOf(
   return version !== undefined && isSnapshot(version) ? 'snapshot' : 'release'
 }
 
-/** Whether the path is below one of the groupIds, by whole segments: `com.acme` is not above `com.acmeevil`. */
+/**
+ * Whether the path is below one of the groupIds, by whole segments: `com.acme` is not above
+ * `com.acmeevil`.
+ */
 export function isBelow(groupIds: readonly string[], { home }: { readonly home: string }): boolean {
   return groupIds.some((each) => `${home}/`.startsWith(`${each.replaceAll('.', '/')}/`))
 }

@@ -6,7 +6,10 @@ import type { RemoteCopies } from './remote-copies.ts'
 import type { RemoteStorage, Usage } from './remote-storage.ts'
 import type { UpstreamState } from './upstream.ts'
 
-/** A remote repository as it is shown to operators. All but `stored` is what this node has seen since it started. */
+/**
+ * A remote repository as it is shown to operators. All but `stored` is what this node has seen
+ * since it started.
+ */
 export type RemoteStatus = {
   readonly name: string
   readonly url: string

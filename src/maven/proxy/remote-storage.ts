@@ -30,7 +30,7 @@ export const USE_PERIOD_MS = 6 * 60 * 60_000
 const NOTE_AFTER_MS = 1_000
 
 /** Counting corrects what crashes have left out. */
-const TIDY_PERIOD_MS = 24 * 60 * 60_000
+const RECOUNT_INTERVAL_MS = 24 * 60 * 60_000
 const POLL_INTERVAL_MS = 10 * 60_000
 
 /** Room for the files of the next builds, so that not every one of them has to evict. */
@@ -46,8 +46,9 @@ const USES_MAX = 10_000
 const USAGE_KEY = 'usage:'
 
 /**
- * What the files of proxy repositories take up. Beyond `storageBytesMax` those that were not used for the longest time are evicted.
- * Their checksums stay, so that a file which has changed at its server is noticed when it is fetched again.
+ * What the files of proxy repositories take up. Beyond `storageBytesMax` those that were not used
+ * for the longest time are evicted. Their checksums stay, so that a file which has changed at its
+ * server is noticed when it is fetched again.
  */
 export class RemoteStorage {
   readonly #parts: RemoteStorageParts
@@ -67,7 +68,7 @@ export class RemoteStorage {
     while (!this.#isClosed) {
       await this.#parts.sleep(POLL_INTERVAL_MS)
       for (const proxy of this.#proxies()) {
-        await this.#inTurn(() => this.#tidyIfDue(proxy, TIDY_PERIOD_MS))
+        await this.#inTurn(() => this.#recountIfDue(proxy, RECOUNT_INTERVAL_MS))
       }
     }
   }
@@ -142,12 +143,12 @@ export class RemoteStorage {
       }))
       const proxy = this.#proxies().find((each) => each.name === name)
       const isFull = noted.ok && isAbove(noted.value, proxy)
-      if (isFull && proxy !== undefined) await this.#tidyIfDue(proxy, POLL_INTERVAL_MS)
+      if (isFull && proxy !== undefined) await this.#recountIfDue(proxy, POLL_INTERVAL_MS)
     }
   }
 
   /** Only one node does this at a time. */
-  async #tidyIfDue(proxy: ProxyRepository, periodMs: number): Promise<void> {
+  async #recountIfDue(proxy: ProxyRepository, periodMs: number): Promise<void> {
     const known = await this.#known(proxy.name)
     if (!known.ok) return
     const nowMs = this.#parts.store.nowMs()
@@ -155,11 +156,11 @@ export class RemoteStorage {
     const isDue = Math.abs(nowMs - usage.tidiedMs) >= periodMs
     if (!isDue) return
     const begun = await this.#write(proxy.name, { ...usage, tidiedMs: nowMs }, condition)
-    if (begun.ok) await this.tidy(proxy)
+    if (begun.ok) await this.recount(proxy)
   }
 
   /** Counts the files, and evicts some if they take up too much. */
-  async tidy(proxy: ProxyRepository): Promise<Result<void, Refusal>> {
+  async recount(proxy: ProxyRepository): Promise<Result<void, Refusal>> {
     const before = await this.#known(proxy.name)
     if (!before.ok) return before
     const counted = await this.#count(proxy)

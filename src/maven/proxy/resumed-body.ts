@@ -5,8 +5,8 @@ import type { RemoteAnswer, RemoteFailure } from '../../slice/index.ts'
 const RESUMES_MAX = 5
 
 /**
- * The body of an answer. If the connection breaks in the middle, `get` asks for the rest, on the condition that the file is still the
- * same.
+ * The body of an answer. If the connection breaks in the middle, `get` asks for the rest, on the
+ * condition that the file is still the same.
  */
 export async function* resumedBody(
   answer: RemoteAnswer,

@@ -5,7 +5,10 @@ import { giveBack } from '../../base/transient.ts'
 import { pieces } from '../store/content.ts'
 import type { Sums } from '../store/record.ts'
 
-/** The end of a file that no client gets before the whole file is verified. Without it no build uses the file. */
+/**
+ * The end of a file that no client gets before the whole file is verified. Without it no build uses
+ * the file.
+ */
 const HELD_BACK_BYTES = 16 * 1_024
 
 /** Kept in memory even when they are on the disk, for clients that keep up. */
@@ -18,8 +21,9 @@ const READ_BYTES = 128 * 1_024
 type Piece = { readonly start: number; readonly bytes: Uint8Array; users: number; isOut: boolean }
 type Reader = { at: number }
 /**
- * A body that is stored while several clients read it, each at its own pace. The latest bytes are in memory; a client that falls
- * behind, or comes later, reads the earlier ones from the disk. No client delays another or the storing.
+ * A body that is stored while several clients read it, each at its own pace. The latest bytes are
+ * in memory; a client that falls behind, or comes later, reads the earlier ones from the disk. No
+ * client delays another or the storing.
  */
 export class SharedBody {
   readonly sizeBytes: number
@@ -49,7 +53,10 @@ export class SharedBody {
     this.#windowBytesMax = windowBytesMax
   }
 
-  /** For the one that stores the body. It may stop before the end; `close` ends the source. `began` gets the first bytes. */
+  /**
+   * For the one that stores the body. It may stop before the end; `close` ends the source. `began`
+   * gets the first bytes.
+   */
   taken(began: (first: Uint8Array) => void): AsyncIterable<Uint8Array> {
     const next = async (): Promise<IteratorResult<Uint8Array>> => {
       const step = await this.#source.next()
@@ -95,7 +102,9 @@ export class SharedBody {
     this.verify()
   }
 
-  /** Readers fail, and so do their clients' downloads, unless the file is verified and in memory. */
+  /**
+   * Readers fail, and so do their clients' downloads, unless the file is verified and in memory.
+   */
   fail(reason: string): void {
     this.#fault = reason
     this.#changed()
@@ -106,8 +115,8 @@ export class SharedBody {
   }
 
   /**
-   * Takes the rest of a body that could not be stored, as fast as its readers, and returns its sums. Undefined when the beginning
-   * is gone already, or nobody reads any more.
+   * Takes the rest of a body that could not be stored, as fast as its readers, and returns its
+   * sums. Undefined when the beginning is gone already, or nobody reads any more.
    */
   async passOn(): Promise<Sums | undefined> {
     if (this.#window[0]?.start !== 0) return undefined
@@ -131,7 +140,10 @@ export class SharedBody {
     return undefined
   }
 
-  /** The bytes of the range as they arrive. A piece is valid until the next one is asked for. Throws when the body fails. */
+  /**
+   * The bytes of the range as they arrive. A piece is valid until the next one is asked for. Throws
+   * when the body fails.
+   */
   async *read({ start, end }: ByteRange): AsyncGenerator<Uint8Array> {
     const reader: Reader = { at: start }
     this.#readers.add(reader)
@@ -225,7 +237,10 @@ export class SharedBody {
   }
 }
 
-/** Gives the memory back at once. The collector would let much of it pile up, since it is outside of its heap. */
+/**
+ * Gives the memory back at once. The collector would let much of it pile up, since it is outside of
+ * its heap.
+ */
 function free({ bytes, users, isOut }: Piece): void {
   if (isOut && users === 0) giveBack(bytes)
 }

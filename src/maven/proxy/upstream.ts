@@ -56,7 +56,10 @@ export type Fault =
   | { readonly by: 'file'; readonly reason: string; readonly remedy?: string }
   | { readonly by: 'us'; readonly refusal: Refusal }
 
-/** `unchanged` only answers conditional requests. `looped`: the remote has asked us for the same file. */
+/**
+ * `unchanged` only answers conditional requests. `looped`: the remote has asked us for the same
+ * file.
+ */
 export type Fetched = 'taken' | 'absent' | 'unchanged' | 'looped'
 
 export type UpstreamRequest = {

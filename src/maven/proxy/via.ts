@@ -1,6 +1,6 @@
 /**
- * Two servers may proxy each other. Each request to a remote therefore names all servers that it has passed, and one that gets back
- * what it has asked for itself says so, instead of asking again.
+ * Two servers may proxy each other. Each request to a remote therefore names all servers that it
+ * has passed, and one that gets back what it has asked for itself says so, instead of asking again.
  */
 import type { ProxyRepository, Repository } from '../repositories/repository.ts'
 

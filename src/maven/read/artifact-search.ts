@@ -33,13 +33,18 @@ export type Findings = {
 /** More than one reads. */
 const FOUND_MAX = 30
 
-/** Directories without files, of groups or deleted artifacts, are skipped; not more of them than this. */
+/**
+ * Directories without files, of groups or deleted artifacts, are skipped; not more of them than
+ * this.
+ */
 const LOOKUPS_MAX = 100
 
 /** Some 200 bytes each, and looked through in some 20 ms. */
 const HOMES_MAX = 50_000
 
-/** In a cluster most directories are read from other nodes. Builds wait behind no more than these. */
+/**
+ * In a cluster most directories are read from other nodes. Builds wait behind no more than these.
+ */
 const READ_AT_ONCE = 8
 
 /** What was deployed since is not found. */
@@ -55,7 +60,10 @@ type Home = { readonly repositories: string[]; readonly hasBelow: boolean }
 
 type Homes = { readonly known: Map<string, Home>; readonly sinceMs: number; isComplete: boolean }
 
-/** Finds artifacts by parts of their names, in a list of directories that is read when somebody searches. */
+/**
+ * Finds artifacts by parts of their names, in a list of directories that is read when somebody
+ * searches.
+ */
 export class ArtifactSearch {
   readonly #parts: ArtifactSearchParts
   #homes: Homes | undefined
@@ -66,7 +74,10 @@ export class ArtifactSearch {
     this.#parts = parts
   }
 
-  /** Each word of `text` is a part of the groupId or the artifactId; `groupId:artifactId` works too. Asks no other server. */
+  /**
+   * Each word of `text` is a part of the groupId or the artifactId; `groupId:artifactId` works too.
+   * Asks no other server.
+   */
   async search(text: string, principal?: Principal): Promise<Result<Findings, Refusal>> {
     const words = text
       .toLowerCase()
@@ -84,15 +95,15 @@ export class ArtifactSearch {
       .filter(({ home, rank }) => rank < NO_MATCH && readableIn(home).length > 0)
       .sort((a, b) => a.rank - b.rank || (a.home < b.home ? -1 : 1))
     const artifacts: FoundArtifact[] = []
-    let looks = 0
+    let lookups = 0
     for (const { home } of matching) {
-      if (artifacts.length === FOUND_MAX || looks === LOOKUPS_MAX) break
-      looks += 1
+      if (artifacts.length === FOUND_MAX || lookups === LOOKUPS_MAX) break
+      lookups += 1
       const found = await this.#describe(home, readableIn(home))
       if (!found.ok) return found
       if (found.value !== undefined) artifacts.push(found.value)
     }
-    return ok({ artifacts, isComplete: isComplete && looks === matching.length })
+    return ok({ artifacts, isComplete: isComplete && lookups === matching.length })
   }
 
   async #current(): Promise<Homes> {

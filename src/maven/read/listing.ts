@@ -21,19 +21,26 @@ export type ListingParts = {
   }
 }
 
-/** The most directories to search for a file below one. After that it is listed without knowing, which does no harm. */
+/**
+ * The most directories to search for a file below one. After that it is listed without knowing,
+ * which does no harm.
+ */
 const LOOKUPS_MAX = 100
 
-/** The most directories of a listing that are searched, which takes some tenths of a second. The others are listed unseen. */
+/**
+ * The most directories of a listing that are searched, which takes some tenths of a second. The
+ * others are listed unseen.
+ */
 const DIRECTORY_READS_MAX = 1_000
 
 /** In a cluster most searches ask another node. Other clients wait behind no more than these. */
 const DIRECTORY_READS_AT_ONCE = 16
 
 /**
- * The readable children of a directory over all members, directories first; undefined when the directory is empty or
- * unknown. Children that lead to no readable file are left out. Metadata and one checksum of each file are named too, so that
- * a copy made by following the links is a repository.
+ * The readable children of a directory over all members, directories first; undefined when the
+ * directory is empty or unknown. Children that lead to no readable file are left out. Metadata and
+ * one checksum of each file are named too, so that a copy made by following the links is a
+ * repository.
  */
 export async function listDirectory(
   parts: ListingParts,
@@ -103,7 +110,10 @@ export async function isDirectory(
   return ok(false)
 }
 
-/** The page of the directory at `path`: relative links and no script, since names come from whoever deploys. */
+/**
+ * The page of the directory at `path`: relative links and no script, since names come from whoever
+ * deploys.
+ */
 export function renderListing(path: readonly string[], children: readonly Child[]): string {
   const title = escapeHtml(`/${path.map((name) => `${name}/`).join('')}`)
   const links = children.map((child) => {
@@ -139,7 +149,10 @@ async function storedBelow(
   return scanned.ok ? ok(scanned.value.entries.flat()) : scanned
 }
 
-/** The directories of `names`, all below `directory`, that contain a file at any depth or were not searched. */
+/**
+ * The directories of `names`, all below `directory`, that contain a file at any depth or were not
+ * searched.
+ */
 async function thoseThatLead(
   parts: ListingParts,
   member: Member,
@@ -147,12 +160,12 @@ async function thoseThatLead(
   names: readonly string[],
 ): Promise<Result<readonly string[], Refusal>> {
   const leading = names.slice(DIRECTORY_READS_MAX)
-  const lookedInto = names.slice(0, DIRECTORY_READS_MAX)
-  for (let at = 0; at < lookedInto.length; at += DIRECTORY_READS_AT_ONCE) {
-    const looks = lookedInto.slice(at, at + DIRECTORY_READS_AT_ONCE).map(async (name) => {
+  const searched = names.slice(0, DIRECTORY_READS_MAX)
+  for (let at = 0; at < searched.length; at += DIRECTORY_READS_AT_ONCE) {
+    const lookups = searched.slice(at, at + DIRECTORY_READS_AT_ONCE).map(async (name) => {
       return { name, leads: await leadsSomewhere(parts, member, under(directory, name)) }
     })
-    for (const { name, leads } of await Promise.all(looks)) {
+    for (const { name, leads } of await Promise.all(lookups)) {
       if (!leads.ok) return leads
       if (leads.value) leading.push(name)
     }
@@ -160,14 +173,17 @@ async function thoseThatLead(
   return ok(leading)
 }
 
-/** Whether there is a file at any depth: directories stay in the tree when all that was below them is deleted. */
+/**
+ * Whether there is a file at any depth: directories stay in the tree when all that was below them
+ * is deleted.
+ */
 async function leadsSomewhere(
   { store, tree }: Omit<ListingParts, 'reader'>,
   member: Member,
   directory: string,
 ): Promise<Result<boolean, Refusal>> {
   const left = [directory]
-  for (let looks = 0; looks < LOOKUPS_MAX; looks++) {
+  for (let lookups = 0; lookups < LOOKUPS_MAX; lookups++) {
     const path = left.pop()
     if (path === undefined) return ok(false)
     const page = await store.artifacts.scan(`${member.name}/${path}`, `${path}/`, { limit: 1 })

@@ -27,7 +27,10 @@ export type ReaderParts = {
   readonly proxies?: ProxyCache
 }
 
-/** Bytes that the server made from the records, and the time of the newest record in milliseconds since 1970. */
+/**
+ * Bytes that the server made from the records, and the time of the newest record in milliseconds
+ * since 1970.
+ */
 export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: number | undefined }
 
 /** Derives `maven-metadata.xml` from the records of all members, without blocked versions. */
@@ -107,7 +110,10 @@ export class MetadataReader {
     return ok(generated)
   }
 
-  /** The builds of a `-SNAPSHOT` version in all members, and `others`. Cached if only one of them has some, as usual. */
+  /**
+   * The builds of a `-SNAPSHOT` version in all members, and `others`. Cached if only one of them
+   * has some, as usual.
+   */
   async buildsOf(
     repository: Repository,
     home: string,
@@ -159,7 +165,10 @@ export class MetadataReader {
   }
 }
 
-/** Other servers' metadata, in which no plugin has the prefix of one of ours: Maven runs the only one that it is told. */
+/**
+ * Other servers' metadata, in which no plugin has the prefix of one of ours: Maven runs the only
+ * one that it is told.
+ */
 function withoutPrefixesOf(
   own: readonly Metadata[],
   others: readonly Metadata[],

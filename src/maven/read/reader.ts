@@ -20,7 +20,10 @@ import type { RecordKey, StoredFile } from '../store/store.ts'
 import type { FoundFile } from './found-file.ts'
 import { type Generated, MetadataReader, notFound, type ReaderParts } from './metadata-reader.ts'
 
-/** Reads repositories. Group repositories are asked member by member; a member that cannot answer ends the search. */
+/**
+ * Reads repositories. Group repositories are asked member by member; a member that cannot answer
+ * ends the search.
+ */
 export class Reader {
   readonly #parts: ReaderParts
   readonly #computed = new WeakMap<StoredFile, ReadonlyMap<ChecksumAlgorithm, string>>()
@@ -33,7 +36,10 @@ export class Reader {
     this.#metadata = new MetadataReader(parts)
   }
 
-  /** The first member's file with this name; a `-SNAPSHOT` name stands for the newest build of all. Quarantined is not found. */
+  /**
+   * The first member's file with this name; a `-SNAPSHOT` name stands for the newest build of all.
+   * Quarantined is not found.
+   */
   async file(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
@@ -130,8 +136,8 @@ export class Reader {
   }
 
   /**
-   * A release with its bytes, if this node has both in memory, as for most requests. Later members of a group are not asked: an
-   * earlier one may have the file without this node's knowledge.
+   * A release with its bytes, if this node has both in memory, as for most requests. Later members
+   * of a group are not asked: an earlier one may have the file without this node's knowledge.
    */
   atHand(
     repository: Repository,
@@ -182,7 +188,10 @@ export class Reader {
     return this.#metadata.versions(repository, artifact)
   }
 
-  /** Reads a large file once for each further algorithm, and caches the checksum until the record changes. */
+  /**
+   * Reads a large file once for each further algorithm, and caches the checksum until the record
+   * changes.
+   */
   async #checksumOf(
     found: FoundFile,
     algorithm: ChecksumAlgorithm,
@@ -239,7 +248,10 @@ export class Reader {
     return true
   }
 
-  /** A complete release is the same on all nodes, so a local copy is enough. Only its absence has to be confirmed by others. */
+  /**
+   * A complete release is the same on all nodes, so a local copy is enough. Only its absence has to
+   * be confirmed by others.
+   */
   #known(member: Member, layout: ArtifactPath | OtherPath): FoundFile | undefined {
     if (!isRelease(layout)) return undefined
     const place = { partitionKey: `${member.name}/${layout.home}`, path: layout.path }
@@ -248,7 +260,9 @@ export class Reader {
     return this.#isFinal(place, layout, stored) ? { place, stored, isFinal: true } : undefined
   }
 
-  /** The file that a literal `-SNAPSHOT` name refers to, or that a build inherits from earlier ones. */
+  /**
+   * The file that a literal `-SNAPSHOT` name refers to, or that a build inherits from earlier ones.
+   */
   async #fileOfBuilds(
     repository: Repository,
     layout: ArtifactPath,

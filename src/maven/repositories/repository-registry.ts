@@ -50,21 +50,28 @@ type Entry = {
 }
 
 /**
- * Each repository has a key. The value has its settings as they were given, without the type for a remote one; nodes that know no
- * other kind read the `url`. `since` is the revision at which it was added, if it was changed later.
+ * Each repository has a key. The value has its settings as they were given, without the type for a
+ * remote one; nodes that know no other kind read the `url`. `since` is the revision at which it was
+ * added, if it was changed later.
  */
 const PREFIX = 'repository/'
 
 /** Exists while no remote may be asked for anything. */
 const OFFLINE = 'repository-offline'
 
-/** Written with the directory of an artifact whenever one is to be looked for anew; all nodes see each write. */
+/**
+ * Written with the directory of an artifact whenever one is to be looked for anew; all nodes see
+ * each write.
+ */
 const REFRESH = 'repository-refresh'
 
 /** Of all these. */
 const WATCHED = 'repository'
 
-/** The repositories that were added or changed by command. The control state holds them, so all nodes have the same ones. */
+/**
+ * The repositories that were added or changed by command. The control state holds them, so all
+ * nodes have the same ones.
+ */
 export class RepositoryRegistry {
   readonly #parts: RepositoryRegistryParts
   readonly #watch: ControlWatch
@@ -103,8 +110,8 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Adds a repository; hosted and remote ones are in `public` from then on. When this resolves this node serves it; the others follow
-   * as soon as they see the change.
+   * Adds a repository; hosted and remote ones are in `public` from then on. When this resolves this
+   * node serves it; the others follow as soon as they see the change.
    */
   async add(name: string, given: Given): Promise<Result<Listed, Refusal>> {
     const { repositories } = this.#parts
@@ -151,7 +158,10 @@ export class RepositoryRegistry {
     return err(refusal('invalid', detail))
   }
 
-  /** Removes a repository: files of other servers are neither fetched nor served any more. Own artifacts have to be deleted before. */
+  /**
+   * Removes a repository: files of other servers are neither fetched nor served any more. Own
+   * artifacts have to be deleted before.
+   */
   async remove(name: string): Promise<Result<void, Refusal>> {
     const { repositories } = this.#parts
     const read = await this.#read()
@@ -178,14 +188,19 @@ export class RepositoryRegistry {
     )
   }
 
-  /** Whether any remote may be asked, for all nodes. The settings of a node and of a single remote can still forbid it. */
+  /**
+   * Whether any remote may be asked, for all nodes. The settings of a node and of a single remote
+   * can still forbid it.
+   */
   async switchRemotes(offline: boolean): Promise<Result<void, Refusal>> {
     return this.#write(
       offline ? { kind: 'put', key: OFFLINE, value: 'true' } : { kind: 'delete', key: OFFLINE },
     )
   }
 
-  /** Has all nodes forget what other servers did not have of the artifact in the directory `home`. */
+  /**
+   * Has all nodes forget what other servers did not have of the artifact in the directory `home`.
+   */
   async refresh(home: string): Promise<Result<void, Refusal>> {
     this.#parts.refresh(home)
     return this.#write({ kind: 'put', key: REFRESH, value: home })

@@ -56,7 +56,9 @@ export type ProxyRepository = Remote & {
   readonly checksumOverrides?: readonly string[] | undefined
   /** Releases that were published less than this ago, such as `7d`, are not served. */
   readonly minAge?: string | undefined
-  /** No setting: the servers through which the request came that is being answered, see `via.ts`. */
+  /**
+   * No setting: the servers through which the request came that is being answered, see `via.ts`.
+   */
   readonly via?: string
 }
 
@@ -77,7 +79,10 @@ export type RepositorySettings = Readonly<
   >
 >
 
-/** Short enough to show new versions the same day, and new builds within minutes; each check costs a request. */
+/**
+ * Short enough to show new versions the same day, and new builds within minutes; each check costs a
+ * request.
+ */
 const RELEASE_METADATA_AGE_MS_MAX = 60 * 60_000
 const SNAPSHOT_METADATA_AGE_MS_MAX = 5 * 60_000
 
@@ -109,7 +114,10 @@ export type AddedRepository = {
   readonly revision: Revision
 }
 
-/** All repositories by name: declared ones, which no command changes, built-in ones, and those that were added since. */
+/**
+ * All repositories by name: declared ones, which no command changes, built-in ones, and those that
+ * were added since.
+ */
 export class Repositories {
   /** Those of the node's settings, the built-in ones too. */
   readonly #given: RepositorySettings
@@ -189,7 +197,10 @@ export class Repositories {
     )
   }
 
-  /** Where artifacts that are deployed to this repository go: to itself, or to the only hosted one of a group. */
+  /**
+   * Where artifacts that are deployed to this repository go: to itself, or to the only hosted one
+   * of a group.
+   */
   findHosted(name: string): Result<HostedRepository, Refusal> {
     const found = this.find(name)
     if (!found.ok) return found
@@ -204,10 +215,15 @@ export class Repositories {
   }
 }
 
-/** The repository from which builds resolve. What is added by command is in it without being named. */
+/**
+ * The repository from which builds resolve. What is added by command is in it without being named.
+ */
 const PUBLIC = 'public'
 
-/** Hosted repositories come before those of other servers, which are asked last. Groups are made of the others, and stay out. */
+/**
+ * Hosted repositories come before those of other servers, which are asked last. Groups are made of
+ * the others, and stay out.
+ */
 function withLater(
   members: readonly string[],
   later: readonly AddedRepository[],
@@ -244,7 +260,10 @@ function repositoriesIn(
   return all
 }
 
-/** The names of a repository and of all that it consists of, each once, in the order in which they are asked. */
+/**
+ * The names of a repository and of all that it consists of, each once, in the order in which they
+ * are asked.
+ */
 export function memberNamesOf(
   name: string,
   settings: RepositorySettings,

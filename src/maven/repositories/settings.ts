@@ -100,7 +100,8 @@ const Hosted = z.strictObject({
   /** Only an administrator may deploy. */
   adminOnly: z.exactOptional(boolean()),
   /**
-   * The number of newest builds to keep of each SNAPSHOT version. Lower: less space; 1: a build may lose what it is resolving.
+   * The number of newest builds to keep of each SNAPSHOT version. Lower: less space; 1: a build may
+   * lose what it is resolving.
    */
   snapshotBuildsMax: z.exactOptional(integer(1)),
   /** The rules of its clean-up: see `CleanupRules`. */
@@ -122,13 +123,19 @@ const Remote = z.strictObject({
   allow: z.exactOptional(Groups),
   /** Groups that it is never asked for. */
   deny: z.exactOptional(Groups),
-  /** Lower: new versions are seen sooner; higher: fewer requests. 60 by default, 5 for SNAPSHOT versions. */
+  /**
+   * Lower: new versions are seen sooner; higher: fewer requests. 60 by default, 5 for SNAPSHOT
+   * versions.
+   */
   metadataMaxAgeMinutes: z.exactOptional(integer(0, MINUTES_MAX)),
   /** For what is fetched from there; what was unused longest goes first. 0: no limit. */
   storageBytesMax: z.exactOptional(Bytes),
   /** Serve what is here and ask nobody. */
   offline: z.exactOptional(boolean()),
-  /** For a repository that wants to know who asks; the password is in the file, or in the environment variable. */
+  /**
+   * For a repository that wants to know who asks; the password is in the file, or in the
+   * environment variable.
+   */
   username: z.exactOptional(z.string()),
   /** Instead of a user: the password is a Bearer token, or the value of this header. */
   bearer: z.exactOptional(boolean()),
@@ -141,7 +148,10 @@ const Remote = z.strictObject({
   httpProxy: z.exactOptional(
     z.string().check(z.regex(/^https?:\/\/[^/\s]+\/?$/i, 'must be like http://proxy:3128')),
   ),
-  /** How long to wait for its answer, without the body. Lower: a slow server fails; higher: clients give up first. */
+  /**
+   * How long to wait for its answer, without the body. Lower: a slow server fails; higher: clients
+   * give up first.
+   */
   timeoutSeconds: z.exactOptional(integer(1, SECONDS_MAX)),
   /** What it answers for missing files, besides 404 and 410. */
   notFoundStatuses: z.exactOptional(NotFoundStatuses),
@@ -151,7 +161,10 @@ const Remote = z.strictObject({
   minAge: z.exactOptional(Duration),
 })
 
-/** The cluster can keep the password too. In a file it would be readable by whoever reads the other settings. */
+/**
+ * The cluster can keep the password too. In a file it would be readable by whoever reads the other
+ * settings.
+ */
 const AddedRemote = z.extend(Remote, { password: z.exactOptional(z.string()) })
 
 const Group = z.strictObject({
@@ -190,7 +203,10 @@ const Repositories = z.pipe(
 )
 
 export type ArtifactSettings = {
-  /** The largest artifact accepted. Lower: fat jars are refused; higher: one upload may fill the disk. */
+  /**
+   * The largest artifact accepted. Lower: fat jars are refused; higher: one upload may fill the
+   * disk.
+   */
   readonly uploadBytesMax: number
   /** The built-in ones too. */
   readonly repositories: RepositorySettings
@@ -213,7 +229,10 @@ export const settings: SliceSettings<ArtifactSettings> = {
   ),
 }
 
-/** A repository that is added while the node runs, with the spelling of its settings corrected; or what is wrong, as a sentence. */
+/**
+ * A repository that is added while the node runs, with the spelling of its settings corrected; or
+ * what is wrong, as a sentence.
+ */
 export function checkAdded(
   name: string,
   given: Readonly<Record<string, unknown>>,

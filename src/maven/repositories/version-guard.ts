@@ -11,7 +11,9 @@ type VersionGuardParts = {
   readonly isNeeded: () => Promise<Result<boolean, Refusal>>
 }
 
-/** The first `artifact-repo` that enforces blocks, quotas and minimum ages, and counts downloads. */
+/**
+ * The first `artifact-repo` that enforces blocks, quotas and minimum ages, and counts downloads.
+ */
 const FIRST_VERSION = '0.3.0'
 
 /** Whether an older `artifact-repo` would break the promise of these settings. */

@@ -12,7 +12,10 @@ export type Source =
   | { readonly kind: 'inline'; readonly bytes: Uint8Array }
   | { readonly kind: 'blob'; readonly digest: Digest }
 
-/** The checksums that clients upload and ask for, of bytes in memory. SHA-512 is computed when it is first needed. */
+/**
+ * The checksums that clients upload and ask for, of bytes in memory. SHA-512 is computed when it is
+ * first needed.
+ */
 export function sumsOf(bytes: Uint8Array): Sums {
   return {
     sha256: hash('sha256', bytes, 'hex') as Digest,
@@ -47,7 +50,10 @@ export async function bytesOf(
   return read.ok ? ok(concat(pieces)) : read
 }
 
-/** A record without readable bytes is damage, never "not found": Maven would take the file from elsewhere. */
+/**
+ * A record without readable bytes is damage, never "not found": Maven would take the file from
+ * elsewhere.
+ */
 export function readRefusal(error: Missing | Corrupt | Unavailable): Refusal {
   switch (error.kind) {
     case 'missing':
@@ -59,7 +65,10 @@ export function readRefusal(error: Missing | Corrupt | Unavailable): Refusal {
   }
 }
 
-/** The pieces in order; each is valid only until the next one is asked for. Throws a refusal's detail when damaged. */
+/**
+ * The pieces in order; each is valid only until the next one is asked for. Throws a refusal's
+ * detail when damaged.
+ */
 export async function* pieces(
   blobs: BlobStore,
   source: Source,

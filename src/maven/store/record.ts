@@ -18,7 +18,9 @@ import type { VersionMark } from '../metadata/metadata.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import type { FileKind } from '../model/coordinates.ts'
 
-/** Small bodies live in the map: one durable write instead of a blob, its manifest and the record. */
+/**
+ * Small bodies live in the map: one durable write instead of a blob, its manifest and the record.
+ */
 export const INLINE_BODY_BYTES_MAX = 64 * 1_024
 
 /** One stored file. `timeMs` is when it was accepted, milliseconds since 1970. */
@@ -29,25 +31,44 @@ export type FileRecord = {
   readonly sums: Sums
   /** Algorithms whose uploaded checksum file matched. */
   readonly verified: readonly ChecksumAlgorithm[]
-  /** Algorithms whose uploaded checksum file did not match: not empty means quarantined, hidden from readers. */
+  /**
+   * Algorithms whose uploaded checksum file did not match: not empty means quarantined, hidden from
+   * readers.
+   */
   readonly mismatched: readonly ChecksumAlgorithm[]
   /** The principal that uploaded it; only it may replace a quarantined file. */
   readonly publisher: string
-  /** The packaging that a POM names; absent for other files and for a POM that could not be read. */
+  /**
+   * The packaging that a POM names; absent for other files and for a POM that could not be read.
+   */
   readonly packaging?: string
-  /** The reference that keeps its bytes in the blob store; absent when they are inline, and in records of early versions. */
+  /**
+   * The reference that keeps its bytes in the blob store; absent when they are inline, and in
+   * records of early versions.
+   */
   readonly reference?: BlobReference
-  /** The server chose this timestamp and build number for an upload under the literal SNAPSHOT name. */
+  /**
+   * The server chose this timestamp and build number for an upload under the literal SNAPSHOT name.
+   */
   readonly assigned?: true
-  /** Classifier and extension as the publisher named them, for a file of a SNAPSHOT whose name can be split in several ways. */
+  /**
+   * Classifier and extension as the publisher named them, for a file of a SNAPSHOT whose name can
+   * be split in several ways.
+   */
   readonly kind?: FileKind
   /** Where it was fetched, for a file that nobody deployed. */
   readonly origin?: Origin
-  /** When a client last got such a file, to within some hours; absent until the first time after that. */
+  /**
+   * When a client last got such a file, to within some hours; absent until the first time after
+   * that.
+   */
   readonly usedMs?: number
 }
 
-/** What a remote repository said of a file. `checkedMs` is when it last confirmed that the file is current. */
+/**
+ * What a remote repository said of a file. `checkedMs` is when it last confirmed that the file is
+ * current.
+ */
 export type Origin = {
   readonly url: string
   readonly checkedMs: number
@@ -55,7 +76,10 @@ export type Origin = {
   readonly lastModified?: string | undefined
 }
 
-/** SHA-1 and SHA-256 are computed while a file streams in, MD5 too of a small one; the others when first needed. */
+/**
+ * SHA-1 and SHA-256 are computed while a file streams in, MD5 too of a small one; the others when
+ * first needed.
+ */
 export type Sums = {
   readonly sha256: Digest
   readonly sha1: string
@@ -74,7 +98,9 @@ export function claimsKey(path: string): string {
   return `claims:${path}`
 }
 
-/** The checksums of a fetched file that was evicted: it must be the same when it is fetched again. */
+/**
+ * The checksums of a fetched file that was evicted: it must be the same when it is fetched again.
+ */
 export function evictedKey(path: string): string {
   return `evicted:${path}`
 }

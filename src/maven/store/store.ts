@@ -31,7 +31,10 @@ import {
   type FileRecord,
 } from './record.ts'
 
-/** Each round means that another request has changed the file; more than this mean that something is wrong. */
+/**
+ * Each round means that another request has changed the file; more than this mean that something is
+ * wrong.
+ */
 const ATTEMPTS_MAX = 20
 
 export type StoreParts = {
@@ -56,8 +59,8 @@ export type HeldClaims = { readonly claims: Claims; readonly condition: Conditio
 export type RecordKey = { readonly partitionKey: string; readonly path: string }
 
 /**
- * The artifact records, typed. An unchanged record gives the same `StoredFile` object, so that derived values can be cached with
- * it.
+ * The artifact records, typed. An unchanged record gives the same `StoredFile` object, so that
+ * derived values can be cached with it.
  */
 export class ArtifactStore {
   readonly artifacts: MapSpace
@@ -101,7 +104,10 @@ export class ArtifactStore {
     return found && this.decode(found)
   }
 
-  /** The local copy of a small file's bytes. They belong to the record if `known` still returns it, since one write made both. */
+  /**
+   * The local copy of a small file's bytes. They belong to the record if `known` still returns it,
+   * since one write made both.
+   */
   knownBody({ partitionKey, path }: RecordKey, { version }: StoredFile): Uint8Array | undefined {
     const body = this.artifacts.peek(partitionKey, bodyKey(path))
     return body === undefined || compareWriteVersions(body.version, version) > 0
@@ -134,8 +140,8 @@ export class ArtifactStore {
   }
 
   /**
-   * Replaces the record by the result of `change`, and tries again if another write came first. Does nothing without a record, or
-   * when `change` returns undefined.
+   * Replaces the record by the result of `change`, and tries again if another write came first.
+   * Does nothing without a record, or when `change` returns undefined.
    */
   async changeFile(
     place: RecordKey,
@@ -156,7 +162,10 @@ export class ArtifactStore {
     return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
   }
 
-  /** When a client's metadata last named this version of the file's artifact, and the condition that this is unchanged. */
+  /**
+   * When a client's metadata last named this version of the file's artifact, and the condition that
+   * this is unchanged.
+   */
   async mark(
     { partitionKey }: RecordKey,
     version: string,
@@ -182,14 +191,17 @@ export class ArtifactStore {
   }
 
   /**
-   * Releases the blob of a record that was durably removed, or of a body that was not recorded. If this fails, the bytes only
-   * take up space for a while.
+   * Releases the blob of a record that was durably removed, or of a body that was not recorded. If
+   * this fails, the bytes only take up space for a while.
    */
   async release({ sums, reference }: Kept): Promise<void> {
     if (reference !== undefined) await this.blobs.release(sums.sha256, reference)
   }
 
-  /** Removes the file with its body and checksums, if its record meets the condition, and does what `further` says. */
+  /**
+   * Removes the file with its body and checksums, if its record meets the condition, and does what
+   * `further` says.
+   */
   async removeFile(
     { partitionKey, path }: RecordKey,
     condition?: Condition,
@@ -204,9 +216,10 @@ export class ArtifactStore {
   }
 
   /**
-   * Maps `read` over all entries whose sort key begins with `prefix`. Pages are processed as they come, so that other requests
-   * are served in between and memory is freed. `version` is the partition key's at the first page; if it is still the same, the
-   * entries are one consistent state.
+   * Maps `read` over all entries whose sort key begins with `prefix`. Pages are processed as they
+   * come, so that other requests are served in between and memory is freed. `version` is the
+   * partition key's at the first page; if it is still the same, the entries are one consistent
+   * state.
    */
   async scan<T>(
     partitionKey: string,
@@ -227,7 +240,10 @@ export class ArtifactStore {
     return ok({ entries, version })
   }
 
-  /** Writes with a new request id. An unknown outcome is final: the map has already retried for as long as that is safe. */
+  /**
+   * Writes with a new request id. An unknown outcome is final: the map has already retried for as
+   * long as that is safe.
+   */
   async write(
     space: MapSpace,
     partitionKey: string,

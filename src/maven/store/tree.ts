@@ -13,16 +13,20 @@ const KNOWN_MAX = 20_000
 /** Plugin prefixes of a group are kept beside its children; no file name contains a colon. */
 const PLUGIN_PREFIX = 'plugin:'
 
-/** Read at a time: the files of a version fit, and a directory of thousands is not read to find its first child. */
+/**
+ * Read at a time: the files of a version fit, and a directory of thousands is not read to find its
+ * first child.
+ */
 const PAGE_ENTRIES = 100
 
 /** Entries have no value, only a key. */
 const NOTHING = new Uint8Array()
 
 /**
- * The directories above the artifacts, in the space `tree`: partition key `repository/directory`, one entry `name/` for each
- * directory below it. The files of a directory are listed from the records. Entries are written before the first file below them
- * and never removed, so no removal can race with an upload; listings leave out directories without files.
+ * The directories above the artifacts, in the space `tree`: partition key `repository/directory`,
+ * one entry `name/` for each directory below it. The files of a directory are listed from the
+ * records. Entries are written before the first file below them and never removed, so no removal
+ * can race with an upload; listings leave out directories without files.
  */
 export class Tree {
   readonly #store: ArtifactStore
@@ -49,7 +53,7 @@ export class Tree {
     return ok(undefined)
   }
 
-  /** Whether there ever was a file below a directory. Much cheaper than a look at its files. */
+  /** Whether there ever was a file below a directory. Much cheaper than reading its files. */
   async has(repository: string, directory: string): Promise<Result<boolean, Refusal>> {
     const slash = directory.lastIndexOf('/')
     const parent = `${repository}/${directory.slice(0, Math.max(0, slash))}`
@@ -57,7 +61,10 @@ export class Tree {
     return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
   }
 
-  /** The names of the first `limit` directories below a directory (`''` is the root), in the order of their bytes. */
+  /**
+   * The names of the first `limit` directories below a directory (`''` is the root), in the order
+   * of their bytes.
+   */
   async directories(
     repository: string,
     directory: string,

@@ -36,7 +36,9 @@ export class DownloadCounter {
     this.#startedMs = clock.nowMs()
   }
 
-  /** A client has asked for a file. Without `isDownload`, as for a HEAD, it counts only as a use. */
+  /**
+   * A client has asked for a file. Without `isDownload`, as for a HEAD, it counts only as a use.
+   */
   count(partitionKey: string, layout: ArtifactPath, user: string, isDownload: boolean): void {
     const tally =
       this.#pending.get(partitionKey)?.get(layout.baseVersion) ??
