@@ -11,14 +11,36 @@ export function matchesClaims(rule: TrustRule, claims: Claims): boolean {
   )
 }
 
-/** Claims that are the same for all jobs of an issuer, or that any job can choose. */
-const SHARED_CLAIMS: ReadonlySet<string> = new Set(['iss', 'aud'])
+/** Claims of GitHub and GitLab that a stranger's project can have with the same value as ours. */
+const GENERIC_CLAIMS: ReadonlySet<string> = new Set([
+  'aud',
+  'base_ref',
+  'deployment_tier',
+  'environment',
+  'environment_protected',
+  'event_name',
+  'head_ref',
+  'iss',
+  'pipeline_source',
+  'project_visibility',
+  'ref',
+  'ref_path',
+  'ref_protected',
+  'ref_type',
+  'repository_visibility',
+  'runner_environment',
+  'workflow',
+])
 
-/** Whether the rule picks out certain jobs. A public CI service issues tokens to anyone. */
+/** With which the `sub` of every job of GitHub, GitLab and Kubernetes begins. */
+const GENERIC_PREFIX = /^(?:repo|project_path|system:serviceaccount):/
+
+/** Whether the rule names whose jobs it means. A public CI service issues tokens to anyone. */
 export function isSelective({ claims }: TrustRule): boolean {
-  return Object.entries(claims).some(
-    ([name, pattern]) => !SHARED_CLAIMS.has(name) && /[\p{L}\p{N}]/u.test(pattern),
-  )
+  return Object.entries(claims).some(([name, pattern]) => {
+    const [fixedStart = ''] = pattern.replace(GENERIC_PREFIX, '').split('*')
+    return !GENERIC_CLAIMS.has(name) && /[\p{L}\p{N}]/u.test(fixedStart)
+  })
 }
 
 /** A list matches if one of its items does. Numbers and booleans are compared as text. */
