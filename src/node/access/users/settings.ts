@@ -48,6 +48,11 @@ const OidcSection = z.strictObject({
   promptConsent: z._default(boolean(), true),
 })
 
+/** Such a refusal quotes the whole section, where an unknown key may hold a password. */
+function ofValidSection(error: string) {
+  return { error, when: ({ issues }: z.core.ParsePayload) => issues.length === 0 }
+}
+
 /** `[sign_in]` of aether.toml. One provider only, so that a user's name means one person. */
 export const SignInSection = z
   .strictObject({
@@ -57,13 +62,13 @@ export const SignInSection = z
     recheck: Duration.default(10 * 60_000),
     ldap: LdapSection.refine(
       ({ bindDn, bindPasswordFile }) => (bindDn === undefined) === (bindPasswordFile === undefined),
-      'needs bind_dn and bind_password_file together',
+      ofValidSection('needs bind_dn and bind_password_file together'),
     ).optional(),
     oidc: OidcSection.optional(),
   })
   .refine(
     ({ ldap, oidc }) => (ldap === undefined) !== (oidc === undefined),
-    'needs either [sign_in.oidc] or [sign_in.ldap]',
+    ofValidSection('needs either [sign_in.oidc] or [sign_in.ldap]'),
   )
 
 export type SignInSettings = z.output<typeof SignInSection>
