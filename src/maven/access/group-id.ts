@@ -1,7 +1,7 @@
 /** Which groupId decides who may use a path. Undefined asks for a right on the whole repository. */
 import type { LayoutPath } from '../model/layout.ts'
 
-/** The metadata of a directory counts as that of a group, though it may also be an artifact's. */
+/** Metadata that can be a group's as well as an artifact's counts as the group's. */
 export function groupIdOfFile(layout: LayoutPath): string | undefined {
   switch (layout.kind) {
     case 'artifact':
@@ -9,9 +9,8 @@ export function groupIdOfFile(layout: LayoutPath): string | undefined {
     case 'checksum':
       return groupIdOfFile(layout.target)
     case 'metadata':
-      return layout.level.kind === 'version'
-        ? layout.level.groupId
-        : groupIdOfDirectory(layout.directory)
+      if (layout.level.kind === 'version') return layout.level.groupId
+      return layout.level.groupId ?? layout.level.artifact?.groupId
     case 'other':
       return groupIdOfDirectory(layout.home)
   }

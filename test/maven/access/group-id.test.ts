@@ -7,6 +7,7 @@ test.each([
   ['com/acme/shop/1.0-SNAPSHOT/maven-metadata.xml', 'com.acme'],
   ['com/acme/shop/maven-metadata.xml', 'com.acme.shop'],
   ['com/acme/shop.web/maven-metadata.xml', 'com.acme'],
+  ['com/acme/shop/3d.core/maven-metadata.xml', 'com.acme.shop'],
   ['com/acme/shop/1.0/notes.txt', 'com.acme'],
   ['com/acme/shop/site/index.html', 'com.acme.shop.site'],
   ['com/acme/tool_2.12_1.0/1.3/tool-1.3.jar', 'com.acme'],
