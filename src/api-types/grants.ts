@@ -68,7 +68,7 @@ export const checkAccess = endpoint({
     ),
     /** Everything that the subject may do. */
     permissions: z.array(ExplainedPermission),
-    /** Why the subject has no rights of its own now, such as an expired token. */
+    /** What else explains them, such as the groups of a user or the expiry of a token. */
     note: z.optional(z.string()),
   }),
 })

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { descriptor, writeJar } from '../cli/fixture.ts'
 import type { Server } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { hex, noise } from '../http/client.ts'
@@ -45,6 +46,15 @@ test.each([
   ['com:acme:1.0', 403],
 ])('a token for com.acme.shop deploys %s: %i', async (coordinates, status) => {
   expect(await shop.deploy(coordinates)).toBe(status)
+})
+
+test('the command line deploys and resolves with a limited token', async () => {
+  const jar = await writeJar(shop.home, 'cli.jar', descriptor('com.acme.shop', 'cli', '1.0'))
+  await shop.ok(`deploy ${jar}`)
+  expect(await shop.ok('versions com.acme.shop:cli')).toBe('1.0  (release, latest)')
+  await shop.ok('resolve com.acme.shop:cli:RELEASE -o got.jar')
+  const other = await writeJar(shop.home, 'other.jar', descriptor('com.acme.oss', 'cli', '1.0'))
+  expect((await shop.run(`deploy ${other}`)).stderr).toContain('403')
 })
 
 test('a refused upload names the right that is missing', async () => {

@@ -160,8 +160,11 @@ async function rightsOfUser(
     const note = `${name} has never signed in, so their groups are not known.`
     return ok({ permissions: policy.ofUser({ name, groups: [] }), note })
   }
-  if (user.value.leftMs === undefined) return ok({ permissions: policy.ofUser(user.value) })
-  return ok({ permissions: [], note: `The identity provider has ended the sign-in of ${name}.` })
+  if (user.value.leftMs !== undefined) {
+    return ok({ permissions: [], note: `The identity provider has ended the sign-in of ${name}.` })
+  }
+  const note = `The groups of ${name}: ${user.value.groups.join(', ') || 'none'}.`
+  return ok({ permissions: policy.ofUser(user.value), note })
 }
 
 function noteOn({ anonymous }: AccessControl): Pick<Rights, 'note'> {
