@@ -20,7 +20,7 @@ export const deleteArtifacts = adminSpec({
   output: z.object({
     repository: z.string(),
     ...Amount,
-    /** Those of the files that did not go to the trash. */
+    /** The files that did not go to the trash. */
     purgedFiles: z.int(),
     deletion: z.optional(z.string()),
   }),
@@ -70,7 +70,7 @@ export const restoreFromTrash = adminSpec({
   output: z.object({
     deletion: z.string(),
     ...TrashTotal,
-    /** They stay in the trash. The first hundred are listed. */
+    /** Skipped items stay in the trash. The first hundred are listed. */
     skippedItems: z.int(),
     skipped: z.array(z.object({ name: z.string(), repository: z.string(), reason: z.string() })),
     hasEarlier: z.boolean(),

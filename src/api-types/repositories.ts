@@ -13,9 +13,9 @@ const Texts = z.array(z.string())
 export const Repository = z.looseObject({
   name: z.string(),
   type: z.enum(['hosted', 'proxy', 'group']),
-  /** It was added by command, for the whole cluster, and can be removed by command. */
+  /** The repository was added by command, for the whole cluster, and can be removed by command. */
   isAdded: z.optional(z.boolean()),
-  /** It is in aether.toml, where alone it can be changed. */
+  /** The repository is declared in aether.toml, and can be changed only there. */
   isDeclared: z.optional(z.boolean()),
   url: z.optional(z.string()),
   members: z.optional(Texts),

@@ -12,7 +12,7 @@ export const Service = z.object({
   state: z.enum(['ACTIVE', 'STARTING', 'FAILED', 'AVAILABLE']),
   /** Absent when it does not run. */
   lifecycle: z.optional(Lifecycle),
-  /** It changes its version when nodes restart. */
+  /** The service runs inside the node, and changes its version when nodes restart. */
   isInside: z.boolean(),
   /** The version that `aether infra upgrade` takes. */
   newer: z.optional(z.string()),

@@ -53,7 +53,7 @@ export const Token = z.extend(ScopedRole, {
   lastUsedMs: z.optional(z.number()),
   /** The closed site for which the files that it asks for are noted. */
   records: z.optional(z.string()),
-  /** It was issued by a sign-in, and may manage the other tokens of its user. */
+  /** The token was issued by a sign-in, and may manage the other tokens of its user. */
   isLogin: z.optional(z.boolean()),
 })
 export type Token = Infer<typeof Token>

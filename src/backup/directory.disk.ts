@@ -89,7 +89,7 @@ export class BackupDirectory {
 
   /** Completes a backup, once all its objects are durable. */
   async writeBackup(contents: Contents): Promise<Backup> {
-    // All of them: an interrupted backup may have left names that are not durable yet.
+    // Sync all directories: an interrupted backup may have left names that are not durable yet.
     await concurrently(this.#shards, SHARDS_AT_ONCE, (shard) =>
       syncDirectory(join(this.path, 'objects', shard)),
     )

@@ -29,7 +29,7 @@ export async function prune(options: PruneOptions): Promise<Pruned> {
   const damage = await dropNeeded(directory, older, unused)
   if (damage !== undefined) return { removed, damage }
   for (const digest of unused) {
-    // Whoever has taken over the directory relies on every object that it has found there.
+    // A process that has taken over the directory relies on every object that it has found there.
     await lock.refresh()
     await directory.removeObject(digest)
   }

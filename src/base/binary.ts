@@ -66,7 +66,7 @@ export class BinaryWriter {
     return this
   }
 
-  /** The UTF-8 bytes of `value` alone: only where something else tells where they end. */
+  /** The UTF-8 bytes of `value` alone: only where their length is known otherwise. */
   text(value: string): this {
     this.#reserve(value.length * UTF8_BYTES_PER_UNIT)
     this.size += this.#shortText(value) || this.#anyText(value)

@@ -1,2 +1,2 @@
-/** Where a node is without settings, and where the client looks for one unless it is told. */
+/** The address of a node without settings, and the client's default. */
 export const DEFAULT_SERVER = 'http://127.0.0.1:8080'

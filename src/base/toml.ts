@@ -22,7 +22,7 @@ export class TomlFile {
       return err({ line, detail: 'this is neither UTF-8 nor UTF-16: save the file as UTF-8' })
     }
     const file = TomlFile.#parse(text)
-    // Only what cannot be read is looked at again: a text that is TOML means what TOML says.
+    // Only a file that fails to parse is repaired: valid TOML is never reinterpreted.
     const plain = file.ok ? text : withPlainSigns(text)
     return plain === text ? file : TomlFile.#parse(plain)
   }

@@ -25,7 +25,7 @@ export function giveBack({ buffer, byteLength }: Uint8Array): void {
 /** From here on the bytes themselves cost more than their memory. */
 const LARGE_BYTES = 4 * 1_024
 
-/** Some dozens of rows and messages; few enough that it does not matter who keeps one a little longer. */
+/** Room for some dozens of rows and messages; small enough that retaining one does no harm. */
 const MEMORY_BYTES = 32 * 1_024
 
 let memory = new ArrayBuffer(MEMORY_BYTES)

@@ -11,7 +11,7 @@ export type Instance = {
   /** Instances of one build are interchangeable. */
   readonly build: string
   readonly node: NodeId
-  /** It gets no new requests, and stops when it has answered the current ones. */
+  /** The instance gets no new requests, and stops when it has answered the current ones. */
   readonly isLeaving: boolean
 }
 
@@ -39,7 +39,7 @@ export type Wanted = {
   readonly isJavaExact?: boolean
   /** There are never two instances at a time, not even in a network cut. */
   readonly isSingleton: boolean
-  /** Its instances have directories on their nodes, and never move. */
+  /** The slice's instances have directories on their nodes, and never move. */
   readonly hasData: boolean
   /** An instance replaces an old one only after it has been healthy for this long. Default: 0. */
   readonly minHealthyMs?: number
@@ -54,9 +54,11 @@ export type Host = {
   readonly zone?: string | undefined
   /** For how long it has been down; 0 while it is up. */
   readonly downMs: number
-  /** It is about to stop or its disk is full: it keeps its instances and gets no new ones. */
+  /** The node is about to stop or its disk is full: it keeps its instances and gets no new ones. */
   readonly isReserved: boolean
-  /** It is about to leave the cluster: it gets no new instances, and its own move elsewhere. */
+  /**
+   * The node is about to leave the cluster: it gets no new instances, and its own move elsewhere.
+   */
   readonly isDraining?: boolean
   /** The memory for all its instances together. */
   readonly memoryBytes: number

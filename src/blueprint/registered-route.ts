@@ -20,7 +20,7 @@ const ROUTES_MAX = 500
 /** Of the list as JSON, which is a value of the control state and has 64 KiB there. */
 const BYTES_MAX = 60 * 1_024
 
-/** For what is longer, 24 days, timers end at once. */
+/** The longest delay of a timer, 24 days; a longer one fires at once. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
 const Registered = z.strictObject({

@@ -3,7 +3,7 @@ import type { Fault } from './fault.ts'
 import { NAME, parametersIn, patternOf, type RoutePattern } from './route-pattern.ts'
 
 /**
- * What `[routing]` sends where: requests to a slice as they are, or calls of one of its methods.
+ * A line of `[routing]`: requests go to a slice as they are, or become calls of one of its methods.
  */
 export type Route = RoutePattern & {
   /** The name of a slice of the blueprint. */

@@ -1,8 +1,8 @@
 /** A slice as a blueprint wants it. */
 export type SliceSpec = {
-  /** From the artifactId; by it routes and other slices name it. */
+  /** Derived from the artifactId; routes and other slices use it. */
   readonly name: string
-  /** Its coordinates as they were written; see `parseSliceArtifact`. */
+  /** The coordinates as they were written; see `parseSliceArtifact`. */
   readonly artifact: string
   readonly instances: number
   /** The memory limit of one instance with all its child processes. */
@@ -26,7 +26,7 @@ export type SliceSpec = {
   readonly ports?: readonly string[] | undefined
   /** The one of `ports` on which `health` is asked. */
   readonly healthPort?: string | undefined
-  /** It does not listen on PORT, and is healthy while it runs. */
+  /** The program does not listen on PORT, and is healthy while it runs. */
   readonly isWorker?: true | undefined
   readonly isSingleton: boolean
   /** Each instance gets a directory on its node that outlives it. */

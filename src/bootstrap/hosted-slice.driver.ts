@@ -65,12 +65,12 @@ export class HostedSlice {
     return this.#loaded && { file: this.#loaded.file, version: this.#loaded.jar.manifest.version }
   }
 
-  /** Its settings, if it has any; known once it is loaded. */
+  /** The slice's settings, if it has any; known once it is loaded. */
   get settings(): SliceSettings | undefined {
     return this.#loaded?.slice.settings
   }
 
-  /** Those of the loaded jar. They refuse calls while the slice is not ACTIVE. */
+  /** The admin methods of the loaded jar. They refuse calls while the slice is not ACTIVE. */
   get adminMethods(): readonly AdminMethod[] {
     return this.#adminMethods
   }

@@ -91,7 +91,7 @@ const Manifest = z.object({
   set: z.object({ sha256: Sha256, sizeBytes: Size, files: Size }),
 })
 
-/** What a part of a bundle has, and what it says of the other parts. */
+/** The contents of one part of a bundle, and its references to the other parts. */
 export type Manifest = z.output<typeof Manifest>
 export type PartFile = Manifest['files'][number]
 export type Withdrawn = Manifest['withdrawn'][number]

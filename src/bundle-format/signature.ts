@@ -6,7 +6,10 @@ import { MANIFEST, malformed, type PartRefusal, parseJson } from './manifest.ts'
 
 /** Signs parts: an Ed25519 key in the form of `openssl genpkey -algorithm ed25519`. */
 export type SigningKey = {
-  /** Its public half, as `trusted_keys` names it: the one line between the first and the last of a PEM file. */
+  /**
+   * The public key, as `trusted_keys` names it: the one line between the first and the last of a
+   * PEM file.
+   */
   readonly publicKey: string
   sign(bytes: Uint8Array): Uint8Array
 }

@@ -33,7 +33,7 @@ export function localHeader({
   return concat([...fields, nameBytes, extra])
 }
 
-/** What stands after all files: the list of the entries, and where it is. `offset` is its own place. */
+/** The central directory, which follows all files. `offset` is its position in the archive. */
 export function centralDirectory(entries: readonly ZipEntry[], offset: number): Uint8Array {
   const headers = concat(entries.map(centralHeader))
   const isLarge = entries.length >= LIMIT_16 || offset + headers.length >= LIMIT_32

@@ -11,7 +11,10 @@ export type CachePlacement = {
   readonly members: readonly CacheMember[]
   /** A letter for each replica: its place among the members, in base 36. */
   readonly rows: readonly string[]
-  /** Whither the caches are on their way: these hold them too, and lead when all are complete. */
+  /**
+   * Target placement during a rebalance. These nodes receive copies, and take over once all copies
+   * are complete.
+   */
   readonly target?: readonly string[] | undefined
   /**
    * All databases of a blueprint have the row of its first one, so that one process can answer for
@@ -28,7 +31,7 @@ export type CachePlacement = {
  */
 export type CacheMember = { readonly node: string; readonly boot: string }
 
-/** What the process of a node tells the nodes. */
+/** The status that a cache process reports to the nodes. */
 export type CachesReport = {
   /** `host:port` for the other processes. */
   readonly address: string

@@ -39,7 +39,7 @@ export class Caches {
     this.#journals = options.journals
   }
 
-  /** What they all take of it. */
+  /** The memory that all caches use together. */
   get sizeBytes(): number {
     return [...this.#all.values()].reduce((sum, { engine }) => sum + engine.sizeBytes, 0)
   }
@@ -91,7 +91,8 @@ export class Caches {
     cache.uses = registry.openedOf(cache.name)?.uses ?? cache.uses
     if (registry.isOrphaned(cache.name)) return
     const settings = registry.settingsOf(cache.name)
-    // Its keys are looked up elsewhere from now on, and would be outdated when that changes back.
+    // The cache's keys are looked up elsewhere from now on, and would be outdated when that changes
+    // back.
     if (settings.partitioned !== cache.settings.partitioned) cache.clear()
     this.configure(cache, settings)
   }

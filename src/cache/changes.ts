@@ -11,6 +11,6 @@ export type Changes = {
   deleteItem(key: Span, item: Span): void
   clear(): void
   claim(claim: Claim): void
-  /** It has other settings. */
+  /** The cache's settings have changed. */
   configured(): void
 }

@@ -1,4 +1,4 @@
-/** Who loads which value at the moment, so that nobody else does. */
+/** A client's exclusive right to load the value of a key. */
 export type Claim = { readonly key: string; readonly owner: string; readonly endMs: number }
 
 /** The claims of one cache. They end by themselves unless they are renewed. */
@@ -15,7 +15,7 @@ export class Claims {
   set(claim: Claim, nowMs: number): void {
     this.#all.delete(claim.key)
     if (claim.endMs > nowMs) this.#all.set(claim.key, claim)
-    // Those that were set longest ago come first.
+    // The oldest claims come first.
     for (const [key, { endMs }] of this.#all) {
       if (endMs > nowMs) return
       this.#all.delete(key)

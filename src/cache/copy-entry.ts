@@ -15,7 +15,7 @@ export function copyEntry(from: NamedCache, key: Span, to: NamedCache, next: Spa
   if (count > 0 && !to.engine.hasRoomFor(next, 0, engine.sizeOf(entry))) return false
   if (!to.put(next, { bytes: value, start: 0, end: value.length }, kind, expiryMs)) return false
   for (let place = 0; place < count; place++) {
-    // Both are looked for again: to make room for one the other may have been evicted.
+    // Look both entries up again: making room for one may have evicted the other.
     const [source, target] = [engine.peek(key), to.engine.peek(next)]
     if (source === 0 || target === 0) {
       if (target !== 0) to.delete(next, target)

@@ -1,4 +1,4 @@
-/** A run of bytes in memory of somebody else, so that nothing is copied to look something up. */
+/** A view of bytes that another owner holds, so that a look-up copies nothing. */
 export type Span = { readonly bytes: Uint8Array; readonly start: number; readonly end: number }
 
 /** Names an entry while `generation` stays the same. 0 is none. */
@@ -7,7 +7,7 @@ export type Entry = number
 /** Names an item of an entry until the next change of any cache. 0 is none. */
 export type Item = number
 
-/** What a value is. The engine keeps it and does not look at it. */
+/** The type of a value. The engine stores it without interpreting it. */
 export type Kind = number
 
 export type Bounds = {
@@ -35,8 +35,7 @@ export type Counts = {
 
 /**
  * The entries of one cache. `test/conformance/cache-engine.ts` holds every implementation to this
- * text. Times are milliseconds of the clock that the engine is told; an entry that has expired is
- * never found.
+ * text. Times are milliseconds of the engine's clock; an entry that has expired is never found.
  */
 export interface Engine {
   readonly count: number
@@ -45,8 +44,8 @@ export interface Engine {
   readonly counts: Counts
   readonly expiries: Expiries
   /**
-   * It gives no entries up, and should get no more. What is under way may still be finished: `put`
-   * goes on to work.
+   * The cache evicts nothing and has reached its limit. `put` still works, so that a command under
+   * way can finish.
    */
   readonly isFull: boolean
   /** Changes when entries have come or gone, in this or other caches. */

@@ -48,7 +48,7 @@ export class NamedCache {
   /** The last change that it has: the epoch in which it was made, and its number in it. */
   epoch = 0
   number = 0
-  /** It is a copy that does not have all entries up to that change yet. */
+  /** The cache is a replica that does not have all entries up to that change yet. */
   isPartial = false
   /** How many entries and changes it has taken as a copy. */
   copiedCount = 0
@@ -75,7 +75,7 @@ export class NamedCache {
     if (!this.engine.put(key, value, kind, expiryMs)) return false
     // Undoing has to make room before it brings back what was evicted.
     if (undo.evictionCount !== evictionCount) undo.saveAbsence(this, key)
-    // In a small cache it may have been evicted already, which was told.
+    // In a small cache the entry may have been evicted already, and that was reported.
     if (this.changes !== undefined && this.engine.peek(key) !== 0) {
       this.changes.put(key, value, kind, expiryMs)
     }
@@ -190,7 +190,7 @@ export class NamedCache {
     }
   }
 
-  /** Tells those who watch the key that it has changed. */
+  /** Notifies the key's watchers of a change. */
   touch(key: Span): void {
     if (this.#watchers.size === 0) return
     for (const watcher of this.#watchers.get(nameOf(key)) ?? []) watcher.touched()

@@ -7,7 +7,7 @@ export type ScriptLimits = {
    * Time of the processor, so that a busy machine stops no script that a quiet one would finish.
    */
   readonly cpuMs: number
-  /** What a script keeps in its variables, with what is kept to undo it. */
+  /** The memory of a script's variables and of its undo log. */
   readonly memoryBytes: number
 }
 

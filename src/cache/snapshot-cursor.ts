@@ -85,5 +85,5 @@ function spanOf(bytes: Uint8Array): Span {
   return { bytes, start: 0, end: bytes.length }
 }
 
-/** Between two looks at how much was shown. */
+/** Items between two checks of the page's size. */
 const STEP_ITEMS = 100

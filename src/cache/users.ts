@@ -3,7 +3,7 @@ import { utf8 } from '../base/bytes.ts'
 import type { CacheServiceConfig, KnownToken } from './control/service-config.ts'
 import type { User } from './redis/index.ts'
 
-/** Who may use which caches. */
+/** The tokens that may use caches, and which ones. */
 export class Users {
   readonly #isOpen: boolean
   readonly #isOutdated: () => boolean

@@ -83,7 +83,7 @@ export function currentCall(): CallInProcess | undefined {
 
 const CURRENT = new AsyncLocalStorage<CallInProcess>()
 
-/** Some kilobytes each. More would only wait for each other. */
+/** Each call under way takes some kilobytes. More would only wait for each other. */
 const UNDER_WAY_MAX = 4_096
 
 /** Methods in JavaScript may throw at once, or return no promise. */

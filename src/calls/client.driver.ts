@@ -62,7 +62,7 @@ export class CallClient {
     })
   }
 
-  /** The node tells again whenever something has changed. */
+  /** The node sends the ports again after each change. */
   #use(byService: LocalPorts): void {
     const ports = new Set(Object.values(byService).flat())
     for (const [port, instance] of this.#instances) {
@@ -155,7 +155,7 @@ class Node {
     return undefined
   }
 
-  /** Connects again at once, since the node tells which instances are there. */
+  /** Reconnects at once, since the node reports which instances exist. */
   async #lost(): Promise<void> {
     for (
       let pauseMs = RETRY_MS;

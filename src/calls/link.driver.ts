@@ -28,7 +28,7 @@ export type LinkOptions = {
   readonly serve?: Serve | undefined
   /** Methods of the other side that are known to be idempotent. Results name further ones. */
   readonly idempotent?: readonly string[]
-  /** Takes the instances of which the other side tells. */
+  /** Receives the instances that the other side reports. */
   readonly onPorts?: (byService: LocalPorts) => void
   /** Called when no more calls will be made and all are answered. */
   readonly left?: () => void
@@ -165,7 +165,7 @@ export class CallLink {
       return
     }
     const waiting = this.#slots[number % CALLS_MAX]
-    // It came too late.
+    // The reply came after its call had timed out.
     if (waiting?.number !== number) return
     const mayRepeat = detail === 1
     if (kind === FRAME.result) {

@@ -18,10 +18,7 @@ const KIND = {
   leave: 5,
 } as const
 
-/**
- * What a line may send before the other side has taken it: as much as a socket holds on one
- * machine.
- */
+/** The flow-control window of a stream: as much as a socket holds on one machine. */
 const WINDOW_BYTES = 256 * 1_024
 
 type TrunkEvents = {

@@ -1,9 +1,9 @@
 let startMs = 0
 
 /**
- * The time at which the current event of the loop began, as `performance.now()` tells it: hundreds
- * of calls come with one event, and on some machines the clock takes as long as the rest of passing
- * on a call.
+ * The time at which the current event of the loop began, by `performance.now()`: hundreds of calls
+ * come with one event, and on some machines the clock takes as long as the rest of passing on a
+ * call.
  */
 export function turnMs(): number {
   if (startMs === 0) {

@@ -6,7 +6,10 @@
 export const FEATURES = {
   /** The command `add` in a format that forgets what an earlier node of that name had announced. */
   'fresh-member': 2,
-  /** What runs besides the repository: control keys below `platform/`, and the channel on which nodes tell how instances fare. */
+  /**
+   * Applications and services: control keys below `platform/`, and the channel for the status of
+   * instances.
+   */
   instances: 2,
   /** Calls between instances on different nodes: a channel of their own. */
   calls: 2,

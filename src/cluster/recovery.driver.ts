@@ -26,7 +26,7 @@ export type RecoveryPlan = {
   /** The members that will be refused from now on. */
   readonly others: readonly { readonly id: NodeId; readonly address: string }[]
   readonly partitions: number
-  /** Those of which the survivor has no complete copy. */
+  /** The partitions of which the survivor has no complete copy. */
   readonly lostPartitions: number
   /** Chunks that the survivor's manifests name and its disk lacks. */
   readonly missingChunks: number

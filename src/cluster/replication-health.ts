@@ -28,7 +28,7 @@ export type ReplicationHealth = {
     readonly repaired: number
     /** Of the missing ones, those that no node has. */
     readonly lost: number
-    /** It has not checked all its chunks, or not tried to fetch all that it lacks. */
+    /** The node has not checked all its chunks, or not tried to fetch all that it lacks. */
     readonly isCatchingUp: boolean
     /** All blobs have their chunk references. The rest is known only then. */
     readonly isIndexed: boolean

@@ -9,7 +9,7 @@ const NEWER_NEEDED = 'This needs a newer artifact-repo: aether infra upgrade art
 export function withAdminMethods(slice: Slice): Slice {
   const admin = new RepositoryAdmin()
   const backend = methodClient<Backend>(async (name, input) => {
-    // Its search would show everything to a caller who may read only a part.
+    // The released jar's search would show everything to a caller who may read only a part.
     const { caller } = input as { caller?: Principal }
     if (caller?.may('read') === false) return err({ kind: 'forbidden', detail: NEWER_NEEDED })
     const method = slice.methods[name]

@@ -61,7 +61,10 @@ type Setup = {
   readonly listen: object | undefined
 }
 
-/** Its JSON equals that of 0.2.0 byte for byte: otherwise the runner would restart the process. */
+/**
+ * The configuration's JSON equals that of 0.2.0 byte for byte: otherwise the runner would restart
+ * the process.
+ */
 export function releasedConfiguration(service: string, setup: Setup): SettingValues {
   const { settings, environment, listen } = setup
   if (service === ROUTING) return { listen, address: environment.host }

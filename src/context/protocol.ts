@@ -37,11 +37,13 @@ export type MethodTraits = {
   /** After its reply was lost, the outcome is unknown. */
   readonly isWrite?: true
   /**
-   * It is not sent again after its reply was lost: the cluster remembers a request id only for a
-   * limited number of later writes, which other nodes may have made meanwhile.
+   * The request is not sent again after its reply was lost: the cluster remembers a request id only
+   * for a limited number of later writes, which other nodes may have made meanwhile.
    */
   readonly isSentOnce?: true
-  /** It waits for something else, perhaps for other calls. The node limits these by number. */
+  /**
+   * The request waits for something else, perhaps for other calls. The node limits these by number.
+   */
   readonly isLongLived?: true
   /** The most that its reply carries, if that is more than a few numbers. */
   readonly replyBytes?: number

@@ -72,7 +72,7 @@ export class HttpMap<Value> implements DurableMap<Value> {
 
 const KEY_BYTES_MAX = 1_024
 
-/** Others mean that the key or the value is not accepted. */
+/** Other statuses mean that the key or the value is not accepted. */
 const KINDS: Readonly<Record<number, CallErrorKind>> = {
   401: 'forbidden',
   500: 'failed',

@@ -40,10 +40,10 @@ export function nameInExtracted(
   const name = path.startsWith(classes) ? path.slice(classes.length) : path
   if (name === MANIFEST_PATH || SIGNATURE.test(name)) return undefined
   if (name !== path) return name
-  // Its class stays behind with the launcher.
+  // The service's class stays behind with the launcher.
   if (path === 'META-INF/services/java.nio.file.spi.FileSystemProvider') return undefined
   return path.startsWith('META-INF/') && !names.has(classes + path) ? path : undefined
 }
 
-/** They hold for the jar as it was. */
+/** Signatures are valid only for the original jar. */
 const SIGNATURE = /^META-INF\/[^/]+\.(SF|RSA|DSA|EC)$/i

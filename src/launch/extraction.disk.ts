@@ -103,7 +103,7 @@ async function extract(
   }
   const attributes = parseAttributes(await readManifest(zip, entries))
   const lines = manifestOfExtracted(attributes, nested.mainClass, libraries)
-  // They are folded by bytes.
+  // Manifest lines are folded by bytes.
   const folded = [...lines, '', ''].map((line) => foldLine(Buffer.from(line).toString('latin1')))
   const manifest = Buffer.from(folded.join('\r\n'), 'latin1')
   const application = new NewZipFile()

@@ -82,7 +82,7 @@ export async function readManifest(
   // Java finds it in any letter case.
   const name = [...entries.keys()].find((it) => it.toUpperCase() === MANIFEST_PATH)
   const bytes = await readStart(zip, name && entries.get(name), MANIFEST_BYTES_MAX)
-  // Its lines end after 72 bytes, also within a character.
+  // A manifest's lines end after 72 bytes, also within a character.
   const unfolded = bytes.toString('latin1').replace(/(\r\n|\r|\n) /g, '')
   return Buffer.from(unfolded, 'latin1').toString()
 }
@@ -94,7 +94,7 @@ function describeMissing(mainClass: string, attributes: ReadonlyMap<string, stri
   return `${missing}: it needs files beside it, such as ${others}. Build one jar with everything in it; with Quarkus that is -Dquarkus.package.jar.type=uber-jar`
 }
 
-/** Only the plain launcher has a class path that can be told from the jar. */
+/** Only the plain launcher has a class path that can be derived from the jar. */
 function nestedIn(
   mainClass: string,
   attributes: ReadonlyMap<string, string>,

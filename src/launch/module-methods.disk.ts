@@ -3,8 +3,8 @@ import { text } from 'node:stream/consumers'
 import { inspectJar, withJar } from './jar.disk.ts'
 
 /**
- * Those of `methods` that the module of a slice cannot have, since it mentions their names nowhere.
- * None for other programs, and where other files of the jar may have them.
+ * The `methods` that the module of a slice cannot have, since it mentions their names nowhere. None
+ * for other programs, and where other files of the jar may have them.
  */
 export async function lackedMethods(
   path: string,

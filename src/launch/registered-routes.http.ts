@@ -46,7 +46,7 @@ export function registeredRoutes(log: Log): RouteRegistry {
   }
 }
 
-/** Others mean that the node does not know the instance or the state of the cluster yet. */
+/** Other statuses mean that the node does not know the instance or the state of the cluster yet. */
 const DECIDED = new Set([204, 400, 403, 409])
 
 /** A node that restarts is back after a second or two. */

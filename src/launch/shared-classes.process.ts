@@ -47,7 +47,7 @@ async function prepare(shared: SharedClasses): Promise<readonly string[]> {
     await write(file, `-XX:DumpLoadedClassList="${quote(join(work, `${key}-%p${LIST}`))}"\n`)
     void makeArchive(shared, key, archive)
       .then((isDone) => (isDone ? write(file, use) : undefined))
-      // Without it the program just starts more slowly.
+      // Without the archive the program just starts more slowly.
       .catch(() => undefined)
       .finally(() => underWay.delete(file))
   }
@@ -161,7 +161,7 @@ const POLLS_MAX = 720
 /** A program that has loaded nothing new for so long has started, also on a busy machine. */
 const QUIET_MS = 15_000
 
-/** It takes some seconds of processor time; the machine may have better things to do. */
+/** Writing the archive takes some seconds of processor time, and longer on a busy machine. */
 const ARCHIVE_MS = 10 * 60_000
 
 /** One at a time takes a core and some 300 MB of memory. */

@@ -244,7 +244,7 @@ function backupsOf(
   return new NodeBackups({ parts, schedule: config.backup, registry, log })
 }
 
-/** What the runner knows of the instances, and what they tell themselves. */
+/** The metrics that the runner measures, and those that instances report. */
 function metricsOfInstances(metrics: NodeMetrics, own: Platform['own']) {
   showInstances(metrics.registry, own)
   return {

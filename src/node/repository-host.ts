@@ -36,7 +36,9 @@ function isFeature(name: string): name is Feature {
   return Object.hasOwn(FEATURES, name)
 }
 
-/** Whoever records gets a token of the cluster, which must not outlive their own rights for long. */
+/**
+ * A recording gets a token of the cluster, which must not outlive its creator's rights for long.
+ */
 const RECORDING_MS_MAX = 86_400_000
 
 function recordingsIn(

@@ -68,8 +68,7 @@ export class LoadedSlices {
   async configure(loaded: readonly HostedSlice[]): Promise<void> {
     const configurable = loaded.map(async (slice) => {
       if (slice.settings !== undefined) return slice
-      // One from before slices had settings of their own expects those of the one that came with
-      // this program.
+      // A jar from before slices had their own settings expects those of the bundled jar.
       const own = new HostedSlice({ ...this.#sources, bundled: BUNDLED_SLICES }, slice.name)
       await own.load().catch(() => {})
       return own
@@ -87,7 +86,7 @@ export class LoadedSlices {
     try {
       return JSON.parse(readFileSync(this.#memoryOf(name), 'utf8'))
     } catch {
-      // It has never run here, or the file was cut off.
+      // The service has never run here, or the file was cut off.
       return {}
     }
   }

@@ -30,7 +30,7 @@ const LACKS = {
 
 export type PlatformFeature = keyof typeof LACKS
 
-/** For what needs a feature that not all nodes have. */
+/** The refusal of a feature that not all nodes have. */
 export function mixedCluster(feature: PlatformFeature): PlatformRefusal {
   return {
     kind: 'unavailable',

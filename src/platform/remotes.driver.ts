@@ -6,11 +6,11 @@ export type RemoteReportsOptions = {
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly peers: PlatformPeers
   readonly isKnownByAll: (feature: 'instances') => boolean
-  /** What this node's repository tells of the servers that it asks; undefined while it does not run. */
+  /** The status of the upstreams on this node; undefined while its repository does not run. */
   readonly remotes: () => Promise<unknown>
 }
 
-/** What each node tells of the servers of other repositories: each asks them, and is refused by them, on its own. */
+/** Each node's status of the upstreams: each asks them, and is refused by them, on its own. */
 export type RemoteReports = {
   readonly told: readonly { readonly node: NodeId; readonly remotes: unknown }[]
   /** Nodes that are down, do not answer in time, or do not know the question. */

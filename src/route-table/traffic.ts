@@ -24,13 +24,13 @@ export type RouteTraffic = {
 export type Answered = {
   readonly instance: string
   readonly requests: number
-  /** Those that it has answered with 5xx or not at all. */
+  /** The requests that it has answered with 5xx or not at all. */
   readonly failures: number
 }
 
 /** What a router reports to its node. */
 export type TrafficReport = {
-  /** Another one after each start, when all counts begin anew. */
+  /** A new id after each start, when all counts begin anew. */
   readonly run: string
   /** Programs that get no requests since they fail. */
   readonly ejected: number

@@ -130,7 +130,7 @@ export class Runner {
         if (this.#hasWork && (code === 'ENOENT' || code === 'ECONNREFUSED')) this.#start()
       })
       socket.on('close', () => {
-        // Its instances have ended with it.
+        // The runner's instances have ended with it.
         if (this.#socket !== undefined && !this.#isClosed) this.#options.onState([])
         this.#socket = undefined
         this.#renewal.disconnected()

@@ -34,7 +34,7 @@ export class HealthCheck {
       const listening = await listeningPorts(pids)
       const ageMs = nowMs - this.#startMs
       this.#diagnosedMs = nowMs
-      // It may have opened the port since the probe.
+      // The program may have opened the port since the probe.
       const again = await this.#probe()
       if (again.health.isHealthy || !again.health.isClosed) return again.health
       this.#finding = this.#diagnosis.judge({ ageMs, cpuMs, listening }, portName)

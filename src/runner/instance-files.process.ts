@@ -49,5 +49,5 @@ try {
   process.exitCode = 1
 }`
 
-/** It takes some 50 ms; this is for a disk that hangs. */
+/** Writing the files takes some 50 ms; this is for a disk that hangs. */
 const TIMEOUT_MS = 30_000

@@ -156,7 +156,7 @@ export class Instance {
   want(spec: InstanceSpec, turn: Turn): void {
     const phase = this.#phase
     const isSame = spec.revision === this.#spec.revision
-    // It holds for the process that runs now, too.
+    // The new lease holds for the process that runs now, too.
     this.#spec = { ...this.#spec, outlivesNodeMs: spec.outlivesNodeMs }
     if (phase.kind === 'stopping') {
       // A crashed instance has to wait for its pause, unless it is replaced.

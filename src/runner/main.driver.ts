@@ -133,14 +133,14 @@ function closeInheritedFiles(): void {
     try {
       if (file > 2 && isInherited(file)) closeSync(file)
     } catch {
-      // This one was opened to list the directory.
+      // This descriptor was opened to list the directory.
     }
   }
 }
 
 /**
- * All that Node opens itself is closed when a program starts (O_CLOEXEC); only Linux tells.
- * Elsewhere it has no regular file open.
+ * All that Node opens itself is closed when a program starts (O_CLOEXEC); only Linux shows that
+ * flag. Elsewhere it has no regular file open.
  */
 function isInherited(file: number): boolean {
   if (process.platform !== 'linux') return fstatSync(file).isFile()

@@ -26,11 +26,13 @@ export type InstanceSpec = {
   /** The variables in which nothing is replaced. */
   readonly verbatimEnv?: readonly string[] | undefined
   readonly cwd: string
-  /** They exist while its process runs. Older runners ignore these, `ports` and `isWorker`. */
+  /**
+   * These files exist while the process runs. Older runners ignore these, `ports` and `isWorker`.
+   */
   readonly files?: readonly InstanceFile[] | undefined
   /** The names of further ports. */
   readonly ports?: readonly string[] | undefined
-  /** It does not listen on its port, and is healthy while it runs. */
+  /** The program does not listen on its port, and is healthy while it runs. */
   readonly isWorker?: boolean | undefined
   /** The same, if it has opened no port after half of `startTimeoutMs`. */
   readonly mayBeWorker?: boolean | undefined
@@ -41,7 +43,7 @@ export type InstanceSpec = {
    * 3 on; `LISTEN_FDS` is their number.
    */
   readonly listen?: ListenSpec | undefined
-  /** Of the program with all that it starts. Beyond it, it is killed. */
+  /** The limit for the program and its children. Beyond it, it is killed. */
   readonly memoryBytes: number
   /**
    * A path for which it answers GET with 2xx or 3xx while it is well. Without one it is enough that
@@ -94,9 +96,9 @@ export type InstanceStatus = {
   readonly state: InstanceState
   /** 0 before it has one. It keeps it over restarts while nobody else has taken it. */
   readonly port: number
-  /** Its further ports, by their names. */
+  /** The instance's further ports, by their names. */
   readonly ports?: Readonly<Record<string, number>> | undefined
-  /** It is healthy without listening on its port. */
+  /** The instance is healthy without listening on its port. */
   readonly isWorker?: boolean | undefined
   readonly pid?: number | undefined
   /** When its process was started last, in milliseconds since 1970. */

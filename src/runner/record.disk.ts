@@ -4,8 +4,8 @@ import { runnerDirectory } from './paths.disk.ts'
 import type { Identity } from './system/family.ts'
 
 /**
- * Who belongs to a data directory: its runner, and all that its instances have started. Outlives
- * them, so that nothing is lost.
+ * The processes of a data directory: its runner, and all that its instances have started. The
+ * record outlives them, so that none is orphaned.
  */
 export type ProcessRecord = {
   readonly runner: Identity | undefined

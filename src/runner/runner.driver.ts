@@ -100,7 +100,7 @@ export class InstanceHost {
     this.#watch.changed()
     this.step({ kind: 'ended', id, reason })
     const status = this.statuses.find((status) => status.id === id)
-    // Who was killed for a reason does not know it.
+    // A program that was killed cannot log the reason itself.
     log.note(status?.reason ?? reason)
     if (status !== undefined) return
     this.#logs.delete(id)

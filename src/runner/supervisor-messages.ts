@@ -1,4 +1,4 @@
-/** What happens to an instance, and what the supervisor has done about it. */
+/** The inputs and effects of the supervisor. */
 import type { InstanceSpec, InstanceStatus } from './protocol.ts'
 
 /** Inputs about one instance; they are about the process of its last `start`. */
@@ -10,7 +10,7 @@ export type InstanceInput =
       readonly port: number
       readonly ports?: InstanceStatus['ports']
     }
-  /** Its process is gone, or never was. */
+  /** The instance's process has ended, or never started. */
   | { readonly kind: 'ended'; readonly id: string; readonly reason: string }
   | { readonly kind: 'probed'; readonly id: string; readonly health: Health }
   | { readonly kind: 'overran'; readonly id: string }
@@ -20,12 +20,14 @@ export type Health = { readonly isHealthy: true; readonly isWorker?: boolean } |
 
 export type Unhealthy = {
   readonly isHealthy: false
-  /** It does not answer at all, and not just that it is unwell. */
+  /** The program does not answer at all, as opposed to reporting that it is unhealthy. */
   readonly isSilent: boolean
   /** The port refuses connections. */
   readonly isClosed?: boolean
   readonly reason: string
-  /** What its owner can do. With this, the reason is shown while it is still starting. */
+  /**
+   * A remedy for the instance's owner. With this, the reason is shown while it is still starting.
+   */
   readonly advice?: string
   /** Waiting for `startTimeoutMs` would not help. */
   readonly isHopeless?: boolean

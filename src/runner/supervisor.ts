@@ -117,7 +117,7 @@ export type RunnerInput =
   | { readonly kind: 'tick' }
   | InstanceInput
 
-/** Somebody waits in a terminal, or for a machine to shut down. */
+/** A user waits in a terminal, or a machine is shutting down. */
 const QUIT_GRACE_MS = 10_000
 
 /** A node that replaces an instance may take a moment between two lists. */

@@ -51,9 +51,9 @@ export const AdminMethodInfo = z.object({
   description: z.string(),
   right: AdminRight,
   audit: z.optional(Audit),
-  /** It changes nothing, and so takes GET as well as POST. */
+  /** The method changes nothing, and so takes GET as well as POST. */
   readOnly: z.optional(z.boolean()),
-  /** Its request or response is a stream of bytes. Only for a service inside the node. */
+  /** The method's request or response is a stream of bytes. Only for a service inside the node. */
   streams: z.optional(z.enum(['request', 'response'])),
   /** Explains valid input when it is not; by default its issues are listed. */
   usage: z.optional(z.string()),

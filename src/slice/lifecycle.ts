@@ -1,8 +1,9 @@
 /**
- * The life of a slice on one node, sans-IO: the caller does the work of a transitional state and reports the outcome.
+ * The life of a slice on one node, sans-IO: the caller does the work of a transitional state and
+ * reports the outcome.
  *
- * Command states (LOAD, ACTIVATE, DEACTIVATE) come from the coordinator; the others are reported by the node. A state ending in
- * -ING is transitional and has a time limit; FAILED is never left.
+ * Command states (LOAD, ACTIVATE, DEACTIVATE) come from the platform; the others are reported by
+ * the node. A state ending in -ING is transitional and has a time limit; FAILED is never left.
  */
 export type SliceState =
   | 'LOAD'

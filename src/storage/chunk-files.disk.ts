@@ -239,7 +239,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
       await fill(temporaryPath)
     } catch (error) {
       if (errorCode(error) !== 'ENOENT') throw error
-      // It got its name in between.
+      // The chunk was published in between.
       await fill(this.#path(digest))
     }
   }

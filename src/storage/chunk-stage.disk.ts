@@ -135,7 +135,7 @@ export class FileStage implements ChunkStage {
     for (const path of paths) {
       this.#home.forgetStaged(path)
       await this.#home.disk.unlink(path).catch((error: unknown) => {
-        // It was published, so it has moved already.
+        // The chunk was published, so it has moved already.
         if (errorCode(error) !== 'ENOENT') throw error
       })
     }

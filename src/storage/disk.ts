@@ -36,7 +36,7 @@ export const localDisk: Disk = {
   },
   async freeSpace(path) {
     // Synchronous: the kernel keeps these figures in memory. Blocks are counted in `frsize`, which
-    // Node 26.0 does not tell; `bsize` is the best size of a transfer, and 256 times as much for
+    // Node 26.0 does not report; `bsize` is the best size of a transfer, and 256 times as much for
     // folders that a host shares with its containers.
     const { bavail, blocks, bsize, frsize = bsize } = fs.statfsSync(path)
     return { freeBytes: exact(bavail * frsize), totalBytes: exact(blocks * frsize) }

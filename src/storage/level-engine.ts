@@ -350,7 +350,7 @@ class LevelEngine implements Engine {
       await this.#remove([file])
     }
     if (this.#isClosed) return false
-    // Their other values were replaced or deleted meanwhile.
+    // The files' other values were replaced or deleted meanwhile.
     await this.#remove([...left.keys()])
     return true
   }

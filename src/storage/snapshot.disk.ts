@@ -67,7 +67,7 @@ export class SnapshotFile {
 
 export type SnapshotFileOptions = {
   readonly disk: Disk
-  /** Its directory exists and is durable. `<path>.tmp` is used too. */
+  /** The file's directory exists and is durable. `<path>.tmp` is used too. */
   readonly path: string
   readonly failStop: FailStop
   /** Whether there is room for this many bytes. */
@@ -83,7 +83,7 @@ const FORMAT = 1
 const DIGEST_BYTES = 32
 const HEADER_BYTES = 1 + DIGEST_BYTES
 
-/** A file is read in steps of this size, since the port does not tell how long it is. */
+/** A file is read in steps of this size, since the port does not report its length. */
 const READ_BYTES = 1_024 * 1_024
 
 async function readWhole(disk: Disk, path: string): Promise<Uint8Array> {

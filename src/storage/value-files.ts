@@ -133,7 +133,7 @@ export class ValueFiles {
 
   /**
    * The files with numbers below `number` that are less than half full of living values, the
-   * emptiest first. `liveBytes` tells how many bytes live in each file.
+   * emptiest first. `liveBytes` has how many bytes live in each file.
    */
   sparseBelow(number: number, liveBytes: ReadonlyMap<number, number>): number[] {
     const liveIn = (file: number) => liveBytes.get(file) ?? 0

@@ -8,7 +8,7 @@ import { totalOf } from '../stats.ts'
 import { textIn } from './cache-connection.driver.ts'
 import { CacheRouter } from './cache-router.driver.ts'
 
-/** Who uses the cache. */
+/** The slice that uses the cache. */
 type Identity = { readonly artifact: string; readonly digest: string }
 
 /** The cache of that name for this instance, at the address that the platform has given it. */
@@ -124,8 +124,8 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 
   /**
-   * Whoever gets the claim to a key loads, and renews it for as long as that takes. All nodes with
-   * the cache know of it before.
+   * The client that gets the claim to a key loads the value, and renews the claim meanwhile. All
+   * nodes with the cache learn of the claim first.
    */
   async #getOrSet(
     key: string,

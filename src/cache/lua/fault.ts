@@ -1,4 +1,4 @@
-/** What a script has raised, or what it did wrong. */
+/** An error that a script has raised or caused. */
 export class ScriptFault extends Error {
   override readonly name = 'ScriptFault'
   /** What `pcall` gives to the script: the message, or any other value. */

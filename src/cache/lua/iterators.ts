@@ -20,5 +20,5 @@ export const nextItem: Native = (run, args) => {
   return value === undefined ? undefined : new Several([next, value])
 }
 
-/** Those of removed entries are passed quickly. */
+/** Slots of removed entries are skipped quickly. */
 export const PLACES_PER_STEP = 4

@@ -25,11 +25,11 @@ export const JSON_LIBRARY: Readonly<Record<string, Value>> = {
     json.sparseSafe = integerArg(run, args, 2, json.sparseSafe)
     return new Several([json.convertsSparse, json.sparseRatio, json.sparseSafe])
   },
-  // It has none.
+  // There is no buffer to keep.
   encode_keep_buffer: () => true,
 }
 
-/** Tells it, and changes it if it is given a number from 1 on. */
+/** Returns the setting, and changes it if given a positive number. */
 function setting(name: 'encodeDepth' | 'decodeDepth' | 'digits', most: number): Native {
   return (run, args) => {
     const value = integerArg(run, args, 0, run.json[name])

@@ -30,8 +30,8 @@ export function numberIn(text: string): number | undefined {
 }
 
 /**
- * What counts as a number in C, where the language has it from. Each part can match in one way
- * only, so it takes no long time.
+ * The syntax of a number in C, from which Lua takes it. Each part can match in one way only, so
+ * there is no backtracking.
  */
 const NUMBER = new RegExp(
   [
@@ -43,7 +43,7 @@ const NUMBER = new RegExp(
   'i',
 )
 
-/** Nobody writes longer ones. */
+/** No real script has a longer number. */
 const LETTERS_MAX = 1_000
 
 function hexadecimal(digits: string): number {
@@ -80,7 +80,7 @@ export function fixedText(number: number, places: number): string {
   return isNegative(number) ? `-${text}` : text
 }
 
-/** Which NaN it is cannot be told here; this is the usual one. */
+/** JavaScript hides the sign of a NaN; this is the usual one. */
 function infiniteText(number: number): string {
   if (Number.isNaN(number)) return '-nan'
   return number > 0 ? 'inf' : '-inf'

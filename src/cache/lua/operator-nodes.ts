@@ -63,7 +63,7 @@ function comparison(sign: string, left: Evaluate, right: Evaluate, line: number)
   }
 }
 
-/** Each sign has its own function, since numbers are what they mostly get. */
+/** Each operator has its own function, optimised for numbers. */
 function arithmetic(
   sign: string,
   computation: Computation,

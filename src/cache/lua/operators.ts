@@ -86,7 +86,7 @@ export const COMPUTATIONS: ReadonlyMap<string, Computation> = new Map([
   ['^', { handler: '__pow', compute: (a, b) => a ** b }],
 ] satisfies [string, Computation][])
 
-/** It has the sign of the divisor. */
+/** The result has the sign of the divisor. */
 export function remainder(left: number, right: number): number {
   return left - Math.floor(left / right) * right
 }

@@ -159,7 +159,7 @@ class Parser extends TokenReader {
     }
     const names = [this.name()]
     while (this.takes(',')) names.push(this.name())
-    // They cannot be seen from here.
+    // The new variables are not in scope in their own initialisers.
     const values = this.takes('=') ? this.#expressions() : []
     return { kind: 'local', variables: names.map((name) => this.#declare(name)), values }
   }

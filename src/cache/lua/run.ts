@@ -30,7 +30,7 @@ export class Run {
   site = NOWHERE
   /** Where the function that runs was called. */
   caller = NOWHERE
-  /** Those that were used, by what was written. */
+  /** Compiled patterns, by their source text. */
   readonly patterns = new Map<string, readonly Part[]>()
   seed = 0
   readonly json: JsonSettings = {
@@ -127,7 +127,7 @@ export class Run {
     return this.seed / 2 ** 32
   }
 
-  /** By which a script tells tables and functions apart. */
+  /** A stand-in address, by which a script distinguishes tables and functions. */
   addressOf(value: object): string {
     const number = this.#addresses.get(value) ?? this.#addresses.size + 1
     this.#addresses.set(value, number)
@@ -170,7 +170,7 @@ export const TABLE_STEPS = 32
 export const ENTRY_STEPS = 16
 const ADDRESS_STEP = 32
 
-/** What `cjson` may be told to do otherwise, until the script ends. */
+/** The settings of `cjson` that a script may change for its own run. */
 export type JsonSettings = {
   encodeDepth: number
   decodeDepth: number

@@ -16,7 +16,7 @@ export class Scope {
     this.#outer = outer
   }
 
-  /** Its place becomes free when its block ends. Undefined when there are too many. */
+  /** The variable's slot becomes free when its block ends. Undefined when there are too many. */
   declare(name: string): Variable | undefined {
     const slot = this.#visible.length
     if (slot >= VARIABLES_MAX) return undefined

@@ -34,7 +34,7 @@ export const format: Native = (run, args) => {
 }
 
 const SPECIFIER = /%([-+ #0]*)(\d*)(?:\.(\d*))?([\s\S]?)/y
-/** Of what it takes to write a number, and each of its digits. */
+/** The cost of writing a number, and of each of its digits. */
 const NUMBER_STEPS = 50
 const DIGIT_STEPS = 20
 const LETTERS = 'cdiouxXeEfgGqs'

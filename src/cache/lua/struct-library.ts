@@ -6,7 +6,7 @@ import { type Native, Several, type Value } from './values.ts'
 /** A part of a format: numbers, texts, or a byte of no meaning. */
 type Field = {
   readonly letter: string
-  /** In bytes; 0 for texts whose length is told otherwise. */
+  /** In bytes; 0 for strings whose length is given otherwise. */
   readonly size: number
   readonly isBigEndian: boolean
   /** Begins at a multiple of it. */

@@ -6,7 +6,7 @@ export class TokenReader {
   readonly #scanner: Scanner
   /** The next one. */
   protected token: Token
-  /** The one after it, if it was looked at. */
+  /** The look-ahead token, if it was read. */
   #ahead: Token | undefined
   /** Of the last token that was taken. */
   protected line = 1

@@ -5,7 +5,7 @@ import { placed } from './run.ts'
 /** A word, name, sign, number or text of a script. */
 export type Token = {
   readonly kind: 'word' | 'name' | 'sign' | 'number' | 'text' | 'end'
-  /** Of a text what it says, of everything else as it is written. */
+  /** The value of a string literal; the source text of any other token. */
   readonly text: string
   readonly number: number
   readonly line: number

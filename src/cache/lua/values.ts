@@ -11,7 +11,7 @@ export type Native = (run: Run, args: readonly Value[]) => Result
 /** The null of JSON, which a table can hold. */
 export const NULL = { kind: 'null' } as const
 
-/** What a call comes to when it is not exactly one value. */
+/** The result of a call that returns none or several values. */
 export class Several {
   readonly values: readonly Value[]
 

@@ -47,7 +47,7 @@ export class Content {
     this.#tiers = [tier(), tier(), tier()]
   }
 
-  /** Its entries go only when they are deleted or expire. */
+  /** The cache evicts nothing: entries go only when they are deleted or expire. */
   get isKept(): boolean {
     return this.#bounds.eviction === 'none'
   }
@@ -161,7 +161,7 @@ export class Content {
     this.remove(entry)
   }
 
-  /** Its cache was cleared: nobody is told any more of what is removed. */
+  /** The cache was cleared: removals are no longer reported. */
   retire(): void {
     for (const { eviction } of this.#tiers) eviction.release()
     this.#removed = () => {}

@@ -47,8 +47,8 @@ export class ExpiryQueue {
   }
 
   /**
-   * Calls `expire`, which removes the entry, for what has expired until `nowMs`. Looks at `most`
-   * entries at most; the others follow next time, and then it is true.
+   * Calls `expire`, which removes the entry, for what has expired by `nowMs`. Examines at most
+   * `most` entries, and returns true if more remain.
    */
   advance(nowMs: number, most: number, expire: (entry: number) => void): boolean {
     let left = most

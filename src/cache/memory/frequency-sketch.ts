@@ -75,8 +75,8 @@ export class FrequencySketch {
   }
 
   /**
-   * Both halves of the new table get the old counts: one more bit of the hash tells them apart from
-   * now on.
+   * Both halves of the new table get the old counts: one more bit of the hash distinguishes them
+   * from now on.
    */
   #double(): boolean {
     const { words } = this.#arena

@@ -8,7 +8,7 @@ import { CHAIN, HASH } from './entry.ts'
 export class KeyTable {
   readonly #words: Int32Array
   readonly #heads: Int32Array
-  /** Places below `#split` are told apart by one more bit of the hash than `#mask` has. */
+  /** Buckets below `#split` use one more bit of the hash than `#mask` has. */
   #mask = PLACES_MIN - 1
   #split = 0
   #count = 0
@@ -49,8 +49,8 @@ export class KeyTable {
   }
 
   /**
-   * Visits the entries of a place. The order is that of the hashes read backwards, which stays when
-   * the table grows: a place is split into two that follow each other.
+   * Visits the entries of one bucket. Buckets are ordered by their reversed hash bits, which stays
+   * valid when the table grows: a bucket splits into two adjacent ones.
    */
   scan(cursor: number, visit: (entry: number) => void): number {
     const place = this.#placeOf(reversed(cursor))

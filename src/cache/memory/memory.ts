@@ -81,16 +81,13 @@ export class Memory {
     return content
   }
 
-  /** Its entries are freed bit by bit, and never found again. */
+  /** The content's entries are freed bit by bit, and never found again. */
   discard(content: Content): void {
     content.retire()
     this.#cleared.push(content)
   }
 
-  /**
-   * Tells the time, and removes some of what has expired by then or was cleared. True when there is
-   * more of it.
-   */
+  /** Sets the clock, and frees some expired or cleared entries. True when more remain. */
   advance(nowMs: number): boolean {
     this.nowMs = Math.max(this.nowMs, nowMs)
     const isExpiring = this.expiries.advance(this.nowMs, STEP_ENTRIES, this.#expire)

@@ -1,6 +1,6 @@
 /**
- * What a cache's file consists of. A frame is its length, its CRC-32, what the cache has with it,
- * and changes. It counts as a whole or not at all.
+ * The format of a cache's file. A frame has its length, its CRC-32, the cache's state after it, and
+ * changes. It is applied whole or not at all.
  */
 import { crc32 } from '../../base/hash.ts'
 import type { Kind, Span } from '../engine.ts'

@@ -24,7 +24,7 @@ export function keysIn(args: readonly Span[], command: Command): readonly Span[]
   return [...keys, ...(store < 0 ? [] : args.slice(store + 1, store + 2))]
 }
 
-/** They may have an option with a key for the result. */
+/** Commands that may have an option with a destination key. */
 const STORING = /^(sort|georadius|georadiusbymember)$/
 
 /** Where the argument is that says how many keys follow. */

@@ -229,7 +229,7 @@ export class Copy {
     const { name, epoch: changed, number } = cache
     link?.request(['aether.begin', name, epoch, changed, number, aboutOf(cache)], (reply) => {
       if (reply instanceof ReplyError) this.hasFailed = true
-      // It has the same already, from before the roles have changed.
+      // The replica has the same entries already, from before the roles changed.
       else if (reply === 1) this.#complete()
       else this.#begin()
     })
@@ -258,8 +258,8 @@ export class Copy {
     const { name, epoch, number } = cache
     this.link?.request(['aether.configure', name, epoch, number, aboutOf(cache)], (reply) => {
       if (!(reply instanceof ReplyError)) return
-      // An older version does not know the request. It drops its entries when it is told other
-      // settings at the next beginning, and must not take itself for up to date then.
+      // An older version does not know the request. It drops its entries when the next sync brings
+      // other settings, and must not consider itself up to date then.
       this.hasFailed = true
       cache.number++
     })

@@ -23,7 +23,7 @@ export type CopyParts = {
 type Change = (client: Client, cache: NamedCache) => unknown
 
 /**
- * What the leader of a cache tells its replicas, in order. `aether.begin` is followed by all
+ * The replication stream from a cache's leader to its replicas. `aether.begin` is followed by all
  * entries and `aether.end`, unless the replica has everything already. Each change has its epoch
  * and number.
  */
@@ -154,7 +154,7 @@ function memberCommands({ caches, table, led, heardFrom, copyTo }: CopyParts): C
       if (cache !== undefined) {
         cache.leader = undefined
         cache.engine.clear()
-        // Its file goes too.
+        // The cache's file is deleted too.
         caches.configure(cache, PLAIN)
         Object.assign(cache, { epoch: 0, number: 0, isPartial: false } satisfies History)
       }

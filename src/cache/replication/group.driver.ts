@@ -22,7 +22,7 @@ export type GroupOptions = {
   readonly caches: Caches
   /** Called when there is something new to report. */
   readonly changed: () => void
-  /** Those that all processes have. */
+  /** The scripts that all processes have. */
   readonly loadedScripts: ReadonlyMap<string, Uint8Array>
 }
 
@@ -39,11 +39,11 @@ export class Group implements Locations {
   /** The units (`unitOf`) that it has taken over in this epoch, and those that it is about to. */
   readonly #taken = new Set<string>()
   readonly #awaited = new Set<string>()
-  /** By cache: who was told to forget it in this epoch. */
+  /** By cache: the processes that were asked to drop it in this epoch. */
   readonly #released = new Map<string, { readonly epoch: number; readonly nodes: Set<string> }>()
   /** By cache, in the current table. */
   readonly #placed = new Map<string, { readonly unit: string; readonly leader: string }>()
-  /** The databases of which their leaders were told in this epoch. */
+  /** The databases that were announced to their leaders in this epoch. */
   readonly #announced = new Set<string>()
   readonly #timer: NodeJS.Timeout
   #view: ClusterView
@@ -105,7 +105,7 @@ export class Group implements Locations {
     this.#poll()
   }
 
-  /** Another process asks whether this one is there, and says which table it has. */
+  /** A heartbeat of another process, with the epoch of its placement. */
   heardFrom(node: string, epoch: number): number {
     this.#leadership.confirmed(node, epoch, performance.now())
     const own = this.table?.epoch ?? 0
@@ -228,7 +228,7 @@ export class Group implements Locations {
     const taker = { caches, self: this.#view.self, epoch, peers }
     await Promise.all(names.map((name) => adoptLatest(name, taker)))
     this.#awaited.delete(unit)
-    // Somebody else may have led them meanwhile.
+    // Another process may have led the caches meanwhile.
     if (this.table?.epoch !== epoch) return
     this.#taken.add(unit)
     for (const cache of names.flatMap((name) => caches.find(name) ?? [])) this.#lead(cache)
@@ -237,7 +237,7 @@ export class Group implements Locations {
   #lead(cache: NamedCache): void {
     cache.leader = undefined
     if (cache.isPartial) {
-      // Nobody has more. From here on this is the history.
+      // No process has a later state, so this copy becomes the history.
       Object.assign(cache, { epoch: this.table?.epoch ?? 0, number: 0, isPartial: false })
     }
     const { settings } = cache
@@ -285,7 +285,7 @@ export class Group implements Locations {
       if (link === undefined || holders.includes(node) || nodes.has(node)) continue
       nodes.add(node)
       link.request(['aether.release', cache, epoch], (reply) => {
-        // It may have another table yet.
+        // The peer may still have another placement.
         if (reply instanceof ReplyError) nodes.delete(node)
       })
     }

@@ -18,7 +18,7 @@ export class Leadership {
    */
   readonly #heardMs = new Map<string, number>()
   readonly #confirmed = new Map<string, number>()
-  /** Who may still believe to lead something. */
+  /** Former members that may still believe to lead a cache. */
   #departed: CacheMember[] = []
   /** Since when all members have confirmed the table. */
   #agreedMs = Number.POSITIVE_INFINITY
@@ -53,7 +53,7 @@ export class Leadership {
     this.#agree(nowMs)
   }
 
-  /** It has answered a question that was asked at `askedMs`. */
+  /** The node has answered a heartbeat that was sent at `askedMs`. */
   heard(node: string, epoch: number, askedMs: number): void {
     if (epoch <= (this.#table?.epoch ?? 0)) this.#heardMs.set(node, askedMs)
   }

@@ -11,11 +11,11 @@ export type PeerOptions = {
   readonly secret: string
   /** Of the table that this process uses. */
   readonly epoch: () => number
-  /** It has answered a question of that time, and uses the table of this epoch. */
+  /** The peer has answered a heartbeat sent at that time, and uses the placement of this epoch. */
   readonly heard: (epoch: number, askedMs: number) => void
-  /** It has a newer table. */
+  /** The peer has a newer placement. */
   readonly table: (table: CachePlacement) => void
-  /** It can be asked, for the first time or again. */
+  /** The peer is connected, for the first time or again. */
   readonly met: (link: RedisConnection) => void
 }
 
@@ -57,7 +57,7 @@ export class Peer {
     return this.#isRefused || (this.#boot !== '' && this.#boot !== boot)
   }
 
-  /** Tells which table this process uses, after everything that was sent before. */
+  /** Sends a heartbeat with this process's epoch, after everything that was sent before. */
   beat(): void {
     const { self, epoch, heard } = this.#options
     const askedMs = performance.now()

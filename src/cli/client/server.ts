@@ -67,7 +67,7 @@ const CONNECT_TIMEOUT_MS = 10_000
  */
 export class Server {
   readonly url: string
-  /** Those of every request, the token among them. */
+  /** The headers of every request, the token among them. */
   readonly headers: Readonly<Record<string, string>>
   readonly #client: Got
   readonly #token: string | undefined

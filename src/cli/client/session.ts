@@ -29,7 +29,7 @@ export type StartFlags = StartOptions['flags'] & Pick<StartOptions, 'newAdminTok
 export type Report = {
   readonly data: object | undefined
   readonly text: string
-  /** That of a program which the command has run; otherwise 0. */
+  /** The exit code of a program that the command has run; otherwise 0. */
   readonly exitCode?: number
 }
 

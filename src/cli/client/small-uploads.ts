@@ -61,7 +61,7 @@ export class SmallUploads {
     this.#agent.destroy()
   }
 
-  /** What to tell the user, and how long to wait if another attempt may help. */
+  /** The message for the user, and the back-off if another attempt may help. */
   #judge(
     url: string,
     answer: UploadResponse | NodeJS.ErrnoException,

@@ -65,7 +65,7 @@ async function readSettings(
     const bytes = await readFile(file).catch(() => undefined)
     if (bytes === undefined || bytes.length === 0) continue
     const parsed = parseXml(bytes, { root: 'settings', bytesMax: SETTINGS_BYTES_MAX, children })
-    // It may name a mirror that has to be used.
+    // The file may name a mirror that has to be used.
     if (!parsed.ok) return err(refused(`${file} cannot be read: ${parsed.error.detail}`, NEXT))
     found.push({ file, root: parsed.value })
   }

@@ -287,8 +287,8 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   }
 
   /**
-   * It can finish even if the blob is deleted meanwhile, up to the chunks of the first page, 10
-   * GiB.
+   * The reader can finish even if the blob is deleted meanwhile, up to the chunks of the first
+   * page, 10 GiB.
    */
   #reader(blob: Blob, firstPage: Uint8Array, range: ByteRange): ChunkReader {
     return new ChunkReader({

@@ -50,7 +50,7 @@ export class BlobUpload {
   #chunkBytes = 0
   #checksums: number[] = []
   #stage: ChunkStage | undefined
-  /** For those who read the blob while it arrives. */
+  /** For readers of the blob while it arrives. */
   readonly stored = new SealedChunks()
   /** The current chunk, as far as it is written. */
   #kept: KeptChunk | undefined

@@ -92,7 +92,7 @@ export class DeletionPause {
     return ok(true)
   }
 
-  /** Looks for expired leases and deferred releases from time to time, until there are none. */
+  /** Polls for expired leases and deferred releases, until there are none. */
   checkLater(): void {
     if (this.#isClosed) return
     this.#timer ??= setTimeout(() => {

@@ -36,7 +36,7 @@ export async function removeEngineState(engine: Engine): Promise<void> {
       const page = await engine.scan({ ...range, limit: PAGE_ENTRIES })
       if (page.length === 0) break
       const removed = await engine.commit(page.map(({ key }) => ({ kind: 'delete', key })))
-      // It does no harm, and a start with more room removes it.
+      // The old state does no harm, and a start with more room removes it.
       if (!removed.ok) return
     }
   }

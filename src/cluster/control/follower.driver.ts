@@ -42,7 +42,7 @@ export class ControlFollower {
     void this.#changes?.return?.()
   }
 
-  /** Starts before each look, so that no change is missed in between. */
+  /** The watch starts before each read, so that no change is missed in between. */
   #watch(prefix: string): void {
     this.#changes = this.#options.control.watch(prefix)[Symbol.asyncIterator]()
   }
@@ -53,7 +53,7 @@ export class ControlFollower {
         const change = await this.#changes?.next()
         if (change === undefined || change.done === true) return
       } catch {
-        // It fell behind the history, and starts again from now.
+        // The watch fell behind the history, and starts again from now.
         this.#watch(prefix)
       }
       await refresh()

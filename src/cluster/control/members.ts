@@ -79,7 +79,7 @@ export class Membership {
     return this.#members
   }
 
-  /** Who votes; the same object until the epoch changes. */
+  /** The voters; the same object until the epoch changes. */
   get voterSet(): VoterSet {
     return this.#voterSet
   }

@@ -77,7 +77,10 @@ export class Transitions {
     return undefined
   }
 
-  /** Those after `revision`, or all, oldest first; undefined when some of them are not retained any more. */
+  /**
+   * The transitions after `revision`, or all, oldest first; undefined when some of them are not
+   * retained any more.
+   */
   after(revision = this.#oldest - 1): readonly Transition[] | undefined {
     if (revision < this.#oldest - 1) return undefined
     const found: Transition[] = []

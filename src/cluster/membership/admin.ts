@@ -81,11 +81,14 @@ export type MemberStatus = {
   readonly heldBytes?: number
   /** Present while it is being drained. */
   readonly isDraining?: true
-  /** What its drain waits for besides partitions, in words; present while it is being drained. */
+  /**
+   * What the member's drain waits for besides partitions, in words; present while it is being
+   * drained.
+   */
   readonly remaining?: readonly string[]
   /** Present when it has been down for longer than `replace_after`. */
   readonly isAbsent?: true
-  /** Its last report, perhaps old if the member is down; undefined without one. */
+  /** The member's last report, perhaps old if the member is down; undefined without one. */
   readonly vitals: MemberVitals | undefined
 }
 
@@ -129,9 +132,9 @@ export type AddRefusal =
 export type RemoveRefusal =
   | { readonly kind: 'not-a-member'; readonly members: readonly NodeId[] }
   | { readonly kind: 'last-voter' }
-  /** Without it the reachable voters, which are these, would be no quorum. */
+  /** Without the member the reachable voters, listed here, would be no quorum. */
   | { readonly kind: 'would-lose-quorum'; readonly reachable: readonly NodeId[] }
-  /** So many partitions would be left without a majority of good replicas. */
+  /** This many partitions would be left without a majority of good replicas. */
   | { readonly kind: 'would-lose-data'; readonly partitions: number }
   /** No other member that is up has these chunks. */
   | { readonly kind: 'would-lose-chunks'; readonly chunks: number }

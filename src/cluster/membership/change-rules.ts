@@ -39,7 +39,9 @@ export function promotion(
   return ready?.id
 }
 
-/** The change with which a member still has to tell the log its disk or its address, if any. */
+/**
+ * The change with which a member still has to record its disk or its address in the log, if any.
+ */
 export function ownChange(
   member: Member | undefined,
   own: Pick<Member, 'address'> & { readonly incarnation: string },

@@ -5,14 +5,15 @@ import type { StorageVitals } from '../wire/index.ts'
 import type { MemberHealth } from './detector.ts'
 import { progressOf } from './standing.ts'
 
-/** So many partitions or chunks have this number of good copies on members that are up. */
+/** This many partitions or chunks have this number of good copies on members that are up. */
 export type CopyCount = { readonly copies: number; readonly count: number }
 
 export type CopyStatus = {
   /** False until all members run a release that counts chunks, and old chunks have references. */
   readonly isCounted: boolean
   /**
-   * Those that lack copies, the fewest copies first. Records have the copies of their partition.
+   * The partitions that lack copies, the fewest copies first. Records have the copies of their
+   * partition.
    */
   readonly partitions: readonly CopyCount[]
   readonly chunks: readonly CopyCount[]

@@ -6,8 +6,8 @@ import { votersOf } from './view.ts'
 /**
  * The voters that may still need an answer from a node that has applied its own removal; empty when
  * it may stop. Its vote may be the last one missing for the slot of its removal. Once n − f of the
- * voters that remain have applied that slot, they can tell all others. `committed` are the members
- * after that slot; `epochs` has the epoch at which each node has last refused this one.
+ * voters that remain have applied that slot, they can pass it on to all others. `committed` are the
+ * members after that slot; `epochs` has the epoch at which each node has last refused this one.
  */
 export function unaware(
   committed: MembershipSnapshot,

@@ -31,7 +31,7 @@ export class Gate {
 
   /**
    * A node with a later epoch of the members that this node does not know, if there is one. The two
-   * do not talk to each other until a known member has told this node of the later members.
+   * do not talk to each other until a known member has sent this node the later membership.
    */
   get latest(): Latest | undefined {
     const { ownEpoch } = this

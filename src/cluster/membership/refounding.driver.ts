@@ -66,7 +66,7 @@ export async function beginRefounding(
   const shared = { disk, failStop: storage.failStop, admit }
   const { file } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
   if (written.kind !== 'written' || !(await file.save(genesis(machine).bytes)).ok) throw noRoom()
-  // With the old roster, old founders are told that they were removed, which stops them.
+  // With the old roster, old founders learn that they were removed, which stops them.
   const roster = old.identity.identity?.roster ?? rosterHash(new Map([[self, address]]))
   const next = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
   await next.make({ cluster, node: self, incarnation, roster })

@@ -19,7 +19,7 @@ export type Observations = {
 export type Self = {
   readonly self: NodeId
   readonly incarnation: string
-  /** It is a founder, so an unbound member with its name is itself. */
+  /** This node is a founder, so an unbound member with its name is itself. */
   readonly isFounder: boolean
 }
 
@@ -43,7 +43,7 @@ export function votersOf({ members }: MembershipSnapshot): readonly NodeId[] {
   return members.filter(({ role }) => role === 'voter').map(({ id }) => id)
 }
 
-/** Those of `nodes` that this node reaches, itself included. */
+/** The `nodes` that this node reaches, itself included. */
 export function reachable(
   nodes: readonly NodeId[],
   { self, connected }: Pick<Observations, 'self' | 'connected'>,

@@ -16,7 +16,7 @@ const EPOCH_GAP = 1_000
 /** What the survivor has of a row's partitions. */
 export type SurvivingCopy = {
   readonly isEmpty: boolean
-  /** It was catching up. */
+  /** The replica was catching up. */
   readonly isPartial: boolean
   /** The highest that it has promised. */
   readonly epoch: number

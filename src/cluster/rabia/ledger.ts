@@ -39,7 +39,7 @@ export class Ledger {
     return this.#slot
   }
 
-  /** Who votes in `slot`. */
+  /** The voters of `slot`. */
   get voterSet(): VoterSet {
     return this.#voterSet
   }

@@ -8,7 +8,10 @@ import type { VoterSet } from './voter-set.ts'
 export interface StateMachine {
   /** Applies the next command of the log, or reports that this program does not know its format. */
   apply(command: string, slot: SlotNumber): Applied
-  /** Who votes in the slot after the last applied one. Nobody before the machine has its first state. */
+  /**
+   * The voters of the slot after the last applied one. Empty before the machine has its first
+   * state.
+   */
   voterSet(): VoterSet
   /** The whole state; the same text on all nodes that applied the same. */
   snapshot(): string

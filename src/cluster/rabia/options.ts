@@ -46,7 +46,10 @@ export type RabiaStatus = {
   readonly phase: Phase
   readonly epoch: number
   readonly digest: string
-  /** Whether it votes in the slot, once enough members have told what they heard from it before (`isRecalled`). */
+  /**
+   * Whether this node votes in the slot, once enough members have reported what they heard from it
+   * before (`isRecalled`).
+   */
   readonly isVoter: boolean
   readonly isRecalled: boolean
   /** The slot of the durable snapshot; undefined without one. */

@@ -31,12 +31,15 @@ export class Pace {
     return peers.slice(place, place + 1)
   }
 
-  /** Somebody has reached `slot`. */
+  /** Some node has reached `slot`. */
   reached(slot: SlotNumber): void {
     this.#highest = Math.max(this.#highest, slot)
   }
 
-  /** Somebody has reached `slot`; returns whether a replica at `own` asks it at once, once per tick. */
+  /**
+   * Some node has reached `slot`; returns whether a replica at `own` asks it at once, once per
+   * tick.
+   */
   hearOf(slot: SlotNumber, own: SlotNumber): boolean {
     this.reached(slot)
     // The next slot is no sign of a gap, since its first ballots can overtake the last ones of this slot.

@@ -61,8 +61,9 @@ export class Reader {
   }
 
   /**
-   * The reads that may now look at the local state, in which everything up to `applied` is applied. If the voter set has
-   * changed, a later write may have only voters that were not asked, so the reads wait for another round.
+   * The reads that may now use the local state, in which everything up to `applied` is applied. If
+   * the voter set has changed, a later write may have only voters that were not asked, so the reads
+   * wait for another round.
    */
   finish(applied: SlotNumber, voterSet: VoterSet): readonly number[] {
     const round = this.#round

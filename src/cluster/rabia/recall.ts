@@ -47,7 +47,7 @@ export class Recall {
     return !this.#isRefuted
   }
 
-  /** Those of `peers` that have not answered yet. */
+  /** The `peers` that have not answered yet. */
   unanswered(peers: readonly NodeId[]): readonly NodeId[] {
     return peers.filter((node) => !this.#answered.has(node))
   }

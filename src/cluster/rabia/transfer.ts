@@ -25,7 +25,7 @@ export class Transfer {
   #slots = 0
   #units = 0
   #trimmed: SlotNumber = 0
-  /** Others have snapshots that this program cannot read. */
+  /** Other nodes have snapshots that this program cannot read. */
   #isOutdated = false
 
   constructor(ledger: Ledger, limits: LedgerLimits, out: EffectList) {

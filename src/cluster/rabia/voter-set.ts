@@ -6,7 +6,7 @@ import type { NodeId } from '../../base/ids.ts'
  */
 export type VoterSet = { readonly epoch: number; readonly members: readonly NodeId[] }
 
-/** An electorate of `members` in any order. */
+/** A voter set of `members` in any order. */
 export function voterSet(epoch: number, members: readonly NodeId[]): VoterSet {
   return { epoch, members: [...new Set(members)].sort() }
 }

@@ -24,12 +24,15 @@ export class VotingRight {
     this.update()
   }
 
-  /** Whether it is a member of the electorate. */
+  /** Whether this node is in the voter set. */
   get isVoter(): boolean {
     return this.#isVoter
   }
 
-  /** Whether enough members have told what they heard from this node, and none of it is missing in its log. */
+  /**
+   * Whether enough members have reported what they heard from this node, and none of it is missing
+   * in its log.
+   */
   get isRecalled(): boolean {
     return this.#recall.isDone(this.#ledger.voterSet)
   }
@@ -55,7 +58,7 @@ export class VotingRight {
     this.#recall.speak()
   }
 
-  /** The ledger has moved, so the electorate and the peers may have changed. */
+  /** The ledger has moved, so the voter set and the peers may have changed. */
   update(): void {
     const { self, contacts = [], isSelf } = this.#options
     const { voterSet } = this.#ledger

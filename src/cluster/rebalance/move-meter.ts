@@ -6,7 +6,7 @@ import type { MoveReports } from './move-reports.ts'
 export type MoveStatus = {
   /** Partitions whose move is planned or under way. */
   readonly partitions: number
-  /** Those of them that are being copied now. */
+  /** The moving partitions that are being copied now. */
   readonly copying: number
   /** The bytes of chunks that are still to be copied. */
   readonly bytesLeft: number

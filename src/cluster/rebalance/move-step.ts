@@ -18,9 +18,9 @@ import { majority } from '../rabia/index.ts'
 export type MoveFacts = {
   /** `down` for a node that is no member. */
   readonly standingOf: (node: NodeId) => Standing
-  /** It was removed, or has been down for longer than `replace_after`. */
+  /** The node was removed, or has been down for longer than `replace_after`. */
   readonly isGone: (node: NodeId) => boolean
-  /** It has all records up to the row's epoch, and their chunks. */
+  /** The node has all records up to the row's epoch, and their chunks. */
   readonly isReady: (partition: number, node: NodeId) => boolean
   /** The primary has confirmed that its followers have the row's eventual partition, if used. */
   readonly isEventualCopied: (partition: number, primary: NodeId) => boolean

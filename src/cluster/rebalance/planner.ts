@@ -14,7 +14,7 @@ import { type Candidate, type Placement, withBalancedPrimaries } from '../partit
 export type PlanMember = Candidate & {
   /** The bytes of partitions that its disk has room for, those that it holds included. */
   readonly capacityBytes: number
-  /** It gives away what exceeds its capacity; other nodes only take no more. */
+  /** The node gives away what exceeds its capacity; other nodes only take no more. */
   readonly isFilling: boolean
 }
 

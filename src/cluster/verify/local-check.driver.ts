@@ -19,7 +19,7 @@ const POLL_MS = 50
 /** How long the check waits for repairs or references without seeing any progress. */
 const STALLED_MS = 30_000
 
-/** They mostly have one cause. */
+/** Problems mostly have one cause, so a few are enough. */
 const PROBLEMS_MAX = 5
 
 type Progress = { -readonly [K in keyof NodeCheck]: NodeCheck[K] }

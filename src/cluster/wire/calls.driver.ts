@@ -212,8 +212,9 @@ export type CallsOptions = {
 }
 
 /**
- * Answers a question of another node. It owns the question's bytes; the answer's bytes belong to the network and must never
- * change again. Undefined when the question is malformed. A rejection tells the other node that there will be no answer.
+ * Answers a question of another node. It owns the question's bytes; the answer's bytes belong to
+ * the network and must never change again. Undefined when the question is malformed. A rejection
+ * signals to the other node that there will be no answer.
  */
 export type CallServer = (from: NodeId, question: Uint8Array) => Promise<Uint8Array> | undefined
 

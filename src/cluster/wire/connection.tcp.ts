@@ -38,7 +38,7 @@ export class Connection {
     return this.#hasEnded
   }
 
-  /** It has ended because nothing listens on the other side. */
+  /** The connection has ended because nothing listens on the other side. */
   get isRefused(): boolean {
     return this.#isRefused
   }
@@ -145,7 +145,7 @@ export type ConnectionEvents = {
   onMessage(channel: Channel, payload: Uint8Array): void
   /** An invalid frame; the connection ends. */
   onDropped(reason: DropReason): void
-  /** It is no longer full. */
+  /** The send queue is no longer full. */
   onDrain?(): void
   /** Called once; nothing comes after it. */
   onEnd(reason: string): void

@@ -216,7 +216,7 @@ export class Dialer {
     }
   }
 
-  /** Guesses at the cause, since the other side tells strangers nothing. */
+  /** Guesses at the cause, since the other side gives unauthenticated peers no reason. */
   #hint(reason: string): string {
     if (this.#isUnanswered) return '; do both nodes have the same secret?'
     const isTurnedAway = this.#isUngreeted && reason.startsWith('closed')

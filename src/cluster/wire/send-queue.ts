@@ -65,7 +65,7 @@ export class SendQueue {
       case REPLICA_CHANNEL:
       case MAP_CHANNEL:
       case RELAY_CHANNEL:
-      // Somebody waits for each, so none may wait for the chunks of an upload.
+      // A caller waits for each of these, so none may queue behind the chunks of an upload.
       case CALL_CHANNEL:
         return this.#map
       default:

@@ -20,8 +20,9 @@ export interface Transport {
    */
   setPeers(peers: readonly Peer[]): void
   /**
-   * Sends `payload`, which belongs to the transport and must never change again; it may be sent to several peers. False when
-   * there is no connection or its queue is full; in the second case `onDrain` tells when to try again.
+   * Sends `payload`, which belongs to the transport and must never change again; it may be sent to
+   * several peers. False when there is no connection or its queue is full; in the second case
+   * `onDrain` signals when to try again.
    */
   send(to: NodeId, channel: Channel, payload: Uint8Array): boolean
   /** Whether the connection that this node sends on to `peer` is up. */
@@ -88,7 +89,7 @@ export type Hello = {
   readonly address: string
   /** The epoch of the members that it knows; 0 when it does not know that it is a member. */
   readonly epoch: number
-  /** It is configured to join and was never a member: it keeps asking until it is added. */
+  /** This node is configured to join and was never a member: it keeps asking until it is added. */
   readonly isJoining: boolean
 }
 

@@ -21,18 +21,18 @@ export type Vitals = {
   readonly boot: string
   /** When the process was started, by its own clock; milliseconds of Unix time. */
   readonly startedMs: number
-  /** It takes requests. */
+  /** The node takes requests. */
   readonly isReady: boolean
   /** Size and free space of the file system with its data. */
   readonly diskTotalBytes: number
   readonly diskFreeBytes: number
   /** Chunks that it should have and lacks, as far as it knows. */
   readonly missingChunks: number
-  /** It has checked all chunks, and lacks none. */
+  /** The node has checked all chunks, and lacks none. */
   readonly hasAllChunks: boolean
   /** Nodes that are behind in partitions that it leads. */
   readonly lagging: readonly Lagging[]
-  /** Its disk is full: others should lead, if they can write. */
+  /** The node's disk is full: others should lead, if they can write. */
   readonly isFull: boolean
   /**
    * Read only by nodes up to 0.2.0, whose sweeps wait until `oldestUpload` has passed

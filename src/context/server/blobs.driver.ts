@@ -113,7 +113,7 @@ export class BlobHandlers {
     while (!piece.json.isLast) {
       const json = { upload, storedBytes: this.#uploads.get(upload)?.sizeBytes ?? 0 }
       const pulled = this.#parts.channel.call<{ isLast: boolean }>('blob.pull', encode({ json }))
-      // Nobody awaits it when the store refuses the piece before.
+      // The promise is not awaited when the store refuses the piece before.
       pulled.catch(() => {})
       yield piece.bytes
       discard(piece.bytes)

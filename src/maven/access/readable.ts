@@ -107,7 +107,7 @@ export function maySeeFile(principal: Principal, { name }: Member, path: string)
   return principal.may('read', { repository: name, groupId: groupIdOfFile(parseLayout(path)) })
 }
 
-/** Those in which the principal may read anything, with only such members. */
+/** The repositories in which the principal may read anything, with only such members. */
 export function visibleRepositories(
   repositories: Repositories,
   principal: Principal,

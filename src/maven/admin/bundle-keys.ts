@@ -50,7 +50,7 @@ export class BundleKeys {
     return key.ok ? key : err(unusable("the cluster's key", key.error.detail, 'mirror.key'))
   }
 
-  /** Those of the settings, then those that were added by command. */
+  /** The keys of the settings, then those that were added by command. */
   async trusted(): Promise<Result<readonly string[], AdminRefusal>> {
     const listed = await this.#parts.context.control.list(TRUSTED)
     if (!listed.ok) return err(unanswered(listed.error))

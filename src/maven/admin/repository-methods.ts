@@ -73,7 +73,7 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
   ]
 }
 
-/** An older node would ignore these: it would ask without the token, and be told "not found". */
+/** An older node would ignore these: it would ask without the token, and get "not found". */
 const UPSTREAM_SETTINGS = ['bearer', 'header', 'notFoundStatuses', 'checksumOverrides']
 
 function featureOf(settings: object): string {

@@ -18,7 +18,7 @@ export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
   return [
     defineAdminMethod(addBlock, ({ target, reason }, { principal }) => {
       const { blockStore, guard, store } = parts()
-      // It becomes part of status lines.
+      // The reason becomes part of status lines.
       const line = reason.replace(/[\s\p{Cc}]+/gu, ' ').replace(/\.$/, '')
       const block = { target, reason: line, by: principal.name, timeMs: store.nowMs() }
       return guard.change(true, () => blockStore.add(block))

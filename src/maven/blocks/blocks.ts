@@ -107,7 +107,7 @@ export class Blocks {
     return this.#byChecksum.get(sha256 ?? '') ?? this.#byChecksum.get(sha1 ?? '')
   }
 
-  /** Whether these checksums are enough to tell that a file is not blocked. */
+  /** Whether these checksums are enough to be sure that a file is not blocked. */
   canClear(sums: Partial<Sums>): boolean {
     return this.#algorithms.every((algorithm) => sums[algorithm] !== undefined)
   }

@@ -323,7 +323,7 @@ export class PartExport {
   }
 }
 
-/** What cannot be had any more, whoever asks; after any other refusal it can be had later. */
+/** Refusals that are final; after any other the file may be available later. */
 const IS_GONE: ReadonlySet<Refusal['kind']> = new Set(['not-found', 'withheld', 'blocked'])
 
 /** A file that is neither description nor signature. */
@@ -367,7 +367,7 @@ function sizeOf(files: readonly Present[]): number {
   return files.reduce((sum, { file }) => sum + file.sizeBytes, 0)
 }
 
-/** Those whose artifacts are among the files, with the repository in which they are. */
+/** The plugins whose artifacts are among the files, with the repository in which they are. */
 function pluginsAmong(
   present: readonly Present[],
   prefixes: readonly PluginName[],

@@ -9,7 +9,7 @@ type Gav = { readonly groupId: string; readonly artifactId: string; readonly ver
 
 type Read = About & { readonly parent: Gav | undefined }
 
-/** Says what POMs tell of an artifact. A licence is often only in a parent. */
+/** Describes an artifact from its POMs. A licence is often only in a parent. */
 export class PomAbout {
   readonly #pomOf: (gav: Gav) => Promise<Uint8Array | undefined>
   readonly #read = new Map<string, Promise<Read | undefined>>()

@@ -12,8 +12,8 @@ type Requested = { readonly repository: string; readonly layout: Exclude<LayoutP
 type Refused = Parameters<Exchange['refuse']>
 
 /**
- * Notes what recorded builds ask for and what they are told, before they get the answer, so that
- * nothing they rely on is missing from the site's list. All other requests pass unchanged.
+ * Records what recorded builds ask for and the answers, before they get the answer, so that nothing
+ * they rely on is missing from the site's list. All other requests pass unchanged.
  */
 export function recorded(handler: HttpHandler, mirror: Mirror): HttpHandler {
   return (exchange) => {

@@ -10,7 +10,10 @@ import type { FileRecord } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { eachEntry } from './site-store.ts'
 
-/** What a part says besides its files, so that builds get the answers that they got here. */
+/**
+ * The answers that a part carries besides its files, so that builds get the answers that they got
+ * here.
+ */
 export type Answers = Pick<Manifest, 'absent' | 'versions' | 'plugins'>
 
 /** A file that a site needs. */
@@ -24,7 +27,9 @@ const ABSENT = 'absent:'
 const LISTED = 'listed:'
 const SENT = 'sent'
 
-/** What the recorded builds of each site were told besides files: 404s, and lists of versions. */
+/**
+ * The answers other than files that each site's recorded builds got: 404s, and lists of versions.
+ */
 export class SiteAnswers {
   readonly #store: ArtifactStore
 

@@ -22,7 +22,7 @@ const CHECKSUM_BYTES_MAX = 4_096
 /**
  * The SHA-1 of an artifact's file at the upstream of a `proxy` repository; undefined when it has no
  * such file, or may not be asked for it. Nothing is stored, and what is deployed here does not
- * matter: an import tells copies from own artifacts by it.
+ * matter: an import distinguishes copies from own artifacts by it.
  */
 export async function upstreamChecksum(
   { repositories, remotes, privateGroups, uploadBytesMax }: UpstreamChecksumParts,

@@ -5,7 +5,9 @@ import type { CleanupRules } from '../repositories/repository.ts'
 
 /** What the rules need to know of a version. */
 export type Candidate = {
-  /** It is the newest release or the newest SNAPSHOT that builds can get, or newer still. */
+  /**
+   * The version is the newest release or the newest SNAPSHOT that builds can get, or newer still.
+   */
   readonly isNewest: boolean
   /** The same for the newest `keepVersions`. */
   readonly isAmongNewest: boolean
@@ -16,7 +18,7 @@ export type Candidate = {
   readonly downloadedMs: number | undefined
   /** Since when downloads are counted: it may have been used until then. */
   readonly countedSinceMs: number
-  /** It is a SNAPSHOT, and its release exists. */
+  /** The version is a SNAPSHOT, and its release exists. */
   readonly isReleased: boolean
 }
 

@@ -51,7 +51,7 @@ function withoutVersions(bytes: Uint8Array, isNews: (version: string) => boolean
     )
     return concat([utf8(thinned), bytes.subarray(end)])
   } catch {
-    // Another encoding than UTF-8, or no text at all: the parser will tell.
+    // Another encoding than UTF-8, or no text at all: the parser reports it.
     return bytes
   }
 }

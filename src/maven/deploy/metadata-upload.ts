@@ -64,7 +64,7 @@ export class MetadataUpload implements Upload {
     if (!belongs.ok) return belongs
     const done = await this.#take(hint.value)
     if (!done.ok) return done
-    // It is the last file of a build that a client sends.
+    // The metadata is the last file of a build that a client sends.
     if (level.kind === 'version') await this.#parts.remover.prune(repository, home, level)
     return ok({ outcome: 'replaced', path })
   }

@@ -45,7 +45,7 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly downloads: DownloadCounter
   /** Names this server to others; see `via.ts`. */
   readonly serverId: string
-  /** Told of each stored file that a client gets. */
+  /** Called for each stored file that a client gets. */
   readonly served: (found: FoundFile) => void
 }
 
@@ -141,7 +141,7 @@ export class MavenHttp {
     if (target.isDirectory) return this.#readDirectory(exchange, target)
     const layout = parseLayout(path)
     const prefixes = prefixesAt(layout)
-    // These two belong to the repository as a whole, and tell nothing about its files.
+    // These two paths belong to the repository as a whole, and reveal nothing about its files.
     const isCommon = path === '' || prefixes !== undefined
     const found = isCommon
       ? findBrowsable(repositories, principal, name, '')

@@ -48,7 +48,7 @@ const MEDIA_TYPES: ReadonlyMap<string, string> = new Map(
       mediaType: 'text/plain; charset=utf-8',
       extensions: 'txt asc md properties md5 sha1 sha256 sha512 csv kt java yaml yml',
     },
-    // These declare their encoding themselves, or have that of the page that uses them.
+    // These types declare their encoding themselves, or have that of the page that uses them.
     { mediaType: 'text/html', extensions: 'html htm' },
     { mediaType: 'application/xhtml+xml', extensions: 'xhtml' },
     { mediaType: 'text/css', extensions: 'css' },

@@ -63,9 +63,9 @@ export type RequestPath = {
   readonly segments: readonly string[]
   /** The target ended with a slash, or with a dot segment. */
   readonly isDirectory: boolean
-  /** It was sent with `.`, `..` or empty segments. */
+  /** The path was sent with `.`, `..` or empty segments. */
   readonly isResolved: boolean
-  /** It was sent with a query, which means nothing here. */
+  /** The path was sent with a query, which means nothing here. */
   readonly hasQuery: boolean
   /**
    * Host and port of an absolute-form target: it takes the place of the Host header (RFC 9112
@@ -98,7 +98,7 @@ export type PathRefusal = {
 const PATH_BYTES_MAX = 1_024
 const SEGMENT_BYTES_MAX = 255
 
-/** It stands in every partition key and metric label. */
+/** The name is in every partition key and metric label. */
 const REPOSITORY_NAME_LENGTH_MAX = 64
 
 const PREFIX = '/repository/'

@@ -91,7 +91,7 @@ const READ = [
   'distributionManagement',
 ]
 
-/** They are shown on pages and kept in records, which are small. */
+/** Names and descriptions are shown on pages and kept in records, which are small. */
 const PROSE_LENGTH_MAX = 1_024
 
 function parseParent(parent: XmlElement | undefined): Parent | undefined {

@@ -46,7 +46,7 @@ export type RefusalKind =
   | 'quota'
   /** Too few replicas or too many requests: try again later. */
   | 'unavailable'
-  /** It may or may not have happened; repeating the request finds out. */
+  /** The change may or may not have happened; repeating the request finds out. */
   | 'outcome-unknown'
   /** The client stopped sending; nothing was stored. */
   | 'interrupted'

@@ -187,7 +187,7 @@ type Build = Extract<SnapshotName, { readonly kind: 'timestamped' }> & {
   readonly version: string
   readonly files: readonly FileFact[]
   readonly isOfServer: boolean
-  /** Its position in the order, as a timestamp. */
+  /** The build's position in the order, as a timestamp. */
   readonly since: string
 }
 

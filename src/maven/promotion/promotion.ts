@@ -39,9 +39,12 @@ export type Promoted = Amount & { readonly artifact: string; readonly isNew: boo
 type Plan = {
   readonly home: string
   readonly files: readonly PromotedFile[]
-  /** Those in its directory that are outside Maven's layout, and have another partition key. */
+  /**
+   * The files in the version's directory that are outside Maven's layout, and have another
+   * partition key.
+   */
   readonly otherFiles: readonly PromotedFile[]
-  /** It is only a POM, which others may need. */
+  /** The module is only a POM, which others may need. */
   readonly isParent: boolean
 }
 

@@ -158,7 +158,7 @@ export class Adoption {
     return ok({ outcome: existing === undefined ? 'created' : 'replaced', path })
   }
 
-  /** What is wrong with the file by its form, if no checksum vouches for it. */
+  /** A flaw in the file's format, if no checksum vouches for it. */
   async #flawOf(
     layout: Adopting['layout'],
     { source, sizeBytes }: Content,

@@ -47,7 +47,7 @@ export type Deployed = { readonly artifacts: readonly string[]; readonly isCompl
 /** Enough for most repositories, and read in a second. */
 const DIRECTORIES_MAX = 2_000
 
-/** Says where artifacts come from, and has them looked for anew. */
+/** Reports where artifacts come from, and refreshes them. */
 export class ArtifactSources {
   readonly #parts: ArtifactSourcesParts
 
@@ -129,7 +129,7 @@ export class ArtifactSources {
     return ok(undefined)
   }
 
-  /** Visits all directories, and gives the artifact of each, if it is one's. */
+  /** Walks all directories, and yields the artifact of each that has one. */
   async *#artifactsIn(
     repository: string,
   ): AsyncGenerator<Result<string | undefined, Refusal>, void, void> {

@@ -36,7 +36,7 @@ const XML_PROLOG = /^(?:(?:<\?xml[^>]*>|<!--.*?-->)\s*)+/s
 
 const HTML_DOCUMENT = /^<(?:!doctype\s+html|html|head|body|title|h1|center)[\s>]/i
 
-/** These may also be the root of an XML file. */
+/** These elements may also be the root of an XML file. */
 const HTML_FRAGMENT = /^<(?:script|meta|style|link|iframe|div|span|table|pre|h\d|br|[abp])[\s/>]/i
 
 /** S3, Google Cloud Storage and Azure. */

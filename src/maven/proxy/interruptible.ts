@@ -11,7 +11,7 @@ export class Interruptible implements AsyncIterable<Uint8Array> {
     this.#source = source[Symbol.asyncIterator]()
   }
 
-  /** Whoever reads gets this error. */
+  /** The reader gets this error. */
   interrupt(cause: Error): void {
     this.#cause = cause
     this.#reject?.(cause)

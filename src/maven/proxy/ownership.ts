@@ -147,7 +147,7 @@ export class Ownership {
     return ok(undefined)
   }
 
-  /** Those from which files of the artifact came before. */
+  /** The upstreams from which files of the artifact came before. */
   async #sourcesOf(
     proxies: readonly ProxyRepository[],
     { kind, home }: RemotePath,

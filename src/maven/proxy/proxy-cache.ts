@@ -192,7 +192,10 @@ export class ProxyCache {
     )
   }
 
-  /** Asks one remote after the other. A later one is not asked while an earlier one cannot tell. */
+  /**
+   * Asks one upstream after the other. A later one is not asked while an earlier one is
+   * unavailable.
+   */
   async #search<Found>(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
@@ -315,7 +318,7 @@ function withoutRemotes(
   return err(refusal('not-found', detail))
 }
 
-/** A request to the proxy repository itself must be told that the file may exist remotely. */
+/** A request to the proxy repository itself must learn that the file may exist remotely. */
 function sparedRefusal(
   repository: Repository,
   { path }: ArtifactPath | OtherPath,

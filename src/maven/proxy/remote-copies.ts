@@ -105,7 +105,7 @@ export class RemoteCopies {
     return this.#passedOn.get(keyOf(proxy, path))
   }
 
-  /** How requests to the remote fare on this node. */
+  /** The status of requests to the upstream on this node. */
   stateOf(proxy: ProxyRepository): UpstreamState {
     return this.#upstreamOf(proxy).state
   }
@@ -161,7 +161,7 @@ export class RemoteCopies {
     fetch: SharedFetch,
     hasWaited = false,
   ): Promise<Result<boolean, Refusal>> {
-    // Another request may have fetched it since the caller looked.
+    // Another request may have fetched it since the caller's look-up.
     const found = await this.#parts.store.file(placeOf(proxy, path))
     if (!found.ok) return found
     const copy = found.value

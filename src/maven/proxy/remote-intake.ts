@@ -52,7 +52,7 @@ export type Arriving = Requested & {
   readonly begin: (file: ArrivingFile) => void
   /** What they read was not right after all. */
   readonly fail: () => void
-  /** They got the file, but it could not be stored. */
+  /** The waiting clients got the file, but it could not be stored. */
   readonly passedOn: (sums: Sums) => void
 }
 

@@ -1,4 +1,4 @@
-/** What a client is told when an upstream fails, with the command that mends it. */
+/** The refusals for a failing upstream, with the command that mends it. */
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { DENIED } from './upstream-status.ts'

@@ -202,7 +202,7 @@ export class Upstream {
   async #denied(request: UpstreamRequest, take: Take, answer: RemoteAnswer): Promise<Tried> {
     const { path } = request
     const { status } = answer
-    // Nobody is told to come back later for a file that does not exist.
+    // A missing file is never answered with `Retry-After`.
     if ('retry-after' in answer.headers) return this.#refused(path, status)
     const isAnonymous = !hasCredentials(this.#proxy)
     if (this.#meansAbsent(status)) {

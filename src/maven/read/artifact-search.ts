@@ -24,7 +24,7 @@ export type FoundArtifact = {
   readonly repositories: readonly string[]
 }
 
-/** `isComplete`: false when there is more, or not everything was looked through in time. */
+/** `isComplete`: false when there is more, or not everything was searched in time. */
 export type Findings = {
   readonly artifacts: readonly FoundArtifact[]
   readonly isComplete: boolean
@@ -39,7 +39,7 @@ const FOUND_MAX = 30
  */
 const LOOKUPS_MAX = 100
 
-/** Some 200 bytes each, and looked through in some 20 ms. */
+/** Some 200 bytes each, and searched in some 20 ms. */
 const HOMES_MAX = 50_000
 
 /**
@@ -121,12 +121,12 @@ export class ArtifactSearch {
   async #read(): Promise<void> {
     const { repositories, nowMs, sleep } = this.#parts
     const homes: Homes = { known: new Map(), sinceMs: nowMs(), isComplete: false }
-    // Some are better than none.
+    // A partial list is better than none.
     this.#homes ??= homes
     let isComplete = true
     for (const repository of repositories.all()) {
       if (repository.type === 'group') continue
-      // Services, which no build looks for.
+      // These hold services, which no build resolves.
       if (repository.type === 'hosted' && repository.adminOnly) continue
       isComplete = (await this.#readFrom(repository.name, homes.known)) && isComplete
     }

@@ -7,8 +7,8 @@ import type { RecordKey, StoredFile } from '../store/store.ts'
 export type FoundFile = {
   readonly place: RecordKey
   readonly stored: StoredFile
-  /** Nobody can replace it any more. */
+  /** The file can no longer be replaced. */
   readonly isFinal: boolean
-  /** It came from another server for this request. */
+  /** The file was fetched from an upstream for this request. */
   readonly isFetched?: true
 }

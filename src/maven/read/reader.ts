@@ -293,7 +293,7 @@ export class Reader {
   }
 }
 
-/** Its readable files never change. */
+/** A release's readable files never change. */
 function isRelease(layout: ArtifactPath | OtherPath): boolean {
   return layout.kind === 'artifact' && layout.snapshot === undefined
 }

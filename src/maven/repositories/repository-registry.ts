@@ -13,7 +13,7 @@ export type RepositoryRegistryParts = {
   readonly sleep: (ms: number) => Promise<void>
   /** Any artifact in a repository. */
   readonly anyIn: (repository: string) => Promise<Result<string | undefined, Refusal>>
-  /** Called on each node when an artifact is to be looked for anew. */
+  /** Called on each node when an artifact is to be refreshed. */
   readonly refresh: (home: string) => void
   readonly hooks: SettingsHooks
 }
@@ -246,7 +246,7 @@ export class RepositoryRegistry {
     const isAdded = !isDeclared && !repositories.isBuiltIn(name)
     const { type } = found.value
     const offline = found.value.type === 'proxy' ? { offline: found.value.offline } : {}
-    // Those of `public` may have been removed; it has them again when they are added again.
+    // Members of `public` may have been removed; it has them again when they are added again.
     const isThere = (member: string) => repositories.find(member).ok
     const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
     const figures = await this.#parts.hooks.figures(name)

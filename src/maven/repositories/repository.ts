@@ -14,9 +14,9 @@ export type Member = HostedRepository | ProxyRepository
 export type CleanupRules = {
   /** The newest so many. */
   readonly keepVersions?: number | undefined
-  /** Those that were deployed within this time. */
+  /** Keeps the versions that were deployed within this time. */
   readonly keepAge?: string | undefined
-  /** Those that were downloaded or deployed within this time. */
+  /** Keeps the versions that were downloaded or deployed within this time. */
   readonly keepUsed?: string | undefined
   /** A SNAPSHOT goes once its release exists. */
   readonly dropReleasedSnapshots?: boolean | undefined
@@ -119,7 +119,7 @@ export type AddedRepository = {
  * were added since.
  */
 export class Repositories {
-  /** Those of the node's settings, the built-in ones too. */
+  /** The repositories of the node's settings, the built-in ones too. */
   readonly #given: RepositorySettings
   readonly #isOffline: boolean
   #settings: RepositorySettings
@@ -283,12 +283,12 @@ export function membersOf(repository: Repository): readonly Member[] {
   return repository.type === 'group' ? repository.members : [repository]
 }
 
-/** Those of them that have what was deployed here. */
+/** The members that are hosted repositories. */
 export function hostedOf(repository: Repository): readonly HostedRepository[] {
   return membersOf(repository).filter((member) => member.type === 'hosted')
 }
 
-/** Those of them that have what comes from elsewhere. */
+/** The members that are proxy repositories. */
 export function proxiesOf(repository: Repository): readonly ProxyRepository[] {
   return membersOf(repository).filter((member) => member.type === 'proxy')
 }

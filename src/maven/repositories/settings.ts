@@ -128,7 +128,7 @@ const Remote = z.strictObject({
    * versions.
    */
   metadataMaxAgeMinutes: z.exactOptional(integer(0, MINUTES_MAX)),
-  /** For what is fetched from there; what was unused longest goes first. 0: no limit. */
+  /** The disk space for fetched files; the least recently used are evicted first. 0: no limit. */
   storageBytesMax: z.exactOptional(Bytes),
   /** Serve what is here and ask nobody. */
   offline: z.exactOptional(boolean()),

@@ -98,7 +98,7 @@ async function discardBatch(
   return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
 }
 
-/** Those of the keys that exist, with their values. */
+/** The keys that exist, with their values. */
 export async function readEntries(
   store: ArtifactStore,
   partitionKey: string,

@@ -98,7 +98,7 @@ export class Authenticator {
     return credential?.principal
   }
 
-  /** Who a token of any kind belongs to; undefined for an unknown one. */
+  /** The principal of a token of any kind; undefined for an unknown one. */
   async verify(token: string): Promise<Result<Credential | undefined, Problem>> {
     const known = this.#lookUp(token, Date.now())
     if (known !== undefined) return ok(known)

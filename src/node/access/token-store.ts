@@ -13,7 +13,7 @@ export type NameTaken = { readonly kind: 'name-taken' }
 /** `names` are the existing ones. */
 export type UnknownToken = { readonly kind: 'unknown-token'; readonly names: readonly string[] }
 
-/** Without it nobody could make further tokens. */
+/** Without this token nobody could make further tokens. */
 export type LastAdministrator = { readonly kind: 'last-administrator' }
 
 /** The tokens of the cluster, in the control state. Personal tokens are kept with their users. */

@@ -79,7 +79,7 @@ const Settings = z.strictObject({
   /** TLS: a PEM certificate chain and its key. Maven and Gradle refuse plain HTTP off loopback. */
   tlsCertificate: z.string().optional(),
   tlsKey: z.string().optional(),
-  /** Who vouches for what is carried into closed networks. */
+  /** The keys that sign and verify bundles for closed networks. */
   mirror: z
     .strictObject({
       /** The file of the key that signs the parts made here. */

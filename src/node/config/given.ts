@@ -148,8 +148,8 @@ const SERVICE_VARIABLE =
   /^AETHER(_\w+)?_(SERVICE_(HOST|PORT(_\w+)?)|PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$/
 
 /**
- * Variables of Kubernetes that may have the name of a setting, so that only the value tells:
- * `AETHER_PORT=tcp://10.0.0.1:8080`.
+ * Variables of Kubernetes that may have the name of a setting, so that only the value distinguishes
+ * them: `AETHER_PORT=tcp://10.0.0.1:8080`.
  */
 const SERVICE_PORT = /^AETHER(_\w+)?_PORT=(tcp|udp|sctp):\/\//
 

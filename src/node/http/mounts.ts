@@ -2,7 +2,7 @@ import type { Exchange, HttpHandler, HttpMounts, Problem } from '../../slice/ind
 import { RETRY_SOON } from './refusal.ts'
 
 /**
- * How long requests of a slice may continue after it was told to stop; less than the limit for the
+ * How long requests of a slice may continue after it was asked to stop; less than the limit for the
  * whole stop.
  */
 const DRAIN_MS = 20_000

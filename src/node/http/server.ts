@@ -27,7 +27,7 @@ import type { TlsIdentity } from './tls.ts'
 const HEADERS_MS = 60_000
 /** A path is at most 1,024 bytes; the rest is headers, credentials included. */
 const HEADER_BYTES_MAX = 16 * 1_024
-/** How long requests in flight may continue after the server was told to stop. */
+/** How long requests in flight may continue after the server was asked to stop. */
 const DRAIN_MS = 30_000
 /**
  * How long a stopping server waits for the work on requests whose connections are closed: some
@@ -336,7 +336,7 @@ function asksForFrames({ headers }: IncomingMessage): boolean {
   return headers.upgrade === FRAME_PROTOCOL || headers.upgrade === CONTEXT_PROTOCOL
 }
 
-/** Others get the start page as text. */
+/** Other clients get the start page as text. */
 function isForPage({ method, headers }: IncomingMessage, path: string): boolean {
   if (method !== 'GET' && method !== 'HEAD') return false
   const wantsPage = headers.accept?.includes('text/html') === true

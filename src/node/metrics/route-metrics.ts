@@ -12,7 +12,7 @@ const Counts = z.array(z.number())
 export const ReportedTraffic = z.object({
   run: z.string(),
   ejected: z.number(),
-  // An earlier router does not tell it.
+  // An older router does not report this.
   answered: z
     .array(z.object({ instance: z.string(), requests: z.number(), failures: z.number() }))
     .default([]),
@@ -60,7 +60,7 @@ export class RouteMetrics {
     const sums = new Map<string, RouteTraffic>()
     for (const each of reports.flatMap(({ traffic }) => traffic)) add(sums, each)
     for (const [name, past] of this.#past) {
-      // Its route is gone.
+      // The route of these counts is gone.
       if (!sums.has(name)) this.#past.delete(name)
       else add(sums, past)
     }

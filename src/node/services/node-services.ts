@@ -68,7 +68,7 @@ export class NodeServices implements ServiceHost {
     const read = this.#read(service, descriptor, Object.keys(descriptor.settings))
     if (!read.ok) return read
     const { values, others } = read.value
-    // They may be for the version that follows.
+    // Unknown settings may be meant for the service's next version.
     if (others.length > 0) report('warn', UNKNOWN_SETTINGS, { service, settings: others })
     try {
       const reloaded = await this.#openReloaded(descriptor, values)

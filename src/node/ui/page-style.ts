@@ -45,7 +45,10 @@ pre{margin:.6rem 0 0;padding:.75rem;max-height:26rem;overflow:auto;background:va
 .copy button{position:absolute;top:.4rem;right:.4rem;padding:.15rem .6rem;font-size:.8rem}
 `
 
-/** Without it the page lacks only the buttons that copy, and shows how things were when it was loaded. */
+/**
+ * Without the script the page lacks only the buttons that copy, and shows how things were when it
+ * was loaded.
+ */
 export const SCRIPT = `
 for (const box of document.querySelectorAll('.copy')) {
   const button = document.createElement('button')

@@ -91,7 +91,7 @@ function live(id: string, heading: string, content: Html | readonly Html[]): Htm
 }
 
 function repositoriesOf({ repositories }: Start): Html {
-  // Those of other servers have a part of their own.
+  // Proxy repositories have a section of their own.
   const own = repositories.filter(({ type }) => type !== 'proxy')
   const items = own.map(({ name, members }) => {
     const what = members === undefined ? 'deployed here' : members.join(', ')

@@ -60,7 +60,7 @@ function send(
     'Content-Security-Policy': POLICY,
     'Referrer-Policy': 'same-origin',
     'X-Content-Type-Options': 'nosniff',
-    // It is made for one reader.
+    // The page is made for one reader.
     'Cache-Control': 'no-store',
     ...headers,
   })

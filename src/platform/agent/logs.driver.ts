@@ -56,7 +56,7 @@ export class InstanceLogs {
 
   /**
    * The last lines of an instance before it ended for this reason, short enough to be kept with its
-   * blueprint. It may have been started again since; that start tells nothing of the reason.
+   * blueprint. It may have been started again since; that start says nothing about the reason.
    */
   async excerpt(instance: string, count: number, reason?: string): Promise<readonly string[]> {
     const lines = await this.last(instance, count + LINES_SINCE_MAX)
@@ -142,7 +142,7 @@ const LINES_SINCE_MAX = 500
 /** Twenty of these are kept in a record. */
 const EXCERPT_UNITS = 300
 
-/** Nobody reads faster; what comes in between is cut to the newest so many lines. */
+/** People read no faster; a burst is cut to its newest lines. */
 const AT_ONCE_MAX = 2_000
 const POLL_MS = 400
 

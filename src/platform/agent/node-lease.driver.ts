@@ -15,7 +15,7 @@ export type NodeLeaseOptions = {
   readonly sendHeartbeat: (member: NodeId, isBack: boolean) => Promise<boolean>
   /** Reads what this node is to run; resolves with whether that worked. */
   readonly read: () => Promise<boolean>
-  /** It holds again, and what this node is to run is known. */
+  /** The lease is valid again, and this node's assignments have been read. */
   readonly renewed: () => void
   readonly clock?: MonotonicClock
 }

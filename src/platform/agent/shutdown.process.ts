@@ -12,7 +12,7 @@ export type { ProcessIdentity }
 
 export type NodeProcess = ProcessIdentity & {
   readonly url: string
-  /** It has had a signal to stop; another one would end it without waiting for requests. */
+  /** The node has had a signal to stop; another one would end it without waiting for requests. */
   readonly isStopping: boolean
 }
 

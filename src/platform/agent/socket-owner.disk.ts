@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
 
 /**
- * The user whose process has the other end of a connection from this machine, as Linux tells;
- * undefined for others. Read once for each connection: the list has all connections of the machine.
+ * The user whose process has the other end of a connection from this machine, on Linux; undefined
+ * for others. Read once for each connection: the list has all connections of the machine.
  */
 export function ownerOfSocket(socket: Socket): number | undefined {
   if (known.has(socket)) return known.get(socket)

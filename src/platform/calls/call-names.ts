@@ -12,7 +12,10 @@ export type Callee = {
   readonly blueprint: string
   readonly slice: string
   readonly instances: readonly Placed[]
-  /** Those of its canary, while there is one, and the calls in percent that they get. */
+  /**
+   * The instances of the slice's canary, while there is one, and their share of the calls in
+   * percent.
+   */
   readonly canary?: { readonly percent: number; readonly instances: readonly Placed[] }
 }
 
@@ -37,7 +40,7 @@ function splitOf(instances: readonly Placed[], record: BlueprintRecord | undefin
   return { instances: others, canary }
 }
 
-/** Who answers to which name, at one moment. */
+/** Resolves the names of slices and services to instances, at one moment. */
 export class CallNames {
   /** By `blueprint/slice`. */
   readonly #callees: ReadonlyMap<string, Callee>

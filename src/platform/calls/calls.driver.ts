@@ -36,7 +36,7 @@ type Route = { readonly method: string; readonly groups: Groups; readonly canary
 
 type Groups = readonly (readonly Target[])[]
 
-/** Who may answer instead, in so many percent of the calls. */
+/** Instances that get a share of the calls, in percent. */
 type Share = { readonly percent: number; readonly groups: Groups }
 
 /**

@@ -123,8 +123,8 @@ type Usage = { bytes: number; uncounted: number; countedMs: number }
 const MB = 1_000_000
 
 /**
- * Of one blueprint: a million small records. They are kept on several nodes, and are copied when
- * one was away.
+ * The limit for one blueprint: a million small records. They are kept on several nodes, and are
+ * copied when one was away.
  */
 const BYTES_MAX = 256 * MB
 const UNCOUNTED_BYTES = 16 * MB

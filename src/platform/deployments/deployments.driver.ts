@@ -119,7 +119,7 @@ export class Deployments {
       const action = percent === undefined ? 'apply' : `apply as a canary with ${percent}%`
       await this.#audit(action, written.value, author)
     }
-    // What may have been written needs its jars. Where only the share of a canary changes, it has
+    // A record that may have been written needs its jars. A change of only the canary's share has
     // its own.
     const isKept = written.ok
       ? written.value.slices === slices
@@ -300,7 +300,7 @@ export class Deployments {
     if (!written.ok) return written
     const { desired } = written.value.before as BlueprintRecord
     await this.#audit('delete', desired, author)
-    // What overloads the nodes has to go even if they cannot list its versions.
+    // A blueprint that overloads the nodes must be deletable even if they cannot list its versions.
     if (kept.ok) this.#later(this.#forget(kept.value))
     else report('warn', NOT_FORGOTTEN, { blueprint: name, reason: kept.error.reason })
     if (withData) deleteData(name)

@@ -74,7 +74,7 @@ export function lifecycleOf({
   state,
   startedMs,
 }: Pick<Reported, 'state' | 'startedMs'>): SliceState {
-  // Its jar is being made ready.
+  // The instance's jar is being prepared.
   if (state === 'starting' && startedMs === 0) return 'LOADING'
   return LIFECYCLE[state]
 }

@@ -31,7 +31,7 @@ export async function planDeployment(
   }
 }
 
-/** Says which methods in `[routing]` their slices do not have, as far as their jars tell that. */
+/** Says which methods in `[routing]` their slices do not have, as far as their jars show that. */
 async function missingMethods(
   { slices, routes }: Deployment,
   jars: JarFiles,

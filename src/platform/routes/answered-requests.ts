@@ -1,6 +1,6 @@
 import type { Answered } from '../../route-table/index.ts'
 
-/** What the instances of a node have answered, as its routers count it. */
+/** The requests that a node's instances have answered, as its routers count them. */
 export class AnsweredRequests {
   /** By router: there are two while one replaces the other. */
   readonly #counts = new Map<string, readonly Answered[]>()

@@ -84,8 +84,8 @@ export function mayRun(
 }
 
 /**
- * Who else has a route for the same requests. Within a blueprint a route can move from one slice to
- * another: there only the version that is to run counts.
+ * The other owner of a route for the same requests. Within a blueprint a route can move from one
+ * slice to another: there only the version that is to run counts.
  */
 export function rivalOf(
   route: RoutePattern,

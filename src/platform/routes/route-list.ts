@@ -5,7 +5,7 @@ import type { PlacedRoute } from './routes.ts'
 export type ListedRoute = Omit<Route, 'targets' | 'canary'> & {
   /** The healthy instances that get its requests. */
   readonly instances: readonly string[]
-  /** Those of another version, with their share. */
+  /** The instances of the canary, with their share. */
   readonly canary?: { readonly percent: number; readonly instances: readonly string[] }
   /** Another route for the same requests is in its place. */
   readonly isSuperseded: boolean
@@ -35,7 +35,7 @@ export type RouteTest = AskedRequest & {
   readonly route: ListedRoute | undefined
   /** What the router answers itself; undefined when an instance does. */
   readonly refusal: 404 | 405 | 503 | undefined
-  /** Others that take the path. */
+  /** Other routes that match the path. */
   readonly others: readonly (ListedRoute & { readonly why: WhyNot })[]
 }
 

@@ -16,7 +16,7 @@ export type RouteRegistryOptions = {
   readonly isKnownByAll: (feature: 'routes') => boolean
 }
 
-/** Who registers: all instances of a build have the same routes. */
+/** The build that registers: all its instances have the same routes. */
 export type Registrar = {
   readonly blueprint: string
   readonly slice: string

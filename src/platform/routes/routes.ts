@@ -6,17 +6,18 @@ import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.
 import { sharesOf } from './route-shares.ts'
 
 /**
- * What a router can carry out, since it may be older than its node: it gets no route that it would
+ * The features of a router, which may be older than its node: it gets no route that it would
  * misread.
  */
 export type RouterSkills = {
   /**
-   * It calls methods, and knows `{name}` in paths. Others would pass on the requests as they are.
+   * The router calls methods, and knows `{name}` in paths. Older ones would pass on the requests as
+   * they are.
    */
   readonly calls: boolean
-  /** It tells hosts apart, and leaves the paths of registered routes as they are. */
+  /** The router matches hosts, and leaves the paths of registered routes as they are. */
   readonly hosts: boolean
-  /** It knows routes that keep their prefix. Others would remove it. */
+  /** The router knows routes that keep their prefix. Older ones would remove it. */
   readonly prefixes: boolean
 }
 

@@ -82,8 +82,8 @@ export class Reconciler {
   }
 
   /**
-   * What is wrong with one blueprint holds back no other, and never ends the node: the next one
-   * would do the same.
+   * A fault in one blueprint holds back no other, and never ends the node: the next leader would
+   * fail too.
    */
   async #step(): Promise<void> {
     const world = this.#world()

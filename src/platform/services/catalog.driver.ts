@@ -44,7 +44,7 @@ export type Bundled = {
 /** Where the jars of services come from, and how their versions are ordered. */
 export type ServiceSources = {
   readonly artifacts: Artifacts
-  /** Those beside this program, read when they are needed. */
+  /** The jars beside this program, read when they are needed. */
   readonly bundled: () => Promise<readonly Bundled[]>
   readonly satisfies: (version: string, range: string) => boolean
   /** Below 0 when `a` is older than `b`; two builds of one version are equal. */

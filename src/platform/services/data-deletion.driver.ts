@@ -38,7 +38,7 @@ export type DataDeletionOptions = {
  */
 export class DataDeletion {
   readonly #options: DataDeletionOptions
-  /** Those that this node has deleted, and whose instances may still run. */
+  /** The blueprints that this node has deleted, and whose instances may still run. */
   readonly #waiting = new Set<string>()
   /** By blueprint, the failure of a service that was logged last. */
   readonly #failures = new Map<string, string>()
@@ -83,7 +83,7 @@ export class DataDeletion {
     const { blueprints, assignments, cleanups } = this.#options.state.records
     if (this.#isClosed) return
     for (const blueprint of this.#waiting) {
-      // It has been applied anew.
+      // The blueprint has been applied anew.
       if (blueprints.has(blueprint)) this.#waiting.delete(blueprint)
       else if (!assignments.has(blueprint)) void this.#deleteEverywhere(blueprint)
     }

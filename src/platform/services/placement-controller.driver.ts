@@ -23,7 +23,7 @@ export type PlacementControllerOptions = {
 /** On the leader, keeps the placements of services in line with their live processes. */
 export class PlacementController {
   readonly #options: PlacementControllerOptions
-  /** Those whose descriptor asks for a placement. */
+  /** The services whose descriptor asks for a placement. */
   #services: readonly string[] = []
   #timer: NodeJS.Timeout | undefined
   #isWriting = false

@@ -25,7 +25,7 @@ export type ServiceHost = {
 
 /** What the process of a service is started with. */
 export type ServiceSetup = {
-  /** Those that it does not get through its feed. */
+  /** The settings that the service does not get through its feed. */
   readonly settings: SettingValues
   readonly environment: Omit<ServiceEnvironment, 'node'>
   /** The sockets that the runner opens for it. */

@@ -241,8 +241,8 @@ export class Services {
   }
 
   /**
-   * What may follow the current version; `isAgain`: also one that was tried before, if it is really
-   * newer.
+   * The version that may follow the current one; `isAgain`: also one that was tried before, if it
+   * is really newer.
    */
   #newest(
     { current, next, left = [] }: ServiceRecord,

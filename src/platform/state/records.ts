@@ -115,8 +115,8 @@ export type ServiceVersion = {
 /** An infrastructure service: the version that runs, and the one that is to run. */
 export type ServiceRecord = {
   /**
-   * It runs inside each node and changes when that restarts. All others are processes, on each node
-   * while a blueprint requires them.
+   * The service runs inside each node and changes when that restarts. All others are processes, on
+   * each node while a blueprint requires them.
    */
   readonly isInside: boolean
   /** What nodes run, and where they return to when the next version does not start. */
@@ -130,7 +130,7 @@ export type ServiceRecord = {
 
 /** A version that replaces the current one, node by node. */
 export type ServiceChange = ServiceVersion & {
-  /** Those that run it. */
+  /** The nodes that run this version. */
   readonly nodes: readonly NodeId[]
   /** The one that starts it now, beside the current version. */
   readonly trying?: NodeId | undefined

@@ -24,8 +24,8 @@ export type InstanceReport = Omit<InstanceStatus, 'revision'> & {
   readonly slice: string
   readonly build: string
   /**
-   * What has come to it through routes since the router of its node has started, and how much of it
-   * has failed.
+   * The requests that the instance has got through routes since its node's router started, and how
+   * many failed.
    */
   readonly requests?: number
   readonly failures?: number

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /**
- * Whether all members know something. Right after a start they have yet to tell each other what
- * they know.
+ * Whether all members support a feature. Right after a start they have yet to exchange their
+ * levels.
  */
 export async function waitForFeature(isKnownByAll: () => boolean): Promise<boolean> {
   const deadline = performance.now() + REPORT_WAIT_MS
@@ -14,7 +14,8 @@ export async function waitForFeature(isKnownByAll: () => boolean): Promise<boole
 }
 
 /**
- * Nodes that have just started tell each other within a second; a client waits five for an answer.
+ * Nodes that have just started exchange their levels within a second; a client waits five for an
+ * answer.
  */
 const REPORT_WAIT_MS = 3_000
 const POLL_INTERVAL_MS = 50

@@ -5,7 +5,9 @@ import { sha256Hex } from '../../base/hash.ts'
 export type Edge = {
   /** Changes with any of the others. */
   readonly version: string
-  /** Those for TLS; the first is for clients that name no host, or one without a certificate. */
+  /**
+   * The TLS certificates; the first is for clients that name no host, or one without a certificate.
+   */
   readonly certificates: readonly Certificate[]
   /** Whether requests without TLS are sent to the port with it, if their host has a certificate. */
   readonly redirects: boolean

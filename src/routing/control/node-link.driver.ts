@@ -15,7 +15,7 @@ export type NodeLinkOptions = {
 /** Gives the router the routes of the feed, and reports to the node what the router does. */
 export class NodeLink {
   readonly #options: NodeLinkOptions
-  /** Tells the counts of this process from those of the one before. */
+  /** Distinguishes the counts of this process from those of the one before. */
   readonly #run = randomUUID()
   readonly #timers: NodeJS.Timeout[] = []
   #reportedBusy = ''

@@ -9,9 +9,9 @@ export type Client = {
   readonly isRouter: boolean
   /** The peer is a trusted proxy, or a router. */
   readonly isProxied: boolean
-  /** Its own address: the last one that is no trusted proxy. */
+  /** The client's own address: the last one that is no trusted proxy. */
   readonly address: string
-  /** Its own address, then those of the trusted proxies that the request has passed. */
+  /** The client's own address, then those of the trusted proxies that the request has passed. */
   readonly forwardedFor: string
   readonly scheme: 'http' | 'https'
   /** For the program's `Host`. */
@@ -21,7 +21,7 @@ export type Client = {
   readonly publicPort: string
   /** What a proxy in front of the router has removed from the path. */
   readonly prefix: string
-  /** Its own, if that is harmless in a log, or a new one. */
+  /** The client's own id, if that is harmless in a log, or a new one. */
   readonly requestId: string
 }
 

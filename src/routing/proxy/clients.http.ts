@@ -19,7 +19,10 @@ const SWEEP_MS = 10_000
 /** How often closing connections are checked for being idle. */
 const CLOSING_MS = 20
 
-/** Who sends one request after the other has sent the next by then, and is told in its answer that the connection ends. */
+/**
+ * A client that sends requests back to back has sent the next by then, and its response closes the
+ * connection.
+ */
 const QUIET_MS = 1_000
 
 type Connection = {

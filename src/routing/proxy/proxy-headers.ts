@@ -86,7 +86,7 @@ function portOf(value: string | undefined): string | undefined {
   return value && /^[1-9]\d{0,4}$/.test(value) && Number(value) <= 65_535 ? value : undefined
 }
 
-/** It becomes part of redirects and cookies: no `//`, `\`, `;` or dot segments. */
+/** The prefix becomes part of redirects and cookies: no `//`, `\`, `;` or dot segments. */
 const PREFIX = /^(?:\/(?!(?:\.|%2e){1,2}(?:\/|$))[\w.~%!$&'()*+=:@-]+)*$/i
 
 /** Each of several proxies may have removed a part. */

@@ -30,7 +30,7 @@ export function lacksSlash(method: string, path: string, prefix: string, accept 
   return /\btext\/html\b/i.test(accept) && !accept.startsWith(JAVA_ACCEPT)
 }
 
-/** What `HttpURLConnection` asks for unless it is told otherwise. */
+/** The default `Accept` of `HttpURLConnection`. */
 const JAVA_ACCEPT = 'text/html, image/gif, image/jpeg, *'
 
 /** Without the port. */

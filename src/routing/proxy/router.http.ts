@@ -179,7 +179,7 @@ export class HttpRouter {
   #serve(request: IncomingMessage, response: ServerResponse, expects?: Expectation): void {
     if (this.#early !== undefined) {
       this.#early.push(() => {
-        // Its client may have left.
+        // The client may have disconnected.
         if (!response.destroyed) this.#serve(request, response, expects)
       })
       return

@@ -94,7 +94,7 @@ function count(traffic: RouteTraffic, { status, seconds, sentBytes }: Ending): v
   durations[at] = (durations[at] ?? 0) + 1
 }
 
-/** Clients that left before the answer are told by the status that nginx gives them. */
+/** Clients that disconnected before the response are logged with the status that nginx uses. */
 function statusOf(response: ServerResponse, expects: Expectation | undefined): number {
   if (response.headersSent) return response.statusCode
   return expects === 'upgrade' && response.socket === null ? 101 : 499

@@ -1,7 +1,7 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { Certificate } from '../../slice/service/index.ts'
 
-/** Those for a host: Node shows a client only one, so it has to be chosen. */
+/** The certificates of a host: Node presents only one, so it has to be chosen. */
 type Choice = { readonly ecdsa: SecureContext | undefined; readonly other: SecureContext }
 
 /** Finds the certificate for a host. */

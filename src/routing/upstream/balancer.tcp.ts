@@ -19,9 +19,9 @@ export type Program = Candidate & {
 
 /** What has been decided of a request before. */
 export type Way = {
-  /** It is for an instance on this node. */
+  /** The request comes from another router, and is for an instance on this node. */
   readonly isFromRouter: boolean
-  /** It is for the canary of its route. */
+  /** The request is for the canary of its route. */
   readonly isForCanary: boolean
   /** The instance that its sticky cookie names. */
   readonly stickyInstance: string | undefined

@@ -4,7 +4,7 @@ export type Candidate = {
   readonly upstream: object
   /** Requests without an answer, for each of its instances. */
   readonly load: number
-  /** It has failed again and again, so it gets requests only when there is no other. */
+  /** The instance has failed again and again, so it gets requests only when there is no other. */
   readonly isEjected: boolean
 }
 

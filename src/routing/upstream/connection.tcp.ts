@@ -202,11 +202,12 @@ export class Connection {
     if (!isWhole || !hasSentAll || !this.#answer?.head?.isKept) this.close()
     // The client may not have taken the last piece yet, which is no matter for the next request.
     else this.#socket.resume()
-    // The client is told by the end of its connection, unless the router has answered.
+    // The client learns of the failure by the end of its connection, unless the router has
+    // answered.
     if (response.headersSent && !response.writableEnded && !this.#answer?.isEnded) {
       response.destroy()
     }
-    // It may have been paused. An untaken body goes to another program.
+    // The request may have been paused. An untaken body goes to another program.
     if (!hasSentAll && outcome !== 'not-taken') request.resume()
     this.#finished(this, outcome)
     this.#settle(outcome)

@@ -35,7 +35,7 @@ export class Ejection {
   tick(periodMs: number): void {
     if (this.isActive) this.#leftMs -= periodMs
     else if (this.#times > 0) this.#calmMs += periodMs
-    // It has done well for as long as the longest ejection.
+    // The instance has been healthy for as long as the longest ejection.
     if (this.#calmMs >= EJECTED_MS_MAX) this.#times = 0
   }
 }

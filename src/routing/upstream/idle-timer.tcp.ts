@@ -5,8 +5,8 @@ import type { Duplex } from 'node:stream'
 export type Wire = Duplex & Pick<Socket, 'connecting' | 'bytesRead' | 'bytesWritten'>
 
 /**
- * For how long no byte has come or gone on a socket, looked at now and then: a timeout of the socket's own would cost each request
- * more than its routing.
+ * How long a socket has been idle, sampled periodically: the socket's own timeout would cost each
+ * request more than its routing.
  */
 export class IdleTimer {
   readonly #socket: Wire

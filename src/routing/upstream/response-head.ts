@@ -9,7 +9,7 @@ export type ResponseHead = {
   readonly isKept: boolean
   /** For how long the program keeps it open; undefined when it does not say. */
   readonly keptMs: number | undefined
-  /** Other protocols that the program speaks. */
+  /** The further protocols that the program speaks. */
   readonly upgrade: string | undefined
 }
 
@@ -17,8 +17,8 @@ export type ResponseHead = {
 export type BodyFraming = number | 'chunked' | 'until-close'
 
 /**
- * Headers about the body and for a single connection (RFC 9110 §7.6.1), and old ones that programs still send. The id of the request is
- * what the router has told the program.
+ * Hop-by-hop headers (RFC 9110 §7.6.1), obsolete ones that programs still send, and those about the
+ * body. The request id is the router's own.
  */
 const SPECIAL = new Set([
   'connection',
@@ -31,7 +31,7 @@ const SPECIAL = new Set([
   'content-length',
   'x-request-id',
 ])
-/** Most headers are told by their length alone to be none of these. */
+/** The length of their name alone excludes most headers. */
 const SPECIAL_LENGTHS = new Set([...SPECIAL].map(({ length }) => length))
 
 /** RFC 9112 §4 and §5: a status line and fields, with none but the characters that they allow. */
@@ -54,7 +54,7 @@ export function parseResponseHead(text: string, method: string): ResponseHead | 
   let isChunked = false
   let keptMs: number | undefined
   let upgrade: string | undefined
-  /** What it names is for one connection alone. */
+  /** The headers that `Connection` names are hop-by-hop too. */
   let connection = ''
   while (at < text.length) {
     const begin = at + 2

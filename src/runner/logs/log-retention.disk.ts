@@ -18,7 +18,7 @@ export async function removeOldLogs(data: string, isThere: (id: string) => boole
   const logs = (await Promise.all(gone)).flat().sort((a, b) => b.changedMs - a.changedMs)
   for (const { id, directory } of logs.slice(GONE_MAX)) {
     await rm(directory, { recursive: true, force: true })
-    // Others may keep something beside the log.
+    // The directory may have other files beside the log.
     await rmdir(join(data, 'instances', id)).catch(() => undefined)
   }
 }

@@ -152,5 +152,5 @@ const THIS_HOST: CgroupHost = {
 const NODE_GROUP = 'aether-node'
 const CONTROLLERS = ['memory', 'cpu']
 
-/** It answers in milliseconds. A node replaces a runner that stays silent for 30 s. */
+/** systemd answers in milliseconds. A node replaces a runner that stays silent for 30 s. */
 const SYSTEMCTL_TIMEOUT_MS = 10_000

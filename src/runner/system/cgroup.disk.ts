@@ -128,7 +128,7 @@ function numberIn(text: string, name: string): number {
   return Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1] ?? 0)
 }
 
-/** That of the node's group. */
+/** The weight of the node's control group. */
 const USUAL_WEIGHT = 100
 
 /** The same share that its niceness gives an instance elsewhere. */

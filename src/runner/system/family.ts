@@ -1,4 +1,6 @@
-/** A process as the system lists it. `start` tells it from a later one of the same number. */
+/**
+ * A process as the system lists it. `start` distinguishes it from a later one of the same number.
+ */
 export type ProcessEntry = {
   readonly pid: number
   readonly parent: number

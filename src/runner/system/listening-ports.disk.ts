@@ -1,6 +1,6 @@
 import { readdir, readFile, readlink } from 'node:fs/promises'
 
-/** The TCP ports on which these processes listen, ascending. Only Linux tells; elsewhere none. */
+/** The TCP ports on which these processes listen, ascending. Only on Linux; elsewhere none. */
 export async function listeningPorts(pids: readonly number[]): Promise<readonly number[]> {
   const sockets = new Set((await Promise.all(pids.map(openFilesOf))).flat())
   const tables = ['tcp', 'tcp6'].map((name) =>

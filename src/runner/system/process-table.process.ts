@@ -16,8 +16,8 @@ export async function listProcesses(): Promise<readonly ProcessEntry[]> {
 }
 
 /**
- * What `family` takes of the machine's memory. What its members share counts once: several
- * processes of one program have its code, and a database its buffers, in common.
+ * The memory of a process tree. Shared pages count once: several processes of one program have its
+ * code, and a database its buffers, in common.
  */
 export function memoryOf(family: readonly ProcessEntry[]): number {
   let own = 0
@@ -87,7 +87,7 @@ function kilobytes(status: string, field: string): number {
 
 /**
  * Undefined when the process has gone. Reads into one buffer for all, since `readFile` takes 64 KB
- * for each file that does not tell its size.
+ * for each file of unknown size.
  */
 function readProc(path: string): string | undefined {
   let file: number | undefined
@@ -112,5 +112,5 @@ const TABLE_BYTES_MAX = 32 * 1_024 * 1_024
 /** Start times count from it. */
 const BOOT = HAS_PROC ? readProc('sys/kernel/random/boot_id')?.trim() : undefined
 
-/** What Linux tells programs in is a hundredth of a second, whatever the kernel counts in. */
+/** Linux reports times in hundredths of a second (USER_HZ), whatever the kernel counts in. */
 const TICK_MS = 10

@@ -37,7 +37,7 @@ const Listener = z.strictObject({
   portOffset: z.optional(integer(1, 32_767)),
   /** A public listener: without the setting, it takes the first free port from here on. */
   firstPort: z.optional(integer(1, PORT_MAX - 10)),
-  /** It exists only when this setting is given. */
+  /** The listener exists only when this setting is given. */
   onlyWith: z.optional(SettingName),
 })
 

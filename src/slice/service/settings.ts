@@ -24,7 +24,7 @@ export const Setting = z.strictObject({
   /** Bounds of an integer, of bytes or of a duration. */
   min: z.optional(Amount),
   max: z.optional(Amount),
-  /** It reaches the process through the feed, so a change restarts nothing. */
+  /** The setting reaches the process through the feed, so a change restarts nothing. */
   reload: z.optional(z.boolean()),
 })
 

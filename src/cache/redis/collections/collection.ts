@@ -15,7 +15,7 @@ export class Collection {
   #generation: number
   /** The full cache has given it up at once, or had no room for an item. */
   #isLost = false
-  /** Those who watch the key know that it changes. */
+  /** The key's watchers have been notified. */
   #isTouched = false
 
   constructor(cache: NamedCache, key: Span, kind: Kind, nowMs: number) {

@@ -5,7 +5,7 @@ import type { Client } from '../server/client.ts'
 import { spanOf } from '../values.ts'
 import type { Collection } from './collection.ts'
 
-/** What a scan shows of its items: those from `start` to before `end`. */
+/** The page of a scan: the items from `start` to before `end`. */
 export type Scanned = {
   readonly start: number
   readonly end: number

@@ -5,7 +5,7 @@ import type { Collection } from './collection.ts'
 /** Members of some sets, each once. */
 export type Combination = (sets: readonly Collection[]) => Uint8Array[]
 
-/** Those that are in every set; at most so many. */
+/** The members that are in every set, up to the limit. */
 export function intersection(
   sets: readonly Collection[],
   limit = Number.POSITIVE_INFINITY,
@@ -19,7 +19,7 @@ export function intersection(
   return found
 }
 
-/** Those that are in any of them. */
+/** The members that are in any of the sets. */
 export function union(sets: readonly Collection[]): Uint8Array[] {
   // Each set comes in order, which makes this a merge.
   const all = sets.flatMap((set) => [...membersOf(set)]).sort(compareBytes)
@@ -29,7 +29,7 @@ export function union(sets: readonly Collection[]): Uint8Array[] {
   })
 }
 
-/** Those of the first set that are in no other. */
+/** The members of the first set that are in no other. */
 export function difference([first, ...others]: readonly Collection[]): Uint8Array[] {
   return [...membersOf(first)].filter(
     (member) => !others.some((other) => other.has(spanOf(member))),

@@ -14,7 +14,7 @@ export const CLIENT_COMMANDS: Commands = {
     peerRequest,
     run: (client) => answerPart(client, 'client', PARTS),
   },
-  /** Who the client is whose requests this connection will carry. */
+  /** Identifies the client whose requests this connection will forward. */
   'aether.client': {
     arity: 2,
     isLocal: true,

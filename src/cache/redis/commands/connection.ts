@@ -91,7 +91,7 @@ const DEFAULT_USER = 'default'
 function authenticate(client: Client, name: string, password: string): boolean {
   const user = client.service.userOf(name, password)
   if (typeof user !== 'object') {
-    // Some clients look for the words of Redis.
+    // Some clients match the exact text of Redis.
     const fault = 'WRONGPASS invalid username-password pair or user is disabled.'
     client.reply.error(user === undefined ? fault : `${fault} ${user}`)
     return false

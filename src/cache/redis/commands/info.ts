@@ -39,7 +39,7 @@ type Status = {
   readonly connections: number
   readonly commands: number
   readonly memory: { readonly used: number; readonly peak: number; readonly max: number }
-  /** Those that it leads. */
+  /** The databases that this process leads. */
   readonly databases: readonly Database[]
 }
 
@@ -146,7 +146,7 @@ const SECTIONS: Readonly<Record<string, (client: Client, all: All) => Fields>> =
   },
 }
 
-/** Those that the request asks for. */
+/** The sections that the request asks for. */
 function sectionsOf({ args, count }: Client): readonly string[] {
   const wanted = args.slice(1, count).map((arg) => textOf(arg).toLowerCase())
   const isAll = count === 1 || wanted.some((name) => /^(all|everything|default)$/.test(name))
@@ -183,7 +183,7 @@ export function settingsOf({ service, space, database }: Client): CacheSettings 
   return service.caches.registry.settingsOf(`${space}/${database}`)
 }
 
-/** What a database gives up when memory is full, in Redis' words. Queues look at it. */
+/** The eviction policy by its Redis name. Job queues check it. */
 export function policyOf({ eviction }: CacheSettings): string {
   return eviction === 'none' ? 'noeviction' : `allkeys-${eviction}`
 }

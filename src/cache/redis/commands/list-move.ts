@@ -10,8 +10,7 @@ import { areSame, copyOf, LIST, spanOf } from '../values.ts'
 const TWO_KEYS = [1, 2, 1] as const
 
 /**
- * What takes elements from one of several lists, or from one to another. Those that begin with a B
- * wait for one.
+ * Commands that pop from one of several lists, or move between two. Those beginning with B block.
  */
 export const MOVING_COMMANDS: Commands = {
   blpop: { arity: -3, keys: [1, -2, 1], isWrite: true, run: (it) => popAndWait(it, 'left') },

@@ -36,7 +36,7 @@ function claim(client: Client): undefined {
 function loaded(client: Client): undefined {
   const { cache, nowMs, reply, count } = client
   const [key, owner] = [textOf(client.arg(1)), textIn(client.arg(2))]
-  // Another one has it when this one was silent for too long, or has told the same before.
+  // Another client has the claim if this one was silent for too long, or has released it already.
   if (cache.claims.ownerOf(key, nowMs) === owner) {
     const isPlain = count < 6
     const expiry = isPlain

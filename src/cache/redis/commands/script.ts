@@ -32,7 +32,7 @@ export const SCRIPT_COMMANDS: Commands = {
   eval_ro: { arity: -3, run: (client) => reading(client, evaluateText) },
   evalsha_ro: { arity: -3, run: (client) => reading(client, evaluateKnown) },
   script: { arity: -2, run: (client) => answerPart(client, 'script', PARTS) },
-  /** Another process has it from a client. */
+  /** A script that a client has loaded on another process. */
   'aether.script': {
     arity: 2,
     isLocal: true,
@@ -140,7 +140,7 @@ function keep({ service }: Client, source: Span, digest: string): Script | strin
   try {
     const compiled = compileScript(textOf(source))
     const kept = [...scripts.values()].reduce((sum, script) => sum + script.letters, letters)
-    // Whoever needs an older one sends it again.
+    // A client that needs an evicted script sends it again.
     if (kept > KEPT_LETTERS_MAX || scripts.size >= SCRIPTS_MAX) forget(service)
     scripts.set(digest, compiled)
     return compiled

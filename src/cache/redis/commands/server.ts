@@ -59,7 +59,7 @@ const MEMORY: Parts = {
   },
 }
 
-/** Settings that clients look at before they begin. They are not for them to change. */
+/** Settings that clients read when they connect. They are read-only. */
 function config(client: Client): undefined {
   const part = textOf(client.arg(1)).toLowerCase()
   if (part === 'get' || part === 'help') return answerPart(client, 'config', CONFIG)

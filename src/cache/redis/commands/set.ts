@@ -98,7 +98,7 @@ function sadd(client: Client): undefined {
   client.reply.integer(Math.max(0, set.count - before))
 }
 
-/** Whoever watches the set does not hear of a member that it has. */
+/** Adding an existing member does not notify the set's watchers. */
 function add(set: Collection, member: Span): void {
   if (!set.has(member)) set.set(member, EMPTY)
 }

@@ -27,7 +27,7 @@ export class RedisConnection {
   readonly #writer = new RequestWriter()
   #waiting: ((reply: ReplyValue) => void)[] = []
   #answered = 0
-  /** What has come of a reply that is not whole, and what finds its end. */
+  /** The received pieces of an incomplete reply, and the counter that finds its end. */
   #partial: { readonly pieces: Buffer[]; readonly counter: ReplyCounter } | undefined
   #isFlushing = false
   #reason = 'the connection was closed'

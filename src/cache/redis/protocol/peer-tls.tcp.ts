@@ -5,7 +5,7 @@ import type { NodeTls } from 'aether/slice'
 
 export type ClusterTls = NonNullable<NodeTls['cluster']>
 
-/** Tells a process from a client, which may get another certificate. No host has this name. */
+/** Distinguishes a peer from a client, which may get another certificate. No host has this name. */
 export const PEER_SERVER_NAME = 'peer.aether.invalid'
 
 /** RFC 9266, section 2. */

@@ -15,10 +15,7 @@ export class Reply {
   #start = -1
   #isTooLarge = false
 
-  /**
-   * What follows is the reply to one request. A few words can ask for gigabytes, so its size is
-   * limited.
-   */
+  /** Begins the reply to one request. A few words can ask for gigabytes, so its size is limited. */
   begin(): undefined {
     this.#start = this.size
   }

@@ -1,10 +1,7 @@
 import type { Span } from '../../engine.ts'
 import { textIn } from '../values.ts'
 
-/**
- * Of the next request: it is whole, its other bytes have yet to come, a part of it is too large, or
- * these are no requests.
- */
+/** The state of the next request: complete, incomplete, too large, or malformed. */
 export type Reading = 'request' | 'more' | 'too-large' | 'nonsense'
 
 export type ReaderLimits = {

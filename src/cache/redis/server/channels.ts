@@ -32,7 +32,7 @@ export type Kind = 'channels' | 'shardChannels'
 /** A message that leaves when its script has ended. */
 type Held = { readonly deliver: () => void; readonly isUndoable: boolean }
 
-/** Who listens to which channels. Blueprints do not hear each other. */
+/** The subscriptions of all clients. Each blueprint has channels of its own. */
 export class Channels implements KeyEvents {
   readonly #clients = new Set<Subscriber>()
   /** By event and cache, whether it has subscribers; forgotten when subscriptions change. */

@@ -177,7 +177,7 @@ export class ClientConnection {
    */
   #retry(): boolean {
     const wait = this.#wait
-    // Who has left takes nothing away from the next one.
+    // A disconnected client must not pop an element that the next one could get.
     if (!this.#socket.isOpen) return true
     this.#isWaiting = false
     this.#isHeld = false
@@ -185,7 +185,7 @@ export class ClientConnection {
     if (this.#wait === wait) return false
     this.#send()
     if (this.#isHeld) return true
-    // Others that wait come before what this client wants next.
+    // Other blocked clients come before this client's next request.
     this.#isHeld = true
     setImmediate(() => {
       this.#isHeld = false
@@ -206,7 +206,7 @@ export class ClientConnection {
     const forwarding = this.#forwarding
     const cache = forwarding?.isBound ? undefined : service.cacheFor(client)
     const place = cache === undefined ? 'here' : places.placeOf(cache)
-    // It goes on waiting where its keys are now.
+    // The request goes on waiting on the node that has its keys now.
     if (place !== 'here') this.#endWait()
     if (forwarding?.isBound) {
       forwarding.send(client)
@@ -252,7 +252,7 @@ export class ClientConnection {
   #pass(place: Exclude<Location, string>, { secret }: Locations): void {
     const client = this.#client
     if (client.queue !== undefined || client.watched.length > 0) {
-      // Its transaction has begun here, and the cache has gone to another node.
+      // The client's transaction has begun here, and the cache has gone to another node.
       client.isLeaving = true
       return
     }
@@ -312,7 +312,7 @@ export class ClientConnection {
       return
     }
     if (unanswered === 1 && repeatable !== undefined && !this.#isHeld) {
-      // It is answered, or goes on waiting, where its keys are now.
+      // The request is answered, or goes on waiting, where its keys are now.
       this.#client.args = repeatable
       this.#client.count = repeatable.length
       this.#hold()
@@ -391,7 +391,7 @@ export class ClientConnection {
 /** Messages that a subscriber has not taken, as in Redis. Publishers do not wait for it. */
 const LISTENER_BYTES_MAX = 32 * 1_024 ** 2
 
-/** Before it has shown a token, a client needs a few hundred bytes. */
+/** Before it has authenticated, a client needs a few hundred bytes. */
 const STRANGER_BYTES_MAX = 256 * 1_024
 
 /** While a table changes, two processes may send a request to each other. */

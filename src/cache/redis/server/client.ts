@@ -20,7 +20,7 @@ export type WatchedKey = {
 
 /** What a request waits for. */
 export type BlockingRead = {
-  /** It is tried again when one of them has changed. */
+  /** The request is retried when one of these keys changes. */
   readonly keys: readonly Span[]
   /** 0: for ever. */
   readonly timeoutMs: number
@@ -64,15 +64,15 @@ export class Client {
   libraryVersion = ''
   user: User | undefined
   isLeaving = false
-  /** It is another process of the caches. */
+  /** The client is another cache process. */
   isPeer = false
-  /** What it has to answer with the secret to be one. */
+  /** The challenge that a peer has to answer with the shared secret. */
   question: string | undefined
   /** Through how many processes its requests have come. */
   hops = 0
-  /** Its last request was passed on to another process. */
+  /** The last request was forwarded to another process. */
   isForwarding = false
-  /** Its last request that was answered here, and when. */
+  /** The last command that was answered here, and when. */
   command: CommandSpec<Client> | undefined
   subcommand = ''
   activeMs: number
@@ -170,7 +170,7 @@ export class Client {
     return cache
   }
 
-  /** Those that were used; undefined when this process cannot answer for all. */
+  /** The databases that were used; undefined when this process cannot answer for all. */
   allDatabases(): readonly NamedCache[] | undefined {
     const { caches, places } = this.service
     if (places?.leadsDatabasesOf(this.space) === false) return undefined
@@ -185,8 +185,8 @@ export class Client {
   }
 
   /**
-   * It stays in its database, as in Redis: clients authenticate again when their credentials are
-   * renewed.
+   * The client stays in its database, as in Redis: clients authenticate again when their
+   * credentials are renewed.
    */
   become(user: User | undefined): void {
     this.user = user
@@ -229,7 +229,7 @@ export class Client {
   ): Collection | undefined {
     const collection = this.collection(key, kind)
     if (collection === undefined) return undefined
-    // Some have an index too, with the same bytes again.
+    // Some collections have an index too, which holds the same bytes again.
     return this.hasRoomFor(key, 2 * count, 2 * sizeBytes) ? collection : undefined
   }
 

@@ -21,8 +21,8 @@ export type CommandSpec<Client> = {
   /** Runs at once, also between MULTI and EXEC. */
   readonly isImmediate?: true
   /**
-   * What the other processes are asked first, if anything. Their answers are in `peerAnswers` when
-   * it runs, except in transactions and scripts.
+   * The request that is sent to the other processes first, if any. Their answers are in
+   * `peerAnswers` when the command runs, except in transactions and scripts.
    */
   peerRequest?(client: Client): readonly string[] | undefined
   /** Writes exactly one reply, unless it is about subscriptions. */

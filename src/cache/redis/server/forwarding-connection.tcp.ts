@@ -158,7 +158,7 @@ export class ForwardingConnection {
   }
 
   #take(bytes: Buffer): void {
-    // Who listens gets messages too, which are no replies.
+    // A subscriber also receives messages, which are not replies.
     this.waiting = Math.max(0, this.waiting - this.#counter.push(bytes))
     this.#options.take(bytes)
     if (this.waiting === 0) this.#options.answered()
@@ -174,8 +174,8 @@ export function keyOf({ host, port, tls }: PeerAddress, client: Client): string 
 const OPEN_MS = 2_000
 
 /**
- * What they took before the other process was lost is lost too, as when a client's own connection
- * is.
+ * Blocking reads are retried after a failover. An element that the old primary had already popped
+ * is lost.
  */
 const WAITING = new Set([
   'blpop',

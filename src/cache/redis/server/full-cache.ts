@@ -11,7 +11,7 @@ export function refusalWhileFull(client: Client, command: Command): string | und
   return `OOM the cache '${client.cache.name}' is full, and was opened to give nothing up`
 }
 
-/** They need no more memory, or next to none. */
+/** Commands that need no more memory, or next to none. */
 const FREEING = new Set([
   'del',
   'unlink',

@@ -11,7 +11,7 @@ export type ProcessUsage = {
 export type ServiceOptions = {
   readonly caches: Caches
   readonly valueBytesMax: number
-  /** Who shows this name and token; when they are wrong, perhaps a sentence that says why. */
+  /** The user with this name and token; when they are wrong, perhaps a sentence that says why. */
   readonly userOf: (name: string, token: string) => User | string | undefined
   /** Up to 2^32. */
   readonly random: () => number

@@ -50,7 +50,7 @@ export class Service implements ServerState<Client> {
   readonly commands = COMMANDS
   /** Undefined on a single node. */
   places: Locations | undefined
-  /** Those of other processes. */
+  /** The commands that only other cache processes may send. */
   peerCommands: Commands = {}
   /** By their SHA-1. */
   readonly scripts = new Map<string, Script>()
@@ -98,7 +98,7 @@ export class Service implements ServerState<Client> {
     this.#clients.delete(client)
   }
 
-  /** Those of a blueprint that are connected to this process, or whose requests come to it. */
+  /** The clients of a blueprint that are connected or forwarded to this process. */
   clientsOf(space: string): readonly Client[] {
     return [...this.#clients].filter((client) => client.space === space && !client.isPeer)
   }
@@ -297,7 +297,7 @@ function usesNamedCache({ database }: Client, command: Command): boolean {
   )
 }
 
-/** What follows would be written where nobody looks for it. */
+/** The following commands would write to a node from which nobody reads. */
 function refusalInTransaction(client: Client, command: Command): string | undefined {
   if (client.queue === undefined || command !== COMMANDS['select']) return undefined
   const database = textIn(client.arg(1))
@@ -305,7 +305,7 @@ function refusalInTransaction(client: Client, command: Command): string | undefi
   return 'ERR another node leads this database: choose it before MULTI'
 }
 
-/** In RESP2 a reply could not be told from a message. */
+/** In RESP2 a reply is indistinguishable from a message. */
 function refusalWhileSubscribed(client: Client): string | undefined {
   const name = textOf(client.arg(0)).toLowerCase()
   if (client.reply.version === 3 || WHILE_SUBSCRIBED.has(name)) return undefined
@@ -324,7 +324,7 @@ const WHILE_SUBSCRIBED = new Set([
   'reset',
 ])
 
-/** As Redis says it; some clients look for these words. */
+/** The text of Redis, which some clients match. */
 function unknown(client: Client): string {
   let beginning = ''
   for (let at = 1; at < client.count && beginning.length < ARGS_SHOWN; at++) {

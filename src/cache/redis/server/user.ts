@@ -1,4 +1,4 @@
-/** Who a client is, and which caches it may use. */
+/** An authenticated client, and the caches that it may use. */
 export type User = {
   readonly name: string
   /** The blueprint whose databases and caches these are. */

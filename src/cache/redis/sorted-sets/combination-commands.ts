@@ -16,7 +16,7 @@ import {
 import { replyMembers, storeMembers } from './scored-members.ts'
 import { type Scored, SortedSet } from './sorted-set.ts'
 
-/** Where keys come after their number, the first one is told. */
+/** Where the keys follow their count, `COMMAND` reports the first one. */
 const KEYS = [2, 2, 1] as const
 const KEY = [1, 1, 1] as const
 

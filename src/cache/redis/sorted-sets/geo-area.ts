@@ -108,7 +108,7 @@ function touches({ west, south, width, height }: Part, bounds: Bounds): boolean 
   })
 }
 
-/** So many members are looked at sooner than their part of the map is divided. */
+/** Up to this many members are tested directly instead of subdividing their cell. */
 const FEW = 16
-/** For what gets lost in rounding. */
+/** A margin for rounding errors. */
 const SPARE = 1e-6

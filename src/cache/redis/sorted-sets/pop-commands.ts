@@ -12,7 +12,7 @@ const KEY = [1, 1, 1] as const
 const KEYS_AND_TIMEOUT = [1, -2, 1] as const
 
 /**
- * What takes the members with the lowest or highest scores. Those that begin with a B wait for one.
+ * Commands that pop the members with the lowest or highest scores. Those beginning with B block.
  */
 export const SORTED_SET_POP_COMMANDS: Commands = {
   zpopmin: { arity: -2, keys: KEY, isWrite: true, run: (client) => pop(client, 'min') },

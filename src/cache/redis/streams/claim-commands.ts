@@ -17,7 +17,7 @@ export const STREAM_CLAIM_COMMANDS: Commands = {
 }
 
 type Claiming = {
-  /** Nobody may have got it since then. */
+  /** The entry must not have been delivered for at least this long. */
   readonly idleMsMin: number
   /** When it counts as delivered. */
   readonly timeMs: number
@@ -30,7 +30,7 @@ type Claiming = {
   readonly isForced: boolean
 }
 
-/** What has become of one claim: the entry, if it is the consumer's now. */
+/** The result of one claim: the entry, if the consumer has it now. */
 type Claimed = StreamEntry | 'deleted' | 'refused'
 
 function claim(
@@ -195,6 +195,6 @@ function pendingFrom({ group: { pending } }: GroupedStream, id: StreamId): Strea
 const COUNT = 100
 /** As in Redis. */
 const COUNT_MAX = 2 ** 59
-/** So many are looked at for each that is wanted. */
+/** Pending entries that are examined for each one that is requested. */
 const TRIES = 10
 const OPTION_SHOWN = 128

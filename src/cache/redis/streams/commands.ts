@@ -83,8 +83,8 @@ function xadd(client: Client): undefined {
 }
 
 /**
- * Finds the id that a request wishes for when it knows the last one: `*`, `ms-*`, or an id. A text
- * says what is wrong.
+ * Resolves a requested id (`*`, `ms-*`, or an id) against the stream's last one. Returns an error
+ * text if it is malformed.
  */
 function requestedId(
   requested: Span,

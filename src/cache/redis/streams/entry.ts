@@ -5,7 +5,7 @@ import { ID_MAX, idText, type StreamId } from './id.ts'
 import type { Section } from './section.ts'
 import type { Stream } from './stream.ts'
 
-/** An entry as clients are told of it; without fields it was deleted. */
+/** An entry as clients get it; without fields it was deleted. */
 export type StreamEntry = { readonly id: StreamId; readonly fields: Uint8Array | undefined }
 
 /**

@@ -17,7 +17,7 @@ export type Consumer = {
 
 /** An entry that a consumer has got and not acknowledged. */
 export type Delivery = {
-  /** Its number. */
+  /** The consumer's number. */
   readonly consumer: number
   readonly timeMs: number
   readonly count: number

@@ -4,8 +4,8 @@ import type { Client } from '../server/client.ts'
 import type { KeyForm } from './section.ts'
 
 /**
- * Of an entry: 128 bits, the upper half milliseconds, the lower half a number among those of the
- * same one. The next id is one more.
+ * An entry's id has 128 bits: milliseconds in the upper half, a sequence number in the lower. The
+ * next id is one more.
  */
 export type StreamId = bigint
 

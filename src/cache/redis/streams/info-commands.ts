@@ -82,7 +82,7 @@ function replyStream(client: Client): undefined {
   })
 }
 
-/** Of how many entries everything is told: `FULL [COUNT count]`. A text says what is wrong. */
+/** How many entries `FULL [COUNT count]` asks for, or an error text. */
 function detailsIn(client: Client): number | string {
   const [option, name] = [3, 4].map((at) => (at < client.count ? textOf(client.arg(at)) : ''))
   if (option?.toLowerCase() !== 'full') return SYNTAX

@@ -11,7 +11,7 @@ import { advance } from './progress.ts'
 import { answerReading, type Reading, readingIn, type StreamFound } from './reading.ts'
 import type { Stream } from './stream.ts'
 
-/** Their keys have no fixed place. */
+/** The keys of these commands have no fixed position. */
 const KEYS = [0, 0, 0] as const
 
 export const STREAM_READ_COMMANDS: Commands = {
@@ -37,7 +37,7 @@ function xread(client: Client): undefined {
     }
     const last = sign === '$' ? stream.last : idIn(client.arg(from))
     if (last === undefined) return client.reply.error(INVALID_ID)
-    // What comes while it waits is new, also when it is asked for again.
+    // Resolve `$` once, so that entries added while the request blocks count as new on a retry.
     if (sign === '$') args[from] = spanOf(encoder.encode(idText(last)))
     const entries = entriesAfter(stream, last, reading.most)
     if (entries.length > 0) found.push({ key, entries })
@@ -52,7 +52,8 @@ function xreadgroup(client: Client): undefined {
   const { group: name, keys } = reading
   const readyCount = name && countReady(client, reading, name)
   if (name === undefined || readyCount === undefined) return
-  // Who was awoken for nothing changes nothing: that would awaken others, and they it.
+  // A client that was woken in vain changes nothing, or blocked clients would wake each other for
+  // ever.
   if (client.isAwoken && readyCount === 0) return answerReading(client, reading, [])
   const found: StreamFound[] = []
   for (const { key, from } of keys) {
@@ -71,8 +72,8 @@ function xreadgroup(client: Client): undefined {
 }
 
 /**
- * Of how many streams there is something to tell. Undefined, and answered, when a stream or its
- * group is missing, an id is none, or there is no room for what would be pending.
+ * The number of streams that have entries to deliver. Undefined, with an error sent, when a stream
+ * or its group is missing, an id is malformed, or there is no room for the pending entries.
  */
 function countReady(client: Client, reading: Reading, name: Span): number | undefined {
   const { reply } = client

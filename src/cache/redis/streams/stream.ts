@@ -18,7 +18,7 @@ export class Stream {
   last: StreamId = 0n
   /** How many entries there ever were. */
   added = 0
-  /** Of those that were deleted one by one. */
+  /** The greatest id that `XDEL` has deleted. */
   greatestDeleted: StreamId = 0n
   /** How many groups there ever were. */
   groupsBegun = 0

@@ -7,7 +7,7 @@ import type { Stream } from './stream.ts'
 type Rule = {
   /** How many of the oldest entries are too many. */
   readonly surplusOf: (stream: Stream) => number
-  /** Some more may stay. */
+  /** Approximate trimming: some more entries may stay. */
   readonly isRough: boolean
 }
 

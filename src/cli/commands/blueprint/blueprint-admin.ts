@@ -192,7 +192,7 @@ function describe(status: BlueprintStatus): string {
   return lines.join('\n')
 }
 
-/** What tells whether the canary does better or worse. */
+/** The figures that compare the canary with the stable version. */
 function comparisonOf(
   { requests = 0, failures = 0 }: BlueprintStatus['instances'][number],
   revision: number,

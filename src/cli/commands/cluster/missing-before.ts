@@ -41,7 +41,10 @@ export class MissingBefore {
     return vitals?.boot !== this.#boots.get(id)
   }
 
-  /** It has tried to fetch what it lacks, and lacks no more than before, or than anybody has. */
+  /**
+   * The member has tried to fetch what it lacks, and lacks no more than before, or than anybody
+   * has.
+   */
   #hasCaughtUp({ id, vitals }: Member): boolean {
     const { missingChunks = 0, storage } = vitals ?? {}
     if (missingChunks === 0 || storage?.isCatchingUp) return false

@@ -39,7 +39,7 @@ export class TrialProcess {
     this.ended = this.#untilEnded()
   }
 
-  /** Asks it to stop; a second call tells it not to wait for requests in flight. */
+  /** Asks the node to stop; after a second call it does not wait for requests in flight. */
   stop(): void {
     this.#isStopping = true
     this.#child.kill('SIGTERM')

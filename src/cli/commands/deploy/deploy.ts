@@ -209,8 +209,8 @@ async function findPom(
 }
 
 /**
- * Uploads the artifact's metadata last: it tells the server that the version is complete, so that it is listed. Not for a version
- * without a POM.
+ * Uploads the artifact's metadata last: it signals to the server that the version is complete, so
+ * that it is listed. Not for a version without a POM.
  */
 async function completeVersion(
   { groupId, artifactId, version }: Coordinates,

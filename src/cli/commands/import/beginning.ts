@@ -6,7 +6,7 @@ import type { Position } from './tree.ts'
 /** Most POMs are much smaller, and one is enough. */
 const POM_BYTES_MAX = 1_024 * 1_024
 
-/** Odd POMs contradict their place; the first one that fits it tells. */
+/** Some POMs contradict their path; the first one that matches it decides. */
 const POMS_MAX = 50
 
 /** Where so many directories have no POM, there is hardly one. */
@@ -19,8 +19,8 @@ export type Beginnings<At> = {
 }
 
 /**
- * Finds the repositories in a tree: its root is one, is a directory in one, or has several side by side, as servers keep them. A POM
- * tells, since its coordinates are the end of its path.
+ * Finds the repositories in a tree: its root is one, is a directory in one, or has several side by
+ * side, as servers keep them. A POM decides, since its coordinates are the end of its path.
  */
 export async function findBeginnings<At>(tree: FileTree<At>): Promise<Beginnings<At>> {
   const root = { repository: undefined, directory: tree.root }
@@ -38,7 +38,7 @@ export async function findBeginnings<At>(tree: FileTree<At>): Promise<Beginnings
   return { positions: [{ ...root, path: [] }], others: [] }
 }
 
-/** Where a POM has to be in its repository; empty when it does not tell. */
+/** The path that a POM must have in its repository; empty when it lacks coordinates. */
 function pathOf(path: readonly string[], facts: PomFacts): readonly string[] {
   const { groupId, artifactId } = facts
   const version = path.at(-2) ?? facts.version

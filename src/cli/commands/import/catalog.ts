@@ -3,7 +3,7 @@ import type { Origin } from './source.ts'
 /** A repository of a server that says which it has. */
 export type Cataloged = {
   readonly name: string
-  /** Its address below that of the server. */
+  /** The address below that of the server. */
   readonly path: string
   readonly origin: Origin
 }

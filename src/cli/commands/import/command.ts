@@ -127,7 +127,9 @@ async function* filesOf<At>(
   for (const position of positions) yield* filesBelow(tree, position)
 }
 
-/** Those of the server. Only an administrator may see them, and bring copies of other servers. */
+/**
+ * The server's repositories. Only an administrator may see them, and bring copies of other servers.
+ */
 async function repositoriesOf({ server }: Session): Promise<Result<readonly Known[], Failure>> {
   const listed = await callRepository(server, listRepositories, {})
   if (listed.ok) return ok(listed.value.repositories)

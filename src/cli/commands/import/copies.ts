@@ -27,7 +27,7 @@ export type Sorted = {
 
 /** Artifacts that an import deploys, and for which upstreams are no longer asked. */
 export type Hidden = {
-  /** Those that an upstream has too, as `group:name`, with its repository. */
+  /** The artifacts that an upstream has too, as `group:name`, with its repository. */
   readonly artifacts: readonly { readonly artifact: string; readonly repository: string }[]
   /** Repositories whose upstreams did not answer, and the groups that may be theirs. */
   readonly unchecked: {
@@ -36,13 +36,13 @@ export type Hidden = {
   }
 }
 
-/** For a warning a few versions tell whether an upstream knows an artifact. */
+/** For a warning it is enough to ask the upstream for a few versions. */
 const SAMPLES_MAX = 3
 
 /**
- * Tells copies of other servers' files from own artifacts where the source does not: Reposilite
- * keeps both in one directory, and Gradle's cache does not name origins. A copy that is deployed
- * makes its artifact our own, and so hides all other versions.
+ * Distinguishes copies of other servers' files from own artifacts where the source does not:
+ * Reposilite keeps both in one directory, and Gradle's cache does not name origins. A copy that is
+ * deployed makes its artifact our own, and so hides all other versions.
  */
 export class Copies {
   readonly #parts: CopiesParts

@@ -108,7 +108,7 @@ function textOf(name: Path): string {
   return text.includes('\uFFFD') ? name.toString('latin1') : text
 }
 
-/** What a symbolic link leads to. One that leads back to where it was found would never end. */
+/** The target of a symbolic link, unless it leads back to an ancestor. */
 async function follow(from: Child<At>, link: Child<At>): Promise<[Kind | undefined, At]> {
   const { path, links } = link.at
   try {

@@ -23,7 +23,7 @@ const WHOLE_BYTES_MAX = 256 * 1_024
 /** No group is nested deeper, but some servers show a directory in itself for ever. */
 const DEPTH_MAX = 50
 
-/** What a server has at an address and below it, found by the links in its listings. */
+/** The files below a server's address, found by the links in its listings. */
 export class ListingTree implements FileTree<At> {
   readonly root: Child<At>
   readonly #client: Got

@@ -15,10 +15,10 @@ const BLOBS = /^(?:vol-\d\d|20\d\d)$/
 /** Uploads under way, and files that belong to no repository. */
 const NOT_BLOBS: ReadonlySet<string> = new Set(['tmp', 'directpath'])
 
-/** They have some dozen lines. */
+/** Such a file has some dozen lines. */
 const PROPERTIES_BYTES_MAX = 1_024 * 1_024
 
-/** So many descriptions are read at once. */
+/** Descriptions that are read concurrently. */
 const READ_MAX = 32
 
 /** The `content` of all blob stores; none when the tree is something else. */

@@ -4,7 +4,7 @@ import type { ChecksumAlgorithm } from '../../../maven/index.ts'
 export type Source = {
   /** What it was recognised as, such as `a blob store of Nexus`. */
   readonly kind: string
-  /** It is one repository, of which the name may mean nothing. */
+  /** The source is one repository, whose name may mean nothing. */
   readonly isSingle: boolean
   readonly findings: AsyncIterable<Finding>
   /** What lies beside the repositories and belongs to none. */
@@ -17,7 +17,7 @@ export type Finding = SourceFile | LeftOut | Skipped
 export type SourceFile = {
   /** The name that the repository has there, as far as it is known. */
   readonly repository: string | undefined
-  /** Its path in the repository. */
+  /** The file's path in the repository. */
   readonly path: string
   readonly origin: Origin
   /** How people find it. */

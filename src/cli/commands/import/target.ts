@@ -10,7 +10,7 @@ export type Target =
   | { readonly repository: string; readonly origin?: string }
   | { readonly missing: string; readonly next: string }
 
-/** What every server has. Only administrators are told what else there is. */
+/** The repositories that every server has. Only administrators can list the others. */
 export const USUAL: readonly Known[] = [
   { name: 'releases', type: 'hosted', versions: 'release' },
   { name: 'snapshots', type: 'hosted', versions: 'snapshot' },

@@ -11,7 +11,7 @@ export type Position<At> = {
   readonly directory: Child<At>
   /** The directory's path in the repository. */
   readonly path: readonly string[]
-  /** How all files below it came there, as far as they do not tell themselves. */
+  /** The origin of all files below, unless they name their own. */
   readonly origin?: Origin
 }
 

@@ -36,7 +36,7 @@ export class ImportUpload {
     this.#targets = targets
   }
 
-  /** An error means that others will not fare better. */
+  /** An error means that the following files would fail too. */
   async take(file: SourceFile): Promise<Result<Taken, Failure>> {
     const named = checkPath(file.path)
     if (!named.ok) return ok({ missing: named.error.detail })

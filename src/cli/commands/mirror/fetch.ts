@@ -114,7 +114,7 @@ class Closure {
     return found
   }
 
-  /** The file itself, or the one to which it has moved; gives the POMs to be looked at. */
+  /** The file itself, or its relocation; returns the POMs to examine. */
   async #artifact(wanted: Wanted, moves = 0): Promise<readonly Gav[]> {
     const pom = await this.#poms.of(wanted)
     const own = pom === undefined ? [] : [wanted]
@@ -139,7 +139,7 @@ class Closure {
     return own
   }
 
-  /** What accompanies a POM; gives its parent and the POMs that it imports. */
+  /** Fetches the files that accompany a POM; returns its parent and the POMs that it imports. */
   async #needsOf(gav: Gav): Promise<readonly Gav[]> {
     const pom = await this.#poms.of(gav)
     if (pom === undefined) return []

@@ -7,7 +7,7 @@ import type { ListRefusal, Project, Wanted } from './wanted.ts'
 type ListContext = {
   /** Projects that the list may be of, if it does not say so itself. */
   readonly projects?: readonly Project[]
-  /** Told of entries that are left out. */
+  /** Called for each entry that is left out. */
   readonly notice?: (line: string) => void
 }
 

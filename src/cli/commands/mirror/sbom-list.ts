@@ -4,7 +4,7 @@ import { type Listing, type ListRefusal, ofType, type Wanted } from './wanted.ts
 
 /**
  * The Maven artifacts of an SBOM, by their package URLs: CycloneDX as JSON or XML, SPDX as JSON,
- * and any other text that has such URLs. `notice` is told of those that name no file.
+ * and any other text that has such URLs. `notice` is called for those that name no file.
  */
 export function parseSbom(
   text: string,

@@ -24,7 +24,7 @@ export async function status({ server }: Session): Outcome {
   return ok({ data: read.value, text: lines.join('\n') })
 }
 
-/** The `proxy` repositories, which anyone who may read is told. */
+/** The `proxy` repositories, which every reader may list. */
 export async function upstreamsOf(
   server: Server,
 ): Promise<Result<readonly UpstreamSummary[], Failure>> {

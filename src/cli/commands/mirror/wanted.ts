@@ -4,11 +4,11 @@ import type { Coordinates } from '../../../maven/index.ts'
 /** An artifact in a list; without an extension its POM says what it is. */
 export type Wanted = Omit<Coordinates, 'extension'> & {
   readonly extension?: string
-  /** It need not be in any repository, as a module of the project that the list is of. */
+  /** The artifact need not be in any repository, as a module of the project that the list is of. */
   readonly isOptional?: true
 }
 
-/** What a list names. `projects` are the artifacts that it says it is of. */
+/** The artifacts of a list. `projects` are those that the list itself describes. */
 export type Listing = {
   readonly wanted: readonly Wanted[]
   readonly projects: readonly Project[]

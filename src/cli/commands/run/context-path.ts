@@ -10,7 +10,7 @@ export function statedContextPath(settings: readonly string[]): string | undefin
   return undefined
 }
 
-/** Those of Spring, Micronaut, Quarkus and Play, without separators; `d` is that of `-D`. */
+/** The settings of Spring, Micronaut, Quarkus and Play, without separators; `d` is that of `-D`. */
 const SETTINGS =
   /^d?(?:serverservletcontextpath|springwebfluxbasepath|micronautservercontextpath|quarkushttprootpath|playhttpcontext)$/i
 
@@ -23,7 +23,7 @@ export async function observedContextPath(url: string): Promise<string | undefin
   const page = await open(url)
   if (page === undefined) return undefined
   if (page !== 'missing') {
-    // It redirects to a page that links to its own directory without the prefix.
+    // The program redirects to a page that links to its own directory without the prefix.
     const directory = /^(\/[\w.~-]+)\//.exec(page.url.pathname.slice(prefix.length))?.[1]
     if (directory === undefined || directory === prefix) return undefined
     const links = [...page.html.matchAll(/\b(?:href|src)=["']?(\/[^/"'\s>]+)\//gi)]

@@ -60,7 +60,7 @@ export async function run(
     ? apply()
     : applyWithWorkingRoute({ name, settings, apply }, session))
   if (applied.ok) return applied
-  // Nobody has seen the file that the lines are of.
+  // The line numbers refer to a generated file that the user has not seen.
   const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
   const isElsewhere = !isFile && lines?.some((line) => line.includes('no repository has'))
   const download = `Only what was deployed here runs. For a program of another server: aether resolve ${given} -o ${name}.jar && aether run ${name}.jar`

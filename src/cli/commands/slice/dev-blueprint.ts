@@ -4,7 +4,10 @@ import { stringify } from 'smol-toml'
 import { readBlueprintTable } from '../../../blueprint/index.ts'
 import type { SliceProject } from './project.ts'
 
-/** What runs while slices are developed: those in these folders, with what a blueprint beside them names. */
+/**
+ * The blueprint of `slice dev`: the slices in these folders, and what a blueprint beside them
+ * names.
+ */
 export type DevBlueprint = {
   readonly name: string
   /** The file that says so; undefined when there is none. */
@@ -56,8 +59,8 @@ export function devBlueprint(
 }
 
 /**
- * The URLs that a developer is told. A slice without a blueprint has a route below its name, for its `fetch` handler; one that
- * registers routes rarely has such a handler, and would answer 404 there.
+ * The URLs shown to a developer. A slice without a blueprint has a route below its name, for its
+ * `fetch` handler; one that registers routes rarely has such a handler, and would answer 404 there.
  */
 export function usefulUrls(
   urls: readonly string[],
@@ -99,7 +102,7 @@ function devArtifact({ artifactId }: SliceProject): string {
   return `${DEV_GROUP}:${artifactId}:${DEV_VERSION}`
 }
 
-/** Another name than the blueprint has elsewhere, so that a node that runs that too goes on with it. */
+/** Differs from the blueprint's usual name, so that a node that also runs that one keeps it. */
 function devName(name: string): string {
   return `${name.slice(0, 36)}-dev`
 }

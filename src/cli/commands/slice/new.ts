@@ -64,7 +64,10 @@ export async function updateSlice(path: string, { cwd }: Surroundings): Outcome 
 const VENDOR = 'vendor'
 const PROGRAM = /vendor\/aether-[^"]+\.tgz/
 
-/** Gives the path of the package in the project. The name tells two builds of one version apart, as npm does not. */
+/**
+ * Gives the path of the package in the project. The name distinguishes two builds of one version,
+ * which npm does not.
+ */
 async function placeProgram(folder: string): Promise<string> {
   const vendor = join(folder, VENDOR)
   mkdirSync(vendor, { recursive: true })

@@ -1,7 +1,7 @@
 import type { Unreadable } from '../../../api-types/verify.ts'
 import { plain } from '../../output/plain.ts'
 
-/** What cannot be read, at most `linesMax` of it, and what mends it. Empty if there is nothing. */
+/** The unreadable files, in at most `linesMax` lines, and the remedy. Empty if there are none. */
 export function describeUnreadable(
   { files, others, isComplete }: Unreadable,
   linesMax = Number.POSITIVE_INFINITY,

@@ -91,7 +91,7 @@ export class ChunkCensus {
       if (member.state === 'complete') members.set(id, { ...member, state: 'incomplete' })
     }
     await this.#count(members, signal)
-    // It may have counted copies that were on their way.
+    // The census may have counted copies that were on their way.
     this.#situation = ''
     return this.#latest
   }

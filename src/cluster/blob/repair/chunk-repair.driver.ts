@@ -24,7 +24,9 @@ export type ChunkRepairOptions = {
 export type PartitionChunks = {
   readonly bytes: number
   readonly missingBytes: number
-  /** It has the chunk of every reference that its replica has stored, unless no node has it. */
+  /**
+   * The node has the chunk of every reference that its replica has stored, unless no node has it.
+   */
   readonly isComplete: boolean
 }
 
@@ -90,7 +92,7 @@ export class ChunkRepair {
     const partition = partitionOfChunk(digest)
     const { chunks, placement } = this.#options
     if (this.#isClosed || this.#suspects.has(digest) || !placement.follows(partition)) return
-    // Its repair has failed already, and is retried with a back-off.
+    // The chunk's repair has failed already, and is retried with a back-off.
     if (chunks.isDamaged(digest) && this.stockOf(partition).tally.missing > 0) return
     const repairing = this.verify(entry)
       .then(async (condition) => {

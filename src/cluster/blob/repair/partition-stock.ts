@@ -4,7 +4,7 @@ import type { Digest } from '../../../base/ids.ts'
 export type Tally = {
   /** The size of all of them. */
   bytes: number
-  /** Those that are missing or damaged on this node. */
+  /** The chunks that are missing or damaged on this node. */
   missing: number
   missingBytes: number
   /** Of the missing ones, those that no node has. */
@@ -44,7 +44,7 @@ export class PartitionStock {
     return !this.isBusy && (this.isUnchecked || this.#isOutdated)
   }
 
-  /** It is unchecked, or lacks chunks that it has not tried to fetch. */
+  /** The partition is unchecked, or lacks chunks that it has not tried to fetch. */
   get isCatchingUp(): boolean {
     return this.isUnchecked || (this.tally.missing > 0 && this.#failedFetches === 0)
   }

@@ -15,7 +15,7 @@ export type SealedChunk = {
   readonly digest: Digest
   readonly sizeBytes: number
   readonly stage: ChunkStage
-  /** Its bytes, if they are still in memory. */
+  /** The chunk's bytes, if they are still in memory. */
   readonly kept: KeptChunk | undefined
 }
 

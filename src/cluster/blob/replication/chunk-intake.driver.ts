@@ -23,7 +23,7 @@ export class ChunkIntake {
   readonly #isConnected: (peer: NodeId) => boolean
   readonly #storedMax: number
   readonly #arrivals = new Map<string, Arrival>()
-  /** Those that can be abandoned, the oldest first. */
+  /** The stored chunks that can be abandoned, the oldest first. */
   readonly #stored = new Map<string, StoredChunk>()
   readonly #ending = new Set<Promise<void>>()
   #timer: NodeJS.Timeout | undefined
@@ -55,7 +55,8 @@ export class ChunkIntake {
     try {
       const answer = await taking
       arrival.isBusy = false
-      // It was dropped meanwhile, with its sender's connection, so what was written is removed.
+      // The transfer was dropped meanwhile, with its sender's connection, so what was written is
+      // removed.
       if (this.#arrivals.get(name) !== arrival) return 'unexpected'
       if (answer === 'stored') this.#hold(name, arrival)
       else if (answer !== 'taken') this.#drop(name, arrival)

@@ -270,8 +270,8 @@ const SERVED_MAX = 128
 const TRANSFERS_MAX = 16
 
 /**
- * They wait on the disk and cost no memory. Enough for all uploads of a node, with a few chunks of
- * each.
+ * Queued transfers wait on the disk and cost no memory. Enough for all uploads of a node, with a
+ * few chunks of each.
  */
 const TRANSFERS_WAITING_MAX = 1_024
 

@@ -29,7 +29,7 @@ export class PersistQueue<T extends Persist> {
     this.#committing ??= this.#commitAll()
   }
 
-  /** Drops the queue without telling anybody. */
+  /** Drops the queue without calling back. */
   clear(): void {
     this.#items = []
   }

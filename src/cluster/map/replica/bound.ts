@@ -25,7 +25,7 @@ export type ReplicaBounds = {
   readonly windowBytes: number
   /** Entries under one hash. Fewer make the hashes larger, more the lists of those that differ. */
   readonly rangeEntries: number
-  /** Ticks after which a client is told that the outcome is unknown. */
+  /** Ticks after which a write ends with an unknown outcome. */
   readonly outcomeTicks: number
   /** Ticks after which an unanswered question is repeated, or sent to another replica. */
   readonly repeatTicks: number

@@ -46,7 +46,7 @@ export class Copy {
   readonly #lostLogEpoch: number | undefined
   #fetch: Fetch | undefined
   /**
-   * A primary's question from before this node knew the table, without which a new disk cannot tell
+   * A primary's question from before this node knew the table, without which a new disk cannot know
    * whether it replaces a lost one.
    */
   #early: { readonly from: NodeId; readonly question: Append } | undefined
@@ -376,7 +376,9 @@ export type CopyOptions = {
   readonly nextTurn: () => number
 }
 
-/** The node to tell when a write is durable here, and what is committed then. */
+/**
+ * The node that gets the acknowledgement when a write is durable here, and what is committed then.
+ */
 type AckTo = { readonly node: NodeId; readonly epoch: number; readonly committed: Version }
 
 /**

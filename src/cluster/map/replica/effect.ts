@@ -16,7 +16,7 @@ export type Placement = {
   readonly epoch: number
   readonly primary: NodeId
   readonly replicas: readonly NodeId[]
-  /** They get every write, and count in no quorum. */
+  /** Learners get every write, and count in no quorum. */
   readonly learners?: readonly NodeId[] | undefined
   /**
    * The node that had the data when the set first grew. An empty replica on another node proves

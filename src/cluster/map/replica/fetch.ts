@@ -144,7 +144,7 @@ export class Fetch {
   /** Repeats the request after a while. Returns for how many ticks the source has not answered. */
   tick(): number {
     const { bounds, send, from } = this.#options
-    // It waits for the disk here, so another source would not help.
+    // The fetch waits for the disk here, so another source would not help.
     if (this.#pending === undefined) return 0
     this.#age++
     if (this.#age % bounds.repeatTicks === 0) send(from, this.#pending.request)

@@ -78,9 +78,9 @@ export type Confirmed = {
 }
 
 /**
- * From a replica that lacks writes. `since` is the last version that both have, and `keys` are the
- * engine keys of entries that the asker wrote after it: it needs the receiver's state of them.
- * Without `since` it has nothing and asks for every entry.
+ * The request of a replica that lacks writes. `since` is the last version that both have, and
+ * `keys` are the engine keys of entries that the asker wrote after it: it needs the receiver's
+ * state of them. Without `since` it has nothing and asks for every entry.
  */
 export type Pull = {
   readonly kind: 'pull'

@@ -37,7 +37,7 @@ export type PrimaryOptions = {
   readonly epoch: number
   /** The replicas besides this one. */
   readonly others: readonly NodeId[]
-  /** They get every write, and count in no quorum. */
+  /** Learners get every write, and count in no quorum. */
   readonly learners: readonly NodeId[]
   readonly writeQuorum: number
   readonly readQuorum: number

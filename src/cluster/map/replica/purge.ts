@@ -13,7 +13,7 @@ import { entryName, keyInPartition, keySuffix, parseEntryKey } from '../key.ts'
 import type { Purged } from './record.ts'
 import { readOrEmpty, type View } from './view.ts'
 
-/** Those of the engine keys that have a tombstone which no write in flight changes. */
+/** The engine keys that have a tombstone which no write in flight changes. */
 export function purgeable(
   keys: readonly Uint8Array[],
   view: View,

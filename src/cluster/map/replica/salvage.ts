@@ -10,9 +10,12 @@ import { encodeRecord } from './record.ts'
 import { readHistory } from './recovery.ts'
 
 export type StoredReplica = {
-  /** It has never got a write. */
+  /** The replica has never had a write. */
   readonly isEmpty: boolean
-  /** It was catching up when the node stopped: its entries are of different states, some absent. */
+  /**
+   * The replica was catching up when the node stopped: its entries are of different states, some
+   * absent.
+   */
   readonly isPartial: boolean
   /** The highest epoch that it has promised or written in. */
   readonly epoch: number

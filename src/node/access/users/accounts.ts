@@ -61,7 +61,7 @@ export class Accounts {
     return this.#options.settings.ldap === undefined ? 'oidc' : 'ldap'
   }
 
-  /** Its library is loaded with the first call. */
+  /** The provider's library is loaded with the first call. */
   provider(): Promise<LdapProvider | OidcProvider> {
     this.#provider ??= loadProvider(this.#options)
     return this.#provider
@@ -95,7 +95,7 @@ export class Accounts {
     return this.#signIn({ address }, () => provider.signIn(response))
   }
 
-  /** Its text has to be shown now. */
+  /** The token's text has to be shown now. */
   async createToken(
     name: string,
     { lifetimeMs, ...fields }: TokenRequest,

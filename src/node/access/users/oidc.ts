@@ -133,7 +133,9 @@ export class OidcProvider implements IdentityProvider {
     return `${new URL(this.#settings.issuer).href} `
   }
 
-  /** Those of the ID token, and of the UserInfo endpoint if the name or the groups are missing. */
+  /**
+   * The claims of the ID token, and of the UserInfo endpoint if the name or the groups are missing.
+   */
   async #claimsOf(config: oidc.Configuration, tokens: Tokens, sub: string): Promise<Claims> {
     const { usernameClaim, groupsClaim } = this.#settings
     const claims: Claims = tokens.claims() ?? {}

@@ -25,7 +25,7 @@ const FALLBACK_MS = 10_000
 /** Users whose last known record is kept, a few kilobytes each. */
 const KNOWN_MAX = 5_000
 
-/** The text of a new personal token. It tells in which record its digest is. */
+/** The text of a new personal token. It names the record that has its digest. */
 export function makePersonalTokenText(user: string): string {
   return makeTokenText(`u${userIdOf(user)}_`)
 }

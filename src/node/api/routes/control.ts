@@ -20,7 +20,7 @@ const VALUE_BYTES_MAX = 64 * 1_024
 
 const NOT_TEXT = badRequest('A value is text in UTF-8: encode other bytes, for instance as Base64.')
 
-/** Its values are text, and its versions revisions. */
+/** The control state's values are text, and its versions revisions. */
 function valuesOf(control: ControlStore): ValueStore<{ key: string }, string, Revision> {
   return {
     valueBytesMax: VALUE_BYTES_MAX,

@@ -10,7 +10,7 @@ import { type Route, rawRoute } from '../route.ts'
 
 const LINES_DEFAULT = 100
 
-/** They are sorted in memory. */
+/** The lines are sorted in memory. */
 const LINES_MAX = 10_000
 
 export function logRoutes(platform: Platform): Route[] {

@@ -32,7 +32,7 @@ type EntryKey = { readonly partitionKey: string; readonly sortKey: string }
 /** The only space that is reachable from outside, never those of services. */
 const USER_SPACE = 'user'
 
-/** Its keys are entries, and its values bytes. */
+/** The map's keys are entries, and its values bytes. */
 function valuesOf(space: MapSpace): ValueStore<EntryKey, EntryKey, Version> {
   return {
     valueBytesMax: VALUE_BYTES_MAX,
