@@ -15,10 +15,15 @@ export function methodOf({ request: { method = '' } }: Exchange): string {
   return method === 'HEAD' ? 'GET' : method
 }
 
-/** The path in Hono's syntax. Slashes at the end are ignored, unless they belong to a parameter. */
+/** Released versions ignore slashes at the end of these paths, so scripts may rely on that. */
+const IGNORES_END_SLASHES =
+  /^\/(?:artifacts|audit|blueprints|caches|instances|maps|mirror|repositories|routes|secrets|services)\b/
+
+/** The path in Hono's syntax. */
 export function patternsOf({ path }: Endpoint): string[] {
   const pattern = `${API_ROOT}${path}`.replace(PATH_PARAMETER, (_, name, quantifier) =>
     quantifier === '' ? `:${name}` : `:${name}{.${quantifier}}`,
   )
-  return pattern.endsWith('}') ? [pattern] : [pattern, `${pattern}/:_slashes{/*}`]
+  const isLenient = IGNORES_END_SLASHES.test(path) && !pattern.endsWith('}')
+  return isLenient ? [pattern, `${pattern}/:_slashes{/*}`] : [pattern]
 }

@@ -31,7 +31,7 @@ export function createExplainer(
     if (!mayKnow) return challengeOf(principal)
     const paths = nearby
       .filter((endpoint) => !endpoint.isInternal || usable(endpoint))
-      .map((endpoint) => segmentsOf(endpoint).slice(0, depth + 1))
+      .map((endpoint) => segmentsOf(endpoint).slice(0, Math.max(depth, ROOT_DEPTH) + 1))
       .map((segments) => segments.join('/').replace(PATH_PARAMETER, '<$1>'))
     return notFound(`There are ${[...new Set(paths)].sort().join(', ')}.`)
   }
