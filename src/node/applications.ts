@@ -1,8 +1,10 @@
 import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
 import { satisfies } from 'semver'
+import { AetherError } from '../base/fault.ts'
 import type { RequestId } from '../base/ids.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
+import { stopRunner } from '../platform/agent/shutdown.process.ts'
 import type { PlatformCalls } from '../platform/calls/calls.driver.ts'
 import { Platform } from '../platform/platform.driver.ts'
 import type { Authenticator } from './access/authenticator.ts'
@@ -47,6 +49,8 @@ export type Applications = {
   adminServices(): readonly AdminService[]
   /** Ends the connections of instances and services. They reconnect to the next process. */
   disconnect(): Promise<void>
+  /** `cluster.failed`. A node that has lost its membership has ended all its processes by then. */
+  readonly clusterFailed: Promise<unknown>
 }
 
 /** Connects the platform to the node. It does nothing until it is opened. */
@@ -103,6 +107,14 @@ export function createApplications(
       ...[...loaded.slices].map(({ name, adminMethods }) => ({ name, methods: adminMethods })),
       ...admin.services(),
     ],
+    clusterFailed: cluster.failed.then(async (cause) => {
+      if (cause instanceof AetherError && cause.code === 'membership-lost') {
+        // A service without a lease would otherwise run for good, and keep its ports.
+        await platform.close(false)
+        await stopRunner(config.data).catch(() => {})
+      }
+      return cause
+    }),
     async disconnect() {
       await Promise.all([calls.close(), connections.close()])
     },

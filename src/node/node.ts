@@ -148,7 +148,8 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     url: () => url,
     newRequestId,
   }
-  const { platform, calls, adminServices, disconnect } = createApplications(parts, options, node)
+  const applications = createApplications(parts, options, node)
+  const { platform, calls, adminServices } = applications
   authenticator.useInstances(platform)
   const host = (): RepositoryHost =>
     repositoryHost({ cluster, platform, tokens: bringUp.access.tokens, bundleKeys: config.mirror })
@@ -204,13 +205,13 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     publicUrl: publicUrlOf(config, url),
     anonymous: authenticator.anonymous({}),
     ready,
-    failed: Promise.race([cluster.failed, failureOf(ready, url, options)]),
+    failed: Promise.race([applications.clusterFailed, failureOf(ready, url, options)]),
     restart: bringUp.restarts.granted,
     close: (endsInstances = false) =>
       closeInOrder([
         () => drain({ http, platform, vitals }, isReady() ? stopDelaySeconds(config) : 0, logger),
         () => cluster.handOver(),
-        disconnect,
+        () => applications.disconnect(),
         () => http.close(),
         () => bringUp.stop(),
         () => platform.close(endsInstances),
