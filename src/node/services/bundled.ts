@@ -1,22 +1,36 @@
 import { createReadStream } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { coerce, compare, parse } from 'semver'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 
-/** The services whose jars lie in `directory`, by what their manifests say. */
+/** By path, with the state of the file that was read. Reading a jar takes dozens of requests. */
+const known = new Map<string, { readonly state: string; readonly services: readonly Bundled[] }>()
+
+/** The services whose jars lie in `directory` now, by what their manifests say. */
 export async function bundledServices(directory: string): Promise<readonly Bundled[]> {
   const files = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith('.jar'))
-  const found = files.sort().map(async (file): Promise<Bundled[]> => {
+  const found = files.sort().map(async (file) => {
     const path = join(directory, file)
-    const jar = await readServiceJar(path)
-    if (!jar.ok || jar.value.manifest === undefined) return []
-    const { manifest, descriptor } = jar.value
-    const { artifactId: name, version } = manifest
-    return [{ name, version, descriptor, read: () => createReadStream(path) }]
+    const { ino, size, ctimeMs } = (await stat(path).catch(() => undefined)) ?? {}
+    const state = [ino, size, ctimeMs].join()
+    const before = known.get(path)
+    if (before?.state === state) return before.services
+    const services = await servicesIn(path)
+    if (services.length > 0) known.set(path, { state, services })
+    return services
   })
   return (await Promise.all(found)).flat()
+}
+
+/** None when the jar is no slice, or cannot be read. */
+async function servicesIn(path: string): Promise<readonly Bundled[]> {
+  const jar = await readServiceJar(path)
+  if (!jar.ok || jar.value.manifest === undefined) return []
+  const { manifest, descriptor } = jar.value
+  const { artifactId: name, version } = manifest
+  return [{ name, version, descriptor, read: () => createReadStream(path) }]
 }
 
 /** Two builds of one version are equal. Users may write `1.2`. */
