@@ -1,1 +1,1 @@
-export type { MemberCheck, NodeCheck, RecordKey, Unreadable, Verifier } from './verifier.ts'
+export type { MemberCheck, RecordKey, Unreadable, Verifier } from './verifier.ts'
