@@ -182,6 +182,8 @@ describe('a move', () => {
   test('is complete when the learner has the chunks', async () => {
     await open({ nodes: ['n1', 'n2', 'n3', 'n4'] })
     await put('n1')
+    // All nodes see the shared map: let n4 finish with the new reference first.
+    await eventually(() => expect(progress('n4').isComplete).toBe(true))
     for (const name of ['n1', 'n2', 'n3']) world.network.cut(name, 'n4')
     world.place(['n1', 'n2', 'n3'], { learners: ['n4'] })
     expect(progress('n4').isComplete).toBe(false)
@@ -276,6 +278,8 @@ describe('space', () => {
     const write = holdWrite('chunks')
     const upload = put('n1')
     await heldOn(['n2', 'n3'])
+    // By then the replicas have also answered, so the upload sends nothing again by itself.
+    await sweepAll()
     for (const name of ['n2', 'n3']) await world.start(name, world.crash(name))
     await heldOn([])
     write.release()
