@@ -1,4 +1,5 @@
-import * as z from 'zod/mini'
+// By name: using the namespace `z.core` as a value would bundle all of zod's translations.
+import { $ZodType } from 'zod/v4/core'
 import { isRequired, propertiesOf } from '../../api-types/admin.ts'
 import {
   API_ROOT,
@@ -108,5 +109,5 @@ function contentOf(content: Content, name: string, schemas: Components): object 
 
 function schemaOf(content: Content): JsonSchema | undefined {
   const schema = isPayload(content) ? content.schema : content
-  return schema instanceof z.core.$ZodType ? jsonSchemaOf(schema) : schema
+  return schema instanceof $ZodType ? jsonSchemaOf(schema) : schema
 }
