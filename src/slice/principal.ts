@@ -64,7 +64,8 @@ export function intersect(a: Permission, b: Permission): Permission | undefined 
 /** Such as `deploy com.acme in releases`, or `read everything`. */
 export function describePermission({ action, repository, groupId }: Permission): string {
   if (action === 'administer') return action
-  return `${action} ${groupId ?? 'everything'}${repository === undefined ? '' : ` in ${repository}`}`
+  const where = repository === undefined ? '' : ` in ${repository}`
+  return `${action} ${groupId ?? 'everything'}${where}`
 }
 
 /** Finds the permission that allows an action, in a time that is independent of their number. */

@@ -37,7 +37,7 @@ export type AccessControlOptions = {
   readonly log: Log
 }
 
-/** Puts together the tokens, grants, trust rules and users of the cluster, as this node has them. */
+/** Puts together the tokens, grants, trust rules and users of the cluster on this node. */
 export class AccessControl {
   readonly tokens: TokenStore
   readonly grants: GrantStore

@@ -6,18 +6,22 @@ export type GuardRefusal = {
   readonly detail: string
 }
 
+const ADD_NAME = "Add the name to the setting 'hosts'."
+const ADD_ORIGIN = "Add its host to the setting 'hosts' if it is yours."
+
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /** Distinct `Host` headers remembered; with more of them, clients only lose the shortcut. */
 const REMEMBERED_MAX = 64
 
 /**
- * Refuses requests that a foreign web page made a browser send: an unknown `Host` (DNS rebinding), and a foreign `Origin` on a
- * method that changes something (cross-site request forgery). Needed on loopback too, where requests need no token.
+ * Refuses requests that a foreign web page made a browser send: an unknown `Host` (DNS rebinding),
+ * and a foreign `Origin` on a method that changes something (cross-site request forgery). Needed on
+ * loopback too, where requests need no token.
  */
 export class Guard {
   readonly #names: ReadonlySet<string>
-  /** An IP address involves no DNS, so any that leads here is ours, such as that of a container's host or of a Service. */
+  /** An IP address involves no DNS, so any that leads here is ours, such as a container host's. */
   readonly #takesAddresses: boolean
   readonly #configured: ReadonlySet<string>
   readonly #known = new Set<string>()
@@ -40,14 +44,14 @@ export class Guard {
     if (!this.knows(host)) {
       return {
         kind: 'unknown-host',
-        detail: `This server is not known as '${nameOf(host)}'. Add the name to the setting 'hosts'.`,
+        detail: `This server is not known as '${nameOf(host)}'. ${ADD_NAME}`,
       }
     }
     if (origin === undefined || SAFE_METHODS.has(method ?? '')) return undefined
     if (this.#isOwnOrigin(origin, host)) return undefined
     return {
       kind: 'foreign-origin',
-      detail: `Pages of '${origin}' may not change anything here. Add its host to the setting 'hosts' if it is yours.`,
+      detail: `Pages of '${origin}' may not change anything here. ${ADD_ORIGIN}`,
     }
   }
 
@@ -62,7 +66,7 @@ export class Guard {
     return true
   }
 
-  /** The same host and port as the request, or a configured host. Another port of this machine is foreign. */
+  /** The request's host and port, or a configured host. Another local port is foreign. */
   #isOwnOrigin(origin: string, host: string): boolean {
     if (!URL.canParse(origin)) return false
     const { protocol, hostname, host: originHost } = new URL(origin)
@@ -72,7 +76,7 @@ export class Guard {
   }
 }
 
-/** Whether only this machine can reach a server that listens on `host`, which may be in the brackets of a URL. */
+/** Whether only this machine can reach `host`, which may be in the brackets of a URL. */
 export function isLoopback(host: string): boolean {
   return /^(?:localhost|::1|\[::1\]|127\.\d{1,3}\.\d{1,3}\.\d{1,3})$/.test(host)
 }

@@ -2,8 +2,8 @@ import type { Principal, Problem } from '../../slice/index.ts'
 import { tokenOf } from './credential.ts'
 
 /**
- * The answer to unknown credentials. Older Maven shows only the title, so it contains the remedy: the variable for the token is
- * not set, or the node needs no credentials for most requests.
+ * The answer to unknown credentials. Older Maven shows only the title, so it contains the remedy:
+ * the variable for the token is not set, or the node needs no credentials for most requests.
  */
 export function wrongCredentials(authorization: string, anonymous: Principal): Problem {
   const isUnset = UNSET.test(tokenOf(authorization) ?? authorization)
@@ -13,7 +13,8 @@ export function wrongCredentials(authorization: string, anonymous: Principal): P
     ...(open === '' ? [] : [`none are needed to ${open}`]),
   ]
   const detail = isUnset
-    ? 'Instead of a token there is the name of a variable, or nothing. Set it where the client runs; mostly it is AETHER_TOKEN.'
+    ? 'Instead of a token there is the name of a variable, or nothing. ' +
+      'Set it where the client runs; mostly it is AETHER_TOKEN.'
     : 'The token is not known. Send it as `Bearer <token>` or as the password of Basic.'
   return {
     status: 401,
@@ -23,5 +24,8 @@ export function wrongCredentials(authorization: string, anonymous: Principal): P
   }
 }
 
-/** What clients send for an unset variable: nothing, its name (Maven, Ivy, quotes in a shell, Windows), or `null` (Gradle). */
+/**
+ * What clients send for an unset variable: nothing, its name (Maven, Ivy, quotes in a shell,
+ * Windows), or `null` (Gradle).
+ */
 const UNSET = /^(?:Bearer *|null|\$\{[\w.:-]+\}|\$[A-Z][A-Z0-9_]*|%[A-Z][A-Z0-9_]*%|)$/

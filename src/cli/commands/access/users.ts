@@ -34,7 +34,8 @@ export async function whoami({ server }: Session): Outcome {
   const me = await callApi(server, whoAmI)
   if (!me.ok) return me
   const rights = [...new Set(me.value.permissions.map(describePermission))]
-  const heading = `You are ${me.value.name}, and may ${rights.length === 0 ? 'do nothing.' : 'do this:'}`
+  const what = rights.length === 0 ? 'do nothing.' : 'do this:'
+  const heading = `You are ${me.value.name}, and may ${what}`
   const lines = [heading, ...rights.map((right) => `  ${right}`)]
   return ok({ data: me.value, text: lines.map(plain).join('\n') })
 }
