@@ -1,6 +1,7 @@
 /**
- * Builds the container image `aether:<version>` from what is on this machine and from nothing else: the Node that runs
- * this with the libraries that it loads, the packages that `npm ci` has brought, and what `npm run compile` has made.
+ * Builds the container image `aether:<version>` from what is on this machine and from nothing else:
+ * the Node that runs this with the libraries that it loads, the packages that `npm ci` has brought,
+ * and what `npm run compile` has made.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -26,7 +27,10 @@ const USER = 10_001
 /** Where the program is in the image. */
 const HOME = 'opt/aether'
 
-/** Where names of machines are resolved by libraries of their own: glibc before 2.34 loads them only when it needs them. */
+/**
+ * Where names of machines are resolved by libraries of their own: glibc before 2.34 loads them only
+ * when it needs them.
+ */
 const NAME_SERVICE = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2']
 
 /** Layers from the one that changes least to the one that changes most. */
@@ -89,7 +93,10 @@ function isOfThisPlatform(path: string): boolean {
   return path.includes(`linux-${process.arch}/`) && !path.includes('musl')
 }
 
-/** This Node, whatever it and the native modules load, and the few files by which glibc knows user and names. */
+/**
+ * This Node, whatever it and the native modules load, and the few files by which glibc knows user
+ * and names.
+ */
 function placeRuntime(to: string, nativeModules: readonly string[]): void {
   place(process.execPath, join(to, 'usr/bin/node'))
   const loaded = [process.execPath, ...nativeModules].flatMap(librariesOf)
@@ -110,7 +117,9 @@ function librariesOf(binary: string): string[] {
   return [...output.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path)
 }
 
-/** The command of the image is the one of the package; an image without a shell has no `env` either. */
+/**
+ * The command of the image is the one of the package; an image without a shell has no `env` either.
+ */
 function placeProgram(to: string): void {
   const home = join(to, HOME)
   const files = [

@@ -1,6 +1,8 @@
 /**
- * Packs the program with a Node and all packages, to be unpacked where there is neither npm nor a network: `aether-<version>-<platform>.tar.gz`
- * in the working directory, for each platform that package.json has a Node for, or for those that are named. npm fetches what this machine does not have itself.
+ * Packs the program with a Node and all packages, to be unpacked where there is neither npm nor a
+ * network: `aether-<version>-<platform>.tar.gz` in the working directory, for each platform that
+ * package.json has a Node for, or for those that are named. npm fetches what this machine does not
+ * have itself.
  */
 import { execFileSync } from 'node:child_process'
 import {
@@ -19,7 +21,10 @@ import { dirname, join } from 'node:path'
 import { stageProgram } from '../src/cli/own-package.ts'
 import { type Locked, neededPackages, pinnedNodes, ROOT, UNUSED, VERSION } from './packages.ts'
 
-/** `bin/aether`. It keeps a link to the directory in the path, so that a restart finds the version to which the link leads by then. */
+/**
+ * `bin/aether`. It keeps a link to the directory in the path, so that a restart finds the version
+ * to which the link leads by then.
+ */
 const COMMAND = `#!/bin/sh
 # Runs Aether on the Node that came with it.
 self=$0
@@ -73,7 +78,8 @@ function pack(platform: string, program: string, work: string): string {
   chmodSync(join(home, 'node/bin/node'), 0o755)
   writeFileSync(join(home, 'bin/aether'), COMMAND, { mode: 0o755 })
   const archive = `${name}-${platform}.tar.gz`
-  // The stage was only for its owner; the program is for everybody, and belongs to whoever unpacks it.
+  // The stage was only for its owner; the program is for everybody, and belongs to whoever unpacks
+  // it.
   chmodSync(home, 0o755)
   const owner = process.platform === 'linux' ? ['--owner=0', '--group=0'] : ['--uid=0', '--gid=0']
   execFileSync('tar', ['-czf', archive, ...owner, '-C', work, name])

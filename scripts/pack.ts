@@ -1,6 +1,6 @@
 /**
- * Builds and packs the program for npm: `aether-<version>.tgz`. Takes the flags of `npm pack`, which alone would pack the source, as
- * npm does when it installs from Git.
+ * Builds and packs the program for npm: `aether-<version>.tgz`. Takes the flags of `npm pack`,
+ * which alone would pack the source, as npm does when it installs from Git.
  */
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'

@@ -26,7 +26,10 @@ export const VERSION = lockfile.version
 /** What packages bring along and no process loads. */
 export const UNUSED = /\.(d\.[cm]?ts|map|md)$|^node_modules\/classic-level\/deps\//
 
-/** The packages that the program loads from outside of itself with all that they depend on, by their directories in `node_modules`. */
+/**
+ * The packages that the program loads from outside of itself with all that they depend on, by their
+ * directories in `node_modules`.
+ */
 export function neededPackages(without: readonly string[] = []): ReadonlyMap<string, Locked> {
   const found = new Map<string, Locked>()
   for (const name of UNBUNDLED) if (!without.includes(name)) add(name, '', found)
@@ -47,7 +50,10 @@ export function pinnedNodes(): ReadonlyMap<string, Locked & { readonly name: str
   return new Map(nodes)
 }
 
-/** Adds where the lockfile has put `name`, as the package at `from` sees it, and all that it depends on. */
+/**
+ * Adds where the lockfile has put `name`, as the package at `from` sees it, and all that it depends
+ * on.
+ */
 function add(name: string, from: string, found: Map<string, Locked>): void {
   const path = join(from, 'node_modules', name)
   const locked = lockfile.packages[path]

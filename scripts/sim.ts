@@ -1,8 +1,9 @@
 /**
  * npm run sim -- [--seeds N] [--seed S] [--nodes] [--faults 1,2|none] [--trace]
  *
- * Simulates N seeds of the log from S on, each twice, on all cores, and of every tenth one whole nodes. With `--nodes` all seeds
- * are of whole nodes and no others. `--trace` prints every event of one seed.
+ * Simulates N seeds of the log from S on, each twice, on all cores, and of every tenth one whole
+ * nodes. With `--nodes` all seeds are of whole nodes and no others. `--trace` prints every event of
+ * one seed.
  */
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'

@@ -4,8 +4,9 @@ export class AssertionError extends Error {
 }
 
 /**
- * Throws when `condition` is false, in production too. While the node answers a client or another node, only that answer fails,
- * so no request can stop the node. Nearly everywhere else the node stops.
+ * Throws when `condition` is false, in production too. While the node answers a client or another
+ * node, only that answer fails, so no request can stop the node. Nearly everywhere else the node
+ * stops.
  */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError(message)

@@ -5,8 +5,8 @@ import { transientBytes } from './transient.ts'
 const encoder = new TextEncoder()
 
 /**
- * Encodes what `write` writes into a new array; `BinaryReader` reads it back. Numbers are big-endian, so bytes sort as the
- * numbers do.
+ * Encodes what `write` writes into a new array; `BinaryReader` reads it back. Numbers are
+ * big-endian, so bytes sort as the numbers do.
  */
 export function encodeBinary(write: (writer: BinaryWriter) => void): Uint8Array {
   return encode(write, (sizeBytes) => new Uint8Array(sizeBytes))
@@ -54,7 +54,10 @@ export class BinaryWriter {
     return this.#number(value, 6)
   }
 
-  /** The UTF-8 bytes of `value` after their length in four bytes, so that two different lists never have the same encoding. */
+  /**
+   * The UTF-8 bytes of `value` after their length in four bytes, so that two different lists never
+   * have the same encoding.
+   */
   sizedText(value: string): this {
     const start = this.size
     this.size += 4
@@ -90,7 +93,10 @@ export class BinaryWriter {
     target.set(this.#bytes.subarray(start, this.size))
   }
 
-  /** 0 when there is more to it: most texts are names and numbers, for which the encoder and its view of the memory cost most. */
+  /**
+   * 0 when there is more to it: most texts are names and numbers, for which the encoder and its
+   * view of the memory cost most.
+   */
   #shortText(value: string): number {
     const { length } = value
     if (length > SHORT_UNITS) return 0
@@ -128,7 +134,10 @@ export class BinaryWriter {
   }
 }
 
-/** One buffer for all encodings, since allocating is what costs. A nested encoding is stacked on top. */
+/**
+ * One buffer for all encodings, since allocating is what costs. A nested encoding is stacked on
+ * top.
+ */
 const shared = new BinaryWriter()
 
 /** Reads what `encodeBinary` wrote. Throws a RangeError when bytes are missing. */

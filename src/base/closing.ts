@@ -1,6 +1,6 @@
 /**
- * Closes the parts in order, even when one of them fails, since an open part would keep its files and ports. Then rejects with
- * the first failure.
+ * Closes the parts in order, even when one of them fails, since an open part would keep its files
+ * and ports. Then rejects with the first failure.
  */
 export async function closeInOrder(parts: readonly (() => Promise<unknown>)[]): Promise<void> {
   const failures: unknown[] = []

@@ -2,8 +2,9 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 
 /**
- * Makes a directory that only this user can access, and its missing parents; an existing directory is fine. Throws the system's
- * error. Node's own `recursive` loops forever where the system reports ENOENT although the parent exists, as /proc does.
+ * Makes a directory that only this user can access, and its missing parents; an existing directory
+ * is fine. Throws the system's error. Node's own `recursive` loops forever where the system reports
+ * ENOENT although the parent exists, as /proc does.
  */
 export function makeDirectory(path: string): void {
   try {

@@ -1,6 +1,6 @@
 /**
- * The environment is broken (a disk, a format, another process): the node stops and an operator acts.
- * `code` is stable; `next` is what the operator can do about it.
+ * The environment is broken (a disk, a format, another process): the node stops and an operator
+ * acts. `code` is stable; `next` is what the operator can do about it.
  */
 export class AetherError extends Error {
   override readonly name = 'AetherError'

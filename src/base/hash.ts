@@ -19,8 +19,8 @@ export function hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Ui
 }
 
 /**
- * GMAC (NIST SP 800-38D) of the concatenated `parts`: 16 bytes. The key has 32 bytes, the nonce 12. Never use a nonce twice with
- * the same key.
+ * GMAC (NIST SP 800-38D) of the concatenated `parts`: 16 bytes. The key has 32 bytes, the nonce 12.
+ * Never use a nonce twice with the same key.
  */
 export function gmac(
   key: Uint8Array,
@@ -34,9 +34,10 @@ export function gmac(
 }
 
 /**
- * The first half of the SHA-256 of `key` (32 bytes) and the concatenated `parts`. Only holders of the key can compute it, and
- * dropping the other half prevents length extension (Coron, Dodis, Malinaud and Puniya, "Merkle-Damgård Revisited", 2005). Takes
- * a third of the time of a GMAC for a few hundred bytes; `parts` have at most `SHORT_MAC_BYTES_MAX`.
+ * The first half of the SHA-256 of `key` (32 bytes) and the concatenated `parts`. Only holders of
+ * the key can compute it, and dropping the other half prevents length extension (Coron, Dodis,
+ * Malinaud and Puniya, "Merkle-Damgård Revisited", 2005). Takes a third of the time of a GMAC for a
+ * few hundred bytes; `parts` have at most `SHORT_MAC_BYTES_MAX`.
  */
 export function shortMac(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
   let size = 0
@@ -58,8 +59,9 @@ export function crc32(bytes: Uint8Array, previous = 0): number {
 }
 
 /**
- * The first 4 bytes of a GMAC under a public key: detects accidental damage as well as CRC-32 does, but no attacks. For 256 KiB
- * it takes about half the time of Node's CRC-32; for less than 32 KiB it takes more.
+ * The first 4 bytes of a GMAC under a public key: detects accidental damage as well as CRC-32 does,
+ * but no attacks. For 256 KiB it takes about half the time of Node's CRC-32; for less than 32 KiB
+ * it takes more.
  */
 export function fastChecksum(bytes: Uint8Array): number {
   const [a = 0, b = 0, c = 0, d = 0] = gmac(PUBLIC_KEY, PUBLIC_NONCE, bytes)

@@ -8,8 +8,8 @@ export type PartitionId = Brand<number, 'PartitionId'>
 export type NodeId = Brand<string, 'NodeId'>
 
 /**
- * Chosen by the caller that starts a write, and kept for its retries: a second write with the same id changes nothing and gets
- * the first one's answer. Unique among all clients of the cluster.
+ * Chosen by the caller that starts a write, and kept for its retries: a second write with the same
+ * id changes nothing and gets the first one's answer. Unique among all clients of the cluster.
  */
 export type RequestId = Brand<string, 'RequestId'>
 

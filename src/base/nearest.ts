@@ -1,4 +1,7 @@
-/** The one of `names` that `given` was probably meant to be: a slip or two away, more in a longer name. Letter case does not count. */
+/**
+ * The one of `names` that `given` was probably meant to be: a slip or two away, more in a longer
+ * name. Letter case does not count.
+ */
 export function nearest(given: string, names: readonly string[]): string | undefined {
   const limit = Math.max(1, Math.floor(given.length / 3))
   const byDistance = names
@@ -8,7 +11,10 @@ export function nearest(given: string, names: readonly string[]): string | undef
   return first !== undefined && first.distance <= limit ? first.name : undefined
 }
 
-/** Letters left out, added, exchanged, or swapped with their neighbour (the optimal string alignment distance). */
+/**
+ * Letters left out, added, exchanged, or swapped with their neighbour (the optimal string alignment
+ * distance).
+ */
 function distanceOf(a: string, b: string): number {
   let beforeLast: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, at) => at)

@@ -1,4 +1,7 @@
-/** `512MB`, `1.5 GB`, `2Gi`, or a number of bytes; undefined for any other text. A KB has 1,024 bytes, as usual for memory. */
+/**
+ * `512MB`, `1.5 GB`, `2Gi`, or a number of bytes; undefined for any other text. A KB has 1,024
+ * bytes, as usual for memory.
+ */
 export function parseBytes(text: string | number): number | undefined {
   if (typeof text === 'number') return Number.isSafeInteger(text) && text > 0 ? text : undefined
   const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*([kmgt]?)i?b?$/i.exec(text.trim()) ?? []
@@ -15,7 +18,10 @@ export function showBytes(bytes: number): string {
   return `${digits} ${['B', 'KB', 'MB', 'GB', 'TB'][power]}`
 }
 
-/** `30s`, `500ms`, `2m`, `1h`, `7d`, or a number of seconds, in milliseconds; undefined for any other text. */
+/**
+ * `30s`, `500ms`, `2m`, `1h`, `7d`, or a number of seconds, in milliseconds; undefined for any
+ * other text.
+ */
 export function parseDuration(text: string | number): number | undefined {
   if (typeof text === 'number') return text > 0 ? Math.round(text * 1_000) : undefined
   const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|min|h|d)$/i.exec(text.trim()) ?? []

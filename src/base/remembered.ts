@@ -1,6 +1,6 @@
 /**
- * Caches the latest results of the pure function `compute`: at least `limit` of them, at most twice as many. Callers must not use
- * long keys.
+ * Caches the latest results of the pure function `compute`: at least `limit` of them, at most twice
+ * as many. Callers must not use long keys.
  */
 export function remembered<T extends object>(
   limit: number,

@@ -12,7 +12,8 @@ export class Semaphore {
   }
 
   /**
-   * Does the work when its turn comes. Undefined when too many wait already, or when `givenUp` resolves before the turn comes.
+   * Does the work when its turn comes. Undefined when too many wait already, or when `givenUp`
+   * resolves before the turn comes.
    */
   async take<T>(work: () => Promise<T>, givenUp?: Promise<unknown>): Promise<T | undefined> {
     if (this.#taken < this.#turnsMax) this.#taken++

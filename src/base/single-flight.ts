@@ -1,6 +1,6 @@
 /**
- * Joins concurrent calls for the same result. A call that comes while a result is being computed shares the next one, so its
- * result includes everything that existed when it was made.
+ * Joins concurrent calls for the same result. A call that comes while a result is being computed
+ * shares the next one, so its result includes everything that existed when it was made.
  */
 export class SingleFlight<Value> {
   readonly #runs = new Map<string, Run<Value>>()

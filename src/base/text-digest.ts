@@ -1,7 +1,8 @@
 /**
- * The 32-bit hash FNV-1a (draft-eastlake-fnv) of `text`, which takes each UTF-16 unit as if it were one byte; continues from
- * `start`. For texts that are not worth a `Map`, since V8 internalizes each text that is looked up in one. Not safe against
- * attackers: they can choose a text for any digest.
+ * The 32-bit hash FNV-1a (draft-eastlake-fnv) of `text`, which takes each UTF-16 unit as if it were
+ * one byte; continues from `start`. For texts that are not worth a `Map`, since V8 internalizes
+ * each text that is looked up in one. Not safe against attackers: they can choose a text for any
+ * digest.
  */
 export function digestText(text: string, start = OFFSET): number {
   let digest = start

@@ -3,7 +3,10 @@ import { err, ok, type Result } from './result.ts'
 
 export type TomlRefusal = { readonly line: number; readonly detail: string }
 
-/** A TOML file as people save it: in UTF-8 or UTF-16, with any line ends, and with what a word processor makes of quotes and spaces. */
+/**
+ * A TOML file as people save it: in UTF-8 or UTF-16, with any line ends, and with what a word
+ * processor makes of quotes and spaces.
+ */
 export class TomlFile {
   readonly table: Readonly<Record<string, unknown>>
   /** What was read, as plain TOML. */
@@ -27,7 +30,10 @@ export class TomlFile {
     return plain === text ? file : TomlFile.#parse(plain)
   }
 
-  /** The line, from 1 on, on which what `path` leads to begins; that of the table around it when there is no such thing. */
+  /**
+   * The line, from 1 on, on which what `path` leads to begins; that of the table around it when
+   * there is no such thing.
+   */
   lineOf(path: readonly PropertyKey[]): number {
     let arrays = ''
     let header = ''
@@ -62,7 +68,10 @@ const HINTS = [
   ['unrecognised escape sequence', ": a path with \\ stands in single quotes, 'C:\\data'"],
 ] as const
 
-/** By its byte-order mark, else by the zero bytes that TOML cannot have otherwise. What is wrong becomes U+FFFD. */
+/**
+ * By its byte-order mark, else by the zero bytes that TOML cannot have otherwise. What is wrong
+ * becomes U+FFFD.
+ */
 function decode(bytes: Uint8Array): string {
   const [first, second] = bytes
   const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0)
@@ -99,7 +108,10 @@ function withPlainSigns(text: string): string {
 
 type Statement = { readonly line: number; readonly text: string }
 
-/** The headers and the pairs of a text that is in order, each with all of its lines: it ends where the parser can read it. */
+/**
+ * The headers and the pairs of a text that is in order, each with all of its lines: it ends where
+ * the parser can read it.
+ */
 function* statementsOf(text: string): Generator<Statement> {
   let begun: Statement | undefined
   for (const [at, line] of text.split('\n').entries()) {

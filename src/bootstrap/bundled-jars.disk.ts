@@ -3,7 +3,10 @@ import { compare as compareSemver, valid as validSemver } from 'semver'
 import { AetherError } from '../base/fault.ts'
 import { INSTALL_AGAIN } from '../slice/jar.disk.ts'
 
-/** The file `<name>-<version>.jar` of the highest version. Rejects with `slice-refused` when there is none. */
+/**
+ * The file `<name>-<version>.jar` of the highest version. Rejects with `slice-refused` when there
+ * is none.
+ */
 export async function newestJar(directory: string, name: string): Promise<string> {
   const found = (await filesIn(directory))
     .map((file) => ({ file, version: versionIn(file, name) }))

@@ -29,7 +29,10 @@ export type SliceSources = {
 }
 
 export type SlicePlatform = {
-  /** Opened for each start of a slice. `close` removes the mounts and resolves when no request is being handled. */
+  /**
+   * Opened for each start of a slice. `close` removes the mounts and resolves when no request is
+   * being handled.
+   */
   readonly mountsOf: (name: string) => HttpMounts & { close(): Promise<void> }
   /** The slice's context, apart from the identity in the jar. */
   readonly contextOf: (identity: InlineContext['identity'], http: HttpMounts) => InlineContext
@@ -76,8 +79,9 @@ export class HostedSlice {
   }
 
   /**
-   * Loads the jar, or the newest bundled one; resolves in LOADED, or rejects in FAILED: with `slice-refused` when there is none to run.
-   * A slice that does not run begins its life anew with another jar.
+   * Loads the jar, or the newest bundled one; resolves in LOADED, or rejects in FAILED: with
+   * `slice-refused` when there is none to run. A slice that does not run begins its life anew with
+   * another jar.
    */
   async load(file?: string): Promise<void> {
     assert(this.#state !== 'ACTIVE', `${this.name} is loaded while it runs`)
@@ -121,7 +125,10 @@ export class HostedSlice {
     })
   }
 
-  /** Calls one of its methods; rejects when it is not ACTIVE, has none of that name, or refuses the input. */
+  /**
+   * Calls one of its methods; rejects when it is not ACTIVE, has none of that name, or refuses the
+   * input.
+   */
   async call(method: string, input: unknown): Promise<unknown> {
     const found = this.#loaded?.slice.methods[method]
     if (this.#state !== 'ACTIVE') throw new Error(`${this.name} is not active`)

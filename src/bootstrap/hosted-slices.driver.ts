@@ -6,8 +6,8 @@ import { AetherError } from '../base/fault.ts'
 import { HostedSlice, type SlicePlatform, type SliceSources } from './hosted-slice.driver.ts'
 
 /**
- * The slices that run inside this node, in the order of their start. A failed one is reported and does not affect the others, but
- * the node is not ready without it. If all fail, the node stops.
+ * The slices that run inside this node, in the order of their start. A failed one is reported and
+ * does not affect the others, but the node is not ready without it. If all fail, the node stops.
  */
 export class HostedSlices implements Iterable<HostedSlice> {
   readonly #sources: SliceSources
@@ -35,12 +35,18 @@ export class HostedSlices implements Iterable<HostedSlice> {
     return missing === undefined ? undefined : `${missing.name} is not active`
   }
 
-  /** Loads each, if nothing else is said from its bundled jar. Rejects with the first failure when none could be loaded. */
+  /**
+   * Loads each, if nothing else is said from its bundled jar. Rejects with the first failure when
+   * none could be loaded.
+   */
   load(work = (slice: HostedSlice) => slice.load()): Promise<void> {
     return this.#forEach(work)
   }
 
-  /** Starts each that is loaded, if nothing else is said. Rejects with the first failure when none could be started. */
+  /**
+   * Starts each that is loaded, if nothing else is said. Rejects with the first failure when none
+   * could be started.
+   */
   async start(
     platform: SlicePlatform,
     work = (slice: HostedSlice) => slice.start(platform),

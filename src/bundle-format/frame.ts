@@ -3,8 +3,8 @@ import { err, ok, type Result } from '../base/result.ts'
 import { MANIFEST_BYTES_MAX, SET_BYTES_MAX } from './manifest.ts'
 
 /**
- * How parts travel between a server and the command line: one line of JSON, then the bytes of files one after the other. The line says
- * which files, and how long they are.
+ * How parts travel between a server and the command line: one line of JSON, then the bytes of files
+ * one after the other. The line says which files, and how long they are.
  */
 export function frameHead(head: object): Uint8Array {
   return utf8(`${JSON.stringify(head)}\n`)
@@ -15,7 +15,10 @@ const HEAD_BYTES_MAX = 2 * (MANIFEST_BYTES_MAX + SET_BYTES_MAX)
 
 export type FrameRefusal = { readonly kind: 'no-frame'; readonly detail: string }
 
-/** Reads a frame. Pieces of the source are valid only until the next one is asked for, and so are those that it gives out. */
+/**
+ * Reads a frame. Pieces of the source are valid only until the next one is asked for, and so are
+ * those that it gives out.
+ */
 export class Frame {
   readonly #source: AsyncIterator<Uint8Array>
   /** What of the last piece has not been given out. */
@@ -28,7 +31,10 @@ export class Frame {
     this.#source = source[Symbol.asyncIterator]()
   }
 
-  /** The first line; it needs no end when nothing follows. Call it first. Rejects when the source does. */
+  /**
+   * The first line; it needs no end when nothing follows. Call it first. Rejects when the source
+   * does.
+   */
   async head(): Promise<Result<unknown, FrameRefusal>> {
     const parts: Uint8Array[] = []
     let sizeBytes = 0
@@ -51,7 +57,10 @@ export class Frame {
     }
   }
 
-  /** The next file. What nobody has read of the one before is skipped. Throws when the source ends early. */
+  /**
+   * The next file. What nobody has read of the one before is skipped. Throws when the source ends
+   * early.
+   */
   file(sizeBytes: number): AsyncGenerator<Uint8Array, undefined> {
     this.#skippedBytes += this.#leftBytes
     this.#leftBytes = sizeBytes
@@ -87,7 +96,10 @@ export class Frame {
 const EMPTY = new Uint8Array()
 const LINE_FEED = 0x0a
 
-/** Fewer and larger pieces: thousands of small files cost as little as one. Each piece is a buffer of its own. */
+/**
+ * Fewer and larger pieces: thousands of small files cost as little as one. Each piece is a buffer
+ * of its own.
+ */
 export async function* inBlocks(
   pieces: AsyncIterable<Uint8Array>,
   blockBytes: number,

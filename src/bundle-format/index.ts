@@ -1,4 +1,7 @@
-/** The format in which files travel into closed networks: pure, and the same for the server and the command line. */
+/**
+ * The format in which files travel into closed networks: pure, and the same for the server and the
+ * command line.
+ */
 export { Frame, frameHead, inBlocks } from './frame.ts'
 export {
   ANSWERS_BYTES_MAX,

@@ -21,7 +21,10 @@ export const ANSWERS_BYTES_MAX = MANIFEST_BYTES_MAX / 4
 /** Some 150 bytes for each of the files of a site; ten times what large builds need. */
 export const SET_BYTES_MAX = 128 * 1_024 * 1_024
 
-/** Sites share the rule of repositories and tokens; the name is a part of the names of files and tokens. */
+/**
+ * Sites share the rule of repositories and tokens; the name is a part of the names of files and
+ * tokens.
+ */
 export const SITE_NAME = /^[a-z0-9][a-z0-9_-]{0,39}$/
 
 const Sha256 = z.pipe(
@@ -31,7 +34,10 @@ const Sha256 = z.pipe(
 const Size = z.int().check(z.nonnegative())
 const RepositoryName = z.string().check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/))
 
-/** A path below a repository: no step up, no empty or absolute name, nothing that a file system reads in another way. */
+/**
+ * A path below a repository: no step up, no empty or absolute name, nothing that a file system
+ * reads in another way.
+ */
 const Path = z
   .string()
   .check(
@@ -63,7 +69,10 @@ const File = z.object({
 const Manifest = z.object({
   format: z.literal(1),
   site: z.string().check(z.regex(SITE_NAME)),
-  /** Milliseconds since 1970. Of two statements about a file the later one holds, in whatever order they arrive. */
+  /**
+   * Milliseconds since 1970. Of two statements about a file the later one holds, in whatever order
+   * they arrive.
+   */
   createdMs: Size,
   files: z.readonly(z.array(File).check(z.maxLength(PART_FILES_MAX))),
   /** Releases that the site was given and that were deleted since. */

@@ -40,8 +40,9 @@ export function readPublicKey(given: string): string | undefined {
 }
 
 /**
- * A DSSE envelope (github.com/secure-systems-lab/dsse) around an in-toto statement that names the manifest by its digest, so that
- * other tools can check it too. `keyid` is the public key itself: whoever has no list of keys can still see who signed.
+ * A DSSE envelope (github.com/secure-systems-lab/dsse) around an in-toto statement that names the
+ * manifest by its digest, so that other tools can check it too. `keyid` is the public key itself:
+ * whoever has no list of keys can still see who signed.
  */
 const Envelope = z.object({
   payloadType: z.literal('application/vnd.in-toto+json'),
@@ -86,8 +87,8 @@ function withSignature(envelope: Envelope, key: SigningKey): string {
 }
 
 /**
- * The public keys that have signed this manifest. Refuses an envelope for another one, and one with a signature that does not hold.
- * Whether any of the keys is trusted is up to the caller.
+ * The public keys that have signed this manifest. Refuses an envelope for another one, and one with
+ * a signature that does not hold. Whether any of the keys is trusted is up to the caller.
  */
 export function signersOf(
   envelope: Uint8Array,

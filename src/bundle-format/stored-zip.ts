@@ -1,6 +1,7 @@
 /**
- * The parts of a zip file whose files are stored as they are (PKWARE's APPNOTE 6.3). Written here, since a signature has to be added to a
- * file of a gigabyte without copying it, which no library does.
+ * The parts of a zip file whose files are stored as they are (PKWARE's APPNOTE 6.3). Written here,
+ * since a signature has to be added to a file of a gigabyte without copying it, which no library
+ * does.
  */
 import { concat, utf8 } from '../base/bytes.ts'
 
@@ -12,7 +13,10 @@ export type ZipEntry = {
   readonly offset: number
 }
 
-/** What stands before a file's bytes. Its length does not depend on the checksum, which can be written later. */
+/**
+ * What stands before a file's bytes. Its length does not depend on the checksum, which can be
+ * written later.
+ */
 export function localHeader({
   name,
   sizeBytes,

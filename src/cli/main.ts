@@ -14,7 +14,8 @@ stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exitCode ||= 1
 })
 
-// Failed output, on a full disk or a closed terminal, must not end the process; the exit code remains.
+// Failed output, on a full disk or a closed terminal, must not end the process; the exit code
+// remains.
 stderr.on('error', () => {})
 
 // A node that another `aether` command has started ends with it.
@@ -38,8 +39,8 @@ const exitCode = await runCli(process.argv.slice(2), {
 
 if (exitCode !== 0) process.exitCode = exitCode
 
-// Replaces the program in the same process, so that its supervisor notices nothing. That would cut a channel to another command,
-// and not every system supports it.
+// Replaces the program in the same process, so that its supervisor notices nothing. That would cut
+// a channel to another command, and not every system supports it.
 if (process.exitCode === EXIT_RESTART && !process.connected && process.execve !== undefined) {
   const { node, launcher } = successor()
   // The new token has been shown: the next process keeps it.

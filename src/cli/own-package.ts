@@ -14,18 +14,23 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { successor } from './successor.ts'
 
-/** Packages that stay outside of the bundle: Node finds them when they are needed, and they their native code beside themselves. */
+/**
+ * Packages that stay outside of the bundle: Node finds them when they are needed, and they their
+ * native code beside themselves.
+ */
 export const UNBUNDLED: readonly string[] = ['esbuild', 'level', 'msgpackr']
 
-/** Where the program was built: the package, or a cache where the package belongs to somebody else. */
+/**
+ * Where the program was built: the package, or a cache where the package belongs to somebody else.
+ */
 const BUILT = fileURLToPath(new URL('../..', import.meta.url))
 
 /** What the package consists of. */
 const FILES = ['bin', 'dist', 'lib', 'LICENSE', 'README.md']
 
 /**
- * Packs the program that runs, however it was installed, as a package for npm. Gives the name of the file in `directory`; equal
- * programs give equal files. Rejects with what npm says.
+ * Packs the program that runs, however it was installed, as a package for npm. Gives the name of
+ * the file in `directory`; equal programs give equal files. Rejects with what npm says.
  */
 export async function packProgram(directory: string): Promise<string> {
   const stage = await stageProgram()
@@ -42,7 +47,10 @@ export async function packProgram(directory: string): Promise<string> {
   }
 }
 
-/** A temporary directory with the package: the program as it was built, and the few packages that it does not contain. */
+/**
+ * A temporary directory with the package: the program as it was built, and the few packages that it
+ * does not contain.
+ */
 export async function stageProgram(): Promise<string> {
   const installed = dirname(dirname(realpathSync(successor().launcher)))
   const stage = mkdtempSync(join(tmpdir(), 'aether-pack-'))

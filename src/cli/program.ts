@@ -23,8 +23,8 @@ import { numberFlag } from './input/number-flag.ts'
 import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
 
 /**
- * Runs one command line and returns its exit code. With `--json` stdout gets one JSON document with the result or the error.
- * Errors for people go to stderr in either case.
+ * Runs one command line and returns its exit code. With `--json` stdout gets one JSON document with
+ * the result or the error. Errors for people go to stderr in either case.
  */
 export async function runCli(args: readonly string[], surroundings: Surroundings): Promise<number> {
   let exitCode = 0
@@ -238,7 +238,8 @@ async function openSession(
   const notice = (text: string) => void stderr.write(`aether: ${text}\n`)
   let server = new Server(url.value, token, notice)
   if (given === undefined && token !== undefined) {
-    // The address may belong to a node with another data directory by now, which does not know this token.
+    // The address may belong to a node with another data directory by now, which does not know this
+    // token.
     const known = await server.ask('GET', '/api/v1/status')
     const isStale = !known.ok && known.error.statusCode === 401
     if (isStale && token === keptLogin(url.value, env))
@@ -266,7 +267,10 @@ function parseServer(text: string): Result<string, Failure> {
   return refuseRepository(url) ?? ok(url.href.replace(/\/+$/, ''))
 }
 
-/** With the URL of a repository, as in build files, everything would go below a second `/repository/`. */
+/**
+ * With the URL of a repository, as in build files, everything would go below a second
+ * `/repository/`.
+ */
 function refuseRepository({ href, origin, pathname }: URL): Result<never, Failure> | undefined {
   const parts = /^(.*?)\/+repository(?:\/+([^/]*).*)?$/.exec(pathname)
   if (parts === null) return undefined

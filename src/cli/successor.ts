@@ -5,13 +5,16 @@ import { fileURLToPath } from 'node:url'
 /** What to execute to run `aether`: a Node, and the launcher as its first argument. */
 export type Program = { readonly node: string; readonly launcher: string }
 
-/** The directory of the version that runs, without links: Node has resolved them when it loaded this. */
+/**
+ * The directory of the version that runs, without links: Node has resolved them when it loaded
+ * this.
+ */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
 /**
- * The program that replaces this process, or that it starts, when a new version may have been installed. The launcher keeps the
- * path by which it was called, since a link in it may lead to the new version by now; a Node that belongs to this version is
- * replaced by the other's.
+ * The program that replaces this process, or that it starts, when a new version may have been
+ * installed. The launcher keeps the path by which it was called, since a link in it may lead to the
+ * new version by now; a Node that belongs to this version is replaced by the other's.
  */
 export function successor(called = process.argv[1], node = process.execPath, root = ROOT): Program {
   const launcher = called === undefined || !isLauncher(called) ? join(root, LAUNCHER) : called

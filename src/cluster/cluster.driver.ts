@@ -43,9 +43,10 @@ export type ClusterOptions = {
 }
 
 /**
- * The settings of a node in a cluster. For a founder the peers are the roster that forms the cluster, itself included; for a
- * joining node they are the nodes to ask. Once a node is a member, the committed members count; the peers then only help to find
- * members that are not at their committed addresses.
+ * The settings of a node in a cluster. For a founder the peers are the roster that forms the
+ * cluster, itself included; for a joining node they are the nodes to ask. Once a node is a member,
+ * the committed members count; the peers then only help to find members that are not at their
+ * committed addresses.
  */
 export type Peering = {
   /** The name of the cluster; nodes of another one are refused. */
@@ -61,7 +62,10 @@ export type Peering = {
   readonly address: string
   /** `host:port` of each node by its id. */
   readonly peers: ReadonlyMap<NodeId, string>
-  /** Where this node is: the replicas of a partition are put into different ones. Without it the node is a zone of its own. */
+  /**
+   * Where this node is: the replicas of a partition are put into different ones. Without it the
+   * node is a zone of its own.
+   */
   readonly zone: string | undefined
   /** How long a member may be down before its copies are rebuilt; 30 minutes if absent. */
   readonly replaceAfterMs?: number | undefined
@@ -87,7 +91,10 @@ export type Cluster = {
   readonly network: PeerNetwork
   /** Frames between nodes that were dropped so far. */
   readonly dropped: FrameCounts
-  /** Resolves with the reason when this node must not go on: its disk has failed, or it is no member any more. */
+  /**
+   * Resolves with the reason when this node must not go on: its disk has failed, or it is no member
+   * any more.
+   */
   readonly failed: Promise<unknown>
   /** The state of the replicas that this node holds and leads. */
   health(): ReplicationHealth
@@ -95,12 +102,19 @@ export type Cluster = {
   setVitals(vitals: Vitals): void
   /** Why the control store does not answer, in words; undefined when it does. */
   unavailableReason(): string | undefined
-  /** Why the partitions of this node are not ready since its start, in words; undefined once they are. */
+  /**
+   * Why the partitions of this node are not ready since its start, in words; undefined once they
+   * are.
+   */
   catchUpReason(): string | undefined
-  /** Connects to the other nodes. Rejects with `listen-refused` when their address cannot be listened on. */
+  /**
+   * Connects to the other nodes. Rejects with `listen-refused` when their address cannot be
+   * listened on.
+   */
   start(): Promise<void>
   /**
-   * Hands the partitions that this node leads over to others, before it stops. Resolves when that is done or has taken too long.
+   * Hands the partitions that this node leads over to others, before it stops. Resolves when that
+   * is done or has taken too long.
    */
   handOver(): Promise<void>
   close(): Promise<void>
@@ -113,7 +127,10 @@ const DEFAULT_NAME = 'aether'
 const KEPT =
   'no other node could take over these partitions: they are not served until one does or this node is back'
 
-/** Opens the data directory and everything in it. Rejects with an AetherError when it cannot be used. */
+/**
+ * Opens the data directory and everything in it. Rejects with an AetherError when it cannot be
+ * used.
+ */
 export async function openCluster(options: ClusterOptions): Promise<Cluster> {
   const directory = resolve(options.directory)
   const storage = await openStorage({ disk: localDisk, directory, openStore: openLevelStore })

@@ -1,7 +1,8 @@
 /**
- * Everything that nodes send and that nodes of the first release do not know: commands of the log, control keys, channels, kinds
- * of messages, records. Each has the level of the first program that knows it. A new one gets a name here, with the level after
- * the last release's, and is sent only when `ReplicatedControlStore.isKnownByAll` says so; it may arrive at any time.
+ * Everything that nodes send and that nodes of the first release do not know: commands of the log,
+ * control keys, channels, kinds of messages, records. Each has the level of the first program that
+ * knows it. A new one gets a name here, with the level after the last release's, and is sent only
+ * when `ReplicatedControlStore.isKnownByAll` says so; it may arrive at any time.
  */
 export const FEATURES = {
   /** The command `add` in a format that forgets what an earlier node of that name had announced. */
@@ -49,7 +50,9 @@ export const FEATURES = {
   'cache-settings': 5,
   /** Services with a descriptor, `[services]` in blueprints, `platform/{placement,cleanup}/`. */
   'service-descriptors': 5,
-  /** The data of services in their own processes: their spaces, and control keys below `service/`. */
+  /**
+   * The data of services in their own processes: their spaces, and control keys below `service/`.
+   */
   'service-data': 5,
   /** Grants, trust rules, users, tokens with limits, and the last uses of tokens. */
   access: 5,

@@ -71,8 +71,8 @@ export class BringUp {
   }
 
   /**
-   * Resolves when the node serves, with the administrator's token if this node has made one (always with `newAdminToken`). Never
-   * settles when it was stopped before. Rejects when no slice starts.
+   * Resolves when the node serves, with the administrator's token if this node has made one (always
+   * with `newAdminToken`). Never settles when it was stopped before. Rejects when no slice starts.
    */
   async run(newAdminToken: boolean): Promise<{ readonly freshToken: string | undefined }> {
     void this.restarts.follow()

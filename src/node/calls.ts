@@ -7,7 +7,10 @@ import type { Platform } from '../platform/platform.driver.ts'
 import type { Principal } from '../slice/index.ts'
 import { repositoryMethods } from './artifacts.ts'
 
-/** The calls of this node's instances and administrators: to each other, and to the repository inside the node. */
+/**
+ * The calls of this node's instances and administrators: to each other, and to the repository
+ * inside the node.
+ */
 export function callsOf(
   cluster: Cluster,
   platform: Platform,

@@ -1,8 +1,9 @@
 import { BlockList, isIP } from 'node:net'
 
 /**
- * Addresses that lead to this machine, its network or the services of a cloud's host, by the registries of special-purpose
- * addresses (RFC 6890). IPv4 addresses in the notation of IPv6 are among them.
+ * Addresses that lead to this machine, its network or the services of a cloud's host, by the
+ * registries of special-purpose addresses (RFC 6890). IPv4 addresses in the notation of IPv6 are
+ * among them.
  */
 const INSIDE = new BlockList()
 for (const [network, prefix] of [

@@ -1,10 +1,15 @@
 import { type DestinationStream, destination, type Logger, pino } from 'pino'
 
-/** Lines are written when this much has gathered, or once a second: a request does not wait for its log line. */
+/**
+ * Lines are written when this much has gathered, or once a second: a request does not wait for its
+ * log line.
+ */
 const BUFFER_BYTES = 8 * 1_024
 const FLUSH_INTERVAL_MS = 1_000
 
-/** Lines that wait for a disk or a reader; further ones are dropped. Enough for minutes of requests. */
+/**
+ * Lines that wait for a disk or a reader; further ones are dropped. Enough for minutes of requests.
+ */
 const WAITING_BYTES_MAX = 1_024 * 1_024
 
 /** When a log is closed, a reader that accepts nothing for this long has stopped for good. */
@@ -17,8 +22,8 @@ export type NodeLog = {
 }
 
 /**
- * JSON lines on standard error; standard output is for people. If they cannot be written, to a full disk or a closed terminal,
- * the node goes on without them.
+ * JSON lines on standard error; standard output is for people. If they cannot be written, to a full
+ * disk or a closed terminal, the node goes on without them.
  */
 export function openLog(level: string): NodeLog {
   let isClosing = false
@@ -33,7 +38,8 @@ export function openLog(level: string): NodeLog {
   })
   // Unwritten lines stay in the stream, which tries again with the next flush.
   stream.on('error', () => {})
-  // Pino calls it when the process exits, and it would try for ever. `close` has written everything possible by then.
+  // Pino calls it when the process exits, and it would try for ever. `close` has written everything
+  // possible by then.
   stream.flushSync = () => {}
   let writtenBytes = 0
   stream.on('write', (sizeBytes) => {
@@ -70,7 +76,10 @@ function newLogger(level: string, stream: DestinationStream): Logger {
   )
 }
 
-/** The time in pino's format, a member with its comma. Cached, since under load many lines share a millisecond. */
+/**
+ * The time in pino's format, a member with its comma. Cached, since under load many lines share a
+ * millisecond.
+ */
 function isoTimeMember(): () => string {
   let writtenMs = 0
   let member = ''

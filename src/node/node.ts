@@ -63,15 +63,22 @@ export type AetherNode = {
   readonly publicUrl: string
   /** The principal of direct requests without a token. */
   readonly anonymous: Principal
-  /** Resolves when the node serves. Pending while it waits for other nodes, and for ever when it is closed before. */
+  /**
+   * Resolves when the node serves. Pending while it waits for other nodes, and for ever when it is
+   * closed before.
+   */
   readonly ready: Promise<Readiness>
-  /** Resolves with the reason when the node has to stop, because it cannot become ready or its data is no longer safe. */
+  /**
+   * Resolves with the reason when the node has to stop, because it cannot become ready or its data
+   * is no longer safe.
+   */
   readonly failed: Promise<unknown>
   /** Resolves when the node should be closed and started again. */
   readonly restart: Promise<void>
   /**
-   * Reports that the node is not ready, hands its roles over while it still serves, finishes requests in flight, then closes
-   * everything. Call it once. Instances keep running unless `endsInstances`.
+   * Reports that the node is not ready, hands its roles over while it still serves, finishes
+   * requests in flight, then closes everything. Call it once. Instances keep running unless
+   * `endsInstances`.
    */
   close(endsInstances?: boolean): Promise<void>
 }
@@ -82,9 +89,10 @@ export type Readiness = {
 }
 
 /**
- * The composition root, the only place where all parts meet. Acquires in order: data directory, port, the other nodes; and, once
- * the control state answers, tokens and slices. Closing releases them in the opposite order. Rejects with an AetherError for
- * faults that an operator can fix, and with the system's error when the port is taken.
+ * The composition root, the only place where all parts meet. Acquires in order: data directory,
+ * port, the other nodes; and, once the control state answers, tokens and slices. Closing releases
+ * them in the opposite order. Rejects with an AetherError for faults that an operator can fix, and
+ * with the system's error when the port is taken.
  */
 export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const { config, logger } = options
@@ -335,7 +343,10 @@ function slicePlatform(
   }
 }
 
-/** The HTTP client is loaded with the first question: it takes 4 MB, and most nodes ask no other server. */
+/**
+ * The HTTP client is loaded with the first question: it takes 4 MB, and most nodes ask no other
+ * server.
+ */
 const REMOTES: Remotes = {
   get: async (...asked) => {
     remotes ??= import('./remotes.ts').then(({ HttpRemotes }) => new HttpRemotes(VERSION))

@@ -3,15 +3,18 @@ import type { LookupFunction } from 'node:net'
 import { isInsideAddress } from './inside-address.ts'
 
 /**
- * Refuses redirects that give away what is protected: to plain HTTP, and from a server out in the world to one in here. Names are
- * judged by the address to which the connection is then opened.
+ * Refuses redirects that give away what is protected: to plain HTTP, and from a server out in the
+ * world to one in here. Names are judged by the address to which the connection is then opened.
  */
 export class RedirectGate {
   readonly #remote: URL
   readonly #proxies: ReadonlySet<string>
   #isRemoteInside: boolean | undefined
 
-  /** `proxies` are the hosts of HTTP proxies: they may be in here, and look up the names of the servers behind them. */
+  /**
+   * `proxies` are the hosts of HTTP proxies: they may be in here, and look up the names of the
+   * servers behind them.
+   */
   constructor(remote: URL, proxies: ReadonlySet<string> = new Set()) {
     this.#remote = remote
     this.#proxies = proxies

@@ -15,7 +15,9 @@ const CONNECTIONS_MAX = 20
 const TIMEOUT = { lookup: 5_000, connect: 5_000, secureConnect: 5_000 }
 const ANSWER_MS_MAX = 10_000
 
-/** Between two pieces of a body. There is no limit for the whole, since a large file may take long. */
+/**
+ * Between two pieces of a body. There is no limit for the whole, since a large file may take long.
+ */
 const IDLE_MS_MAX = 20_000
 
 const REDIRECTS_MAX = 5
@@ -28,7 +30,9 @@ export class HttpRemotes implements Remotes {
   readonly #version: string
   readonly #connections = new Map<string, Got>()
 
-  /** `version` is this program's: some repositories refuse requests that do not say whose they are. */
+  /**
+   * `version` is this program's: some repositories refuse requests that do not say whose they are.
+   */
   constructor(version: string) {
     this.#version = version
   }

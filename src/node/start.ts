@@ -25,7 +25,10 @@ export type StartOptions = {
   readonly json: boolean
   /** How users call this program. */
   readonly command?: string | undefined
-  /** Stores the administrator's token for the user who has started the node, where the command line finds it. */
+  /**
+   * Stores the administrator's token for the user who has started the node, where the command line
+   * finds it.
+   */
   readonly keepToken?: (url: string, token: string) => void
 }
 
@@ -44,9 +47,9 @@ const EXIT_FAILED = 1
 const EXIT_BAD_USAGE = 2
 
 /**
- * By default V8 collects the whole heap after every 64 MiB of new buffers: several times a second while large files pass through
- * a cluster, which took as much processor time as everything else. With this option buffers count as part of the heap and may
- * grow in proportion to it.
+ * By default V8 collects the whole heap after every 64 MiB of new buffers: several times a second
+ * while large files pass through a cluster, which took as much processor time as everything else.
+ * With this option buffers count as part of the heap and may grow in proportion to it.
  */
 const COUNT_BUFFERS_AS_HEAP = '--external-memory-accounted-in-global-limit'
 
@@ -120,8 +123,8 @@ function greet(
 }
 
 /**
- * Resolves with the first signal to stop. The terminal, npm and the launcher may each pass on the same one; another one after
- * that ends the process at once, as the system would.
+ * Resolves with the first signal to stop. The terminal, npm and the launcher may each pass on the
+ * same one; another one after that ends the process at once, as the system would.
  */
 function stopSignal(): Promise<StopCause> {
   return new Promise((resolve) => {
@@ -188,8 +191,8 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   const restart = node.restart.then(() => 'restart' as const)
   const end = await Promise.race([stop, failure.promise, restart])
   if (end === 'restart' || !('cause' in end)) return close(running, end)
-  // Data in memory may no longer reach the disk: nothing is closed in an orderly way, nothing more is
-  // acknowledged, and everything acknowledged is synced already.
+  // Data in memory may no longer reach the disk: nothing is closed in an orderly way, nothing more
+  // is acknowledged, and everything acknowledged is synced already.
   if (!(end.cause instanceof AetherError)) logger.fatal({ err: end.cause }, 'the node has to stop')
   else if (isUp) logger.fatal({ reason: end.cause.message }, 'the node has to stop')
   await log.close()

@@ -2,7 +2,8 @@ import { isLoopback } from './access/guard.ts'
 import type { Config } from './config/config.ts'
 
 /**
- * HAProxy removes a server after three checks in six seconds; Kubernetes removes an ending pod faster. Docker kills after ten.
+ * HAProxy removes a server after three checks in six seconds; Kubernetes removes an ending pod
+ * faster. Docker kills after ten.
  */
 const DEFAULT_SECONDS = 7
 

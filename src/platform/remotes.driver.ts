@@ -17,7 +17,10 @@ export type RemoteReports = {
   readonly silent: readonly NodeId[]
 }
 
-/** Asks all nodes at the same time; takes as long as the slowest, at most the time limit of a question. */
+/**
+ * Asks all nodes at the same time; takes as long as the slowest, at most the time limit of a
+ * question.
+ */
 export async function remoteReports(options: RemoteReportsOptions): Promise<RemoteReports> {
   const { members, peers, isKnownByAll, remotes } = options
   const { self, members: all } = members.status()

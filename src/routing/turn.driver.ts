@@ -1,8 +1,8 @@
 let waiting: (() => void)[] = []
 
 /**
- * Calls `send` when all received data was read. Sending wakes the receiver, which costs more than the rest of routing a small
- * request; data that is sent together wakes it only once.
+ * Calls `send` when all received data was read. Sending wakes the receiver, which costs more than
+ * the rest of routing a small request; data that is sent together wakes it only once.
  */
 export function atEndOfTurn(send: () => void): void {
   if (waiting.length === 0) setImmediate(sendAll)

@@ -2,13 +2,15 @@
  * Decides which instances to start and stop, and when. Sans-IO: `step(input) → effects`; time is
  * what the inputs say, in milliseconds that never go back.
  *
- * 1. The running instances follow the last list. One id never has two processes: a new revision starts when the old one has
- *    ended.
- * 2. An instance that ends by itself, uses too much memory, or does not become healthy in time has crashed, and restarts after a
- *    pause that doubles.
- * 3. An instance with `outlivesNodeMs` neither runs nor starts while no node has said `alive` for so long, or `late` for it. Then only
- *    another list starts it: by now the node may know that it runs elsewhere.
- * 4. Time in which the runner itself did not run is no silence of an instance; of the node it is, to be on the safe side.
+ * 1. The running instances follow the last list. One id never has two processes: a new revision
+ *    starts when the old one has ended.
+ * 2. An instance that ends by itself, uses too much memory, or does not become healthy in time has
+ *    crashed, and restarts after a pause that doubles.
+ * 3. An instance with `outlivesNodeMs` neither runs nor starts while no node has said `alive` for
+ *    so long, or `late` for it. Then only another list starts it: by now the node may know that it
+ *    runs elsewhere.
+ * 4. Time in which the runner itself did not run is no silence of an instance; of the node it is,
+ *    to be on the safe side.
  */
 
 import { Instance, type Turn } from './instance.ts'

@@ -52,7 +52,7 @@ export function askNode(
 }
 
 /**
- * A node with TLS has a certificate for the names that clients use, not for the local address at which its instances reach it. No
- * other machine is on that way, so the certificate is not checked.
+ * A node with TLS has a certificate for the names that clients use, not for the local address at
+ * which its instances reach it. No other machine is on that way, so the certificate is not checked.
  */
 export const ON_THIS_MACHINE = { rejectUnauthorized: false }

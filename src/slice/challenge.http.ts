@@ -4,7 +4,10 @@ import type { Problem } from './problem.ts'
 /** RFC 7617; Maven sends its credentials only after it has been asked for them. */
 export const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="aether", charset="UTF-8"' }
 
-/** The answer to a caller who is not allowed to do this: 401 asks for credentials, 403 means that they are not sufficient. */
+/**
+ * The answer to a caller who is not allowed to do this: 401 asks for credentials, 403 means that
+ * they are not sufficient.
+ */
 export function challengeOf(
   { isAnonymous, name }: Principal,
   needed?: Permission,

@@ -26,7 +26,10 @@ export type ServiceJar = {
 
 export type JarRefusal = { readonly kind: 'not-a-slice' | 'malformed'; readonly detail: string }
 
-/** A manifest is a few lines; a bundled service is some hundred kilobytes. Larger entries are bombs, not slices. */
+/**
+ * A manifest is a few lines; a bundled service is some hundred kilobytes. Larger entries are bombs,
+ * not slices.
+ */
 const MANIFEST_BYTES_MAX = 64 * 1_024
 const DESCRIPTOR_BYTES_MAX = 256 * 1_024
 const MODULE_BYTES_MAX = 16 * 1_024 * 1_024
@@ -35,7 +38,10 @@ const ENTRIES_MAX = 10_000
 /** The remedy when a bundled jar cannot be run. */
 export const INSTALL_AGAIN = 'Install this version again; in a checkout run `npm run compile`.'
 
-/** Reads the jar at `path`. Entries are read into memory; nothing of it is ever written under a name from inside. */
+/**
+ * Reads the jar at `path`. Entries are read into memory; nothing of it is ever written under a name
+ * from inside.
+ */
 export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRefusal>> {
   try {
     const bytes = await readFile(path)
@@ -79,9 +85,10 @@ export async function readServiceJar(path: string): Promise<Result<ServiceJar, J
 }
 
 /**
- * Imports the jar's module and returns what it exports as `slice`; rejects with `slice-refused` when that is not a slice.
- * The module is written to `<directory>/<digest>/main.mjs` first: the name depends on the content, so two versions never
- * share a module, a half-written file is never imported, and stack traces name a file that exists.
+ * Imports the jar's module and returns what it exports as `slice`; rejects with `slice-refused`
+ * when that is not a slice. The module is written to `<directory>/<digest>/main.mjs` first: the
+ * name depends on the content, so two versions never share a module, a half-written file is never
+ * imported, and stack traces name a file that exists.
  */
 export async function loadSlice(jar: SliceJar, directory: string): Promise<Slice> {
   const home = join(directory, jar.digest)

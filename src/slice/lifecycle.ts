@@ -18,7 +18,10 @@ export type SliceState =
 
 export type LifecycleInput = 'begin' | 'done' | 'failed' | 'activate' | 'deactivate'
 
-/** How long each kind of work may take: a jar may be large, a service opens its stores, a stop drains requests. */
+/**
+ * How long each kind of work may take: a jar may be large, a service opens its stores, a stop
+ * drains requests.
+ */
 const LIMITS_MS: Readonly<Partial<Record<SliceState, number>>> = {
   LOADING: 120_000,
   ACTIVATING: 60_000,

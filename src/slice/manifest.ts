@@ -3,7 +3,10 @@ import { err, ok, type Result } from '../base/result.ts'
 /** Where the manifest is inside a jar (JAR File Specification). */
 export const MANIFEST_PATH = 'META-INF/MANIFEST.MF'
 
-/** The groupId of infrastructure services: slices of the platform itself, which only administrators deploy. */
+/**
+ * The groupId of infrastructure services: slices of the platform itself, which only administrators
+ * deploy.
+ */
 export const SERVICE_GROUP = 'dev.aether.infra'
 
 /** The manifest of a slice jar. */
@@ -22,8 +25,9 @@ export type ManifestRefusal = {
 }
 
 /**
- * Reads the main section of a jar's manifest: `Slice-Artifact: g:a:v` and `Slice-Main: path/in/jar.mjs` make a slice,
- * `Slice-Isolation` is `process` unless it says `inline`. A jar without them is an ordinary artifact.
+ * Reads the main section of a jar's manifest: `Slice-Artifact: g:a:v` and `Slice-Main:
+ * path/in/jar.mjs` make a slice, `Slice-Isolation` is `process` unless it says `inline`. A jar
+ * without them is an ordinary artifact.
  */
 export function parseManifest(text: string): Result<SliceManifest, ManifestRefusal> {
   const attributes = parseAttributes(text)
@@ -72,7 +76,10 @@ export function foldLine(line: string): string {
   return parts.join('\r\n')
 }
 
-/** The main section of a manifest, by lowercase names. A line that begins with a space continues the one before; a blank line ends the section. */
+/**
+ * The main section of a manifest, by lowercase names. A line that begins with a space continues the
+ * one before; a blank line ends the section.
+ */
 export function parseAttributes(text: string): Map<string, string> {
   const unfolded = text.replace(/\r\n?/g, '\n').replace(/\n /g, '')
   const attributes = new Map<string, string>()

@@ -1,10 +1,14 @@
 import type { Result } from '../base/result.ts'
 
-/** Servers outside of the cluster, asked over HTTP. Nothing is remembered and nothing repeated: that is up to whoever asks. */
+/**
+ * Servers outside of the cluster, asked over HTTP. Nothing is remembered and nothing repeated: that
+ * is up to whoever asks.
+ */
 export interface Remotes {
   /**
-   * Asks for what is at `path`, percent-encoded, below the URL of the remote. Resolves when the head of an answer is there, of any
-   * status; redirects are followed. A failure says why there is none.
+   * Asks for what is at `path`, percent-encoded, below the URL of the remote. Resolves when the
+   * head of an answer is there, of any status; redirects are followed. A failure says why there is
+   * none.
    */
   get(
     remote: Remote,
@@ -23,11 +27,16 @@ export type Remote = {
   /** Instead of a user: the password is the value of this header, such as `Private-Token`. */
   readonly header?: string | undefined
   readonly password?: string | undefined
-  /** A file that contains the password. It is read for each request, so a new one counts at once. */
+  /**
+   * A file that contains the password. It is read for each request, so a new one counts at once.
+   */
   readonly passwordFile?: string | undefined
   /** The environment variable that contains it instead. */
   readonly passwordVariable?: string | undefined
-  /** The authority that signed the server's certificate, besides those that are known anyway: a PEM file, or its text. */
+  /**
+   * The authority that signed the server's certificate, besides those that are known anyway: a PEM
+   * file, or its text.
+   */
   readonly certificateAuthority?: string | undefined
   /** The URL of the HTTP proxy on the way there, instead of that of the usual variables. */
   readonly httpProxy?: string | undefined

@@ -1,6 +1,9 @@
 import * as z from 'zod/mini'
 
-/** A whole number or, from a variable, its digits. Nothing else counts as a number, least of all an empty variable. */
+/**
+ * A whole number or, from a variable, its digits. Nothing else counts as a number, least of all an
+ * empty variable.
+ */
 export function integer(least: number, most = Number.MAX_SAFE_INTEGER) {
   const error = `must be a whole number from ${least} to ${most}`
   const digits = z.pipe(z.string().check(z.regex(/^\d+$/)), z.transform(Number))

@@ -2,7 +2,10 @@ import * as z from 'zod/mini'
 import { nearest } from '../base/nearest.ts'
 import type { Schema, SchemaIssue, SchemaResult } from './definition.ts'
 
-/** Issues of `settingsSchema` are whole sentences; those of other schemas need the name of the setting added. */
+/**
+ * Issues of `settingsSchema` are whole sentences; those of other schemas need the name of the
+ * setting added.
+ */
 export const SETTINGS_VENDOR = 'aether'
 
 /** Lets `readSettings` check the settings of a slice. */
@@ -12,9 +15,9 @@ export function settingsSchema<T>(schema: z.core.$ZodType<T>): Schema<T> {
 }
 
 /**
- * Reads a table of a TOML file by a schema of zod whose keys are in camelCase. Accepts other spellings with only one possible
- * meaning: `Admin_Only`, `type = "Hosted"`. An issue names the given value and what is allowed; its path is spelt as in the
- * table.
+ * Reads a table of a TOML file by a schema of zod whose keys are in camelCase. Accepts other
+ * spellings with only one possible meaning: `Admin_Only`, `type = "Hosted"`. An issue names the
+ * given value and what is allowed; its path is spelt as in the table.
  */
 export function readSettings<T>(schema: z.core.$ZodType<T>, given: unknown): SchemaResult<T> {
   const table = copyOf(given)

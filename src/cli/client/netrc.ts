@@ -3,8 +3,8 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 
 /**
- * The `Authorization` for a host, with the login in `~/.netrc` or in the file that NETRC names: where curl and Git look too. Undefined when there
- * is none.
+ * The `Authorization` for a host, with the login in `~/.netrc` or in the file that NETRC names:
+ * where curl and Git look too. Undefined when there is none.
  */
 export async function loginFor(
   host: string,

@@ -3,7 +3,10 @@ import { createReadStream } from 'node:fs'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Failure, fileFailure, refused } from '../output/failure.ts'
 
-/** One file of a deployment, with the digests (lowercase hex) of its bytes. `open` can be called again. */
+/**
+ * One file of a deployment, with the digests (lowercase hex) of its bytes. `open` can be called
+ * again.
+ */
 export type Part = {
   /** In the repository. */
   readonly path: string
@@ -50,7 +53,10 @@ export async function partOfFile(path: string, file: string): Promise<Result<Par
   })
 }
 
-/** The length is announced before the bytes are read again, so a file that has shrunk must be noticed. */
+/**
+ * The length is announced before the bytes are read again, so a file that has shrunk must be
+ * noticed.
+ */
 async function* readExactly(file: string, sizeBytes: number): AsyncGenerator<Uint8Array> {
   let restBytes = sizeBytes
   for await (const chunk of createReadStream(file, { end: sizeBytes - 1 })) {

@@ -13,7 +13,10 @@ export type Session = {
   readonly json: boolean
 }
 
-/** The process's own streams and settings, handed in so that a command can run inside another process. */
+/**
+ * The process's own streams and settings, handed in so that a command can run inside another
+ * process.
+ */
 export type Surroundings = {
   readonly stdin: Readable & { readonly isTTY?: boolean }
   readonly stdout: Writable
@@ -25,7 +28,10 @@ export type Surroundings = {
 
 export type StartFlags = StartOptions['flags'] & Pick<StartOptions, 'newAdminToken'>
 
-/** The result of a command: `data` for `--json`, `text` for people. Without data the command has printed everything itself. */
+/**
+ * The result of a command: `data` for `--json`, `text` for people. Without data the command has
+ * printed everything itself.
+ */
 export type Report = {
   readonly data: object | undefined
   readonly text: string

@@ -12,7 +12,10 @@ const PAUSE_MS = 250
 /** A longer `Retry-After` is reported as a failure. */
 const RETRY_AFTER_S_MAX = 60
 
-/** The server answers a small upload when it is on disk, which takes long only when the disk is very busy. */
+/**
+ * The server answers a small upload when it is on disk, which takes long only when the disk is very
+ * busy.
+ */
 const TIMEOUT_MS = 120_000
 
 const BUSY: ReadonlySet<number> = new Set([429, 502, 503, 504])
@@ -25,8 +28,8 @@ type UploadResponse = {
 }
 
 /**
- * Uploads of many files that fit into memory, over connections that stay open. It does so little that a file costs less than half the
- * processor time that a general HTTP client needs for it.
+ * Uploads of many files that fit into memory, over connections that stay open. It does so little
+ * that a file costs less than half the processor time that a general HTTP client needs for it.
  */
 export class SmallUploads {
   readonly #url: string

@@ -187,7 +187,10 @@ function isSameServer(url: string, server: string): boolean {
   return one === other
 }
 
-/** As Maven reads it: names, `*` and `external:*`, of which `!central` takes it out again (maven-resolver's DefaultMirrorSelector). */
+/**
+ * As Maven reads it: names, `*` and `external:*`, of which `!central` takes it out again
+ * (maven-resolver's DefaultMirrorSelector).
+ */
 function isOfCentral(mirrorOf: string): boolean {
   const names = mirrorOf.split(',').map((name) => name.trim())
   if (names.includes(`!${CENTRAL}`)) return false

@@ -1,6 +1,6 @@
 /**
- * Why a command has failed. `message` says what was wrong and what exists, `next` what to do; both are shown to the user and
- * never contain a token.
+ * Why a command has failed. `message` says what was wrong and what exists, `next` what to do; both
+ * are shown to the user and never contain a token.
  */
 export type Failure = {
   readonly kind: 'refused' | 'bad-usage' | 'no-connection'

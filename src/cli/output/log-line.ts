@@ -1,6 +1,6 @@
 /**
- * A line of a node's log for people: time of day, level unless it is `info`, message, and the other fields. A line that is no
- * JSON stays the same. Control characters are removed.
+ * A line of a node's log for people: time of day, level unless it is `info`, message, and the other
+ * fields. A line that is no JSON stays the same. Control characters are removed.
  */
 export function readableLine(line: string): string {
   return format(line).replace(/\p{Cc}/gu, ' ')

@@ -3,8 +3,8 @@ import { delimiter, dirname, join } from 'node:path'
 import { successor } from '../successor.ts'
 
 /**
- * The command that runs this program in any directory: its name if the shell finds it, otherwise its path. Not `npx`, which could
- * run another program of that name.
+ * The command that runs this program in any directory: its name if the shell finds it, otherwise
+ * its path. Not `npx`, which could run another program of that name.
  */
 export function ownCommand(launcher = successor().launcher, path = process.env['PATH']): string {
   const script = realpathSync(launcher)

@@ -1,6 +1,8 @@
 import { plain } from './plain.ts'
 
-/** Lines of columns as wide as their widest cell, two spaces apart; the first row are the headings. */
+/**
+ * Lines of columns as wide as their widest cell, two spaces apart; the first row are the headings.
+ */
 export function table(rows: readonly (readonly string[])[]): string[] {
   const widths = (rows[0] ?? []).map((_, at) =>
     Math.max(...rows.map((row) => (row[at] ?? '').length)),

@@ -15,10 +15,16 @@ export type ControlCommand = {
   readonly requestId: RequestId
 }
 
-/** The largest value that a `ControlStore` takes, since control state is in the memory of every node. */
+/**
+ * The largest value that a `ControlStore` takes, since control state is in the memory of every
+ * node.
+ */
 const CONTROL_VALUE_BYTES_MAX = 64 * 1_024
 
-/** The most bytes that a UTF-16 unit takes in UTF-8. A text that is short by this measure need not be encoded to know its length. */
+/**
+ * The most bytes that a UTF-16 unit takes in UTF-8. A text that is short by this measure need not
+ * be encoded to know its length.
+ */
 const UTF8_BYTES_MAX = 3
 
 /** Asserts the limits of `ControlStore.write`; exceeding them is a bug of the caller. */

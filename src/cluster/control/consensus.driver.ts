@@ -1,6 +1,6 @@
 /**
- * Runs a node's replica of the log: one event loop that connects the core with its log, its snapshot, local clients and time.
- * Messages to and from other nodes pass through its owner.
+ * Runs a node's replica of the log: one event loop that connects the core with its log, its
+ * snapshot, local clients and time. Messages to and from other nodes pass through its owner.
  */
 import { randomBytes } from 'node:crypto'
 import { hex } from '../../base/bytes.ts'
@@ -28,7 +28,10 @@ import { ReplicatedControlStore } from './replicated-store.ts'
 export class Consensus {
   readonly control: ReplicatedControlStore
   readonly machine = new ControlMachine()
-  /** Resolves when this node must stop, because its disk has failed or has lost promises. Pending otherwise. */
+  /**
+   * Resolves when this node must stop, because its disk has failed or has lost promises. Pending
+   * otherwise.
+   */
   readonly failed: Promise<unknown>
   readonly #options: ConsensusOptions
   readonly #rabia: Rabia
@@ -43,8 +46,8 @@ export class Consensus {
   #isOver = false
 
   /**
-   * Restores the snapshot and replays the log, in `directory`. Nothing is sent and no client served before `start`. Rejects
-   * with an AetherError when what is there cannot be used.
+   * Restores the snapshot and replays the log, in `directory`. Nothing is sent and no client served
+   * before `start`. Rejects with an AetherError when what is there cannot be used.
    */
   static async open(options: ConsensusOptions): Promise<Consensus> {
     const consensus = new Consensus(options)
@@ -196,7 +199,8 @@ export class Consensus {
     this.#log?.append(token, records).then(
       ({ ok }) => {
         if (ok) this.#options.meter.synced(performance.now() - startMs)
-        // Requests that have arrived by now are taken first, so that they are in this proposal instead of the next.
+        // Requests that have arrived by now are taken first, so that they are in this proposal
+        // instead of the next.
         setImmediate(() => this.#take({ kind: ok ? 'persisted' : 'no-space', token }))
       },
       (fault) => this.#stop(fault),
@@ -213,7 +217,10 @@ export class Consensus {
     )
   }
 
-  /** Records it on the disk, since at the next start nobody may be there who remembers the lost promises. */
+  /**
+   * Records it on the disk, since at the next start nobody may be there who remembers the lost
+   * promises.
+   */
   #condemn(): void {
     this.#isOver = true
     const { self, condemn } = this.#options
@@ -273,7 +280,10 @@ export type ConsensusMeter = {
   saved(): void
 }
 
-/** How often the core repeats and asks: many times the round trip between nodes, few enough to cost nothing. */
+/**
+ * How often the core repeats and asks: many times the round trip between nodes, few enough to cost
+ * nothing.
+ */
 export const TICK_MS = 20
 
 const BOOT_BYTES = 8

@@ -1,6 +1,7 @@
 /**
- * The control state as single nodes kept it in their engine before there was a log: only read, and then removed, when such a node
- * first starts with a log. Its keys begin with a byte that nothing else uses.
+ * The control state as single nodes kept it in their engine before there was a log: only read, and
+ * then removed, when such a node first starts with a log. Its keys begin with a byte that nothing
+ * else uses.
  *
  *     entry        10 01 key          → format, revision in 6 bytes, value
  *     transition   10 02 revision     → format, sized request id, change count in 2 bytes, changes
@@ -16,9 +17,10 @@ import { type ControlStateSnapshot, type StoredEntry, writesLost } from './state
 import type { Transition } from './transitions.ts'
 
 /**
- * The control state in `engine`; undefined when there is none. Rejects with `data-format-newer` when a newer Aether wrote it, and
- * with `data-damaged` when entries and transitions contradict each other. If LevelDB has lost both for the last writes, this goes
- * unnoticed: nothing else on such a disk says how many there were.
+ * The control state in `engine`; undefined when there is none. Rejects with `data-format-newer`
+ * when a newer Aether wrote it, and with `data-damaged` when entries and transitions contradict
+ * each other. If LevelDB has lost both for the last writes, this goes unnoticed: nothing else on
+ * such a disk says how many there were.
  */
 export async function readEngineState(engine: Engine): Promise<ControlStateSnapshot | undefined> {
   const entries = await readAll(engine, ENTRY_RANGE)

@@ -1,4 +1,6 @@
-/** Reasons why a node can no longer be a member, each with the commands that bring the machine back. */
+/**
+ * Reasons why a node can no longer be a member, each with the commands that bring the machine back.
+ */
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
 

@@ -13,14 +13,20 @@ export class ControlFollower {
     this.#options = options
   }
 
-  /** Calls `refresh` at once, and again after each change of a key that begins with `prefix`; resolves after the first time. */
+  /**
+   * Calls `refresh` at once, and again after each change of a key that begins with `prefix`;
+   * resolves after the first time.
+   */
   async follow(prefix: string, refresh: () => Promise<unknown>): Promise<void> {
     this.#watch(prefix)
     await refresh()
     void this.#followChanges(prefix, refresh)
   }
 
-  /** Repeats a question until the control state answers, also after an unknown outcome. Undefined once this is closed. */
+  /**
+   * Repeats a question until the control state answers, also after an unknown outcome. Undefined
+   * once this is closed.
+   */
   async answer<T>(
     ask: (control: ControlStore) => Promise<Result<T, ControlConflict | Silence>>,
   ): Promise<Result<T, ControlConflict> | undefined> {

@@ -4,8 +4,8 @@ import type { Member } from './members.ts'
 import type { ControlState } from './state.ts'
 
 /**
- * The initial state of a cluster: its founders and, if it grows out of a single node, the control state of that node. All
- * founders must have the same.
+ * The initial state of a cluster: its founders and, if it grows out of a single node, the control
+ * state of that node. All founders must have the same.
  */
 export function controlGenesis(roster: readonly Member[], state?: ControlState): Snapshot {
   const machine = new ControlMachine(roster)

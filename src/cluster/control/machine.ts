@@ -1,13 +1,16 @@
 /**
  * The control state as the log's state machine.
  *
- * Programs of different versions apply one log, and have to agree. So a command says which format it has, and the state has a
- * gate: the highest format that is enabled. A change of what a command does is a new format, with the old behaviour kept below
- * it; results are part of a slot's digest, so their words never change either.
+ * Programs of different versions apply one log, and have to agree. So a command says which format
+ * it has, and the state has a gate: the highest format that is enabled. A change of what a command
+ * does is a new format, with the old behaviour kept below it; results are part of a slot's digest,
+ * so their words never change either.
  *
  * 1. Above the gate a command is refused by every program, also by one that knows it.
- * 2. The gate rises only to a format that all voters have announced, and every later voter must know it too.
- * 3. A program that still meets an enabled format it does not know stops in front of it: to skip it would be to differ.
+ * 2. The gate rises only to a format that all voters have announced, and every later voter must
+ *    know it too.
+ * 3. A program that still meets an enabled format it does not know stops in front of it: to skip it
+ *    would be to differ.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { FEATURES, FIRST_LEVEL, LEVEL } from '../feature.ts'
@@ -34,7 +37,8 @@ export class ControlMachine implements StateMachine {
   #gate = FIRST_LEVEL
 
   /**
-   * `roster` are the founders; empty when the state will come from a snapshot. `knows` is the highest format this program knows.
+   * `roster` are the founders; empty when the state will come from a snapshot. `knows` is the
+   * highest format this program knows.
    */
   constructor(roster: readonly Member[] = [], knows = LEVEL) {
     this.membership = new Membership(roster)

@@ -1,14 +1,19 @@
 /**
  * The members of the cluster as a value, and the effect of each change. Pure and deterministic.
  *
- * 1. One change at a time: each names an epoch and is refused in another one, and every change begins the next epoch.
+ * 1. One change at a time: each names an epoch and is refused in another one, and every change
+ *    begins the next epoch.
  * 2. A node joins as a learner, without a vote, and becomes a voter later.
- * 3. An incarnation is bound to its name for as long as the node is a member. A node that lost its disk is a new one.
+ * 3. An incarnation is bound to its name for as long as the node is a member. A node that lost its
+ *    disk is a new one.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { type VoterSet, voterSet } from '../rabia/index.ts'
 
-/** A node of the cluster. A founder's `incarnation` is not known until it is bound. `address` is where peers reach it. */
+/**
+ * A node of the cluster. A founder's `incarnation` is not known until it is bound. `address` is
+ * where peers reach it.
+ */
 export type Member = {
   readonly id: NodeId
   readonly incarnation: string | undefined
@@ -20,7 +25,8 @@ export type Member = {
  * - `add`: a node joins as a learner.
  * - `promote`: a learner votes from the next slot on.
  * - `remove`: a node is no longer a member.
- * - `bind`: names the founder's disk. The first one counts; it needs no epoch, since all founders bind at once.
+ * - `bind`: names the founder's disk. The first one counts; it needs no epoch, since all founders
+ *   bind at once.
  * - `move`: a node has another address. It needs no epoch, since the node says so itself.
  */
 export type MembershipChange =
@@ -41,7 +47,9 @@ export type MembershipChange =
       readonly address: string
     }
 
-/** Why a change did not take place. Part of the digest of a slot: the same words in all versions. */
+/**
+ * Why a change did not take place. Part of the digest of a slot: the same words in all versions.
+ */
 export type MembershipRefusal =
   | 'other-epoch'
   | 'already-member'

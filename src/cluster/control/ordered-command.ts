@@ -16,9 +16,11 @@ import type { MembershipChange, MembershipRefusal } from './members.ts'
  * A command of the replicated control state, as the log orders it.
  *
  * - `write`: of the key-value store.
- * - `add`, `promote`, `remove`, `bind`, `move`: a change of the members, in effect from the next slot on.
+ * - `add`, `promote`, `remove`, `bind`, `move`: a change of the members, in effect from the next
+ *   slot on.
  * - `announce`: the program on `node` knows all commands up to format `knows`.
- * - `enable`: from here on commands up to format `upTo` take effect, if all voters have announced that they know them.
+ * - `enable`: from here on commands up to format `upTo` take effect, if all voters have announced
+ *   that they know them.
  */
 export type OrderedCommand =
   | ({ readonly kind: 'write' } & ControlCommand)
@@ -27,14 +29,16 @@ export type OrderedCommand =
   | { readonly kind: 'enable'; readonly upTo: number }
 
 /**
- * The format is the level of the programs that know the command (`FEATURES`), and the first one unless it says so. A change of what a
- * command does is a new format.
+ * The format is the level of the programs that know the command (`FEATURES`), and the first one
+ * unless it says so. A change of what a command does is a new format.
  */
 export type ProposedCommand = OrderedCommand & { readonly format?: number }
 
 export type FormattedCommand = OrderedCommand & { readonly format: number }
 
-/** The result of a command. Part of the digest of a slot, so its words are the same in all versions. */
+/**
+ * The result of a command. Part of the digest of a slot, so its words are the same in all versions.
+ */
 export type OrderedResult =
   | { readonly kind: 'written'; readonly revision: Revision }
   | { readonly kind: 'done' }
@@ -56,7 +60,10 @@ export function encodeOrdered(command: ProposedCommand): string {
   return text
 }
 
-/** The inverse, for commands of any format. Only the format may be read of those that this program does not know. */
+/**
+ * The inverse, for commands of any format. Only the format may be read of those that this program
+ * does not know.
+ */
 export function decodeOrdered(text: string): FormattedCommand {
   const said = JSON.parse(text) as WriteList | FormattedCommand
   return 'kind' in said ? said : writeOf(said)
@@ -73,8 +80,9 @@ export function decodeResult(text: string): OrderedResult {
 }
 
 /**
- * A write as a list, since every node parses it: that takes a third of the time of nested objects, which earlier versions wrote.
- * The changes are each a key and its new value, or null when it is deleted.
+ * A write as a list, since every node parses it: that takes a third of the time of nested objects,
+ * which earlier versions wrote. The changes are each a key and its new value, or null when it is
+ * deleted.
  */
 type WriteList = readonly [
   format: number,

@@ -10,7 +10,10 @@ import {
 import { ConsensusLog, type ConsensusLogOptions } from '../../storage/log.disk.ts'
 import { decodeRecord, encodeRecord, type LogRecord, type SlotNumber } from '../rabia/index.ts'
 
-/** The records of the protocol in a consensus log. The records of one token may be larger than a frame of the log. */
+/**
+ * The records of the protocol in a consensus log. The records of one token may be larger than a
+ * frame of the log.
+ */
 export class RecordLog {
   readonly #log: ConsensusLog
   readonly #unwritten = new Map<number, Part[]>()
@@ -18,8 +21,8 @@ export class RecordLog {
   #lastPart = 0
 
   /**
-   * Shows the records in their order; they are durable when it resolves. Rejects as `ConsensusLog.open` does, and with
-   * `data-format-newer`.
+   * Shows the records in their order; they are durable when it resolves. Rejects as
+   * `ConsensusLog.open` does, and with `data-format-newer`.
    */
   static async open(
     disk: Disk,
@@ -41,9 +44,10 @@ export class RecordLog {
   }
 
   /**
-   * Resolves with ok when the records survive power loss; appends resolve in the order of the calls. With `no-space` they do
-   * not yet: later tokens are refused until this one is appended again, with the same records; doing so while it is under
-   * way has no effect. Rejects with `disk-failed`.
+   * Resolves with ok when the records survive power loss; appends resolve in the order of the
+   * calls. With `no-space` they do not yet: later tokens are refused until this one is appended
+   * again, with the same records; doing so while it is under way has no effect. Rejects with
+   * `disk-failed`.
    */
   append(token: number, records: readonly LogRecord[]): Promise<Result<void, NoSpace>> {
     const running = this.#running.get(token)

@@ -25,11 +25,12 @@ import type { Transition } from './transitions.ts'
 import { Watch } from './watch.ts'
 
 /**
- * The control store of a cluster on one node. Writes are commands of the log. Reads wait until this node has applied everything
- * that was acknowledged anywhere before. A watch without `from` begins with the state that this node has applied, which may be a
- * little older.
+ * The control store of a cluster on one node. Writes are commands of the log. Reads wait until this
+ * node has applied everything that was acknowledged anywhere before. A watch without `from` begins
+ * with the state that this node has applied, which may be a little older.
  *
- * The owner runs the log: it passes `input` to the node's replica, hands over every effect, and counts the ticks.
+ * The owner runs the log: it passes `input` to the node's replica, hands over every effect, and
+ * counts the ticks.
  */
 export class ReplicatedControlStore implements ControlStore {
   readonly #options: ReplicatedControlOptions

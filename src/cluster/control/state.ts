@@ -1,11 +1,15 @@
 /**
- * The control state as a value: applies commands in order and keeps the latest of them. Pure and deterministic, so that replicas
- * which apply the same commands have the same state. The owner makes commands durable before it applies them.
+ * The control state as a value: applies commands in order and keeps the latest of them. Pure and
+ * deterministic, so that replicas which apply the same commands have the same state. The owner
+ * makes commands durable before it applies them.
  *
  * 1. Every accepted command gets the next revision, even if it changes nothing.
- * 2. A request id among the retained revisions gets its first answer and changes nothing. Refusals are not remembered.
- * 3. A command that would make the entries too large is refused; one that makes them smaller never is.
- * 4. The retained revisions are consecutive and end with the latest: a watcher sees each change once, or learns that it is late.
+ * 2. A request id among the retained revisions gets its first answer and changes nothing. Refusals
+ *    are not remembered.
+ * 3. A command that would make the entries too large is refused; one that makes them smaller never
+ *    is.
+ * 4. The retained revisions are consecutive and end with the latest: a watcher sees each change
+ *    once, or learns that it is late.
  */
 import { compareBytes, utf8 } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
@@ -20,9 +24,9 @@ import type { ControlCommand } from './command.ts'
 import { type Transition, Transitions } from './transitions.ts'
 
 /**
- * The most that all keys and values may take together, in UTF-16 units. A snapshot of them is made in one piece, on every node at
- * the same slot, while nothing is decided: that takes a fraction of a second at this size. Its JSON, up to six times as long, still
- * is a string.
+ * The most that all keys and values may take together, in UTF-16 units. A snapshot of them is made
+ * in one piece, on every node at the same slot, while nothing is decided: that takes a fraction of
+ * a second at this size. Its JSON, up to six times as long, still is a string.
  */
 export const CONTROL_STATE_UNITS_MAX = 64 * 1_024 * 1_024
 
@@ -49,7 +53,10 @@ export class ControlState {
       .sort((a, b) => compareBytes(utf8(a.key), utf8(b.key)))
   }
 
-  /** Applies the next command of the log, which changes no key twice (`assertCommand`). A refused command changes nothing. */
+  /**
+   * Applies the next command of the log, which changes no key twice (`assertCommand`). A refused
+   * command changes nothing.
+   */
   execute({ operations, preconditions, requestId }: ControlCommand): ControlOutcome {
     const first = this.#transitions.find(requestId)
     if (first !== undefined) return { kind: 'written', revision: first.revision }
@@ -58,7 +65,8 @@ export class ControlState {
       if (current === (revision === 'absent' ? undefined : revision)) continue
       return { kind: 'conflict', key, current }
     }
-    // Each key is looked up once: looking up a new text in a `Map` costs more than the rest of a write.
+    // Each key is looked up once: looking up a new text in a `Map` costs more than the rest of a
+    // write.
     const cells = operations.map(({ key }) => this.#cells.get(key))
     const growth = growthOf(operations, cells)
     if (growth > 0 && this.#entryUnits + growth > CONTROL_STATE_UNITS_MAX) return { kind: 'full' }
@@ -73,15 +81,18 @@ export class ControlState {
     return { kind: 'written', revision }
   }
 
-  /** The input of `restore`, as plain JSON. Replicas that applied the same commands have the same entries in the same order. */
+  /**
+   * The input of `restore`, as plain JSON. Replicas that applied the same commands have the same
+   * entries in the same order.
+   */
   snapshot(): ControlStateSnapshot {
     const entries = [...this.#cells].map(([key, { entry }]) => [key, entry] as const)
     return { entries, history: this.#transitions.after() ?? [] }
   }
 
   /**
-   * Replaces the state by a stored one: its entries, and the retained transitions that led to it, oldest first. Throws an
-   * AetherError `data-damaged` when some are missing.
+   * Replaces the state by a stored one: its entries, and the retained transitions that led to it,
+   * oldest first. Throws an AetherError `data-damaged` when some are missing.
    */
   restore({ entries, history }: ControlStateSnapshot): void {
     this.#cells.clear()
@@ -143,7 +154,9 @@ export type ControlStateSnapshot = {
 /** A key and its entry. */
 export type StoredEntry = readonly [key: string, entry: ControlEntry]
 
-/** By how much the entries grow, in units, when the `operations` replace what is in their `cells`. */
+/**
+ * By how much the entries grow, in units, when the `operations` replace what is in their `cells`.
+ */
 function growthOf(
   operations: readonly ControlOperation[],
   cells: readonly (Cell | undefined)[],
@@ -156,7 +169,9 @@ function growthOf(
   return growth
 }
 
-/** The size of an entry in units, with what surrounds it in a snapshot; 0 for a key without a value. */
+/**
+ * The size of an entry in units, with what surrounds it in a snapshot; 0 for a key without a value.
+ */
 function unitsOf(key: string, value: string | undefined): number {
   return value === undefined ? 0 : 100 + key.length + value.length
 }

@@ -10,7 +10,10 @@ export type Transition = {
   readonly changes: readonly ControlChange[]
 }
 
-/** Enough for a watcher that was away for a while; after a longer absence it has to list the keys again. */
+/**
+ * Enough for a watcher that was away for a while; after a longer absence it has to list the keys
+ * again.
+ */
 const RETAINED_MAX = 1_024
 
 /**
@@ -20,10 +23,11 @@ const RETAINED_MAX = 1_024
 const RETAINED_BYTES_MAX = 4 * 1_024 * 1_024
 
 /**
- * The last transitions of the control state, without gaps, by revision and by request. Every request has a new id, and V8 would
- * internalize each for a `Map`. So ids are hashed into buckets instead: the transitions of a bucket form a chain, the latest first,
- * which ends at the first that is not retained any more. Digests, sizes and chains are in arrays of numbers, since the transitions
- * themselves have long left the caches of the processor.
+ * The last transitions of the control state, without gaps, by revision and by request. Every
+ * request has a new id, and V8 would internalize each for a `Map`. So ids are hashed into buckets
+ * instead: the transitions of a bucket form a chain, the latest first, which ends at the first that
+ * is not retained any more. Digests, sizes and chains are in arrays of numbers, since the
+ * transitions themselves have long left the caches of the processor.
  */
 export class Transitions {
   /** Each transition has the place `revision % RETAINED_MAX`, here and in the next three arrays. */

@@ -2,8 +2,9 @@ import type { ControlChange, Revision } from '../../base/port.ts'
 import type { ControlState } from './state.ts'
 
 /**
- * One consumer of the changes. It keeps a position in the state's history rather than a queue, so a slow consumer costs nothing;
- * one that falls behind the history gets a `WatchTooLateError` and has to begin again.
+ * One consumer of the changes. It keeps a position in the state's history rather than a queue, so a
+ * slow consumer costs nothing; one that falls behind the history gets a `WatchTooLateError` and has
+ * to begin again.
  */
 export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
   readonly #state: ControlState

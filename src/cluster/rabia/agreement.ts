@@ -9,7 +9,10 @@ import { emptySlot, Slot, type SlotInput } from './slot.ts'
 import type { SlotNumber } from './slot-number.ts'
 import type { VoterSet } from './voter-set.ts'
 
-/** One node's part in the current slot of the log: its `Slot`, and the bodies of the batches that its ballots name. */
+/**
+ * One node's part in the current slot of the log: its `Slot`, and the bodies of the batches that
+ * its ballots name.
+ */
 export class Agreement {
   readonly number: SlotNumber
   readonly voterSet: VoterSet
@@ -75,7 +78,10 @@ export class Agreement {
     return id === undefined ? undefined : (this.#bodies.get(id) ?? this.#find(id))
   }
 
-  /** Takes part: continues after the replayed ballots, or begins, with an empty proposal if need be (R6). */
+  /**
+   * Takes part: continues after the replayed ballots, or begins, with an empty proposal if need be
+   * (R6).
+   */
   join(head: Batch | undefined): readonly AgreementEffect[] {
     if (this.#slot) return []
     if (this.#recorded.length > 0) {
@@ -161,7 +167,10 @@ export class Agreement {
     return { kind: 'ballot', epoch: this.voterSet.epoch, slot: this.number, ballot, batch }
   }
 
-  /** The origin has sent the batch to all members; its body is repeated only if that may have been lost (R2). */
+  /**
+   * The origin has sent the batch to all members; its body is repeated only if that may have been
+   * lost (R2).
+   */
   #message(ballots: readonly Ballot[], repeats: boolean): Ballots {
     const [first] = ballots
     const isNeeded = (repeats || this.#carriesBody) && first?.stage === 'proposal'
@@ -189,7 +198,10 @@ type AgreementOptions = {
   readonly carriesBody: boolean
 }
 
-/** `decided` comes last, and once: it has the body of what was decided, or none when the slot is forfeited. */
+/**
+ * `decided` comes last, and once: it has the body of what was decided, or none when the slot is
+ * forfeited.
+ */
 export type AgreementEffect =
   | { readonly kind: 'persist'; readonly record: LogRecord }
   | { readonly kind: 'send'; readonly message: Ballots }

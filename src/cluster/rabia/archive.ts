@@ -11,7 +11,10 @@ import {
 import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** The node's durable snapshot, kept in memory for other nodes, and the next one on its way to the disk. */
+/**
+ * The node's durable snapshot, kept in memory for other nodes, and the next one on its way to the
+ * disk.
+ */
 export class Archive {
   #durable: Snapshot | undefined
   /** The SHA-256 of the durable snapshot, computed when it is needed. */
@@ -59,7 +62,10 @@ export class Archive {
     return snapshot
   }
 
-  /** The disk had no room for it. It is kept for the next attempt, since making a new one stops everything else. */
+  /**
+   * The disk had no room for it. It is kept for the next attempt, since making a new one stops
+   * everything else.
+   */
   refuse(slot: SlotNumber): void {
     if (this.#saving?.slot === slot) this.#pauseTicks = PAUSE_TICKS
   }

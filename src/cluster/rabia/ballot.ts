@@ -10,9 +10,9 @@ export type Stage = 'proposal' | 'state' | 'vote'
 export type Value = 0 | 1 | '?'
 
 /**
- * What a member says in one stage of a slot. It never changes, and is durable before it is sent. `batch` is set exactly when
- * `value` is not 0: a state or vote for 1 names what it is for (R1), and '?' names what it could not exclude, so that a coin of 1
- * has a meaning also after a restart.
+ * What a member says in one stage of a slot. It never changes, and is durable before it is sent.
+ * `batch` is set exactly when `value` is not 0: a state or vote for 1 names what it is for (R1),
+ * and '?' names what it could not exclude, so that a coin of 1 has a meaning also after a restart.
  */
 export type Ballot = {
   readonly stage: Stage

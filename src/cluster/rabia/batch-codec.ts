@@ -5,8 +5,9 @@ import { KEY_BYTES_MAX } from '../../base/port.ts'
 import { type Batch, type BatchId, bundle, bundledIn, PARTS_MAX, type Request } from './batch.ts'
 
 /**
- * A batch as bytes. Its origin encodes it once; the same bytes go over the wire, into the log and into the history of every node.
- * A bundle is its parts one after the other. Nobody may change them.
+ * A batch as bytes. Its origin encodes it once; the same bytes go over the wire, into the log and
+ * into the history of every node. A bundle is its parts one after the other. Nobody may change
+ * them.
  */
 export function encodeBatch(batch: Batch): Uint8Array {
   const known = encoded.get(batch)
@@ -50,17 +51,22 @@ const NAME_UNITS_MAX = 512
 function encodePart({ id, origin, seq, stamp, requests }: Batch): Uint8Array {
   const flat: (string | number)[] = []
   for (const request of requests) flat.push(request.client, request.seq, request.command)
-  // Copied: packed bytes lie in memory that all packers share, and that grows with the largest message.
+  // Copied: packed bytes lie in memory that all packers share, and that grows with the largest
+  // message.
   return new Uint8Array(packr.pack([id, origin, seq, stamp, flat]))
 }
 
-/** The unpacked batch, if it is valid. It comes from another node, so every type, range and length is checked. */
+/**
+ * The unpacked batch, if it is valid. It comes from another node, so every type, range and length
+ * is checked.
+ */
 function partOf(packed: unknown): Batch | undefined {
   if (!Array.isArray(packed) || packed.length !== 5) return undefined
   const [id, origin, seq, stamp, flat] = packed
   if (!isText(id, NAME_UNITS_MAX) || !isText(origin, NAME_UNITS_MAX)) return undefined
   if (!isCount(seq) || !isCount(stamp) || !Array.isArray(flat)) return undefined
-  // A bundle that was read from a record of an earlier program is packed like one batch, and passes.
+  // A bundle that was read from a record of an earlier program is packed like one batch, and
+  // passes.
   if (!id.startsWith(`${origin}/`) || !id.endsWith(`/${seq}`)) return undefined
   const requests = requestsOf(flat)
   return requests && { id: id as BatchId, origin: origin as NodeId, seq, stamp, requests }

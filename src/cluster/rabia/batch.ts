@@ -5,9 +5,10 @@ import type { SlotNumber } from './slot-number.ts'
 export type BatchId = Brand<string, 'BatchId'>
 
 /**
- * A command on behalf of a client. `client` and `seq` make its effect happen once, however often it is sent: a client has one
- * request open at a time, counts them up from 1 and keeps the number for retries. Both texts are well-formed, since half a
- * surrogate pair would become another text on other nodes.
+ * A command on behalf of a client. `client` and `seq` make its effect happen once, however often it
+ * is sent: a client has one request open at a time, counts them up from 1 and keeps the number for
+ * retries. Both texts are well-formed, since half a surrogate pair would become another text on
+ * other nodes.
  */
 export type Request = {
   readonly client: string
@@ -16,9 +17,10 @@ export type Request = {
 }
 
 /**
- * Requests gathered by the node `origin`, on which one slot decides. `boot` differs for every start of that node, so that an id
- * never names two contents. `stamp` is the slot the origin worked on when it sealed the batch; queues are ordered by (stamp,
- * origin, seq), a hint that never affects safety (R11).
+ * Requests gathered by the node `origin`, on which one slot decides. `boot` differs for every start
+ * of that node, so that an id never names two contents. `stamp` is the slot the origin worked on
+ * when it sealed the batch; queues are ordered by (stamp, origin, seq), a hint that never affects
+ * safety (R11).
  */
 export type Batch = {
   readonly id: BatchId
@@ -28,7 +30,10 @@ export type Batch = {
   readonly requests: readonly Request[]
 }
 
-/** The most batches in a bundle: one of each voter. Their names together are no longer than a name may be. */
+/**
+ * The most batches in a bundle: one of each voter. Their names together are no longer than a name
+ * may be.
+ */
 export const PARTS_MAX = 5
 
 /** The id of the batch that `origin` seals as its `seq`th since it started as `boot`. */
@@ -37,8 +42,8 @@ export function batchId(origin: NodeId, boot: string, seq: number): BatchId {
 }
 
 /**
- * Joins batches that are decided together. The result is the same on every node with the same `parts`; of one part it is that
- * part. Bundles are never queued, only their parts.
+ * Joins batches that are decided together. The result is the same on every node with the same
+ * `parts`; of one part it is that part. Bundles are never queued, only their parts.
  */
 export function bundle(parts: readonly [Batch, ...Batch[]]): Batch {
   const [first] = parts
@@ -47,7 +52,8 @@ export function bundle(parts: readonly [Batch, ...Batch[]]): Batch {
     id: parts.map(({ id }) => id).join(JOINT) as BatchId,
     origin: first.origin,
     seq: parts.at(-1)?.seq ?? first.seq,
-    // The oldest stamp of all parts: with a later one, a part could pass for younger than what was forgotten (R12).
+    // The oldest stamp of all parts: with a later one, a part could pass for younger than what was
+    // forgotten (R12).
     stamp: Math.min(...parts.map(({ stamp }) => stamp)),
     requests: parts.flatMap(({ requests }) => requests),
   }

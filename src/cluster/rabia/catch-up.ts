@@ -5,8 +5,8 @@ import type { SnapshotChunk, SnapshotFetch, SnapshotOffer } from './message.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * Fetches a snapshot from another node, one chunk at a time. Equal snapshots have equal bytes, so another node can continue where
- * one has fallen silent.
+ * Fetches a snapshot from another node, one chunk at a time. Equal snapshots have equal bytes, so
+ * another node can continue where one has fallen silent.
  */
 export class CatchUp {
   #transfer: Transfer | undefined
@@ -28,7 +28,10 @@ export class CatchUp {
     return requestOf(this.#transfer)
   }
 
-  /** Takes a chunk. Returns the next request, the whole snapshot, or nothing if the chunk was not expected. */
+  /**
+   * Takes a chunk. Returns the next request, the whole snapshot, or nothing if the chunk was not
+   * expected.
+   */
   add(chunk: SnapshotChunk): Arrival {
     const transfer = this.#transfer
     if (chunk.sha256 !== transfer?.offer.sha256 || chunk.offset !== transfer.filled) {
@@ -48,7 +51,10 @@ export class CatchUp {
     return { kind: 'complete', bytes }
   }
 
-  /** Time has passed, and everything before `slot` is applied. Returns what to ask for again, if anything. */
+  /**
+   * Time has passed, and everything before `slot` is applied. Returns what to ask for again, if
+   * anything.
+   */
   tick(slot: SlotNumber): { readonly from: NodeId; readonly request: SnapshotFetch } | undefined {
     const transfer = this.#transfer
     if (transfer && transfer.offer.slot < slot) this.#transfer = undefined

@@ -22,7 +22,9 @@ export class EffectList {
     this.send(this.peers, message)
   }
 
-  /** Broadcasts the message together with the next one, which costs little more than one message. */
+  /**
+   * Broadcasts the message together with the next one, which costs little more than one message.
+   */
   hold(message: Message): void {
     this.#held.push(message)
   }

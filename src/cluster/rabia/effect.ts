@@ -8,16 +8,19 @@ import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
 
 /**
- * The inputs of a replica. First its snapshot (`restore`), if it has one, and every record of its log in order (`replay`), then
- * `start`, then anything.
+ * The inputs of a replica. First its snapshot (`restore`), if it has one, and every record of its
+ * log in order (`replay`), then `start`, then anything.
  *
- * - `restore`: the node's own durable snapshot, or the genesis of its cluster. Records up to its slot are skipped.
+ * - `restore`: the node's own durable snapshot, or the genesis of its cluster. Records up to its
+ *   slot are skipped.
  * - `tick`: time has passed; every few ten milliseconds.
  * - `connected`: a connection to `peer` is up (again): it may have missed whatever was sent.
  * - `request`: from a client of this node; ends in one `reply` unless the node stops before.
- * - `read`: a local reader wants to see everything acknowledged before now; ends in `readable` with the same `id`.
+ * - `read`: a local reader wants to see everything acknowledged before now; ends in `readable` with
+ *   the same `id`.
  * - `persisted`: the records of `token` and of all tokens before it survive power loss.
- * - `no-space`: the log wrote nothing of `token` and refuses every later token, until `token` is persisted again.
+ * - `no-space`: the log wrote nothing of `token` and refuses every later token, until `token` is
+ *   persisted again.
  * - `saved`: the snapshot of `slot` is the node's durable one; it is what the next start restores.
  * - `not-saved`: the disk had no room for it; the one before still is the durable one.
  */
@@ -38,18 +41,22 @@ export type Input =
 /**
  * What the node wants done, in this order.
  *
- * - `persist`: append the records to the log, sync, then answer `persisted(token)`. Tokens ascend; the same one comes again only
- *   after `no-space`. Whatever depends on it is held inside until the answer: a `send` may always leave at once.
+ * - `persist`: append the records to the log, sync, then answer `persisted(token)`. Tokens ascend;
+ *   the same one comes again only after `no-space`. Whatever depends on it is held inside until the
+ *   answer: a `send` may always leave at once.
  * - `send`: to each of `to`; best effort.
- * - `save`: make it the node's durable snapshot in one step, then answer `saved` or `not-saved`. One at a time.
+ * - `save`: make it the node's durable snapshot in one step, then answer `saved` or `not-saved`.
+ *   One at a time.
  * - `trim`: log entries of slots lower than `below` are not needed any more.
- * - `applied`: the slot was applied; without a batch it was forfeited. `digest` covers the whole applied prefix. `phases` is how
- *   many it took this node; 0 when it learned the decision from another one.
+ * - `applied`: the slot was applied; without a batch it was forfeited. `digest` covers the whole
+ *   applied prefix. `phases` is how many it took this node; 0 when it learned the decision from
+ *   another one.
  * - `restored`: the state is that of a snapshot, which is never older than the state before.
  * - `violation`: a peer broke the protocol (R3); it is ignored, an operator should know.
- * - `stalled`: the next command, or the snapshot it needs, comes from a newer program; this node applies nothing more.
- * - `fatal`: this replica must stop. `rolled-back`: a peer has heard ballots of it that are missing in its log, so it could break
- *   promises that it has forgotten.
+ * - `stalled`: the next command, or the snapshot it needs, comes from a newer program; this node
+ *   applies nothing more.
+ * - `fatal`: this replica must stop. `rolled-back`: a peer has heard ballots of it that are missing
+ *   in its log, so it could break promises that it has forgotten.
  */
 export type Effect =
   | { readonly kind: 'persist'; readonly token: number; readonly records: readonly LogRecord[] }

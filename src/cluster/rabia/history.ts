@@ -5,11 +5,11 @@ import type { Message } from './message.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * The last decisions, kept for members that missed them (R5). Bounded in number and size: by the limits for what a durable
- * snapshot covers, by twice the limits for the rest.
+ * The last decisions, kept for members that missed them (R5). Bounded in number and size: by the
+ * limits for what a durable snapshot covers, by twice the limits for the rest.
  *
- * They are kept as bytes: as objects, hundreds of thousands of requests would make garbage collection slow, and each of its
- * pauses delays all members.
+ * They are kept as bytes: as objects, hundreds of thousands of requests would make garbage
+ * collection slow, and each of its pauses delays all members.
  */
 export class History {
   readonly #decisions: (Decision | undefined)[] = []

@@ -5,7 +5,10 @@ import type { EffectList } from './effect-list.ts'
 import type { Outcome, Sessions } from './session.ts'
 import type { SlotNumber } from './slot-number.ts'
 
-/** The requests of this node's clients: matches answers with waiting clients, and forms batches of new requests. Bounded. */
+/**
+ * The requests of this node's clients: matches answers with waiting clients, and forms batches of
+ * new requests. Bounded.
+ */
 export class Intake {
   readonly #options: IntakeOptions
   /** By client, who has one request open at a time. */
@@ -29,7 +32,10 @@ export class Intake {
     return [...this.#open.values()]
   }
 
-  /** Takes the request, or returns why not. Repeating a waiting one has no effect; the next request of its client replaces it. */
+  /**
+   * Takes the request, or returns why not. Repeating a waiting one has no effect; the next request
+   * of its client replaces it.
+   */
   accept(request: Request): string | undefined {
     assert(request.command.isWellFormed(), 'a command with half a surrogate pair')
     const { requests, requestUnits } = this.#options.limits
@@ -64,7 +70,10 @@ export class Intake {
     this.#open.delete(id)
   }
 
-  /** Answers requests whose result the sessions of a later state know, and closes own batches that are finished by that. */
+  /**
+   * Answers requests whose result the sessions of a later state know, and closes own batches that
+   * are finished by that.
+   */
   settleKnown(sessions: Sessions): void {
     for (const request of [...this.#waiting.values()]) {
       const known = sessions.known(request)

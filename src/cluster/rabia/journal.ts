@@ -1,7 +1,10 @@
 import type { Effect } from './effect.ts'
 import type { LogRecord } from './record.ts'
 
-/** Records on their way to the log, in order. Decisions need no sync of their own and are written with the next ballot. */
+/**
+ * Records on their way to the log, in order. Decisions need no sync of their own and are written
+ * with the next ballot.
+ */
 export class Journal {
   #unwritten: LogRecord[] = []
   #unconfirmed: Persist[] = []
@@ -33,7 +36,10 @@ export class Journal {
     return persist
   }
 
-  /** The effects of a tick: records that the full disk refused, or those that wait to be written with others. */
+  /**
+   * The effects of a tick: records that the full disk refused, or those that wait to be written
+   * with others.
+   */
   flush(): readonly Persist[] {
     if (this.#full === 'refused') {
       this.#full = 'retried'

@@ -77,7 +77,10 @@ export class Ledger {
     this.#history.cover(slot)
   }
 
-  /** Applies the decision of `slot` and moves on, or stalls in front of a command this program does not know. */
+  /**
+   * Applies the decision of `slot` and moves on, or stalls in front of a command this program does
+   * not know.
+   */
   commit(batch: Batch | undefined): readonly Settled[] {
     assert(this.#stalled === undefined, 'nothing is applied after a command that is not known')
     this.#history.add(batch)

@@ -2,8 +2,8 @@ import type { SlotNumber } from './slot-number.ts'
 import type { VoterSet } from './voter-set.ts'
 
 /**
- * The state machine that the log drives. Deterministic: equal commands in equal order give equal results and states on every
- * node.
+ * The state machine that the log drives. Deterministic: equal commands in equal order give equal
+ * results and states on every node.
  */
 export interface StateMachine {
   /** Applies the next command of the log, or reports that this program does not know its format. */

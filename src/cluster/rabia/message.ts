@@ -8,7 +8,10 @@ export type Message =
   | Decided
   /** A batch to queue. */
   | { readonly kind: 'forward'; readonly batch: Batch }
-  /** The sender has applied everything before `slot` and asks for more. Slot 0: it does not even have the genesis. */
+  /**
+   * The sender has applied everything before `slot` and asks for more. Slot 0: it does not even
+   * have the genesis.
+   */
   | { readonly kind: 'fetch'; readonly slot: SlotNumber }
   | SnapshotOffer
   | SnapshotFetch
@@ -21,8 +24,8 @@ export type Message =
   | Witness
 
 /**
- * The sender's ballots of one slot: one when it is new, all of them when it `repeats` (R4). `batch` is the body of the
- * proposal among them.
+ * The sender's ballots of one slot: one when it is new, all of them when it `repeats` (R4). `batch`
+ * is the body of the proposal among them.
  */
 export type Ballots = {
   readonly kind: 'ballots'
@@ -34,8 +37,8 @@ export type Ballots = {
 }
 
 /**
- * Consecutive decisions from slot `first` (R5): each a batch, or null for a forfeited slot. The sender has decided all
- * slots up to and without `end`.
+ * Consecutive decisions from slot `first` (R5): each a batch, or null for a forfeited slot. The
+ * sender has decided all slots up to and without `end`.
  */
 export type Decided = {
   readonly kind: 'decided'
@@ -45,8 +48,8 @@ export type Decided = {
 }
 
 /**
- * The decisions that were asked for are no longer kept, but the sender has a durable snapshot of `slot`. `sha256` (in lowercase
- * hex) is of its bytes; nodes with the same snapshot offer the same.
+ * The decisions that were asked for are no longer kept, but the sender has a durable snapshot of
+ * `slot`. `sha256` (in lowercase hex) is of its bytes; nodes with the same snapshot offer the same.
  */
 export type SnapshotOffer = {
   readonly kind: 'offer'
@@ -55,7 +58,10 @@ export type SnapshotOffer = {
   readonly sha256: string
 }
 
-/** Asks for the bytes of an offered snapshot from `offset` on. Answered with a chunk, or with another offer. */
+/**
+ * Asks for the bytes of an offered snapshot from `offset` on. Answered with a chunk, or with
+ * another offer.
+ */
 export type SnapshotFetch = {
   readonly kind: 'snapshot-fetch'
   readonly slot: SlotNumber
@@ -73,8 +79,8 @@ export type SnapshotChunk = {
 }
 
 /**
- * The last ballot that the sender has heard of the node that started as `boot`, and the slot it is for; slot 0 and no
- * ballot when it has heard none.
+ * The last ballot that the sender has heard of the node that started as `boot`, and the slot it is
+ * for; slot 0 and no ballot when it has heard none.
  */
 export type Witness = {
   readonly kind: 'witness'

@@ -10,15 +10,15 @@ export type RabiaOptions = {
   /** Never the same for two starts of this node. */
   readonly boot: string
   /**
-   * The state machine before slot 1, owned by this replica from now on. Without a voter set the replica is at slot 0 and takes
-   * part in nothing until it gets a snapshot.
+   * The state machine before slot 1, owned by this replica from now on. Without a voter set the
+   * replica is at slot 0 and takes part in nothing until it gets a snapshot.
    */
   readonly machine: StateMachine
   /** Nodes that a replica without a vote asks for decisions and snapshots, besides the voters. */
   readonly contacts?: readonly NodeId[]
   /**
-   * Whether the voter with this node's name is this incarnation; true if absent. Asked for every voter set. Otherwise the
-   * replica does not vote.
+   * Whether the voter with this node's name is this incarnation; true if absent. Asked for every
+   * voter set. Otherwise the replica does not vote.
    */
   readonly isSelf?: () => boolean
   readonly limits?: Partial<RabiaLimits>
@@ -56,7 +56,10 @@ export type RabiaStatus = {
   readonly snapshot: SlotNumber | undefined
   /** The last slot that other nodes are known to have applied. */
   readonly applied: ReadonlyMap<NodeId, SlotNumber>
-  /** Batches waiting for a slot, requests waiting for an answer, reads waiting, sessions and decisions kept. */
+  /**
+   * Batches waiting for a slot, requests waiting for an answer, reads waiting, sessions and
+   * decisions kept.
+   */
   readonly queued: number
   readonly waiting: number
   readonly reads: number
@@ -65,8 +68,8 @@ export type RabiaStatus = {
 }
 
 /**
- * The default limits. A batch of 64 KiB is written and sent in about the time of an fsync; 16 MiB of waiting requests are 256 of
- * them.
+ * The default limits. A batch of 64 KiB is written and sent in about the time of an fsync; 16 MiB
+ * of waiting requests are 256 of them.
  */
 export const LIMITS: RabiaLimits = {
   requests: 4_096,

@@ -1,7 +1,10 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { SlotNumber } from './slot-number.ts'
 
-/** Decides when a replica repeats its messages and when it asks for missed decisions. Time is counted in ticks. */
+/**
+ * Decides when a replica repeats its messages and when it asks for missed decisions. Time is
+ * counted in ticks.
+ */
 export class Pace {
   #ticks = 0
   #slotAtTick: SlotNumber = 0
@@ -12,8 +15,9 @@ export class Pace {
   #highest: SlotNumber = 0
 
   /**
-   * Time has passed, the replica is at `slot`, and `isBusy` with it or not. A slot that has lasted a whole tick needs
-   * repetition, less and less often: repetitions carry whole batches. An idle replica asks the others in turn.
+   * Time has passed, the replica is at `slot`, and `isBusy` with it or not. A slot that has lasted
+   * a whole tick needs repetition, less and less often: repetitions carry whole batches. An idle
+   * replica asks the others in turn.
    */
   tick(slot: SlotNumber, isBusy: boolean): 'repeat' | 'ask' | 'wait' {
     const hasWork = isBusy || this.#highest > slot
@@ -42,7 +46,8 @@ export class Pace {
    */
   hearOf(slot: SlotNumber, own: SlotNumber): boolean {
     this.reached(slot)
-    // The next slot is no sign of a gap, since its first ballots can overtake the last ones of this slot.
+    // The next slot is no sign of a gap, since its first ballots can overtake the last ones of this
+    // slot.
     if (slot <= own + 1 || this.#hasAsked) return false
     this.#hasAsked = true
     return true

@@ -44,7 +44,10 @@ export class Peers {
     return { kind: 'witness', boot, slot: heard?.slot ?? 0, ballot: heard?.ballot }
   }
 
-  /** The last slot that n − f members are known to have applied, of which this one has applied `own`. */
+  /**
+   * The last slot that n − f members are known to have applied, of which this one has applied
+   * `own`.
+   */
   appliedByQuorum({ members }: VoterSet, self: NodeId, own: SlotNumber): SlotNumber {
     const slots = members.map((node) => (node === self ? own : (this.#applied.get(node) ?? 0)))
     slots.sort((one, other) => other - one)

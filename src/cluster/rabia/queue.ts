@@ -3,8 +3,8 @@ import { sizeOf } from './history.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * Known batches that no slot has decided yet, ordered by (stamp, origin, seq, id) so that all nodes tend to propose the same one
- * (R11). A stamp is a slot number, so no clock can starve a node.
+ * Known batches that no slot has decided yet, ordered by (stamp, origin, seq, id) so that all nodes
+ * tend to propose the same one (R11). A stamp is a slot number, so no clock can starve a node.
  */
 export class BatchQueue {
   readonly #sorted: Batch[] = []
@@ -24,7 +24,10 @@ export class BatchQueue {
     return first && rest.length === parts.length - 1 ? bundle([first, ...rest]) : undefined
   }
 
-  /** What to propose in `slot`: all batches that were sealed in earlier slots, together (R18), otherwise the head. */
+  /**
+   * What to propose in `slot`: all batches that were sealed in earlier slots, together (R18),
+   * otherwise the head.
+   */
   next(slot: SlotNumber): Batch | undefined {
     const [first, ...rest] = this.#sorted
     if (!first) return undefined
@@ -38,7 +41,10 @@ export class BatchQueue {
     return bundle(parts)
   }
 
-  /** Adds the batch unless it is known, is a bundle, or its origin has too many. The origin repeats dropped ones. */
+  /**
+   * Adds the batch unless it is known, is a bundle, or its origin has too many. The origin repeats
+   * dropped ones.
+   */
   add(batch: Batch): void {
     if (partsOf(batch.id).length > 1) return
     let ofOrigin = 0
@@ -75,6 +81,7 @@ function before(a: Batch, b: Batch): boolean {
   if (a.stamp !== b.stamp) return a.stamp < b.stamp
   if (a.origin !== b.origin) return a.origin < b.origin
   if (a.seq !== b.seq) return a.seq < b.seq
-  // Only batches of different starts of one node get this far. The order must be the same on all nodes, or slots would be forfeited for ever.
+  // Only batches of different starts of one node get this far. The order must be the same on all
+  // nodes, or slots would be forfeited for ever.
   return a.id < b.id
 }

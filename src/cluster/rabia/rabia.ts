@@ -1,9 +1,12 @@
 /**
- * The replicated log: one slot after the other, each decided by weak multi-valued consensus (`slot.ts`).
+ * The replicated log: one slot after the other, each decided by weak multi-valued consensus
+ * (`slot.ts`).
  *
  * 1. One slot at a time: slot s + 1 begins when s is applied, so its voter set is known (R7, R9).
- * 2. Every batch that a message contains is queued (R2), and a node that hears of the current slot takes part in it (R6).
- * 3. Messages are repeated until the slot is over (R4); afterwards the decision is sent instead (R5).
+ * 2. Every batch that a message contains is queued (R2), and a node that hears of the current slot
+ *    takes part in it (R6).
+ * 3. Messages are repeated until the slot is over (R4); afterwards the decision is sent instead
+ *    (R5).
  *
  * The rules R1 to R18 are at the head of `index.ts`.
  */
@@ -26,7 +29,10 @@ import type { Snapshot } from './snapshot.ts'
 import { Transfer } from './transfer.ts'
 import { VotingRight } from './voting-right.ts'
 
-/** A node's replica of the log. Sans-IO: synchronous, no clock, no randomness; equal inputs give equal effects. */
+/**
+ * A node's replica of the log. Sans-IO: synchronous, no clock, no randomness; equal inputs give
+ * equal effects.
+ */
 export class Rabia {
   readonly #options: RabiaOptions
   readonly #out = new EffectList()
@@ -38,7 +44,10 @@ export class Rabia {
   readonly #votingRight: VotingRight
   readonly #sequencer: Sequencer
   readonly #transfer: Transfer
-  /** Ballots of the next slot, from members that are ahead; and of this one while `Recall` is not done. */
+  /**
+   * Ballots of the next slot, from members that are ahead; and of this one while `Recall` is not
+   * done.
+   */
   #early: { readonly from: NodeId; readonly message: Ballots }[] = []
 
   constructor(options: RabiaOptions) {
@@ -160,7 +169,10 @@ export class Rabia {
     return this.#votingRight.isWaiting
   }
 
-  /** Repeats everything that `peers` may have missed (R4), and asks for what this node may have missed. */
+  /**
+   * Repeats everything that `peers` may have missed (R4), and asks for what this node may have
+   * missed.
+   */
   #repeatTo(peers: readonly NodeId[]): void {
     const ballots = this.#sequencer.repetition()
     if (ballots) this.#out.send(peers, ballots)
@@ -195,14 +207,18 @@ export class Rabia {
     return this.#ledger.stalled ?? this.#intake.accept(request)
   }
 
-  /** Batches that get a slot first. Zero without a vote, since the queue may then contain batches that were decided long ago. */
+  /**
+   * Batches that get a slot first. Zero without a vote, since the queue may then contain batches
+   * that were decided long ago.
+   */
   get #ahead(): number {
     return this.#votingRight.isVoter ? this.#sequencer.queue.size : 0
   }
 
   /**
-   * Requests gather while another batch is ahead, and are sealed right before the own proposal is sent: late enough for a large
-   * batch, early enough for all nodes to know it when the next slot begins.
+   * Requests gather while another batch is ahead, and are sealed right before the own proposal is
+   * sent: late enough for a large batch, early enough for all nodes to know it when the next slot
+   * begins.
    */
   #seal(): void {
     const batch = this.#intake.seal(this.#ledger.slot)

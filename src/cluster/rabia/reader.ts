@@ -5,9 +5,10 @@ import type { SlotNumber } from './slot-number.ts'
 import { quorum, type VoterSet } from './voter-set.ts'
 
 /**
- * Linearizable reads without writing to the log (R14). A round asks all members for the highest slot they take part in; every
- * acknowledged write has f + 1 voters, and any n − f answers include one of them. Once everything up to the highest answer is
- * applied, the local state is recent enough for the reads that waited for the round to begin.
+ * Linearizable reads without writing to the log (R14). A round asks all members for the highest
+ * slot they take part in; every acknowledged write has f + 1 voters, and any n − f answers include
+ * one of them. Once everything up to the highest answer is applied, the local state is recent
+ * enough for the reads that waited for the round to begin.
  */
 export class Reader {
   readonly #boot: string
@@ -81,8 +82,8 @@ export class Reader {
 }
 
 /**
- * Without a quorum, abandoned reads are not reported here. When twice as many are queued as may wait, the older half was
- * abandoned.
+ * Without a quorum, abandoned reads are not reported here. When twice as many are queued as may
+ * wait, the older half was abandoned.
  */
 const QUEUED_MAX = 2 * 65_536
 

@@ -5,8 +5,8 @@ import type { SlotNumber } from './slot-number.ts'
 import { quorum, type VoterSet } from './voter-set.ts'
 
 /**
- * Asks the members what they remember of this node's ballots when it starts (R15). A disk that was restored from a copy looks
- * intact; only others know that it has promised more.
+ * Asks the members what they remember of this node's ballots when it starts (R15). A disk that was
+ * restored from a copy looks intact; only others know that it has promised more.
  */
 export class Recall {
   readonly #self: NodeId
@@ -26,12 +26,18 @@ export class Recall {
     this.#start = { ...position, own: [...position.own] }
   }
 
-  /** The node says something new: from here on others may have heard more than its log had at the start. */
+  /**
+   * The node says something new: from here on others may have heard more than its log had at the
+   * start.
+   */
   speak(): void {
     this.#start = undefined
   }
 
-  /** Whether n − f members, this one included, have answered since the start, and none has contradicted the log. */
+  /**
+   * Whether n − f members, this one included, have answered since the start, and none has
+   * contradicted the log.
+   */
   isDone({ members }: VoterSet): boolean {
     if (this.#isRefuted) return false
     let answers = 0

@@ -8,9 +8,10 @@ import { decodeBatch, encodeBatch } from './batch-codec.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * The records of the protocol in a node's log. A `ballot` is durable before it is sent; its `batch` is the body of a proposal. A
- * `decision` may be lost with everything after it (the ballots decide again); without a batch the slot was forfeited, and its
- * `body` is left out when the own proposal of the slot has it.
+ * The records of the protocol in a node's log. A `ballot` is durable before it is sent; its `batch`
+ * is the body of a proposal. A `decision` may be lost with everything after it (the ballots decide
+ * again); without a batch the slot was forfeited, and its `body` is left out when the own proposal
+ * of the slot has it.
  */
 export type LogRecord =
   | {
@@ -30,20 +31,29 @@ export type LogRecord =
 /** The first byte of every encoded record; a reader refuses others than these. */
 const FORMAT = 3
 
-/** The same before commands could be lists. The number differs so that older programs refuse records with lists. */
+/**
+ * The same before commands could be lists. The number differs so that older programs refuse records
+ * with lists.
+ */
 const OBJECT_FORMAT = 2
 
 /** One record in JSON, bodies included, as earlier programs wrote it. */
 const JSON_FORMAT = 1
 
-/** One record as bytes: the format, its fields as sized JSON, and its body by `encodeBatch`, if it has one. */
+/**
+ * One record as bytes: the format, its fields as sized JSON, and its body by `encodeBatch`, if it
+ * has one.
+ */
 export function encodeRecord(record: LogRecord): Uint8Array {
   const { head, body } = divided(record)
   const start = encodeBinary((writer) => writer.uint8(FORMAT).sizedText(JSON.stringify(head)))
   return body === undefined ? start : concat([start, encodeBatch(body)])
 }
 
-/** The inverse. The bytes have passed the log's checksum, so unknown ones were written by a newer program. */
+/**
+ * The inverse. The bytes have passed the log's checksum, so unknown ones were written by a newer
+ * program.
+ */
 export function decodeRecord(bytes: Uint8Array): LogRecord {
   switch (bytes[0]) {
     case FORMAT:

@@ -13,7 +13,10 @@ import { BatchQueue } from './queue.ts'
 import type { LogRecord } from './record.ts'
 import type { SlotNumber } from './slot-number.ts'
 
-/** Runs the slots of the log one after the other: from the queue through agreement and disk to the ledger. */
+/**
+ * Runs the slots of the log one after the other: from the queue through agreement and disk to the
+ * ledger.
+ */
 export class Sequencer {
   readonly journal = new Journal()
   readonly queue = new BatchQueue()
@@ -24,7 +27,9 @@ export class Sequencer {
   /** The last phase of the slot before in which this node has voted. */
   #votedPhase: Phase = 0
   #forfeitsInRow = 0
-  /** All members took part in the slot before, so it is worth waiting for all of them in this one. */
+  /**
+   * All members took part in the slot before, so it is worth waiting for all of them in this one.
+   */
   #isPatient = false
 
   constructor(options: SequencerOptions) {
@@ -52,7 +57,10 @@ export class Sequencer {
     return this.#agreement.ballots.length > 0 ? slot : history.end - 1
   }
 
-  /** Restores a record of the log. Throws an AetherError `data-damaged` when some before it are missing. */
+  /**
+   * Restores a record of the log. Throws an AetherError `data-damaged` when some before it are
+   * missing.
+   */
   replay(record: LogRecord): void {
     const { ledger } = this.#options
     if (ledger.stalled !== undefined) return
@@ -83,8 +91,9 @@ export class Sequencer {
   }
 
   /**
-   * Queues a batch that no slot is known to have decided (R2). After some forfeited slots it queues any batch: a member may
-   * propose it as the only one that does not know of its decision. Deciding it again changes nothing (R12).
+   * Queues a batch that no slot is known to have decided (R2). After some forfeited slots it queues
+   * any batch: a member may propose it as the only one that does not know of its decision. Deciding
+   * it again changes nothing (R12).
    */
   learn(batch: Batch): void {
     const isDecided = this.#options.ledger.history.has(batch.id)
@@ -98,7 +107,10 @@ export class Sequencer {
     this.#perform(this.#agreement.hurry())
   }
 
-  /** Takes part in the slot if there is something to propose, or something was said before a restart. */
+  /**
+   * Takes part in the slot if there is something to propose, or something was said before a
+   * restart.
+   */
   propose(): void {
     if (this.queue.head || this.#agreement.ballots.length > 0) this.#join()
   }
@@ -261,10 +273,15 @@ export type SequencerHost = {
   entered(): void
 }
 
-/** A node whose disk does not keep up begins no slot and learns no decision, since they would pile up in memory. */
+/**
+ * A node whose disk does not keep up begins no slot and learns no decision, since they would pile
+ * up in memory.
+ */
 const BACKLOG_MAX = 1_024
 
-/** After this many forfeited slots in a row the queues must differ, so the head is sent again (R11). */
+/**
+ * After this many forfeited slots in a row the queues must differ, so the head is sent again (R11).
+ */
 const FORFEITS_BEFORE_FORWARD = 3
 
 function missing(slot: SlotNumber, found: SlotNumber): AetherError {

@@ -3,12 +3,15 @@ import type { Applied } from './machine.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * Makes every request take effect once (R12), by the number and result of each client's last request. Part of the replicated
- * state: all nodes hold the same sessions in the same order and forget the same one.
+ * Makes every request take effect once (R12), by the number and result of each client's last
+ * request. Part of the replicated state: all nodes hold the same sessions in the same order and
+ * forget the same one.
  */
 export class Sessions {
   readonly #byClient = new Map<string, Session>()
-  /** The ends of a list in the order of last use. Moving an entry in it costs less than in a `Map`. */
+  /**
+   * The ends of a list in the order of last use. Moving an entry in it costs less than in a `Map`.
+   */
   #oldest: Session | undefined
   #newest: Session | undefined
   readonly #limit: number
@@ -31,9 +34,9 @@ export class Sessions {
   }
 
   /**
-   * Applies `request` as part of a batch sealed at `stamp` and decided in `slot`, unless it was before. A client without a
-   * session must send its first request, in a batch younger than anything forgotten. Otherwise it could be a second copy whose
-   * session is gone.
+   * Applies `request` as part of a batch sealed at `stamp` and decided in `slot`, unless it was
+   * before. A client without a session must send its first request, in a batch younger than
+   * anything forgotten. Otherwise it could be a second copy whose session is gone.
    */
   execute(request: Request, at: Position, apply: () => Applied): Executed {
     const { client, seq } = request
@@ -114,7 +117,9 @@ export type SessionTable = {
   ])[]
 }
 
-/** The last request of a client, and the sessions that were used right before and after this one. */
+/**
+ * The last request of a client, and the sessions that were used right before and after this one.
+ */
 type Session = {
   readonly client: string
   seq: number
@@ -140,8 +145,10 @@ function knownTo(session: Session, seq: number): Known | undefined {
  *
  * - `applied`: exactly once, with this result of the state machine (a retry gets the first result).
  * - `busy`: the bounded queue is full; nothing was sent, try again later.
- * - `expired`: too old to tell a first try from a retry; this try changed nothing, an earlier one may have.
- * - `superseded`: the client has since sent a request with a higher number; this try changed nothing.
+ * - `expired`: too old to tell a first try from a retry; this try changed nothing, an earlier one
+ *   may have.
+ * - `superseded`: the client has since sent a request with a higher number; this try changed
+ *   nothing.
  */
 export type Outcome =
   | { readonly kind: 'applied'; readonly result: string }

@@ -1,18 +1,22 @@
 /**
- * One slot: an instance of weak multi-valued consensus, Algorithm 2 of "Rabia: Simplifying State-Machine Replication Through
- * Randomization" (SOSP 2021), extended for members that crash and come back.
+ * One slot: an instance of weak multi-valued consensus, Algorithm 2 of "Rabia: Simplifying
+ * State-Machine Replication Through Randomization" (SOSP 2021), extended for members that crash and
+ * come back.
  *
- * The paper's exchanges are numbered here as rounds: 0 is the proposal, 2p − 1 the state and 2p the vote of phase p. A member has
- * exactly one ballot per round, and only its ballots have to survive a restart.
+ * The paper's exchanges are numbered here as rounds: 0 is the proposal, 2p − 1 the state and 2p the
+ * vote of phase p. A member has exactly one ballot per round, and only its ballots have to survive
+ * a restart.
  *
- * 1. A ballot counts, also for its own member, only when it is durable; until then the member takes no further step.
+ * 1. A ballot counts, also for its own member, only when it is durable; until then the member takes
+ *    no further step.
  * 2. A round ends with n − f ballots of different members, the own one among them.
  * 3. States and votes for 1 name their batch, so a member that decides 1 knows the batch (R1).
- * 4. n − f votes of one phase decide if f + 1 of them are for one value, whichever members they are of and wherever this one is,
- *    since any n − f votes include one of these, and so nobody enters the next phase with another value. A member that is slow to
- *    sync can still answer its clients.
- * 5. All n proposals decide at once if every n − f of them lead to the same state: then no member can vote, or decide, for
- *    anything else (R17). A member therefore waits for all of them, until it is told to `hurry`.
+ * 4. n − f votes of one phase decide if f + 1 of them are for one value, whichever members they are
+ *    of and wherever this one is, since any n − f votes include one of these, and so nobody enters
+ *    the next phase with another value. A member that is slow to sync can still answer its clients.
+ * 5. All n proposals decide at once if every n − f of them lead to the same state: then no member
+ *    can vote, or decide, for anything else (R17). A member therefore waits for all of them, until
+ *    it is told to `hurry`.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -145,7 +149,10 @@ export class Slot {
     return stateFrom(phase + 1, coin(voterSet.epoch, number, phase) === 1 ? batch : undefined)
   }
 
-  /** A batch is what n − f proposals name, and n − f are a majority: without one there is no state but 0. */
+  /**
+   * A batch is what n − f proposals name, and n − f are a majority: without one there is no state
+   * but 0.
+   */
   #concludeProposals(ballots: readonly Ballot[]): Ballot | SlotDecision {
     const n = this.context.voterSet.members.length
     const batch = proposedByMajority(ballots, majority(n))
@@ -176,9 +183,9 @@ export type SlotContext = {
 }
 
 /**
- * The mutable state as data. `own` are the durable ballots of this member by round, which is all that survives a restart;
- * `pending` is on its way to the disk; `heard` are the ballots of the current round and of later ones, by round and then by
- * member.
+ * The mutable state as data. `own` are the durable ballots of this member by round, which is all
+ * that survives a restart; `pending` is on its way to the disk; `heard` are the ballots of the
+ * current round and of later ones, by round and then by member.
  */
 export type SlotState = {
   readonly own: Ballot[]
@@ -212,21 +219,26 @@ type BallotInput = {
   readonly ballot: Ballot
 }
 
-/** `send` goes to all other members; `violation` is a member that said two things in one round (R3). */
+/**
+ * `send` goes to all other members; `violation` is a member that said two things in one round (R3).
+ */
 export type SlotEffect =
   | { readonly kind: 'persist'; readonly ballot: Ballot }
   | { readonly kind: 'send'; readonly ballot: Ballot }
   | { readonly kind: 'decided'; readonly batch: BatchId | undefined }
   | { readonly kind: 'violation'; readonly from: NodeId }
 
-/** The state of a slot in which nothing has happened, or of a restarted member that recorded `own`. */
+/**
+ * The state of a slot in which nothing has happened, or of a restarted member that recorded `own`.
+ */
 export function emptySlot(own: readonly Ballot[] = []): SlotState {
   return { own: [...own], pending: undefined, heard: new Map(), decision: undefined }
 }
 
 /**
- * Ballots of later rounds are dropped, to be repeated by their sender. A phase ends with probability ½ or more, so a
- * member that is 16 of them behind gets the decision rather than the ballots.
+ * Ballots of later rounds are dropped, to be repeated by their sender. A phase ends with
+ * probability ½ or more, so a member that is 16 of them behind gets the decision rather than the
+ * ballots.
  */
 const ROUNDS_AHEAD_MAX = 32
 
@@ -261,7 +273,9 @@ function proposedByMajority(ballots: readonly Ballot[], needed: number): BatchId
   return undefined
 }
 
-/** Two majorities of proposals share a member, hence all states and votes of a slot name one batch. */
+/**
+ * Two majorities of proposals share a member, hence all states and votes of a slot name one batch.
+ */
 function soleBatch(ballots: readonly Ballot[]): BatchId | undefined {
   let sole: BatchId | undefined
   for (const { batch } of ballots) {

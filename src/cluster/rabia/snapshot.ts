@@ -5,8 +5,8 @@ import type { SessionTable } from './session.ts'
 import type { SlotNumber } from './slot-number.ts'
 
 /**
- * The state after all slots up to `slot`, as bytes that are the same on all nodes. `slot` is the last applied one; 0 is the
- * genesis, before any slot. `digest` is that of the applied prefix.
+ * The state after all slots up to `slot`, as bytes that are the same on all nodes. `slot` is the
+ * last applied one; 0 is the genesis, before any slot. `digest` is that of the applied prefix.
  */
 export type Snapshot = {
   readonly slot: SlotNumber

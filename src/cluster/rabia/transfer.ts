@@ -10,8 +10,9 @@ import type { SlotNumber } from './slot-number.ts'
 import { isReadable, type Snapshot, snapshotOf } from './snapshot.ts'
 
 /**
- * The snapshots of a replica: takes them, trims the log that they cover, and sends them to nodes for which the decisions are no
- * longer kept. A snapshot from another node is durable here before the state jumps to it.
+ * The snapshots of a replica: takes them, trims the log that they cover, and sends them to nodes
+ * for which the decisions are no longer kept. A snapshot from another node is durable here before
+ * the state jumps to it.
  */
 export class Transfer {
   readonly #ledger: Ledger
@@ -39,7 +40,10 @@ export class Transfer {
     return this.#archive.slot
   }
 
-  /** Whether another node's snapshot is on its way here or to the disk: there is no need to ask for more. */
+  /**
+   * Whether another node's snapshot is on its way here or to the disk: there is no need to ask for
+   * more.
+   */
   get isUnderWay(): boolean {
     return this.#catchUp.isUnderWay || this.#received !== undefined
   }
@@ -109,7 +113,10 @@ export class Transfer {
     }
   }
 
-  /** The disk has the snapshot of `slot`. Returns it if it is ahead of the state, which then has to jump to it. */
+  /**
+   * The disk has the snapshot of `slot`. Returns it if it is ahead of the state, which then has to
+   * jump to it.
+   */
   saved(slot: SlotNumber): Snapshot | undefined {
     const snapshot = this.#archive.saved(slot)
     if (!snapshot) return undefined

@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
 
 /**
- * The voters of a slot. Committed by earlier slots, never a count of live connections (R9): `members` is ascending and without
- * duplicates, and `epoch` grows by one with each change.
+ * The voters of a slot. Committed by earlier slots, never a count of live connections (R9):
+ * `members` is ascending and without duplicates, and `epoch` grows by one with each change.
  */
 export type VoterSet = { readonly epoch: number; readonly members: readonly NodeId[] }
 

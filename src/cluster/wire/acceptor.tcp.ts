@@ -8,7 +8,10 @@ import { AcceptingHandshake, type Introduction, NONCE_BYTES } from './handshake.
 import { type BoundSocket, serverWith } from './socket.tcp.ts'
 import type { Address, Admission, Hello, TransportLimits, TransportOptions } from './transport.ts'
 
-/** Accepts the connections on which peers send. Each is a stranger until its handshake is complete and it is admitted. */
+/**
+ * Accepts the connections on which peers send. Each is a stranger until its handshake is complete
+ * and it is admitted.
+ */
 export class Acceptor {
   readonly #options: AcceptorOptions
   readonly #server: Server
@@ -62,8 +65,8 @@ export class Acceptor {
   #watch(socket: Socket): void {
     const { limits } = this.#options
     const key = remoteEnd(socket)
-    // The key may be in use: all sockets that ended before they were accepted share one, and a remote end may return before its
-    // last socket was seen to close.
+    // The key may be in use: all sockets that ended before they were accepted share one, and a
+    // remote end may return before its last socket was seen to close.
     this.#expel(key)
     const stranger: Stranger = {
       socket,
@@ -138,14 +141,16 @@ export class Acceptor {
   }
 
   async #admit({ to, sought, hello }: Introduction): Promise<Admission> {
-    // The answer tells the peer which node this is. Admitting it would end the connection on which it sends to this node.
+    // The answer tells the peer which node this is. Admitting it would end the connection on which
+    // it sends to this node.
     if (to !== this.#options.transport.hello().node) return { admit: false, reason: 'not-a-member' }
     return this.#options.transport.admit(hello, sought)
   }
 
   #answer({ connection, hello, key, handshake, admission: decision }: Conclusion): void {
     if (connection.hasEnded) return
-    // The membership may have changed meanwhile; it cannot change from here to the end of this function.
+    // The membership may have changed meanwhile; it cannot change from here to the end of this
+    // function.
     const admission = decision.admit ? this.#options.confirm(hello) : decision
     const { answer, keys } = handshake.answer(this.#options.transport.hello(), admission)
     connection.sendPiece(answer)

@@ -1,6 +1,9 @@
 import type { Address } from './transport.ts'
 
-/** The inverse of `formatAddress`, or undefined when `text` is no `host:port`. Port 0 is any free one. */
+/**
+ * The inverse of `formatAddress`, or undefined when `text` is no `host:port`. Port 0 is any free
+ * one.
+ */
 export function parseAddress(text: string): Address | undefined {
   const match = /^(?:\[([0-9A-Fa-f:.%]+)\]|([0-9A-Za-z._-]+)):(\d{1,5})$/.exec(text)
   const host = match?.[1] ?? match?.[2]

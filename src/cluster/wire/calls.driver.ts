@@ -3,8 +3,8 @@
  *
  *     kind (1)  number (6)  the bytes of the question or of the answer
  *
- * A question is sent once; the caller may repeat it. Numbers begin at a random value, so that an answer to an earlier process of
- * this node matches no question of this one.
+ * A question is sent once; the caller may repeat it. Numbers begin at a random value, so that an
+ * answer to an earlier process of this node matches no question of this one.
  */
 import { randomInt } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
@@ -36,7 +36,10 @@ export class Calls {
     })
   }
 
-  /** A question of `length` bytes, for the caller to fill, that may be asked of several nodes without being copied. */
+  /**
+   * A question of `length` bytes, for the caller to fill, that may be asked of several nodes
+   * without being copied.
+   */
   prepare(length: number): PreparedQuestion {
     const number = ++this.#numberLast
     const whole = Buffer.allocUnsafeSlow(HEAD_BYTES + length)
@@ -45,9 +48,10 @@ export class Calls {
   }
 
   /**
-   * Asks `to`. `question` is copied; a prepared one is not and must no longer change, and may be sent to the same node again only
-   * if it was not sent. Fails at once when it cannot be sent, and after `timeoutMs` at the latest. `decode` returns undefined for
-   * bytes that are no answer to this question; they count as malformed.
+   * Asks `to`. `question` is copied; a prepared one is not and must no longer change, and may be
+   * sent to the same node again only if it was not sent. Fails at once when it cannot be sent, and
+   * after `timeoutMs` at the latest. `decode` returns undefined for bytes that are no answer to
+   * this question; they count as malformed.
    */
   call<T>(
     to: NodeId,
@@ -241,7 +245,10 @@ export type CallLimits = {
   /** Questions without an answer yet. */
   readonly asked: number
   readonly askedBytes: number
-  /** Questions of the peer without an answer, or with one that the network has not taken; more are refused. */
+  /**
+   * Questions of the peer without an answer, or with one that the network has not taken; more are
+   * refused.
+   */
   readonly served: number
   readonly servedBytes: number
 }
@@ -252,7 +259,10 @@ const HEAD_BYTES = 7
 /** The largest question or answer. */
 const CALL_BYTES_MAX = PAYLOAD_BYTES_MAX - HEAD_BYTES
 
-/** As many requests as a node has at once under heavy load; together with three peers some 100 MiB at the very most. */
+/**
+ * As many requests as a node has at once under heavy load; together with three peers some 100 MiB
+ * at the very most.
+ */
 const DEFAULT_LIMITS: CallLimits = {
   asked: 1_024,
   askedBytes: 16 * 1_024 * 1_024,

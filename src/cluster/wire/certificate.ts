@@ -1,4 +1,7 @@
-/** What is wrong with a certificate and what to do, by the error code of TLS; undefined for other codes. */
+/**
+ * What is wrong with a certificate and what to do, by the error code of TLS; undefined for other
+ * codes.
+ */
 export function certificateFault(code: string | undefined): string | undefined {
   if (code === undefined) return undefined
   return FAULTS[code] ?? (UNTRUSTED.test(code) ? `${STRANGER} (${code})` : undefined)

@@ -12,7 +12,10 @@ export interface PeerNetwork {
   listen(channel: Channel, listener: ChannelListener): void
 }
 
-/** Called one at a time; none may throw. Payloads are the listener's, and keep alive the memory around them. */
+/**
+ * Called one at a time; none may throw. Payloads are the listener's, and keep alive the memory
+ * around them.
+ */
 export type ChannelListener = {
   /** False when the payload is no message of this channel. */
   receive(from: NodeId, payload: Uint8Array): boolean

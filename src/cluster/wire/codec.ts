@@ -48,8 +48,8 @@ export function decodeMessage(bytes: Uint8Array): Result<Message, Malformed> {
 }
 
 /**
- * Uses only lists, numbers, texts, booleans, null and bytes of msgpack. Bytes are copied, since a replica that gathers a snapshot
- * would otherwise keep whole frames in memory.
+ * Uses only lists, numbers, texts, booleans, null and bytes of msgpack. Bytes are copied, since a
+ * replica that gathers a snapshot would otherwise keep whole frames in memory.
  */
 const packr = new Packr({ useRecords: false, copyBuffers: true })
 

@@ -7,8 +7,8 @@ import { LENGTH_BYTES, Splitter } from './splitter.ts'
 import type { Channel } from './transport.ts'
 
 /**
- * One TCP connection, dialed or accepted: first pieces of a handshake, then frames once it was opened with keys. It ends at the
- * first protocol error, and reports it once.
+ * One TCP connection, dialed or accepted: first pieces of a handshake, then frames once it was
+ * opened with keys. It ends at the first protocol error, and reports it once.
  */
 export class Connection {
   readonly #socket: Socket
@@ -72,8 +72,9 @@ export class Connection {
   }
 
   /**
-   * Sends a sign of life, and ends an open connection without one from the other side for `SILENT_TICKS_MAX` ticks. Ticks are
-   * counted, not milliseconds: after a pause of this process, data that arrived meanwhile is read first.
+   * Sends a sign of life, and ends an open connection without one from the other side for
+   * `SILENT_TICKS_MAX` ticks. Ticks are counted, not milliseconds: after a pause of this process,
+   * data that arrived meanwhile is read first.
    */
   tick(): void {
     if (this.#frames === undefined || this.#hasEnded) return

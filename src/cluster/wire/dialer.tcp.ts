@@ -15,7 +15,10 @@ import {
   type TransportOptions,
 } from './transport.ts'
 
-/** Maintains the connection on which this node sends to one peer: dials, shakes hands, and starts over when it ends. */
+/**
+ * Maintains the connection on which this node sends to one peer: dials, shakes hands, and starts
+ * over when it ends.
+ */
 export class Dialer {
   readonly #options: DialerOptions
   #peer: Peer
@@ -50,7 +53,10 @@ export class Dialer {
     return this.#incarnation !== undefined
   }
 
-  /** The committed data of the peer has changed. A connection to another address or incarnation ends at once. */
+  /**
+   * The committed data of the peer has changed. A connection to another address or incarnation ends
+   * at once.
+   */
   update(peer: Peer): void {
     const hasMoved = peer.address !== this.#peer.address
     this.#peer = peer
@@ -78,8 +84,9 @@ export class Dialer {
   }
 
   /**
-   * Messages of one turn of the event loop are sent together. Consensus messages leave at the end of the callback, with
-   * everything queued by then, since all members wait for them and a turn may have many requests.
+   * Messages of one turn of the event loop are sent together. Consensus messages leave at the end
+   * of the callback, with everything queued by then, since all members wait for them and a turn may
+   * have many requests.
    */
   send(channel: Channel, payload: Uint8Array): boolean {
     if (!this.isConnected || !this.#outbox.add(channel, payload)) return false
@@ -233,8 +240,8 @@ export class Dialer {
   }
 
   /**
-   * If all members have moved, they must find each other before they can commit their new addresses. Trying a wrong address is
-   * safe, since the other side has to prove who it is.
+   * If all members have moved, they must find each other before they can commit their new
+   * addresses. Trying a wrong address is safe, since the other side has to prove who it is.
    */
   #nextAddress(): string {
     const { address, otherAddress = address } = this.#peer
@@ -247,11 +254,15 @@ export class Dialer {
     const { backOffMs, backOffMaxMs } = this.#options.limits
     const pauseMs = Math.min(backOffMaxMs, backOffMs * 2 ** this.#failures)
     this.#failures++
-    // Between half and all of it, so that nodes that lost each other together do not return together.
+    // Between half and all of it, so that nodes that lost each other together do not return
+    // together.
     this.#retry = setTimeout(() => this.#dial(), pauseMs * (0.5 + Math.random() / 2))
   }
 
-  /** Sends queued messages as far as the connection takes them, and reports when there is room again. */
+  /**
+   * Sends queued messages as far as the connection takes them, and reports when there is room
+   * again.
+   */
   #drain(): void {
     clearImmediate(this.#turn)
     this.#turn = undefined

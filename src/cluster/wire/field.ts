@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/ids.ts'
 
 /**
- * Packs a part of a message as a msgpack value, and checks it when it arrives. `unpack` gets values from other nodes, and throws
- * `MalformedError` unless `pack` could have made them.
+ * Packs a part of a message as a msgpack value, and checks it when it arrives. `unpack` gets values
+ * from other nodes, and throws `MalformedError` unless `pack` could have made them.
  */
 export type Field<T> = {
   pack(value: T): unknown

@@ -1,12 +1,13 @@
 /**
- * The frames between two nodes after their handshake: a length (u32, of what follows), the version, the place of the frame on its
- * connection (u48), a MAC of these two and of all that follows, and the messages of one moment, perhaps none. Each is a channel,
- * a length (u32) and a payload.
+ * The frames between two nodes after their handshake: a length (u32, of what follows), the version,
+ * the place of the frame on its connection (u48), a MAC of these two and of all that follows, and
+ * the messages of one moment, perhaps none. Each is a channel, a length (u32) and a payload.
  *
- * Rule 1  Each direction of each connection has its own key, which reveals altered frames, those of other connections and those
- *         of strangers, without telling them apart.
- * Rule 2  The places count up from 0 without gaps, so a frame that is repeated, left out or moved is noticed; and no key ever
- *         seals two frames under one nonce, which would reveal how to forge them.
+ * Rule 1  Each direction of each connection has its own key, which reveals altered frames, those of
+ *         other connections and those of strangers, without telling them apart.
+ * Rule 2  The places count up from 0 without gaps, so a frame that is repeated, left out or moved
+ *         is noticed; and no key ever seals two frames under one nonce, which would reveal how to
+ *         forge them.
  * Rule 3  After the first such frame the connection cannot be trusted, and ends.
  */
 import { timingSafeEqual } from 'node:crypto'
@@ -19,21 +20,24 @@ import { LENGTH_BYTES, SHARED_BYTES_MAX } from './splitter.ts'
 import type { Channel } from './transport.ts'
 
 /**
- * The version of frames and handshake. Nodes refuse any other, so it has to stay as long as its nodes are upgraded one by one.
- * New things go into messages (`FEATURES`).
+ * The version of frames and handshake. Nodes refuse any other, so it has to stay as long as its
+ * nodes are upgraded one by one. New things go into messages (`FEATURES`).
  */
 export const PROTOCOL_VERSION = 6
 
 /**
- * The largest record of the consensus log (8 MiB) plus the decisions before it in one message, so that everything that can be
- * decided can be sent.
+ * The largest record of the consensus log (8 MiB) plus the decisions before it in one message, so
+ * that everything that can be decided can be sent.
  */
 export const PAYLOAD_BYTES_MAX = 9 * 1_024 * 1_024
 
 /** Version and place. */
 const SEALED_BYTES = 7
 
-/** A full GMAC; for the largest frame one forgery in 2^108 succeeds, and a connection ends after the first attempt. */
+/**
+ * A full GMAC; for the largest frame one forgery in 2^108 succeeds, and a connection ends after the
+ * first attempt.
+ */
 const MAC_BYTES = 16
 
 const NONCE_BYTES = 12
@@ -52,7 +56,9 @@ export type Message = { readonly channel: Channel; readonly payload: Uint8Array 
 /** What is wrong with a frame; `foreign` and `replayed` as in `DropReason`. */
 export type FrameFault = 'malformed' | 'foreign' | 'replayed'
 
-/** Makes the MACs for one direction of one connection. There are two kinds, each with its own key. */
+/**
+ * Makes the MACs for one direction of one connection. There are two kinds, each with its own key.
+ */
 export class Seal {
   readonly #long: Uint8Array
   readonly #short: Uint8Array
@@ -62,7 +68,10 @@ export class Seal {
     this.#short = hmacSha256(key, utf8('short frames'))
   }
 
-  /** The MAC of a frame, over its version and place (`sealed`), which are unique, and its messages (`body`). */
+  /**
+   * The MAC of a frame, over its version and place (`sealed`), which are unique, and its messages
+   * (`body`).
+   */
   of(sealed: Uint8Array, ...body: readonly Uint8Array[]): Uint8Array {
     const bodyBytes = body.reduce((sum, { length }) => sum + length, 0)
     if (SEALED_BYTES + bodyBytes <= SHORT_MAC_BYTES_MAX) {
@@ -84,8 +93,9 @@ export class FrameWriter {
   }
 
   /**
-   * The pieces of the next frame with these messages. A single payload is the last piece itself, so that connections can share
-   * it. Several payloads are copied, and together must not exceed the limit for one.
+   * The pieces of the next frame with these messages. A single payload is the last piece itself, so
+   * that connections can share it. Several payloads are copied, and together must not exceed the
+   * limit for one.
    */
   frame(messages: readonly Message[]): readonly Uint8Array[] {
     const [first] = messages
@@ -123,7 +133,9 @@ export class FrameReader {
     this.#seal = new Seal(key)
   }
 
-  /** The messages of the frame that `piece` is, without its length; the payloads are views of it. */
+  /**
+   * The messages of the frame that `piece` is, without its length; the payloads are views of it.
+   */
   read(piece: Uint8Array): Result<readonly Message[], FrameFault> {
     if (piece.length < HEADER_BYTES) return err('malformed')
     const sealed = piece.subarray(0, SEALED_BYTES)
@@ -145,8 +157,8 @@ export class FrameReader {
 }
 
 /**
- * Frees the memory of a received payload, or of a part of it, once nothing of it is used. Only long payloads have memory of their
- * own; others are left to the garbage collector.
+ * Frees the memory of a received payload, or of a part of it, once nothing of it is used. Only long
+ * payloads have memory of their own; others are left to the garbage collector.
  */
 export function giveBackPayload({ buffer, length }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && length > SHARED_BYTES_MAX) buffer.transfer(0)

@@ -1,14 +1,17 @@
 /**
- * The handshake, without I/O: two nodes prove that they know the secret, exchange their identities, and derive keys for their
- * frames. The node that was dialed speaks first:
+ * The handshake, without I/O: two nodes prove that they know the secret, exchange their identities,
+ * and derive keys for their frames. The node that was dialed speaks first:
  *
- *   greeting       acceptor → dialer   version, nonce introduction   dialer → acceptor   version, nonce, whom and which disk it
- *   wants to reach, hello, proof answer         acceptor → dialer   verdict, hello, proof
+ *     greeting       acceptor → dialer   version, nonce
+ *     introduction   dialer → acceptor   version, nonce, the wanted node and disk, hello, proof
+ *     answer         acceptor → dialer   verdict, hello, proof
  *
- * Rule 1  A proof is an HMAC under the secret of everything said before it, so it is good for this connection only. Inside TLS it
- *         also covers the identity of the TLS session (RFC 9266), which reveals a man in the middle.
+ * Rule 1  A proof is an HMAC under the secret of everything said before it, so it is good for this
+ *         connection only. Inside TLS it also covers the identity of the TLS session (RFC 9266),
+ *         which reveals a man in the middle.
  * Rule 2  Nothing but nonces is read before the proof has been checked, in constant time.
- * Rule 3  Dialer and acceptor prove and derive under different labels, so nothing can be sent back to its sender.
+ * Rule 3  Dialer and acceptor prove and derive under different labels, so nothing can be sent back
+ *         to its sender.
  * Rule 4  The keys come from the secret and the whole conversation: no two connections share one.
  */
 import { timingSafeEqual } from 'node:crypto'
@@ -36,16 +39,23 @@ export type HandshakeOptions = {
   readonly channelBinding: Uint8Array
 }
 
-/** `unauthenticated`: the other side does not know the secret, or the conversation was altered on its way. */
+/**
+ * `unauthenticated`: the other side does not know the secret, or the conversation was altered on
+ * its way.
+ */
 export type HandshakeFault = 'malformed' | 'unauthenticated'
 
 /** The keys of the frames that a node sends and receives on one connection. */
 export type SessionKeys = { readonly sending: Uint8Array; readonly receiving: Uint8Array }
 
-/** The dialer's identity, and the node that it expects: another one may have that address by now. */
+/**
+ * The dialer's identity, and the node that it expects: another one may have that address by now.
+ */
 export type Introduction = {
   readonly to: NodeId
-  /** The incarnation that is committed for it, if any, since a node may have another disk by now. */
+  /**
+   * The incarnation that is committed for it, if any, since a node may have another disk by now.
+   */
   readonly sought: string | undefined
   readonly hello: Hello
 }
@@ -134,7 +144,10 @@ const ACCEPTOR_PROOF = utf8('aether acceptor proof ')
 const DIALER_KEY = utf8('aether dialer frames ')
 const ACCEPTOR_KEY = utf8('aether acceptor frames ')
 
-/** An id is part of log lines, and the whole hello must fit into a handshake of `HANDSHAKE_BYTES_MAX`. */
+/**
+ * An id is part of log lines, and the whole hello must fit into a handshake of
+ * `HANDSHAKE_BYTES_MAX`.
+ */
 const NAME = /^[!-~]{1,255}$/
 const TEXT_UNITS_MAX = 255
 

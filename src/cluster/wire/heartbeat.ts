@@ -10,7 +10,9 @@ import { type Vitals, vitals } from './vitals.ts'
 export type Heartbeat = {
   /** The members that the sender hears. */
   readonly hears: readonly NodeId[]
-  /** The members that have not been down for a while, as the sender has seen it; perhaps itself too. */
+  /**
+   * The members that have not been down for a while, as the sender has seen it; perhaps itself too.
+   */
   readonly steady: readonly NodeId[]
   /** The sender is about to stop and should lead nothing. */
   readonly isLeaving: boolean

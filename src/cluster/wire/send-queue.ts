@@ -10,8 +10,8 @@ import {
 } from './transport.ts'
 
 /**
- * Messages that wait for a connection, bounded. Consensus and heartbeats go first, then replicas and the map, then bulk; each has
- * its own limit.
+ * Messages that wait for a connection, bounded. Consensus and heartbeats go first, then replicas
+ * and the map, then bulk; each has its own limit.
  */
 export class SendQueue {
   readonly #consensus: Lane
@@ -34,7 +34,10 @@ export class SendQueue {
     return isTaken
   }
 
-  /** The messages to send next, at most `bytesMax` with what each costs beside its payload, but at least one. Empty when nothing waits. */
+  /**
+   * The messages to send next, at most `bytesMax` with what each costs beside its payload, but at
+   * least one. Empty when nothing waits.
+   */
   take(bytesMax: number): readonly Message[] {
     const taken: Message[] = []
     let bytes = 0

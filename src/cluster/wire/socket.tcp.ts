@@ -9,21 +9,26 @@ export type BoundSocket = { readonly socket: Socket; channelBinding(): Uint8Arra
 /** Begins to connect; with TLS, the socket carries decrypted data. */
 export type Dial = (address: Address) => BoundSocket
 
-/** How to reach peers, inside TLS when it is configured. Throws when the parts of `tls` do not fit together. */
+/**
+ * How to reach peers, inside TLS when it is configured. Throws when the parts of `tls` do not fit
+ * together.
+ */
 export function dialWith(tls: TransportTls | undefined): Dial {
   if (tls === undefined) return (address) => withoutTls(dialTcp(address))
   const options = tlsOptions(tls)
   return (address) => {
     const servername = isIP(address.host) === 0 ? { servername: address.host } : {}
-    // The name in the certificate is ignored: the handshake, bound to this session, proves who the other side is.
+    // The name in the certificate is ignored: the handshake, bound to this session, proves who the
+    // other side is.
     const checkServerIdentity = () => undefined
     return withTls(dialTls({ ...options, ...address, ...servername, checkServerIdentity }))
   }
 }
 
 /**
- * A server that hands over each connection twice: to `onRaw` when it has been accepted, and to `onReady` when TLS has
- * let it pass, or at once without TLS. `onMistrusted` hears of those whose certificate was refused, and why.
+ * A server that hands over each connection twice: to `onRaw` when it has been accepted, and to
+ * `onReady` when TLS has let it pass, or at once without TLS. `onMistrusted` hears of those whose
+ * certificate was refused, and why.
  */
 export function serverWith(
   tls: TransportTls | undefined,

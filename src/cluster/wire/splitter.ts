@@ -5,14 +5,15 @@ import { giveBack, transientBytes } from '../../base/transient.ts'
 export const LENGTH_BYTES = 4
 
 /**
- * Small messages share a frame up to this size, which then costs little beside its bytes; and frames up to this size may share
- * their memory. Longer ones are alone.
+ * Small messages share a frame up to this size, which then costs little beside its bytes; and
+ * frames up to this size may share their memory. Longer ones are alone.
  */
 export const SHARED_BYTES_MAX = 64 * 1_024
 
 /**
- * Cuts a stream of bytes into its length-prefixed pieces. Holds little more than the pushed bytes that were not taken yet: one
- * piece and a chunk at most, if everything is taken between two pushes.
+ * Cuts a stream of bytes into its length-prefixed pieces. Holds little more than the pushed bytes
+ * that were not taken yet: one piece and a chunk at most, if everything is taken between two
+ * pushes.
  */
 export class Splitter {
   #chunks: Uint8Array[] = []

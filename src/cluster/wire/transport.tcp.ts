@@ -16,7 +16,10 @@ import {
   type TransportOptions,
 } from './transport.ts'
 
-/** The transport of a node: TCP, inside TLS when it is configured. Throws when the parts of TLS do not fit together. */
+/**
+ * The transport of a node: TCP, inside TLS when it is configured. Throws when the parts of TLS do
+ * not fit together.
+ */
 export class TcpTransport implements Transport {
   readonly #options: TransportOptions
   readonly #limits: TransportLimits
@@ -104,7 +107,8 @@ export class TcpTransport implements Transport {
 export const TRANSPORT_LIMITS: TransportLimits = {
   // Some hundred batches, more than the largest frame.
   consensusQueueBytes: 16 * 1_024 * 1_024,
-  // Several of the largest frames of replicas (some 9 MiB). Lost ones are fetched again, which costs more than waiting.
+  // Several of the largest frames of replicas (some 9 MiB). Lost ones are fetched again, which
+  // costs more than waiting.
   mapQueueBytes: 32 * 1_024 * 1_024,
   // What a fast network carries in a few milliseconds; more would only wait here.
   bulkQueueBytes: 2 * 1_024 * 1_024,

@@ -2,21 +2,24 @@ import type { NodeId } from '../../base/ids.ts'
 import type { FrameCounts } from './count.ts'
 
 /**
- * Carries payloads between the nodes of a cluster. Best effort: a payload may be lost, never altered, repeated or taken from a
- * stranger, and those of one channel arrive in the order in which they were sent.
+ * Carries payloads between the nodes of a cluster. Best effort: a payload may be lost, never
+ * altered, repeated or taken from a stranger, and those of one channel arrive in the order in which
+ * they were sent.
  *
- * Every node dials each of its peers and sends on that connection; it receives on those it has accepted.
+ * Every node dials each of its peers and sends on that connection; it receives on those it has
+ * accepted.
  */
 export interface Transport {
   /**
-   * Opens the listener and resolves with its address, including the port that was chosen for 0. Rejects when it cannot listen.
+   * Opens the listener and resolves with its address, including the port that was chosen for 0.
+   * Rejects when it cannot listen.
    */
   listen(): Promise<Address>
   /** Ends every connection and the listener. No callback comes after it has resolved. */
   close(): Promise<void>
   /**
-   * Sets the peers to connect to; this node itself may be among them. Ends all connections with other nodes and with other
-   * incarnations at once, then dials new peers.
+   * Sets the peers to connect to; this node itself may be among them. Ends all connections with
+   * other nodes and with other incarnations at once, then dials new peers.
    */
   setPeers(peers: readonly Peer[]): void
   /**
@@ -36,14 +39,17 @@ export type TransportOptions = {
   readonly listen: Address
   readonly tls?: TransportTls
   readonly limits?: Partial<TransportLimits>
-  /** Counts dropped frames; `frameCounts()` makes one. Receivers count malformed payloads here too. */
+  /**
+   * Counts dropped frames; `frameCounts()` makes one. Receivers count malformed payloads here too.
+   */
   readonly counts: FrameCounts
   /** This node's identity, asked at each handshake. */
   hello(): Hello
   /**
-   * Whether to exchange frames with a node that has proved to know the secret and sent `hello`. Called for dialed and accepted
-   * connections; no frame is exchanged before the answer. `setPeers` has the last word. A rejection ends the connection. `sought`
-   * is the incarnation of this node that a dialing peer knows as a member, if any.
+   * Whether to exchange frames with a node that has proved to know the secret and sent `hello`.
+   * Called for dialed and accepted connections; no frame is exchanged before the answer. `setPeers`
+   * has the last word. A rejection ends the connection. `sought` is the incarnation of this node
+   * that a dialing peer knows as a member, if any.
    */
   admit(hello: Hello, sought?: string): Admission | Promise<Admission>
   /** The receiver owns `payload`, a view that keeps the memory around it alive. */
@@ -53,13 +59,16 @@ export type TransportOptions = {
   /** `send` no longer reaches `peer`; `reason` is for the operator. */
   onDisconnected(peer: NodeId, reason: string): void
   /**
-   * An attempt to reach `peer` has failed; it is repeated, at another address if there is one. Called for each attempt.
-   * `isRefused`: the machine answers, but nothing listens on the port.
+   * An attempt to reach `peer` has failed; it is repeated, at another address if there is one.
+   * Called for each attempt. `isRefused`: the machine answers, but nothing listens on the port.
    */
   onUnreachable?(peer: NodeId, reason: string, isRefused: boolean): void
   /** `peer`, authenticated and at `epoch`, does not admit this node. It is tried again even so. */
   onRefused(peer: NodeId, reason: RefusalReason, epoch: number): void
-  /** A client at `host` has connected with a certificate that is not accepted; `reason` is for the operator. Called each time. */
+  /**
+   * A client at `host` has connected with a certificate that is not accepted; `reason` is for the
+   * operator. Called each time.
+   */
   onMistrusted?(host: string, reason: string): void
   /** A full queue to `peer`, other than that of consensus, has room again. */
   onDrain?(peer: NodeId): void
@@ -71,8 +80,8 @@ export type Peer = {
   /** `host:port`; an IPv6 host is in brackets. */
   readonly address: string
   /**
-   * Tried when the peer is not found at `address`, which may be out of date. So is the address that it names when it dials this
-   * node.
+   * Tried when the peer is not found at `address`, which may be out of date. So is the address that
+   * it names when it dials this node.
    */
   readonly otherAddress?: string | undefined
   readonly incarnation: string | undefined
@@ -110,7 +119,10 @@ export const REFUSAL_REASONS = [
 
 export type Address = { readonly host: string; readonly port: number }
 
-/** The parts of TLS, each PEM: nodes present the certificate and accept those that `authority` has signed. */
+/**
+ * The parts of TLS, each PEM: nodes present the certificate and accept those that `authority` has
+ * signed.
+ */
 export type TransportTls = {
   readonly certificate: Uint8Array
   readonly key: Uint8Array
@@ -118,8 +130,8 @@ export type TransportTls = {
 }
 
 /**
- * The subject of a message, 1 to 255. Consensus and heartbeats go first and share a queue; then come replicas and the map with
- * another; all others share a bulk queue.
+ * The subject of a message, 1 to 255. Consensus and heartbeats go first and share a queue; then
+ * come replicas and the map with another; all others share a bulk queue.
  */
 export type Channel = number
 
@@ -158,7 +170,10 @@ export type TransportLimits = {
   readonly strangersPerHost: number
   /** From connecting to the first frame. */
   readonly handshakeMs: number
-  /** How often a sign of life is sent; a connection ends after three of these without one from the other side. */
+  /**
+   * How often a sign of life is sent; a connection ends after three of these without one from the
+   * other side.
+   */
   readonly pingMs: number
   /** Pause before the second attempt to reach a peer; it doubles with each, up to the longest. */
   readonly backOffMs: number

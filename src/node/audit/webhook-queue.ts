@@ -75,7 +75,9 @@ export class WebhookQueue {
     )
   }
 
-  /** Deletes messages of `head` and stores the latest attempt; resolves with whether that worked. */
+  /**
+   * Deletes messages of `head` and stores the latest attempt; resolves with whether that worked.
+   */
   settle(done: readonly Queued[], attempt: Attempt | undefined): Promise<boolean> {
     const operations = done.map(({ sortKey }): MapOperation => ({ kind: 'delete', sortKey }))
     if (attempt) operations.push({ kind: 'put', sortKey: STATUS, value: encodeEntry(attempt) })

@@ -51,7 +51,9 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
   }
 }
 
-/** Metrics of the nodes' progress and connections, under `aether_consensus_` and `aether_cluster_`. */
+/**
+ * Metrics of the nodes' progress and connections, under `aether_consensus_` and `aether_cluster_`.
+ */
 export function showCluster(registry: Registry, cluster: ShownCluster): void {
   const registers = [registry]
   new Gauge({

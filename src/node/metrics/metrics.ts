@@ -1,7 +1,10 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import type { Metrics } from '../../slice/index.ts'
 
-/** Everything `/metrics` shows. One registry a node, so that several nodes may run in one process in tests. */
+/**
+ * Everything `/metrics` shows. One registry a node, so that several nodes may run in one process in
+ * tests.
+ */
 export class NodeMetrics {
   readonly #registry = new Registry()
   readonly #requests: Counter<'method' | 'status'>
@@ -45,8 +48,8 @@ export class NodeMetrics {
   }
 
   /**
-   * Called for each answered request, so it only takes notes; the registry is updated when it is read, or for many requests at a
-   * time.
+   * Called for each answered request, so it only takes notes; the registry is updated when it is
+   * read, or for many requests at a time.
    */
   request(method: string, status: number, durationMs: number): void {
     const known = KNOWN_METHODS.has(method) ? method : 'OTHER'
@@ -128,7 +131,10 @@ export class NodeMetrics {
 /** A few kilobytes. Recording durations in batches takes a tenth of the time. */
 const RECENT_MAX = 1_000
 
-/** Each sample wakes the process up: the default of 10 ms takes a fifth of an idle node's processor time. */
+/**
+ * Each sample wakes the process up: the default of 10 ms takes a fifth of an idle node's processor
+ * time.
+ */
 const EVENT_LOOP_SAMPLE_MS = 100
 
 /** A client may send any method; only these become labels. */

@@ -34,7 +34,10 @@ export const ReportedTraffic = z.object({
 
 type Reported = z.infer<typeof ReportedTraffic>
 
-/** Metrics of the routes, as the router of this node has reported them last; for a moment there are two. */
+/**
+ * Metrics of the routes, as the router of this node has reported them last; for a moment there are
+ * two.
+ */
 export class RouteMetrics {
   /** By instance. */
   readonly #reports = new Map<string, Reported>()

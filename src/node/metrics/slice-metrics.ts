@@ -49,7 +49,10 @@ export class SliceMetrics {
     this.#reports.set(instance, metrics)
   }
 
-  /** The Prometheus text format. Of a name that several slices use in different ways, the first one is shown. */
+  /**
+   * The Prometheus text format. Of a name that several slices use in different ways, the first one
+   * is shown.
+   */
   text(): string {
     const running = this.#running()
     const ids = new Set(running.map(({ id }) => id))

@@ -1,6 +1,9 @@
 import { hash } from 'node:crypto'
 
-/** The page's stylesheet: readable on a phone and on a wide screen, in the reader's choice of light or dark. */
+/**
+ * The page's stylesheet: readable on a phone and on a wide screen, in the reader's choice of light
+ * or dark.
+ */
 export const STYLE = `
 :root{color-scheme:light dark;--back:#f5f6f8;--card:#fff;--text:#1c2330;--faint:#596377;--line:#dde1e8;--link:#0b5cad;--code:#f1f3f7;--good:#17734a;--busy:#8a5a00;--bad:#b3261e}
 @media(prefers-color-scheme:dark){:root{--back:#12151b;--card:#1b2029;--text:#e4e8ef;--faint:#9fa9ba;--line:#303846;--link:#83b9f5;--code:#141920;--good:#6fd3a2;--busy:#ecc06c;--bad:#ff9d92}}
@@ -86,7 +89,9 @@ setInterval(async () => {
 }, 15000)
 `
 
-/** Nothing but this style and this script is applied or run, and nobody else's page may frame it. */
+/**
+ * Nothing but this style and this script is applied or run, and nobody else's page may frame it.
+ */
 export const POLICY = [
   "default-src 'none'",
   `style-src '${digestOf(STYLE)}'`,

@@ -11,7 +11,9 @@ import {
   versionsIn,
 } from '../state/records.ts'
 
-/** The coordinates of all jars that run, are being rolled out, or that a failed change returns to. */
+/**
+ * The coordinates of all jars that run, are being rolled out, or that a failed change returns to.
+ */
 export async function artifactsInUse(
   control: ControlStore,
 ): Promise<Result<readonly string[], Unavailable>> {

@@ -13,7 +13,10 @@ export type CallRequest = {
   readonly body: CallBody | undefined
 }
 
-/** The client's body is passed on as it comes. `isPart`: as the last member of an object, which is closed after it. */
+/**
+ * The client's body is passed on as it comes. `isPart`: as the last member of an object, which is
+ * closed after it.
+ */
 export type CallBody = { readonly framing: 'as-is' | 'chunked'; readonly isPart: boolean }
 
 export type ClientBody = {
@@ -30,8 +33,8 @@ const DEADLINE_MS = 300_000
 export type CallRefusal = 'path' | 'content-type' | 'encoding' | 'too-large'
 
 /**
- * The call for a request to the route. `(body)` alone passes on what the client sends; any other list becomes an object with these
- * members.
+ * The call for a request to the route. `(body)` alone passes on what the client sends; any other
+ * list becomes an object with these members.
  */
 export function callRequest(
   {

@@ -25,7 +25,10 @@ export type Client = {
   readonly requestId: string
 }
 
-/** The proxies in front of the router whose word about a client counts: those on this machine, and those that were named. */
+/**
+ * The proxies in front of the router whose word about a client counts: those on this machine, and
+ * those that were named.
+ */
 export class TrustedProxies {
   readonly #named: BlockList | undefined
 

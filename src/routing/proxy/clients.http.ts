@@ -3,12 +3,15 @@ import { Server as SecureServer } from 'node:https'
 import { Socket } from 'node:net'
 import { IdleTimer } from '../upstream/idle-timer.tcp.ts'
 
-/** The most further requests that a client may send before it has its answer; they wait, and take some kilobytes each. */
+/**
+ * The most further requests that a client may send before it has its answer; they wait, and take
+ * some kilobytes each.
+ */
 const PIPELINED_MAX = 100
 
 /**
- * A client that is still sending when it has its answer may continue for this long. If the connection was closed at once, its
- * system would drop the answer.
+ * A client that is still sending when it has its answer may continue for this long. If the
+ * connection was closed at once, its system would drop the answer.
  */
 const LINGER_MS = 30_000
 
@@ -32,7 +35,9 @@ type Connection = {
   pipelined: number
 }
 
-/** The connections of clients: each has one request served at a time, and ends between two of them. */
+/**
+ * The connections of clients: each has one request served at a time, and ends between two of them.
+ */
 export class Clients {
   readonly #connections = new Map<Socket, Connection>()
   readonly #sweeper = setInterval(() => {
@@ -56,8 +61,8 @@ export class Clients {
   }
 
   /**
-   * Calls `serve` when all earlier requests of the connection are answered, so that one client cannot have many requests handled
-   * at a time.
+   * Calls `serve` when all earlier requests of the connection are answered, so that one client
+   * cannot have many requests handled at a time.
    */
   take(request: IncomingMessage, response: ServerResponse, serve: () => void): void {
     const connection = this.#connections.get(request.socket)
@@ -101,7 +106,10 @@ export class Clients {
     return true
   }
 
-  /** Ends every connection after its current or next request, or when none comes; resolves when the last one has ended. */
+  /**
+   * Ends every connection after its current or next request, or when none comes; resolves when the
+   * last one has ended.
+   */
   async close(): Promise<void> {
     this.#isClosing = true
     clearInterval(this.#sweeper)
@@ -119,7 +127,10 @@ export class Clients {
   }
 }
 
-/** Then the response has given its socket away without having ended; who speaks over it may be silent for long. */
+/**
+ * Then the response has given its socket away without having ended; who speaks over it may be
+ * silent for long.
+ */
 function isTunnel(response: ServerResponse | undefined): boolean {
   return response !== undefined && response.socket === null && !response.writableFinished
 }

@@ -103,7 +103,8 @@ export class Forwarder {
       })
       if (outcome === 'answered') return
       if (outcome === 'not-taken' || outcome === 'refused') program = next()
-      // A kept connection may be closed at any moment, so the same program is asked again when there is no other.
+      // A kept connection may be closed at any moment, so the same program is asked again when
+      // there is no other.
       else if (outcome === 'no-answer' && takeRepeat())
         program = isSticky ? program : (next() ?? program)
       else {
@@ -157,7 +158,10 @@ function bodyBytesMaxOf({ call, bodyBytesMax = Number.POSITIVE_INFINITY }: Route
   return call === undefined ? bodyBytesMax : Math.min(bodyBytesMax, CALL_BYTES_MAX)
 }
 
-/** Answers for the slice when its answer has not begun in time. That takes the request away from the program. */
+/**
+ * Answers for the slice when its answer has not begun in time. That takes the request away from the
+ * program.
+ */
 function limitTime({ request, response, body }: Incoming, slice: string, timeoutMs: number): void {
   let timer: NodeJS.Timeout | undefined
   const start = () => {

@@ -1,8 +1,9 @@
 import { CALL_BYTES_MAX } from '../../calls/index.ts'
 
 /**
- * Watches a client's body on its way into the input of a method. As a part of an object it has to be a single value, or the client
- * could add members of its own. The rest of JSON's rules is left to the program.
+ * Watches a client's body on its way into the input of a method. As a part of an object it has to
+ * be a single value, or the client could add members of its own. The rest of JSON's rules is left
+ * to the program.
  */
 export class JsonInput {
   readonly isPart: boolean

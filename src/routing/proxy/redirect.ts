@@ -16,7 +16,8 @@ export function redirectOf(
   ports: { readonly http: number; readonly https: number },
 ): string | undefined {
   if (path.startsWith(CHALLENGES)) return undefined
-  // A client that knows another port comes through one that leads here, and the same is done for TLS.
+  // A client that knows another port comes through one that leads here, and the same is done for
+  // TLS.
   const port = Number(publicPort) === ports.http ? ports.https : 443
   return `https://${nameOf(publicHost)}${port === 443 ? '' : `:${port}`}${prefix}${path}${query}`
 }

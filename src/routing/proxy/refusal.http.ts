@@ -20,8 +20,8 @@ const TITLES = {
 }
 
 /**
- * Answers for the router itself, unless an answer has begun or the client has disconnected. The request has the id by which the logs know
- * it.
+ * Answers for the router itself, unless an answer has begun or the client has disconnected. The
+ * request has the id by which the logs know it.
  */
 export function refuse(
   response: ServerResponse,

@@ -16,7 +16,10 @@ export function isHost(text: string): boolean {
 
 export type RequestFault = readonly [status: 400 | 417 | 431, detail: string]
 
-/** What Node's parser lets pass, though a program may read it in another way than the router. Undefined for a clear request. */
+/**
+ * What Node's parser lets pass, though a program may read it in another way than the router.
+ * Undefined for a clear request.
+ */
 export function faultOf(
   httpVersion: string,
   rawHeaders: readonly string[],

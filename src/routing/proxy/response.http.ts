@@ -21,19 +21,25 @@ export type UpstreamRequest = {
   readonly expects: Expectation | undefined
   /** Undefined: any. */
   readonly bodyBytesMax?: number | undefined
-  /** Asked when the program is overloaded: true when another one gets the request, and not the client this answer. */
+  /**
+   * Asked when the program is overloaded: true when another one gets the request, and not the
+   * client this answer.
+   */
   readonly goesOn?: () => boolean
   /** Changes the headers of the answer, names and values in turn, before the client gets them. */
   readonly editHeaders?: ((headers: string[], status: number) => void) | undefined
 }
 
 /**
- * What a client expects from the program first: `100 Continue`, before it sends its body, though it does not wait for ever; or
- * `101 Switching Protocols`.
+ * What a client expects from the program first: `100 Continue`, before it sends its body, though it
+ * does not wait for ever; or `101 Switching Protocols`.
  */
 export type Expectation = 'continue' | 'upgrade'
 
-/** The progress of an answer. With `surplus` it is complete too, but followed by unexpected bytes; `refused` is not passed on. */
+/**
+ * The progress of an answer. With `surplus` it is complete too, but followed by unexpected bytes;
+ * `refused` is not passed on.
+ */
 export type Progress = 'more' | 'whole' | 'surplus' | 'nonsense' | 'refused'
 
 /** The same as in Node's own client. */

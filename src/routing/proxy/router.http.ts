@@ -29,7 +29,9 @@ import type { Expectation } from './response.http.ts'
 const HEADERS_MS = 60_000
 /** A client that has not agreed on keys by then holds a connection for nothing. */
 const HANDSHAKE_MS = 10_000
-/** Each takes some tens of kilobytes with the connection to its program; the router may use 512 MB. */
+/**
+ * Each takes some tens of kilobytes with the connection to its program; the router may use 512 MB.
+ */
 const CONNECTIONS_MAX = 10_000
 
 const OPTIONS = {
@@ -45,7 +47,9 @@ const OPTIONS = {
   shouldUpgradeCallback: asksForWebSocket,
 }
 
-/** Forwards requests to the instances of slices, and their answers back, in pieces as they arrive. */
+/**
+ * Forwards requests to the instances of slices, and their answers back, in pieces as they arrive.
+ */
 export class HttpRouter {
   readonly #clients = new Clients()
   readonly #forwarder: Forwarder
@@ -94,8 +98,8 @@ export class HttpRouter {
   }
 
   /**
-   * Listens on a socket that was inherited as this file; another router may do so too. Clients may be there already, and wait until the
-   * routes are known.
+   * Listens on a socket that was inherited as this file; another router may do so too. Clients may
+   * be there already, and wait until the routes are known.
    */
   async listenOn(fd: number): Promise<number> {
     this.#early = []

@@ -6,8 +6,9 @@ import type { Duplex } from 'node:stream'
 const PROBE_MS = 60_000
 
 /**
- * The program has agreed to speak another protocol, such as WebSocket: from here on both sides send what they like, until one closes.
- * Returns what passes the program's bytes on; they are the caller's again when it returns.
+ * The program has agreed to speak another protocol, such as WebSocket: from here on both sides send
+ * what they like, until one closes. Returns what passes the program's bytes on; they are the
+ * caller's again when it returns.
  */
 export function tunnel(
   response: ServerResponse,

@@ -15,7 +15,9 @@ export type Incoming = Omit<UpstreamRequest, 'head' | 'input'> & {
 /** Tells the next router that the request is for the canary. */
 export const FOR_CANARY = 'aether-canary'
 
-/** For an instance, without the prefix of its route; or for the router of another node, as it is. */
+/**
+ * For an instance, without the prefix of its route; or for the router of another node, as it is.
+ */
 export function upstreamRequestOf(
   incoming: Incoming,
   { path, query }: RequestTarget,

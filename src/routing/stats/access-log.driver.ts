@@ -1,4 +1,7 @@
-/** A line has some 300 bytes: a third of what the log of an instance takes in a second, so warnings have room beside them. */
+/**
+ * A line has some 300 bytes: a third of what the log of an instance takes in a second, so warnings
+ * have room beside them.
+ */
 const LINES_PER_SECOND = 1_000
 
 /** Writing each line by itself would take longer than the request. */
@@ -7,7 +10,10 @@ const FLUSH_MS = 200
 /** What may wait for a runner that is slow. */
 const WAITING_BYTES_MAX = 1_024 * 1_024
 
-/** The router's output, a line a request. When more come than it takes, it says how many are left out. */
+/**
+ * The router's output, a line a request. When more come than it takes, it says how many are left
+ * out.
+ */
 export class AccessLog {
   #text = ''
   #left = LINES_PER_SECOND

@@ -46,7 +46,10 @@ export class RequestStats {
     )
   }
 
-  /** To be called when a request is about to be answered; `route` is undefined when there is none for it. */
+  /**
+   * To be called when a request is about to be answered; `route` is undefined when there is none
+   * for it.
+   */
   begin(visitor: Visitor, route: Route | undefined): void {
     const { request, response, client, expects } = visitor
     // The first router counts it.
@@ -100,7 +103,10 @@ function statusOf(response: ServerResponse, expects: Expectation | undefined): n
   return expects === 'upgrade' && response.socket === null ? 101 : 499
 }
 
-/** Without the query and the headers, which may have secrets. The names are those of the node's own log. */
+/**
+ * Without the query and the headers, which may have secrets. The names are those of the node's own
+ * log.
+ */
 function lineOf(
   { route, blueprint, slice }: RouteTraffic,
   { request, client, programs }: Visitor,

@@ -7,7 +7,10 @@ type Choice = { readonly ecdsa: SecureContext | undefined; readonly other: Secur
 /** Finds the certificate for a host. */
 export class HostCertificates {
   readonly #choices = new Map<string, Choice>()
-  /** For clients that name no host, or one that has none: of the first certificate's hosts, one of each kind. */
+  /**
+   * For clients that name no host, or one that has none: of the first certificate's hosts, one of
+   * each kind.
+   */
   readonly first: { readonly cert: string[]; readonly key: string[] } | undefined
 
   constructor(certificates: readonly Certificate[]) {
@@ -49,8 +52,8 @@ export class HostCertificates {
 }
 
 /**
- * By host, of each kind of key the certificate that is valid for the longest time. certbot writes each into two files, of which only one has
- * the chain.
+ * By host, of each kind of key the certificate that is valid for the longest time. certbot writes
+ * each into two files, of which only one has the chain.
  */
 function bestByName(certificates: readonly Certificate[]): ReadonlyMap<string, Certificate[]> {
   const byName = new Map<string, Certificate[]>()

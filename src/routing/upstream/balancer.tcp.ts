@@ -8,7 +8,10 @@ export type Log = {
   warn(fields: Readonly<Record<string, unknown>>, message: string): void
 }
 
-/** A target for a request: an instance on this node, or the router of another node with all instances there. */
+/**
+ * A target for a request: an instance on this node, or the router of another node with all
+ * instances there.
+ */
 export type Program = Candidate & {
   readonly upstream: Upstream
   readonly isRouter: boolean
@@ -219,7 +222,9 @@ function instanceIn(name: string): string {
   return name.replace(/:\d+$/, '')
 }
 
-/** An instance that starts again has another port, and may have requests under way at the old one. */
+/**
+ * An instance that starts again has another port, and may have requests under way at the old one.
+ */
 function nameOf(target: Target): string {
   return 'port' in target ? `${target.instance}:${target.port}` : target.router
 }

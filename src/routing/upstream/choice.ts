@@ -9,9 +9,10 @@ export type Candidate = {
 }
 
 /**
- * The program for a request: out of the first group that has one, the less loaded of two at random. That spreads requests nearly as well as
- * asking all for their load, and an idle one does not get everything at once. Those at `tried` did not take the request; `random` gives
- * numbers from 0 to 1.
+ * The program for a request: out of the first group that has one, the less loaded of two at random.
+ * That spreads requests nearly as well as asking all for their load, and an idle one does not get
+ * everything at once. Those at `tried` did not take the request; `random` gives numbers from 0 to
+ * 1.
  */
 export function choose<Program extends Candidate>(
   groups: readonly (readonly Program[])[],

@@ -13,8 +13,8 @@ export class ChunkedBody {
   }
 
   /**
-   * The data in `bytes`, as views of it, and how many bytes of it belong to the body: the rest is of the next answer. Undefined for
-   * what is not chunked.
+   * The data in `bytes`, as views of it, and how many bytes of it belong to the body: the rest is
+   * of the next answer. Undefined for what is not chunked.
    */
   take<Bytes extends Uint8Array>(bytes: Bytes): Part<Bytes> | undefined {
     const data: Bytes[] = []

@@ -21,7 +21,10 @@ export type Outcome =
   | 'silence'
   /** The program is overloaded, and the request may go to another one. */
   | 'refused'
-  /** The client's body cannot be the input of a method, or is longer than the route allows. The program has got only a part of it. */
+  /**
+   * The client's body cannot be the input of a method, or is longer than the route allows. The
+   * program has got only a part of it.
+   */
   | 'no-json'
   | 'too-large'
 
@@ -88,7 +91,8 @@ export class Connection {
     const stillMs = this.#idleTimer.tick(periodMs)
     const head = this.#answer?.head
     if (this.#upstreamRequest === undefined) {
-      // The program closes it after the announced time by its own clock, so only half of that time is safe.
+      // The program closes it after the announced time by its own clock, so only half of that time
+      // is safe.
       if (stillMs >= Math.min(IDLE_MS, (head?.keptMs ?? IDLE_MS) / 2)) this.close()
     } else if (!this.#wasTaken) {
       if (stillMs >= CONNECT_MS) this.#finish('not-taken')
@@ -108,7 +112,8 @@ export class Connection {
       atEndOfTurn(() => this.#socket.write(upstreamRequest.head, 'latin1'))
     } else {
       this.#socket.write(upstreamRequest.head, 'latin1')
-      // The body is read only when the program has taken the request; otherwise no other one could be asked.
+      // The body is read only when the program has taken the request; otherwise no other one could
+      // be asked.
       if (this.#wasTaken) this.#sendBody(upstreamRequest)
       else this.#socket.once('connect', () => this.#sendBody(upstreamRequest))
     }

@@ -40,7 +40,10 @@ export class Ejection {
   }
 }
 
-/** Whether one more of `programs` may be ejected. Never all of them: when all fail, the cause is elsewhere. */
+/**
+ * Whether one more of `programs` may be ejected. Never all of them: when all fail, the cause is
+ * elsewhere.
+ */
 export function mayEject(programs: number, ejected: number): boolean {
   return ejected < Math.min(programs - 1, Math.max(1, Math.floor(programs * EJECTED_RATIO)))
 }

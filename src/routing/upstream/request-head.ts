@@ -22,9 +22,10 @@ export type RequestHead = {
 }
 
 /**
- * The request's head for a program: the client's headers without those for a single connection, plus those that proxies add. The
- * client's own versions of the latter are replaced, since they could be forged, and so is what only the platform may say (`Aether-`).
- * Many programs take `_` in a name for `-`.
+ * The request's head for a program: the client's headers without those for a single connection,
+ * plus those that proxies add. The client's own versions of the latter are replaced, since they
+ * could be forged, and so is what only the platform may say (`Aether-`). Many programs take `_` in
+ * a name for `-`.
  */
 export function requestHead({ method, target, rawHeaders, client, added }: RequestHead): string {
   const named = namedByConnection(rawHeaders)
@@ -61,7 +62,8 @@ function namedByConnection(rawHeaders: readonly string[]): ReadonlySet<string> |
     named ??= new Set()
     for (const each of value.split(',')) named.add(each.trim())
   }
-  // A client must not be able to remove the length, which would shift the beginning of the next request.
+  // A client must not be able to remove the length, which would shift the beginning of the next
+  // request.
   for (const framing of FRAMING) named?.delete(framing)
   return named
 }

@@ -1,11 +1,14 @@
-/** The part of all requests that may be sent again, and how many a second at any rate: the defaults of Linkerd. */
+/**
+ * The part of all requests that may be sent again, and how many a second at any rate: the defaults
+ * of Linkerd.
+ */
 const RATIO = 0.2
 const LEAST_PER_S = 10
 const WINDOW_MS = 10_000
 
 /**
- * How often requests for one slice may be sent again. Its programs may fail because of their load, to which retries add; without a limit they
- * would keep it up.
+ * How often requests for one slice may be sent again. Its programs may fail because of their load,
+ * to which retries add; without a limit they would keep it up.
  */
 export class RetryBudget {
   #requests = 0

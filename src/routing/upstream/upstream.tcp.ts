@@ -132,7 +132,10 @@ export class Upstream {
     this.closeIdle()
   }
 
-  /** Undefined when it says nothing of the program: a client may leave, and a router is not to blame for the instances behind it. */
+  /**
+   * Undefined when it says nothing of the program: a client may leave, and a router is not to blame
+   * for the instances behind it.
+   */
   #isFailure(outcome: Outcome, status: number | undefined): boolean | undefined {
     const { isRouter } = this.#options
     if (outcome === 'answered') return status === undefined ? undefined : status >= 500 && !isRouter

@@ -22,7 +22,10 @@ import { plainTable } from '../../output/table.ts'
 import { quoted } from './blueprint-wait.ts'
 import { askBlueprint, untilHealthy } from './blueprint-watch.ts'
 
-/** `aether blueprint apply shop.toml`: checks the file, applies it, and waits until all instances are healthy. */
+/**
+ * `aether blueprint apply shop.toml`: checks the file, applies it, and waits until all instances
+ * are healthy.
+ */
 export async function apply(
   file: string,
   { dryRun = false, wait = true, canary }: Partial<ApplyOptions>,

@@ -15,8 +15,9 @@ export function askBlueprint(
 }
 
 /**
- * Waits until `revision` of the blueprint is healthy, be it as a canary, and reports the progress of each instance on stderr. Refused with the
- * reason and the last log lines when it fails or stalls, and as soon as it is not awaited any more.
+ * Waits until `revision` of the blueprint is healthy, be it as a canary, and reports the progress
+ * of each instance on stderr. Refused with the reason and the last log lines when it fails or
+ * stalls, and as soon as it is not awaited any more.
  */
 export async function untilHealthy(
   name: string,

@@ -6,8 +6,8 @@ import type { RunFlags } from '../run/run.ts'
 type Run = (work: (session: Session) => Outcome) => Promise<void>
 
 /**
- * Adds the commands for applications: `aether run`, `aether blueprint …`, `aether logs`, `aether call`, `aether secret …`, `aether infra …`,
- * `aether audit`.
+ * Adds the commands for applications: `aether run`, `aether blueprint …`, `aether logs`, `aether
+ * call`, `aether secret …`, `aether infra …`, `aether audit`.
  */
 export function definePlatform(program: Command, run: Run): void {
   defineRun(program, run)

@@ -5,7 +5,10 @@ import { targetOf } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 
-/** `aether call place-order placeOrder '{"item":"book"}'`: calls a method of a slice or service, and prints its result as JSON. */
+/**
+ * `aether call place-order placeOrder '{"item":"book"}'`: calls a method of a slice or service, and
+ * prints its result as JSON.
+ */
 export async function call(
   service: string,
   method: string,

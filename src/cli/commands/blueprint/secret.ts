@@ -9,7 +9,10 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plainTable } from '../../output/table.ts'
 
-/** `aether secret set shop-db`: asks for the value on a terminal, and reads standard input otherwise. */
+/**
+ * `aether secret set shop-db`: asks for the value on a terminal, and reads standard input
+ * otherwise.
+ */
 export async function setSecret(name: string, { server, surroundings }: Session): Outcome {
   const { stdin } = surroundings
   const value =
@@ -53,7 +56,10 @@ export async function deleteSecret(name: string, { server }: Session): Outcome {
   return removed.ok ? ok({ data: removed.value, text: `${name} is deleted.` }) : removed
 }
 
-/** Typed text is not shown. One line break at the end, as `echo` and editors leave it, is not part of the value. */
+/**
+ * Typed text is not shown. One line break at the end, as `echo` and editors leave it, is not part
+ * of the value.
+ */
 export async function readSecret(
   name: string,
   { stdin, stderr }: Session['surroundings'],

@@ -16,8 +16,9 @@ export type ClusterStartFlags = {
 }
 
 /**
- * `aether cluster start`: runs all nodes of a trial until a signal, or until all have ended by themselves. Returns the exit code.
- * A node that ends is reported and not started again, so that failures can be tried out.
+ * `aether cluster start`: runs all nodes of a trial until a signal, or until all have ended by
+ * themselves. Returns the exit code. A node that ends is reported and not started again, so that
+ * failures can be tried out.
  */
 export async function clusterStart(
   flags: ClusterStartFlags,

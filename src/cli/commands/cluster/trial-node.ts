@@ -11,8 +11,8 @@ type Announcement = { readonly url: string; readonly token?: string }
 export type End = { readonly code: number | null; readonly signal: NodeJS.Signals | null }
 
 /**
- * One node of a trial in a process of its own, started by the usual launcher, and again after a requested restart. It always ends
- * with this process.
+ * One node of a trial in a process of its own, started by the usual launcher, and again after a
+ * requested restart. It always ends with this process.
  */
 export class TrialProcess {
   readonly node: TrialNode
@@ -77,7 +77,10 @@ function endOf(child: ChildProcess): Promise<End> {
   })
 }
 
-/** These would give all nodes the same data directory or port; the other settings may well be meant for all. */
+/**
+ * These would give all nodes the same data directory or port; the other settings may well be meant
+ * for all.
+ */
 const OWN_SETTINGS = new Set(['AETHER_CONFIG', 'AETHER_DATA', 'AETHER_PORT'])
 
 function environmentOf(env: Readonly<Record<string, string | undefined>>): NodeJS.ProcessEnv {

@@ -120,8 +120,8 @@ function planText(plan: Plan): string {
 }
 
 /**
- * The settings contain the full path of the data, which is outdated after the directory was moved or copied. Corrects what the
- * trial wrote, and leaves what its user wrote.
+ * The settings contain the full path of the data, which is outdated after the directory was moved
+ * or copied. Corrects what the trial wrote, and leaves what its user wrote.
  */
 function followMove(directory: string, plan: Plan, nodes: readonly TrialNode[]): void {
   const { directory: former = directory } = plan

@@ -23,8 +23,9 @@ export type Target = {
 const NAMED_MAX = 10
 
 /**
- * Decides the coordinates of the file `fileName` from the flags and the projects found in it. Of several projects it takes the
- * one that the flags name, otherwise the one that the file is named after.
+ * Decides the coordinates of the file `fileName` from the flags and the projects found in it. Of
+ * several projects it takes the one that the flags name, otherwise the one that the file is named
+ * after.
  */
 export function chooseCoordinates(
   fileName: string,
@@ -60,7 +61,10 @@ export function chooseCoordinates(
   return ok({ coordinates, project: project.value })
 }
 
-/** Refuses a POM of another artifact or version than the file is deployed as, which could not be resolved. */
+/**
+ * Refuses a POM of another artifact or version than the file is deployed as, which could not be
+ * resolved.
+ */
 export function checkProject(
   { coordinates, project }: Target,
   { pom }: { readonly pom?: string },
@@ -118,7 +122,10 @@ function chooseProject(
   )
 }
 
-/** Splits at the extension, which may have more than one part (`tar.gz`, `jar.asc`). A `pom.xml` is what repositories call `.pom`. */
+/**
+ * Splits at the extension, which may have more than one part (`tar.gz`, `jar.asc`). A `pom.xml` is
+ * what repositories call `.pom`.
+ */
 function splitFileName(fileName: string): { stem: string; extension: string } {
   if (fileName === 'pom.xml') return { stem: 'pom', extension: 'pom' }
   const [, stem = fileName, extension = ''] =
@@ -130,8 +137,9 @@ function splitFileName(fileName: string): { stem: string; extension: string } {
 const CLASSIFIER = /^(?:sources|javadoc|tests|test-sources|test-javadoc)$/
 
 /**
- * The part after artifactId and version in a file's name, such as `sources` or `shaded`. The version may be that of a SNAPSHOT
- * build, or be missing; anything else in its place is no classifier.
+ * The part after artifactId and version in a file's name, such as `sources` or `shaded`. The
+ * version may be that of a SNAPSHOT build, or be missing; anything else in its place is no
+ * classifier.
  */
 function classifierIn(stem: string, artifactId: string, version: string): string | undefined {
   if (!stem.startsWith(`${artifactId}-`)) return undefined

@@ -29,8 +29,8 @@ import { gradleSnippet, mavenSnippet } from './pom.ts'
 
 export type DeployFlags = CoordinateFlags & {
   /**
-   * The packaging of a generated POM; the file's extension if absent. A file with a classifier gets a generated POM only with
-   * this.
+   * The packaging of a generated POM; the file's extension if absent. A file with a classifier gets
+   * a generated POM only with this.
    */
   readonly packaging?: string
   /** A file to use instead of the POM in the jar. */
@@ -38,8 +38,8 @@ export type DeployFlags = CoordinateFlags & {
 }
 
 /**
- * `aether deploy <jar>`: stores a file with its POM and checksums, and prints how to depend on it. An infrastructure service goes to
- * the repository `infra`.
+ * `aether deploy <jar>`: stores a file with its POM and checksums, and prints how to depend on it.
+ * An infrastructure service goes to the repository `infra`.
  */
 export async function deploy(file: string, given: DeployFlags, session: Session): Outcome {
   const isNamed = Object.values(given).some((flag) => flag !== undefined)
@@ -137,7 +137,8 @@ async function collectParts(
   const main = await partOfFile(artifactPath(coordinates), path)
   if (!main.ok || coordinates.extension === 'pom') return main.ok ? ok([main.value]) : main
   const { classifier, extension } = coordinates
-  // The version's POM comes with its main file. A generated one would keep the real one out of a release for good.
+  // The version's POM comes with its main file. A generated one would keep the real one out of a
+  // release for good.
   const isBeside = classifier !== undefined || extension.endsWith('.asc')
   const isJoining = isBeside && flags.packaging === undefined
   if (project?.pom === undefined && isJoining) return ok([main.value])
@@ -145,7 +146,10 @@ async function collectParts(
   return ok([main.value, partOfBytes(pomPathOf(coordinates), pom)])
 }
 
-/** Refuses a single POM when the file that it describes is missing: the version would be listed but unusable. */
+/**
+ * Refuses a single POM when the file that it describes is missing: the version would be listed but
+ * unusable.
+ */
 async function checkMainFile(
   file: string,
   { coordinates, project }: Target,
@@ -244,7 +248,8 @@ async function findMissing(
     if (stat.value !== undefined && stat.value.sha256 === undefined) {
       return err(refused(`${session.server.url} is not an Aether server: it sends no checksum`))
     }
-    // The version may have its POM already, which wins over a generated one and over one that comes with an additional file.
+    // The version may have its POM already, which wins over a generated one and over one that comes
+    // with an additional file.
     const isSpare = part !== parts[0] && (classifier !== undefined || !hasOwnPom)
     if (isSpare && stat.value !== undefined) standing.add(part)
     else if (stat.value?.sha256 !== part.sha256) missing.push(part)

@@ -25,8 +25,9 @@ const DESCRIPTORS_MAX = 2_000
 const DESCRIPTOR = /^META-INF\/maven\/([^/]+)\/([^/]+)\/pom\.(properties|xml)$/
 
 /**
- * The projects under `META-INF/maven` of a jar, in the order of the archive. Reads nothing else. Projects without properties
- * count only if there are no others, since an archive that bundles libraries may have lost some of theirs.
+ * The projects under `META-INF/maven` of a jar, in the order of the archive. Reads nothing else.
+ * Projects without properties count only if there are no others, since an archive that bundles
+ * libraries may have lost some of theirs.
  */
 export async function readEmbeddedProjects(
   path: string,
@@ -47,7 +48,10 @@ export async function readEmbeddedProjects(
   }
 }
 
-/** The first file of a jar whose name is like this; undefined when there is none, or no readable jar. */
+/**
+ * The first file of a jar whose name is like this; undefined when there is none, or no readable
+ * jar.
+ */
 export async function readFromJar(path: string, name: RegExp): Promise<Uint8Array | undefined> {
   const zip = await openZip(path).catch(() => {})
   if (zip === undefined) return undefined

@@ -21,10 +21,16 @@ import { type Known, Targets, USUAL } from './target.ts'
 import { filesBelow, type Position } from './tree.ts'
 import { ImportUpload, type Taken } from './upload.ts'
 
-/** The server syncs the files that arrive together at once, so many at a time are much faster than one after the other. */
+/**
+ * The server syncs the files that arrive together at once, so many at a time are much faster than
+ * one after the other.
+ */
 const UPLOADS_MAX = 64
 
-/** `aether import <directory or URL>`: brings the repositories of another server, or of Maven on this machine, to this one. */
+/**
+ * `aether import <directory or URL>`: brings the repositories of another server, or of Maven on
+ * this machine, to this one.
+ */
 export async function importFrom(from: string, flags: ImportFlags, session: Session): Outcome {
   const { server, repository } = session
   const source = await sourceAt(from, session)
@@ -149,7 +155,10 @@ function planOf(file: SourceFile, targets: Targets): Taken {
   return 'missing' in target ? target : { ...target, isNew: true, sizeBytes: 0 }
 }
 
-/** Takes many files at once, and the metadata of a directory after all files in it. Ends with what stopped it, if anything did. */
+/**
+ * Takes many files at once, and the metadata of a directory after all files in it. Ends with what
+ * stopped it, if anything did.
+ */
 async function takeAll(
   findings: AsyncIterable<Finding>,
   take: (file: SourceFile) => Promise<Result<Taken, Failure>>,

@@ -5,7 +5,9 @@ const DEPTH_MAX = 3
 
 const SAMPLES_MAX = 2
 
-/** Whether the tree is the cache of Ivy or of an old sbt, where each module has `ivydata-` files. */
+/**
+ * Whether the tree is the cache of Ivy or of an old sbt, where each module has `ivydata-` files.
+ */
 export async function isIvyCache<At>(
   tree: FileTree<At>,
   directory: Child<At> = tree.root,

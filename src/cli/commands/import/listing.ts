@@ -9,7 +9,10 @@ import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { KnownSum, LeftOut, Opened } from './source.ts'
 import type { Position } from './tree.ts'
 
-/** Where a directory is listed, and where its files are: Nexus has two addresses for them. A file has only the second. */
+/**
+ * Where a directory is listed, and where its files are: Nexus has two addresses for them. A file
+ * has only the second.
+ */
 type At = { readonly listing: string; readonly files: string; readonly depth: number }
 
 /** The other server has more to do than this. */
@@ -50,7 +53,9 @@ export class ListingTree implements FileTree<At> {
     }
   }
 
-  /** The repositories that the server itself lists; none when its address is that of a repository. */
+  /**
+   * The repositories that the server itself lists; none when its address is that of a repository.
+   */
   async repositories(): Promise<readonly Position<At>[]> {
     for (const { path, read } of CATALOGS) {
       const address = this.root.at.files + path

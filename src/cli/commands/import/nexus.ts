@@ -4,9 +4,11 @@ import type { Child, FileTree } from './file-tree.ts'
 import type { Finding, SourceFile } from './source.ts'
 
 /**
- * Where blobs are, from a blob store, from the directory of all stores, or from the data directory of Nexus. Below `content` each blob has its bytes
- * in `<id>.bytes` and what is known of it in `<id>.properties`, in directories by hash (`vol-01/chap-02`) or by time (`2025/02/04/13/45`), as the
- * source of Nexus 3 writes them (FileBlobStore, BlobAttributesSupport, and two LocationStrategies).
+ * Where blobs are, from a blob store, from the directory of all stores, or from the data directory
+ * of Nexus. Below `content` each blob has its bytes in `<id>.bytes` and what is known of it in
+ * `<id>.properties`, in directories by hash (`vol-01/chap-02`) or by time (`2025/02/04/13/45`), as
+ * the source of Nexus 3 writes them (FileBlobStore, BlobAttributesSupport, and two
+ * LocationStrategies).
  */
 const WAYS = [[], [/^content$/], [/./, /^content$/], [/^blobs$/, /./, /^content$/]]
 

@@ -2,7 +2,10 @@ import { parseProperties } from '../../input/properties.ts'
 import type { Child, FileTree } from './file-tree.ts'
 import type { Origin } from './source.ts'
 
-/** What programs keep for themselves among the files of a repository: clients, servers, and what shows directories. */
+/**
+ * What programs keep for themselves among the files of a repository: clients, servers, and what
+ * shows directories.
+ */
 export function isNote(name: string): boolean {
   return NOTES.has(name) || NOTE.test(name)
 }
@@ -34,8 +37,9 @@ const NOTE =
 const TRACKER_BYTES_MAX = 4 * 1_024 * 1_024
 
 /**
- * How the files of a directory came there, in a local repository of Maven. The lines are `app-1.0.jar>central=`, and
- * `app-1.0.jar>=` for what was installed (maven-resolver's EnhancedLocalRepositoryManager). Undefined elsewhere.
+ * How the files of a directory came there, in a local repository of Maven. The lines are
+ * `app-1.0.jar>central=`, and `app-1.0.jar>=` for what was installed (maven-resolver's
+ * EnhancedLocalRepositoryManager). Undefined elsewhere.
  */
 export async function originsIn<At>(
   tree: FileTree<At>,

@@ -18,7 +18,10 @@ type Count = { files: number; newFiles: number; bytes: number }
 /** Files that are missing for one reason, which one command mends. */
 type Group = { files: number; readonly next: string }
 
-/** Counts what becomes of the files of an import, and lists those that the server does not have after it. */
+/**
+ * Counts what becomes of the files of an import, and lists those that the server does not have
+ * after it.
+ */
 export class ImportReport {
   readonly #from: string
   readonly #source: Source

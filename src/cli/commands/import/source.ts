@@ -1,6 +1,9 @@
 import type { ChecksumAlgorithm } from '../../../maven/index.ts'
 
-/** What a place from which files are imported has, in an order in which a version's metadata follows its files. */
+/**
+ * What a place from which files are imported has, in an order in which a version's metadata follows
+ * its files.
+ */
 export type Source = {
   /** What it was recognised as, such as `a blob store of Nexus`. */
   readonly kind: string

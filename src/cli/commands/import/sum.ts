@@ -13,8 +13,8 @@ import type { KnownSum } from './source.ts'
 const BYTES_MAX = 64 * 1_024
 
 /**
- * The checksum that is kept beside a file: in a `.sha1` or another checksum file, or in the description that Artifactory exports.
- * Undefined when there is none that can be read.
+ * The checksum that is kept beside a file: in a `.sha1` or another checksum file, or in the
+ * description that Artifactory exports. Undefined when there is none that can be read.
  */
 export async function sumBeside<At>(
   tree: FileTree<At>,

@@ -5,7 +5,10 @@ import type { Remote, SourceFile } from './source.ts'
 /** A repository of the server, as it lists them. */
 export type Known = Pick<Repository, 'name' | 'type' | 'versions' | 'url'>
 
-/** Where a file goes; `origin` is the address of the server from which it is a copy. Or why nothing takes it. */
+/**
+ * Where a file goes; `origin` is the address of the server from which it is a copy. Or why nothing
+ * takes it.
+ */
 export type Target =
   | { readonly repository: string; readonly origin?: string }
   | { readonly missing: string; readonly next: string }
@@ -27,8 +30,8 @@ export class Targets {
   readonly #isSingle: boolean
 
   /**
-   * `named` is the user's choice for files whose own repository the server does not have. With `isSingle` the name of that does not have to mean
-   * anything.
+   * `named` is the user's choice for files whose own repository the server does not have. With
+   * `isSingle` the name of that does not have to mean anything.
    */
   constructor(known: readonly Known[], named: string | undefined, isSingle: boolean) {
     this.#known = known

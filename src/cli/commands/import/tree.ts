@@ -80,7 +80,10 @@ function originOf(remote: string | undefined): Origin {
   return remote === 'local' ? 'deployed' : { remote }
 }
 
-/** Maven keeps the newest build that it has fetched under the literal SNAPSHOT name too, and notes no origin for that copy. */
+/**
+ * Maven keeps the newest build that it has fetched under the literal SNAPSHOT name too, and notes
+ * no origin for that copy.
+ */
 function isCopyOfBuild(
   name: string,
   files: ReadonlyMap<string, unknown>,

@@ -50,7 +50,10 @@ export class ImportUpload {
     }
   }
 
-  /** The metadata of an artifact may name releases and SNAPSHOTs, which are in two repositories here. */
+  /**
+   * The metadata of an artifact may name releases and SNAPSHOTs, which are in two repositories
+   * here.
+   */
   async #takeMetadata(file: SourceFile): Promise<Result<Taken, Failure>> {
     const opened = await file.open()
     if (opened.sizeBytes > METADATA_BYTES_MAX) return ok({ missing: 'it is too large' })

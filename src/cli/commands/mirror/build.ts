@@ -106,7 +106,10 @@ function choosingProject(args: readonly string[]): readonly string[] {
 
 const EMPTY_SETTINGS = '<settings></settings>'
 
-/** Without comments, whose examples look like settings, and without the declaration, since the copy is in UTF-8. */
+/**
+ * Without comments, whose examples look like settings, and without the declaration, since the copy
+ * is in UTF-8.
+ */
 async function settingsIn(file: string): Promise<string> {
   const text = (await readFile(file).then(decodeXml, () => undefined)) ?? EMPTY_SETTINGS
   const plain = text
@@ -122,7 +125,10 @@ function withMirrors(settings: string, mirrors: string): string {
     .replace('</settings>', () => `${mirrors}</settings>`)
 }
 
-/** The header is sent unasked; credentials would be only after a refusal, which a node on loopback never gives. */
+/**
+ * The header is sent unasked; credentials would be only after a refusal, which a node on loopback
+ * never gives.
+ */
 function withServer(settings: string, token: string): string {
   const header = `<property><name>Authorization</name><value>Bearer ${token}</value></property>`
   const server = `<server><id>${MIRROR_ID}</id><configuration><httpHeaders>${header}</httpHeaders></configuration></server>`
@@ -131,7 +137,10 @@ function withServer(settings: string, token: string): string {
     : settings.replace('</settings>', () => `<servers>${server}</servers></settings>`)
 }
 
-/** A home for Gradle without its caches, but with the user's properties and the distributions of wrappers. */
+/**
+ * A home for Gradle without its caches, but with the user's properties and the distributions of
+ * wrappers.
+ */
 async function gradleHomeIn(
   directory: string,
   env: Variables,

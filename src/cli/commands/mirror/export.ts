@@ -29,7 +29,10 @@ import { PartWriter } from './part-writer.ts'
 
 type ExportFlags = { readonly for: string; readonly output: string; readonly again?: boolean }
 
-/** `aether mirror export --for site-a -o /media/usb`: one part after the other, each noted as sent once it is on the medium. */
+/**
+ * `aether mirror export --for site-a -o /media/usb`: one part after the other, each noted as sent
+ * once it is on the medium.
+ */
 export async function exportParts(flags: ExportFlags, session: Session): Outcome {
   const { server } = session
   const site = await knownSite(flags.for, session)

@@ -18,8 +18,8 @@ import { ofType, type Wanted } from './wanted.ts'
 const FETCHES_MAX = 8
 
 /**
- * `aether mirror fetch site-a gradle.lockfile`: lets the server fetch what the file names, with the POMs, parents and signatures that
- * builds want beside it, and notes it for the site.
+ * `aether mirror fetch site-a gradle.lockfile`: lets the server fetch what the file names, with the
+ * POMs, parents and signatures that builds want beside it, and notes it for the site.
  */
 export async function fetchList(site: string, path: string, session: Session): Outcome {
   const { surroundings } = session

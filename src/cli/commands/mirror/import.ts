@@ -28,7 +28,10 @@ type Imported = {
 
 type Flags = { readonly allowUntrusted?: boolean }
 
-/** `aether mirror import /media/usb/*.zip`: sends only what the server lacks, so an interrupted one goes on. */
+/**
+ * `aether mirror import /media/usb/*.zip`: sends only what the server lacks, so an interrupted one
+ * goes on.
+ */
 export async function importParts(
   paths: readonly string[],
   flags: Flags,

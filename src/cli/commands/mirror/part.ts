@@ -59,7 +59,10 @@ async function read(path: string, zip: StoredZip): Promise<Result<Part, Failure>
   return ok({ path, zip, manifest: manifest.value, texts, signers: signers.value })
 }
 
-/** The first difference between a part's files and its manifest, as a clause; undefined when there is none. */
+/**
+ * The first difference between a part's files and its manifest, as a clause; undefined when there
+ * is none.
+ */
 export async function flawOf(
   { zip, manifest }: Part,
   onProgress: (doneBytes: number) => void,

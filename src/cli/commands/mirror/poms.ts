@@ -23,7 +23,9 @@ const PARENTS_MAX = 20
 
 const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
-/** Reads POMs together with their parents, which may have the properties that stand for versions. */
+/**
+ * Reads POMs together with their parents, which may have the properties that stand for versions.
+ */
 export class Poms {
   readonly #read: (gav: Gav) => Promise<Uint8Array | undefined>
   readonly #known = new Map<string, Promise<Document | undefined>>()

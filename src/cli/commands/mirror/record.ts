@@ -98,7 +98,9 @@ export function nextOf(site: string): string {
   return `Next: aether mirror export --for ${site} -o <directory>`
 }
 
-/** Does `work` with a token whose requests are noted for the site. The token is revoked at the end. */
+/**
+ * Does `work` with a token whose requests are noted for the site. The token is revoked at the end.
+ */
 export async function recording<T>(
   site: string,
   session: Session,

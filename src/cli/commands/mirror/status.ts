@@ -8,7 +8,10 @@ import type { Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 
-/** `aether mirror status`: a line for each repository of another server; below them what is wrong, and what mends it. */
+/**
+ * `aether mirror status`: a line for each repository of another server; below them what is wrong,
+ * and what mends it.
+ */
 export async function status({ server }: Session): Outcome {
   const read = await callRepository(server, listUpstreams, {})
   if (!read.ok) return read

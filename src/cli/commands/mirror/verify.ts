@@ -115,8 +115,8 @@ async function check(part: Part, session: Session): Promise<Result<Checked, Fail
 }
 
 /**
- * Writes the signatures and a new list of entries behind the old ones, which nobody reads any more: until the last byte is written,
- * nothing that was there has changed.
+ * Writes the signatures and a new list of entries behind the old ones, which nobody reads any more:
+ * until the last byte is written, nothing that was there has changed.
  */
 async function addSignature(
   { path, zip, texts }: Part,

@@ -29,7 +29,10 @@ export class StoredZip {
     return entries.ok ? ok(new StoredZip(await open(path, 'r'), entries.value)) : entries
   }
 
-  /** The bytes of a file, in pieces that nobody reuses. Throws when the part is cut off or its headers contradict each other. */
+  /**
+   * The bytes of a file, in pieces that nobody reuses. Throws when the part is cut off or its
+   * headers contradict each other.
+   */
   async *bytesOf(name: string): AsyncGenerator<Buffer, undefined> {
     const entry = this.entries.get(name)
     if (entry === undefined) throw new Error(`it lacks ${name}`)
@@ -72,7 +75,10 @@ export class StoredZip {
   }
 }
 
-/** The file's list of its entries. Refuses names that lead elsewhere or come twice, and whatever was packed by other programs. */
+/**
+ * The file's list of its entries. Refuses names that lead elsewhere or come twice, and whatever was
+ * packed by other programs.
+ */
 async function entriesOf(path: string): Promise<Result<ReadonlyMap<string, ZipEntry>, Failure>> {
   const entries = new Map<string, ZipEntry>()
   try {

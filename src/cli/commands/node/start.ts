@@ -3,8 +3,8 @@ import type { StartFlags, Surroundings } from '../../client/session.ts'
 import { ownCommand } from '../../output/own-command.ts'
 
 /**
- * `aether start`: runs a node in this process until it stops, and returns its exit code. With `json` it prints its address as
- * JSON.
+ * `aether start`: runs a node in this process until it stops, and returns its exit code. With
+ * `json` it prints its address as JSON.
  */
 export async function start(
   { newAdminToken, ...flags }: StartFlags,

@@ -20,9 +20,9 @@ export type StopFlags = StopTarget['flags'] & {
 }
 
 /**
- * `aether stop`: ends a node and all that it runs. `--data` and `--config` name one of this machine;
- * a server or a token make it a request over HTTP. With neither it is the node that `aether start`
- * runs in this directory, or else the default server.
+ * `aether stop`: ends a node and all that it runs. `--data` and `--config` name one of this
+ * machine; a server or a token make it a request over HTTP. With neither it is the node that
+ * `aether start` runs in this directory, or else the default server.
  */
 export async function stop(
   { server, token, ...flags }: StopFlags,

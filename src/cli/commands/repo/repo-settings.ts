@@ -5,7 +5,10 @@ import type { Surroundings } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { readSecret } from '../blueprint/secret.ts'
 
-/** The flags of `aether repo add` and `set`: settings by their names, of which the server knows the types. */
+/**
+ * The flags of `aether repo add` and `set`: settings by their names, of which the server knows the
+ * types.
+ */
 export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> & {
   readonly all?: true
   readonly dryRun?: true

@@ -7,8 +7,8 @@ import { type Failure, refused } from '../../output/failure.ts'
 const REQUESTS_AT_ONCE = 16
 
 /**
- * The versions of an artifact that have files, ascending. The metadata leaves out versions without a POM; the listing of the
- * artifact's directory has them.
+ * The versions of an artifact that have files, ascending. The metadata leaves out versions without
+ * a POM; the listing of the artifact's directory has them.
  */
 export async function availableVersions(
   groupId: string,
@@ -48,7 +48,10 @@ export async function availableVersions(
   }
   return ok(sortVersions(versions))
 
-  /** The names that a directory links to, subdirectories with a slash; empty for a missing directory. */
+  /**
+   * The names that a directory links to, subdirectories with a slash; empty for a missing
+   * directory.
+   */
   async function namesIn(path: string): Promise<Result<readonly string[], Failure>> {
     const page = await server.read(server.urlOf(repository, `${path}/`))
     if (!page.ok) return page

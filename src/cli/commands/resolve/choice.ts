@@ -6,8 +6,8 @@ import { availableVersions } from './available.ts'
 import { missing } from './missing.ts'
 
 /**
- * Replaces `LATEST`, `RELEASE` or a range such as `[1.0,2.0)` by the highest matching version, as Maven does. Other coordinates
- * stay the same.
+ * Replaces `LATEST`, `RELEASE` or a range such as `[1.0,2.0)` by the highest matching version, as
+ * Maven does. Other coordinates stay the same.
  */
 export async function chooseVersion(
   text: string,

@@ -67,7 +67,10 @@ export async function resolve(
   return ok({ data, text: `${data.coordinates} is in ${data.file} (${data.sizeBytes} bytes)` })
 }
 
-/** `g:a:1.0:sources` is Gradle's, `g:a:war:1.0` Maven's form; a version begins with a digit, an extension never does. */
+/**
+ * `g:a:1.0:sources` is Gradle's, `g:a:war:1.0` Maven's form; a version begins with a digit, an
+ * extension never does.
+ */
 function withExtension(text: string): string {
   return /^[^:@]+:[^:@]+:\d[^:@]*:[^:@]+$/.test(text) ? `${text}@jar` : text
 }
@@ -120,7 +123,10 @@ function removeOnSignal(path: string): () => void {
   return forget
 }
 
-/** Whether the path is something other than a file, such as a device or a pipe, which is written to and never replaced. */
+/**
+ * Whether the path is something other than a file, such as a device or a pipe, which is written to
+ * and never replaced.
+ */
 async function isSpecial(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined)
   return found !== undefined && !found.isFile()

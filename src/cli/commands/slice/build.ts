@@ -11,7 +11,10 @@ import { descriptorOf } from './descriptor.ts'
 import { type JarEntry, packJar } from './jar.ts'
 import { findSlices, type SliceProject } from './project.ts'
 
-/** `aether slice build`: makes a jar in the working directory of the slice in `folder`, or of each of those below it. */
+/**
+ * `aether slice build`: makes a jar in the working directory of the slice in `folder`, or of each
+ * of those below it.
+ */
 export async function buildSlices(
   folder: string,
   { surroundings, json }: { readonly surroundings: Surroundings; readonly json: boolean },
@@ -113,7 +116,10 @@ export function filesOf({ folder, files }: SliceProject): Result<readonly JarEnt
   )
 }
 
-/** Runs the compiler that the projects have, if any: once where several have the settings of the folder above them. */
+/**
+ * Runs the compiler that the projects have, if any: once where several have the settings of the
+ * folder above them.
+ */
 export async function checkTypes(
   projects: readonly SliceProject[],
   surroundings: Surroundings,

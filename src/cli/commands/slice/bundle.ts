@@ -10,7 +10,10 @@ import {
 } from 'esbuild'
 import type { SliceProject } from './project.ts'
 
-/** The module's place in the jar: as deep as its source, so that it finds further files by the same path. */
+/**
+ * The module's place in the jar: as deep as its source, so that it finds further files by the same
+ * path.
+ */
 export function mainOf({ entry, artifactId }: SliceProject): string {
   return join(dirname(entry), `${artifactId}.mjs`)
 }
@@ -36,7 +39,10 @@ export function bundleOptions(project: SliceProject): BuildOptions & { metafile:
   }
 }
 
-/** What CommonJS packages expect and an ES module lacks. Global, since a module may declare the same names itself. */
+/**
+ * What CommonJS packages expect and an ES module lacks. Global, since a module may declare the same
+ * names itself.
+ */
 const COMMONJS = [
   "import { createRequire as requireOfSlice } from 'node:module'",
   'globalThis.require ??= requireOfSlice(import.meta.url)',

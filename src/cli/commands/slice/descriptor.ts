@@ -17,7 +17,9 @@ import type { SliceProject } from './project.ts'
 /** Importing a module takes a second; one that awaits a connection may take for ever. */
 const IMPORT_MS = 30_000
 
-/** Writes the descriptions to a file, since the module may print, and ends whatever it has begun. */
+/**
+ * Writes the descriptions to a file, since the module may print, and ends whatever it has begun.
+ */
 const DESCRIBE = `
 const { slice } = await import(process.argv[1])
 const methods = (slice?.admin ?? []).map((method) => method.describe())
@@ -25,8 +27,9 @@ process.getBuiltinModule('node:fs').writeFileSync(process.argv[2], JSON.stringif
 process.exit(0)`
 
 /**
- * The descriptor for the jar of a service: its `service.toml`, and the admin methods that its module
- * declares. None for other slices. `entries` are the module and the further files of the jar.
+ * The descriptor for the jar of a service: its `service.toml`, and the admin methods that its
+ * module declares. None for other slices. `entries` are the module and the further files of the
+ * jar.
  */
 export async function descriptorOf(
   project: SliceProject,

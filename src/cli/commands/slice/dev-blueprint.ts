@@ -29,8 +29,8 @@ type Table = {
 }
 
 /**
- * The blueprint for the slices in `folder`: the file in it, or beside it, that names one of them, with all slices whose source is
- * there too; else one that routes `/<name>/` to each.
+ * The blueprint for the slices in `folder`: the file in it, or beside it, that names one of them,
+ * with all slices whose source is there too; else one that routes `/<name>/` to each.
  */
 export function devBlueprint(
   folder: string,

@@ -24,7 +24,10 @@ export type OwnNode = {
   stop(): Promise<void>
 }
 
-/** Uses the server of the session if there is one, or starts a node at its address, with its data in `folder`. */
+/**
+ * Uses the server of the session if there is one, or starts a node at its address, with its data in
+ * `folder`.
+ */
 export async function openNode(
   folder: string,
   session: Session,

@@ -26,8 +26,8 @@ import { findSlices, type SliceProject } from './project.ts'
 import { type Build, watchSlice } from './watch.ts'
 
 /**
- * `aether slice dev`: runs the slices in `folder` on a node of this machine, again after each change, with their output, until a
- * signal. Ends all that it has started.
+ * `aether slice dev`: runs the slices in `folder` on a node of this machine, again after each
+ * change, with their output, until a signal. Ends all that it has started.
  */
 export async function developSlices(folder: string, session: Session): Outcome {
   const { cwd } = session.surroundings

@@ -11,5 +11,8 @@ export function packJar(entries: readonly JarEntry[]): Promise<Buffer> {
   return buffer(zip.outputStream)
 }
 
-/** Any fixed moment, which zips keep as local time: neither when nor where a jar is built may change its digest. */
+/**
+ * Any fixed moment, which zips keep as local time: neither when nor where a jar is built may change
+ * its digest.
+ */
 const UNDATED = { mtime: new Date(2020, 0, 1), forceDosTimestamp: true }

@@ -8,7 +8,9 @@ import { packProgram } from '../../own-package.ts'
 import { SLICE_NAME } from './project.ts'
 import { projectFiles } from './template.ts'
 
-/** `aether slice new place-order`: a project with a slice and its test, in a new or empty folder. */
+/**
+ * `aether slice new place-order`: a project with a slice and its test, in a new or empty folder.
+ */
 export async function newSlice(path: string, { cwd }: Surroundings): Outcome {
   const folder = resolve(cwd, path)
   const name = basename(folder)
@@ -41,7 +43,10 @@ export async function newSlice(path: string, { cwd }: Surroundings): Outcome {
   return ok({ data: { name, folder }, text })
 }
 
-/** `aether slice update`: has a project depend on the program that runs this, instead of the one that made it. */
+/**
+ * `aether slice update`: has a project depend on the program that runs this, instead of the one
+ * that made it.
+ */
 export async function updateSlice(path: string, { cwd }: Surroundings): Outcome {
   const folder = resolve(cwd, path)
   const file = join(folder, 'package.json')

@@ -29,7 +29,10 @@ export const SLICE_NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/
 /** Names that the module has when the manifest has no `main`. */
 const ENTRIES = ['src/slice.ts', 'src/index.ts', 'slice.ts', 'index.ts', 'index.mjs', 'index.js']
 
-/** The slice in a folder, or all those in the folders directly below, by name. `shown` is how the user calls the folder. */
+/**
+ * The slice in a folder, or all those in the folders directly below, by name. `shown` is how the
+ * user calls the folder.
+ */
 export function findSlices(
   folder: string,
   shown: string,

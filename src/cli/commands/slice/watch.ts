@@ -5,7 +5,10 @@ import type { SliceProject } from './project.ts'
 /** A module as it was built last: its files, or why there are none. */
 export type Build = { readonly files: readonly OutputFile[]; readonly errors: readonly Message[] }
 
-/** Bundles a slice now and after each change of a file that it consists of; `built` gets the results. */
+/**
+ * Bundles a slice now and after each change of a file that it consists of; `built` gets the
+ * results.
+ */
 export async function watchSlice(
   project: SliceProject,
   built: (build: Build) => void,
