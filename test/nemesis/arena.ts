@@ -262,6 +262,7 @@ const PASSING = new Set([
   'other-change',
   'would-lose-quorum',
   'would-lose-data',
+  'would-lose-chunks',
   'older-members',
 ])
 
