@@ -168,7 +168,10 @@ export class Reader {
       const generated = await this.metadata(repository, target)
       return generated.ok ? ok(digest(generated.value.bytes, algorithm)) : generated
     }
-    const sum = this.#parts.proxies?.sumsOf(repository, target)?.[algorithm]
+    const passedOn = this.#parts.proxies?.sumsOf(repository, target)
+    const blocked = this.#parts.blocks.check(target, passedOn)
+    if (blocked !== undefined) return err(blocked)
+    const sum = passedOn?.[algorithm]
     if (sum !== undefined) return ok(sum)
     const found = await this.file(repository, target)
     if (!found.ok) return found

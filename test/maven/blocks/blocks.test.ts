@@ -111,6 +111,15 @@ describe('of an upstream', () => {
     },
   )
 
+  test('a blocked file has no checksum, also if a full disk could not store it', async () => {
+    const { get, remotes, block, disk } = await open()
+    remotes.answer(path('1'), file('x'.repeat(900_000)))
+    disk.capacityBytes = 0
+    expect(await get(path('1'))).toHaveLength(900_000)
+    block('org.lib:lib:1')
+    expect(await get(path('1', 'jar.sha1'))).toBe('blocked')
+  })
+
   test('fresh versions of each release line are withheld until they have the minimum age', async () => {
     const { get, remotes, publish, pass, why, asked } = await open({ minAge: '7d' })
     const ages = { '1.0.0': 400, '1.0.1': 300, '1.0.2': 2, '2.0.0': 30, '2.0.1': 6, '2.0.2': 1 }
