@@ -14,7 +14,7 @@ import {
   recordIn,
 } from '../store/entry-move.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
-import { putItem, type TrashItem, trashPrefix } from './trash-index.ts'
+import { dropItem, putItem, type TrashItem, trashPrefix } from './trash-index.ts'
 
 export type DiscardParts = {
   readonly store: ArtifactStore
@@ -64,6 +64,11 @@ export async function discard(
   }
   // A purge that came between the two writes has found no records and dropped the item.
   if (item !== undefined && trashed.files > 0) await putItem(store, { ...item, ...trashed })
+  // An item without records would hide the deletion that has them from a restore.
+  const isEmpty = trashed.files === 0 && failure?.kind !== 'outcome-unknown'
+  if (item !== undefined && listed?.ok && isEmpty) {
+    await dropItem(store, { item, indexVersion: listed.value.version })
+  }
   const { files, bytes } = addAmounts(trashed, purged)
   if (files > 0) await account(repository, { files: -files, bytes: -bytes })
   return failure === undefined ? ok({ files, bytes, purgedFiles: purged.files }) : err(failure)
@@ -71,7 +76,7 @@ export async function discard(
 
 async function discardBatch(
   store: ArtifactStore,
-  { repository, home, precondition }: Discarded,
+  { repository, home, precondition, trashAs }: Discarded,
   batch: readonly Entry[],
   trashPrefix: string | undefined,
 ): Promise<Result<{ amount: Amount; isTrashed: boolean }, Refusal>> {
@@ -90,12 +95,22 @@ async function discardBatch(
     const keys = entries.map(({ sortKey }) => sortKey)
     const current = await readEntries(store, partitionKey, keys)
     if (!current.ok) return current
+    if (trashAs?.deletion.cause === 'clean-up' && hasNewFile(current.value, entries)) {
+      const detail = `${trashAs.path} was deployed again during the clean-up. Run it again.`
+      return err(refusal('unavailable', detail))
+    }
     entries = current.value
     const record = entries.map(recordIn).find((each) => each !== undefined)
     const allowed = precondition && checkPrecondition(precondition, record)
     if (allowed?.ok === false) return allowed
   }
   return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+}
+
+/** Whether a file was stored again since `before` was read. */
+function hasNewFile(current: readonly Entry[], before: readonly Entry[]): boolean {
+  const times = new Map(before.map((entry) => [entry.sortKey, recordIn(entry)?.timeMs]))
+  return current.some((entry) => recordIn(entry)?.timeMs !== times.get(entry.sortKey))
 }
 
 /** The keys that exist, with their values. */

@@ -116,3 +116,20 @@ test('the newest of any versions are those with fewer than so many above them', 
     }),
   )
 })
+
+test('does not take a version that was deployed again after it was examined', async () => {
+  const { deploy, admin, cleanUp, store, pass, jar } = await openLifecycle()
+  for (const version of ['1', '2']) await deploy(`g:a:${version}`)
+  pass(DAY_MINUTES)
+  const write = store.write.bind(store)
+  store.write = async (space, ...rest) => {
+    if (space === store.artifacts) {
+      store.write = write
+      await admin('delete', { target: 'g:a:1', purge: true })
+      await deploy('g:a:1', { jar: 'new' })
+    }
+    return write(space, ...rest)
+  }
+  await expect(cleanUp({ keepVersions: 1 })).rejects.toThrow('deployed again')
+  expect(await jar('g:a:1')).toBe('new')
+})

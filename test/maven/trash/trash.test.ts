@@ -105,6 +105,15 @@ test('of a restore and a purge at the same time one wins, and no file loses its 
   }
 })
 
+test('of two deletes at the same time only one is in the trash, and is restored', async () => {
+  const { deploy, admin, jar } = await openLifecycle()
+  await deploy(APP)
+  await Promise.all([admin('delete', { target: APP }), admin('delete', { target: APP })])
+  expect(namesIn(await admin('trash', {}))).toEqual([APP])
+  expect(await admin('restore', { target: APP })).toMatchObject({ items: 1 })
+  expect(await jar(APP)).toBe(`jar of ${APP}`)
+})
+
 test('a delete refuses to choose between two repositories', async () => {
   const { deploy, admin, jar } = await openLifecycle()
   for (const to of ['r', 'staging']) await deploy(APP, { to })
