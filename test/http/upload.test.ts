@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from 'node:fs'
+import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { type Server, startServer } from '../fixture/server.ts'
@@ -246,4 +246,19 @@ it('a large file that is known is deployed by its checksum alone', async () => {
   expect((await client.put(path('1.1'), '', sums)).status).toBe(201)
   expect((await client.get(path('1.1'))).body.equals(jar)).toBe(true)
   expect((await client.put(path('1.1'), '', sums)).status).toBe(200)
+})
+
+it('a deploy by the checksum of a damaged file asks for the file, which repairs it', async () => {
+  const jar = noise(200_001, 'damaged bytes')
+  const sums = { 'X-Checksum-Deploy': 'true', 'X-Checksum-SHA256': hex('sha256', jar) }
+  const path = (version: string) => `releases/com/damaged/app/${version}/app-${version}.jar`
+  expect((await client.put(path('1.0'), jar)).status).toBe(201)
+  const chunks = readdirSync(`${server.data}/chunks`, { recursive: true })
+    .map((name) => `${server.data}/chunks/${name}`)
+    .filter((file) => statSync(file, { throwIfNoEntry: false })?.size === jar.length)
+  expect(chunks).toHaveLength(1)
+  writeFileSync(chunks[0], Buffer.alloc(jar.length))
+  expect((await client.put(path('1.1'), '', sums)).status).toBe(404)
+  expect((await client.put(path('1.1'), jar)).status).toBe(201)
+  expect((await client.get(path('1.0'))).body.equals(jar)).toBe(true)
 })

@@ -11,6 +11,12 @@ type Known = {
   readonly body: AsyncGenerator<Uint8Array, undefined>
 }
 
+/** Also the answer when the stored bytes are damaged, since the upload repairs them. */
+export const SEND_THE_FILE = refusal(
+  'not-found',
+  'The server does not have these bytes yet. Send the file.',
+)
+
 /**
  * The body of an upload by checksum alone, as clients of Artifactory begin (`X-Checksum-Deploy`): a
  * large file that the server has under another name. Without one they send the whole file after the
@@ -24,13 +30,9 @@ export async function knownBody(
   // Otherwise a checksum would be enough to get a copy of a hidden file.
   const digest = principal.may('read') ? (sha256 as Digest | undefined) : undefined
   const found = digest === undefined ? undefined : await blobs.stat(digest)
-  if (
-    digest === undefined ||
-    found === undefined ||
-    (!found.ok && found.error.kind === 'missing')
-  ) {
-    return err(refusal('not-found', 'The server does not have these bytes yet. Send the file.'))
+  if (digest === undefined || found === undefined) return err(SEND_THE_FILE)
+  if (!found.ok) {
+    return err(found.error.kind === 'unavailable' ? readRefusal(found.error) : SEND_THE_FILE)
   }
-  if (!found.ok) return err(readRefusal(found.error))
   return ok({ sizeBytes: found.value.sizeBytes, body: pieces(blobs, { kind: 'blob', digest }) })
 }

@@ -11,7 +11,7 @@ import {
 } from '../access/readable.ts'
 import { checkDeploy, findWritable } from '../access/writable.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
-import { knownBody } from '../deploy/checksum-deploy.ts'
+import { knownBody, SEND_THE_FILE } from '../deploy/checksum-deploy.ts'
 import type { Deployer } from '../deploy/deployer.ts'
 import { preconditionOf } from '../deploy/precondition.ts'
 import type { Stored, UploadRequest } from '../deploy/upload.ts'
@@ -282,7 +282,10 @@ export class MavenHttp {
     exchange.acceptBody()
     const body = new CheckedBody(known?.value.body ?? bodyOf(request), sums)
     const stored = await upload.value.receive(body)
-    if (!stored.ok) return body.refusal ?? stored.error
+    if (!stored.ok) {
+      const isUnreadable = isByChecksum && stored.error.kind === 'interrupted'
+      return body.refusal ?? (isUnreadable ? SEND_THE_FILE : stored.error)
+    }
     answerStored(exchange, stored.value)
     return undefined
   }
