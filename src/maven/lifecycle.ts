@@ -78,7 +78,14 @@ export class Lifecycle {
     this.blockStore = new BlockStore({ control, blocks: this.blocks, newRequestId, sleep })
     this.guard = new VersionGuard({ hosting, isNeeded: () => this.#needsGuard() })
     this.quotas = new Quotas({ store, tree })
-    this.remover = new Remover({ store, tree, facts, account })
+    this.remover = new Remover({
+      store,
+      tree,
+      facts,
+      account,
+      onPruned: (file) =>
+        parts.audit.enqueue({ by: SERVER, action: 'clean-up', detail: 'surplus build', ...file }),
+    })
     this.trash = new Trash({ store, tree, repositories, account })
     this.downloads = new DownloadStore(store, map)
     this.counter = new DownloadCounter(this.downloads, store)

@@ -5,6 +5,7 @@ import type { RequestPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { artifactChange } from '../store/artifact-change.ts'
+import { type Amount, addAmounts, NOTHING } from '../store/entry-move.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { describeAmount } from '../store/version-audit.ts'
 import { findDeletable } from '../trash/delete-target.ts'
@@ -37,11 +38,22 @@ export async function answerDelete(
   const from = request.socket.remoteAddress
   const precondition = preconditionOf(request.headers)
   const deletion = newDeletion(store, principal.name, 'delete')
-  const removed = await remover.remove(repository.value, path, { deletion, precondition })
-  if (!removed.ok) return removed.error
+  let taken = NOTHING
+  const onRemoved = async (files: Amount) => {
+    taken = addAmounts(taken, files)
+  }
+  const options = { deletion, precondition, onRemoved }
+  const removed = await remover.remove(repository.value, path, options)
+  if (!removed.ok && taken.files === 0) return removed.error
   const change = artifactChange({ change: 'deleted', repository: repository.value.name, path })
-  const detail = `${describeAmount(removed.value)}, deletion ${deletion.id}`
-  await audit.record({ by: principal.name, from, action: 'delete', detail, ...change })
+  const detail = `${describeAmount(taken)}, deletion ${deletion.id}`
+  const event = { by: principal.name, from, action: 'delete', subject: change.subject }
+  if (!removed.ok) {
+    // Without `artifact` no webhook reports the whole path as deleted.
+    await audit.record({ ...event, detail: `${detail}, interrupted` })
+    return removed.error
+  }
+  await audit.record({ ...event, detail, artifact: change.artifact })
   response.writeHead(204).end()
   return undefined
 }

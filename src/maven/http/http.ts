@@ -233,8 +233,8 @@ export class MavenHttp {
 
   async #write(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
     const { request, principal } = exchange
-    const { repositories, adoption } = this.#parts
-    if (isAdoption(exchange)) return adopt(adoption, exchange, target)
+    const { repositories } = this.#parts
+    if (isAdoption(exchange)) return adopt(this.#parts, exchange, target)
     const hosted = findWritable(repositories, principal, target.repository, 'deploy')
     if (!hosted.ok) return hosted.error
     const denied = checkDeploy(principal, hosted.value, target.path)

@@ -1,4 +1,4 @@
-import type { Exchange } from '../../slice/index.ts'
+import type { AuditRecorder, Exchange } from '../../slice/index.ts'
 import { announcedSums } from '../deploy/announced-sums.ts'
 import { bodyOf } from '../http/body.http.ts'
 import type { RequestPath } from '../model/path.ts'
@@ -20,7 +20,7 @@ export function isAdoption({ request }: Exchange): boolean {
  * why not.
  */
 export async function adopt(
-  adoption: Adoption,
+  { adoption, audit }: { readonly adoption: Adoption; readonly audit: AuditRecorder },
   exchange: Exchange,
   { repository, path, isDirectory }: RequestPath,
 ): Promise<Refusal | undefined> {
@@ -36,6 +36,10 @@ export async function adopt(
     return bodyOf(request)
   })
   if (!taken.ok) return taken.error
+  if (taken.value.outcome !== 'unchanged') {
+    const from = request.socket.remoteAddress
+    audit.enqueue({ by: principal.name, from, action: 'import', subject: `${repository}/${path}` })
+  }
   const status = taken.value.outcome === 'created' ? 201 : 200
   response.writeHead(status, { 'Content-Length': 0 }).end()
   return undefined

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import type { AuditEvent } from '../../slice/index.ts'
 import { checkPrecondition, notConditional, type Precondition } from '../deploy/precondition.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
 import { isMainFile } from '../metadata/metadata.ts'
@@ -7,6 +8,7 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { type ArtifactSelector, parentOf } from '../model/selector.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
 import type { HostedRepository, Member } from '../repositories/repository.ts'
+import { artifactChange } from '../store/artifact-change.ts'
 import { addAmounts, NOTHING } from '../store/entry-move.ts'
 import { completeKey, decodeRecord } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
@@ -17,7 +19,12 @@ import { directoriesIn, firstOf, forEachOf, type Stream, versionsIn } from '../s
 import { type DiscardParts, discard, type Removed, readEntries } from './discard.ts'
 import type { Deletion } from './trash-index.ts'
 
-export type RemoverParts = DiscardParts & { readonly facts: FactSource; readonly tree: Tree }
+export type RemoverParts = DiscardParts & {
+  readonly facts: FactSource
+  readonly tree: Tree
+  /** Gets the files of surplus builds. A deploy is under way, so it must not wait for a write. */
+  readonly onPruned: (event: Pick<AuditEvent, 'subject' | 'artifact'>) => void
+}
 
 export type RemoveOptions = {
   /** Under which the files go to the trash. Without one they are deleted for good. */
@@ -114,7 +121,13 @@ export class Remover {
     const paths = surplus.map(({ path }) => path)
     const files = await readEntries(store, `${name}/${home}`, paths)
     if (!files.ok || files.value.length === 0) return
-    await this.#removeSome(repository, home, { version: of.baseVersion, files: files.value }, {})
+    const onRemoved = async () => {
+      for (const { sortKey: path } of files.value) {
+        this.#parts.onPruned(artifactChange({ change: 'deleted', repository: name, path }))
+      }
+    }
+    const builds = { version: of.baseVersion, files: files.value }
+    await this.#removeSome(repository, home, builds, { onRemoved })
   }
 
   async #removeDirectory(

@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { answerDelete } from '../../../src/maven/http/delete.http.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
+import { createPrincipal } from '../../../src/slice/index.ts'
 import { openRepository } from '../fixture.ts'
 
 describe('a repository that keeps two builds of a SNAPSHOT', () => {
@@ -38,6 +40,18 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
       'app-1.0-20240103.000000-3.pom',
       'app-1.0-20240104.000000-4.jar',
     ])
+  })
+
+  test('records each removed file in the audit log', async () => {
+    for (let number = 1; number <= 3; number++) await deployBuild(number)
+    const events = opened.events.toSorted((a, b) => a.subject.localeCompare(b.subject))
+    expect(events).toMatchObject(
+      ['jar', 'pom'].map((extension) => ({
+        action: 'clean-up',
+        subject: `r/${DIRECTORY}/app-1.0-20240101.000000-1.${extension}`,
+        artifact: { change: 'deleted', extension },
+      })),
+    )
   })
 
   test('keeps a file that no later build has, since the metadata names it', async () => {
@@ -84,5 +98,25 @@ test('a large directory is removed by a bounded number of writes at a time', asy
   expect(await remove('g')).toMatchObject({ value: { files: 100 } })
   expect(most).toBe(32)
   expect(await remove('g')).toMatchObject({ error: { kind: 'not-found' } })
+  await close()
+})
+
+test('a DELETE that fails halfway leaves an audit entry for what it took', async () => {
+  const { store, put, lifecycle, audit, events, close } = await openRepository('release')
+  for (const name of ['a', 'b']) await put(`g/${name}/1/${name}-1.jar`, name)
+  const write = store.write.bind(store)
+  store.write = async (space, key, operations) =>
+    key === 'r/g/b'
+      ? { ok: false, error: { kind: 'unavailable', reason: 'no quorum' } }
+      : write(space, key, operations)
+  const permissions = [{ action: 'administer' }]
+  const principal = createPrincipal({ name: 'alice', isAnonymous: false, permissions })
+  const exchange = { principal, request: { headers: {}, socket: {} } }
+  const target = { repository: 'r', path: 'g' }
+  const refused = await answerDelete({ ...lifecycle, audit }, exchange, target)
+  expect(refused).toMatchObject({ kind: 'unavailable' })
+  expect(events).toMatchObject([
+    { by: 'alice', subject: 'r/g', detail: expect.stringMatching(/^1 file.*interrupted$/) },
+  ])
   await close()
 })

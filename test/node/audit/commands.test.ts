@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { pino } from 'pino'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
@@ -96,6 +97,48 @@ test('a webhook gets signed messages of the deploys and deletes of its group', a
   const shown = JSON.stringify([await json('webhook', 'list'), await json('audit')])
   expect(shown).toContain('webhook team')
   expect(shown).not.toMatch(/private|whsec_/)
+})
+
+test('a promotion, a delete, a restore and a clean-up reach a webhook', async () => {
+  const done = async (...args) => expect(await run(...args)).toMatchObject({ exitCode: 0 })
+  await done('repo', 'add', 'staging', '--type', 'hosted', '--keep-versions', '1')
+  for (const version of ['1', '2']) {
+    const stem = `/repository/staging/net/moved/app/${version}/app-${version}`
+    await send('PUT', `${stem}.jar`, version)
+    await send('PUT', `${stem}.pom`, '<project/>')
+  }
+  const receiver = await startReceiver()
+  const secret = await addWebhook('moves', receiver.url, '--group', 'net.moved')
+  await done('promote', 'net.moved:app:1', '--from', 'staging', '--to', 'releases')
+  await done('delete', 'net.moved:app:1', '--repository', 'releases')
+  await done('trash', 'restore', 'net.moved:app:1')
+  await done('repo', 'cleanup', 'staging')
+  await until(() => expect(receiver.requests).toHaveLength(4))
+  const version = { groupId: 'net.moved', artifactId: 'app', version: '1', path: 'net/moved/app/1' }
+  const message = (change, action, repository) => ({
+    type: `artifact.${change}`,
+    data: { ...version, repository, action, by: 'admin' },
+  })
+  expect(receiver.accepted(secret)).toMatchObject([
+    message('deployed', 'promote', 'releases'),
+    message('deleted', 'delete', 'releases'),
+    message('deployed', 'restore', 'releases'),
+    message('deleted', 'clean-up', 'staging'),
+  ])
+})
+
+test('a file that is put into a proxy repository is in the audit log', async () => {
+  await run('repo', 'add', 'copies', '--type', 'proxy', '--url', 'http://127.0.0.1:1/')
+  onTestFinished(() => run('repo', 'remove', 'copies'))
+  const path = 'copies/org/copied/app/1/app-1.pom'
+  const claim = { 'Aether-Origin': '', 'X-Checksum-SHA1': hash('sha1', '<project/>') }
+  const headers = { Authorization: `Bearer ${token}`, ...claim }
+  for (const status of [201, 200]) {
+    const request = { method: 'PUT', headers, body: '<project/>' }
+    expect((await fetch(`${node.url}/repository/${path}`, request)).status).toBe(status)
+  }
+  const { entries } = await json('audit', '--subject', 'org/copied')
+  expect(entries).toMatchObject([{ by: 'admin', action: 'import', subject: path }])
 })
 
 test('messages wait for a receiver that fails, through a restart, and keep order and id', async () => {
