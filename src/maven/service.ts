@@ -132,9 +132,10 @@ export class ArtifactService {
     path: ArtifactPath,
     caller: Principal,
   ): Promise<Result<FoundFile, Refusal>> {
-    const found = findReadable(this.#parts.repositories, caller, name, path.coordinates.groupId)
-    const file = found.ok ? await this.#parts.reader.file(found.value, path) : found
-    return file.ok ? file : err(redact(file.error, caller, name, path))
+    const { repositories, reader } = this.#parts
+    const found = findReadable(repositories, caller, name, path.coordinates.groupId)
+    const file = found.ok ? await reader.file(found.value, path) : found
+    return file.ok ? file : err(redact(repositories, caller, { name, layout: path }, file.error))
   }
 }
 

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { descriptor, writeJar } from '../cli/fixture.ts'
 import type { Server } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
@@ -177,6 +177,53 @@ test('the start page, the search and aether why show only what may be read', asy
   expect((await reader.get('/search?q=ledger')).text).not.toContain('payments')
   expect(await shop.ok('why com.acme.shop:cart:1.0')).toContain('releases')
   expect((await shop.run('why com.acme.payments:ledger:1.0')).stderr).toContain('403')
+})
+
+test('the metadata of a group completes no version of the artifact at the same path', async () => {
+  const path = 'releases/com/acme/mall/maven-metadata.xml'
+  const hint =
+    '<metadata><versioning><versions><version>1.0</version></versions></versioning></metadata>'
+  const mall = await admin.createToken('mall --role deploy --group com.acme.mall')
+  await admin.send('PUT', 'releases/com/acme/mall/1.0/mall-1.0.jar', 'jar')
+  expect((await mall.send('PUT', path, hint)).status).toBe(200)
+  expect(await admin.status(path)).toBe(404)
+  await admin.send('PUT', path, hint)
+  expect(versionsOf(await admin.get(path))).toEqual(['1.0'])
+})
+
+test('only a directory that may be seen redirects to its listing', async () => {
+  expect(await shop.status('releases/com/acme/shop/cart')).toBe(301)
+  expect(await shop.status('releases/com/acme/shop/seven')).toBe(404)
+})
+
+test('aether usage names no hidden repository', async () => {
+  const reader = await admin.createToken('counter --repository releases')
+  await reader.ok('usage com.acme.shop:cart --repository public')
+  for (const name of ['snapshots', 'absent']) {
+    const { stderr } = await reader.run(`usage com.acme.shop:cart --repository ${name}`)
+    expect(stderr).toContain('403')
+    expect(stderr).not.toContain('central')
+  }
+})
+
+test('an offline upstream answers for a hidden artifact as for an unknown one', async () => {
+  const grant = 'anonymous read --repository central'
+  onTestFinished(async () => {
+    await admin.ok('repo set central --no-offline')
+    await admin.run(`access revoke ${grant}`)
+  })
+  await admin.ok('repo set central --offline')
+  const paths = [SECRET, pomPath('com.acme.payments:other:1.0'), pomPath('org.none:other:1.0')]
+  const statuses = (actor: Actor, name: string) =>
+    Promise.all(paths.map((path) => actor.status(`${name}/${path}`)))
+  expect(await statuses(shop, 'public')).toEqual([403, 403, 403])
+  expect(await statuses(shop, 'central')).toEqual([403, 403, 403])
+  // Builds ask for optional files of the artifacts that they see, and need the 404.
+  const reader = await admin.createToken('offline --repository releases')
+  await admin.ok('grant token:offline read --repository central')
+  expect(await reader.status(`public/${SECRET.replace('.pom', '.module')}`)).toBe(404)
+  await admin.ok(`grant ${grant}`)
+  expect(await statuses(anonymous, 'public')).toEqual([401, 401, 401])
 })
 
 test('a checksum does not get a copy of a hidden file', async () => {

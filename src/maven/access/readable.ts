@@ -119,13 +119,19 @@ export function visibleRepositories(
 
 /** The refusal of a read, without what it says about repositories that the principal cannot see. */
 export function redact(
-  why: Refusal,
+  repositories: Repositories,
   principal: Principal,
-  name: string,
-  layout: LayoutPath,
+  { name, layout }: { readonly name: string; readonly layout: LayoutPath },
+  why: Refusal,
 ): Refusal {
   if (!why.namesOtherRepository) return why
-  if (principal.may('read', { groupId: groupIdOfFile(layout) })) return why
+  const groupId = groupIdOfFile(layout)
+  if (principal.may('read', { groupId })) return why
+  // A reader who may see the artifact needs the 404 for its optional files.
+  const maySeeIt = repositories
+    .hosted()
+    .some((hosted) => principal.may('read', { repository: hosted.name, groupId }))
+  if (why.ifUnknown !== undefined && !maySeeIt) return why.ifUnknown
   const { path } = layout.kind === 'checksum' ? layout.target : layout
   return refusal('not-found', `'${name}' has no ${path}.`)
 }

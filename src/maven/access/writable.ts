@@ -40,6 +40,17 @@ export function checkDeploy(
   return principal.may('deploy', target) ? undefined : forbidden({ action: 'deploy', ...target })
 }
 
+/** Whether the path is metadata that a group shares with an artifact of somebody else. */
+export function isForGroupOnly(
+  principal: Principal,
+  { name }: HostedRepository,
+  path: string,
+): boolean {
+  const layout = parseLayout(path)
+  if (layout.kind !== 'metadata') return false
+  return !principal.may('deploy', { repository: name, groupId: groupIdOfArtifactAt(layout.home) })
+}
+
 /** Whether the principal may delete the file at the path, or everything below it. */
 export async function checkDelete(
   store: ArtifactStore,

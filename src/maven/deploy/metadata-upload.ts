@@ -84,7 +84,7 @@ export class MetadataUpload implements Upload {
       const added = await this.#parts.tree.addPlugin(repository.name, layout.directory, plugin)
       if (!added.ok) return added
     }
-    return this.#complete(facts.value, hint)
+    return this.#request.isForGroupOnly ? ok(undefined) : this.#complete(facts.value, hint)
   }
 
   /**

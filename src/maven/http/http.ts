@@ -9,7 +9,7 @@ import {
   needsCredentials,
   redact,
 } from '../access/readable.ts'
-import { checkDeploy, findWritable } from '../access/writable.ts'
+import { checkDeploy, findWritable, isForGroupOnly } from '../access/writable.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { knownBody, SEND_THE_FILE } from '../deploy/checksum-deploy.ts'
 import type { Deployer } from '../deploy/deployer.ts'
@@ -22,7 +22,7 @@ import { adopt, isAdoption } from '../proxy/adoption.http.ts'
 import type { Adoption } from '../proxy/index.ts'
 import { hasPassed, seenVia, viaOf } from '../proxy/index.ts'
 import type { FoundFile } from '../read/found-file.ts'
-import { isDirectory } from '../read/listing.ts'
+import { isVisibleDirectory } from '../read/listing.ts'
 import type { Generated } from '../read/metadata-reader.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
@@ -158,8 +158,8 @@ export class MavenHttp {
     }
     const repository = via === undefined ? found.value : seenVia(found.value, via)
     const refused = await this.#readFile(exchange, target, repository, layout)
-    const shown = refused && redact(refused, principal, name, layout)
-    const isMiss = shown?.kind === 'not-found'
+    const shown = refused && redact(repositories, principal, { name, layout }, refused)
+    const isMiss = shown?.kind === 'not-found' || shown?.kind === 'withheld'
     return isMiss && needsCredentials(repositories, principal, found.value) ? forbidden() : shown
   }
 
@@ -188,7 +188,12 @@ export class MavenHttp {
       : await reader.open(repository, layout)
     if (!file.ok) {
       if (layout.kind !== 'other' || file.error.kind !== 'not-found') return file.error
-      const found = await isDirectory(this.#parts, repository, target.path)
+      const found = await isVisibleDirectory(
+        this.#parts,
+        repository,
+        target.path,
+        exchange.principal,
+      )
       if (!found.ok || !found.value) return file.error
       return redirectToListing(exchange, target.segments.at(-1) ?? '')
     }
@@ -275,6 +280,7 @@ export class MavenHttp {
       path,
       publisher: principal.name,
       from: request.socket.remoteAddress ?? '',
+      isForGroupOnly: isForGroupOnly(principal, repository, path),
       ...announced,
       ...(known && { sizeBytes: known.value.sizeBytes }),
     })

@@ -13,6 +13,8 @@ export type Refusal = {
   readonly needed?: Permission | undefined
   /** `detail` tells what another repository holds, which not every reader may know. */
   readonly namesOtherRepository?: boolean
+  /** What an offline upstream would answer if that other repository had nothing. */
+  readonly ifUnknown?: Refusal | undefined
 }
 
 export type RefusalKind =

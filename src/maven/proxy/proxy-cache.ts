@@ -25,6 +25,7 @@ import { OfflineAnswers } from './offline-answers.ts'
 import { Ownership, type Spared } from './ownership.ts'
 import { buildsIn } from './remote-builds.ts'
 import { placeOf, REFRESH_MS_MAX, RemoteCopies, type RemoteCopiesParts } from './remote-copies.ts'
+import { reasonNotToAsk } from './remote-policy.ts'
 import { RemoteReport, type RemoteStatus } from './remote-report.ts'
 
 export type ProxyCacheParts = RemoteCopiesParts & {
@@ -227,7 +228,22 @@ export class ProxyCache {
     // Nothing is said of those that are never asked for such a file, as long as somebody was asked.
     const reason =
       spared.find(({ remedy }) => remedy !== undefined) ?? (asked.length === 0 && spared[0])
-    return reason ? err(sparedRefusal(repository, layout, reason)) : ok(false)
+    if (!reason) return ok(false)
+    const ifUnknown = asked.length === 0 ? await this.#offlineRefusal(all, layout) : undefined
+    return err({ ...sparedRefusal(repository, layout, reason), ifUnknown })
+  }
+
+  /** The refusal of the first offline upstream to be asked if the artifact were not ours. */
+  async #offlineRefusal(
+    proxies: readonly ProxyRepository[],
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Refusal | undefined> {
+    for (const proxy of proxies) {
+      if (!proxy.offline || reasonNotToAsk(proxy, layout) !== undefined) continue
+      const has = await this.#offline.has(proxy, layout)
+      if (!has.ok) return has.error
+    }
+    return undefined
   }
 
   /** Upstreams take requests for directories, pages and their index for a sign of scraping. */

@@ -110,6 +110,19 @@ export async function isDirectory(
   return ok(false)
 }
 
+/** As `isDirectory`, but without the files that are hidden from the principal. */
+export async function isVisibleDirectory(
+  parts: ListingParts,
+  repository: Repository,
+  path: string,
+  principal: Principal,
+): Promise<Result<boolean, Refusal>> {
+  const found = await isDirectory(parts, repository, path)
+  if (!found.ok || !found.value || principal.may('read')) return found
+  const children = await listDirectory(parts, repository, path, principal)
+  return children.ok ? ok(children.value !== undefined) : children
+}
+
 /**
  * The page of the directory at `path`: relative links and no script, since names come from whoever
  * deploys.

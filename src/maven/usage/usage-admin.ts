@@ -3,6 +3,7 @@ import type * as z from 'zod/mini'
 import { getUsage } from '../../api-types/lifecycle.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, type Principal } from '../../slice/index.ts'
+import { findBrowsable } from '../access/readable.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { compareVersions } from '../model/version.ts'
 import { membersOf, type Repositories } from '../repositories/repository.ts'
@@ -29,7 +30,10 @@ async function usage(
 ) {
   const selector = artifact === undefined ? ok(undefined) : parseArtifactSelector(artifact)
   if (!selector.ok) return selector
-  const named = repository === undefined ? ok(undefined) : repositories.find(repository)
+  const named =
+    repository === undefined
+      ? ok(undefined)
+      : findBrowsable(repositories, principal, repository, '')
   if (!named.ok) return named
   const members = named.value && membersOf(named.value).map(({ name }) => name)
   const { home = '', version, groupId } = selector.value ?? {}
