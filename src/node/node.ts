@@ -186,13 +186,14 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     tokens: bringUp.access.tokens,
     isInline: (service: string) => [...slices].some(({ name }) => name === service),
     auditor: parts.auditor,
+    authenticator,
     platform,
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
     repository: loaded.repository,
     newRequestId,
   }
-  const page = { ...shown, ...placeOf(config), authenticator, notReady }
+  const page = { ...shown, ...placeOf(config), notReady }
   http.mount(
     '/api/',
     lazyHandler(

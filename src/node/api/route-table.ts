@@ -2,6 +2,7 @@ import type { DistributedMap } from '../../base/port.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { Verifier } from '../../cluster/verify/index.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
+import type { Authenticator } from '../access/authenticator.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import type { BackupParts } from '../backup/cluster-access.ts'
 import type { AdminService } from './admin/admin-routes.ts'
@@ -31,6 +32,7 @@ export type ApiParts = NodeRouteParts &
   SelfParts & {
     readonly calls: PlatformCalls
     readonly auditor: Auditor
+    readonly authenticator: Authenticator
     readonly map: DistributedMap
     /** Whether a service runs inside the node. */
     readonly isInline: (service: string) => boolean
@@ -52,7 +54,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...webhookRoutes(parts.auditor.webhooks),
     ...backupRoutes(parts),
     ...blueprintRoutes(parts.platform),
-    ...logRoutes(parts.platform),
+    ...logRoutes(parts.platform, parts.authenticator),
     ...serviceRoutes(parts.platform),
     ...routeRoutes(parts.platform),
     ...secretRoutes(parts.platform),

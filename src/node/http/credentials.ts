@@ -6,7 +6,7 @@ import { wrongCredentials } from '../access/wrong-credentials.ts'
 import type { HttpExchange } from './exchange.ts'
 import { RETRY_SOON } from './refusal.ts'
 
-/** A connection for calls outlives its token, or a change of its rights, by at most this time. */
+/** A connection outlives its token, or a change of its rights, by at most this time. */
 const REVERIFY_MS = 5_000
 
 /**
@@ -33,17 +33,22 @@ export async function verifyCredentials(
   return true
 }
 
-/** An upgraded connection carries no further credentials, so those of its start are watched. */
+/**
+ * An upgraded connection or an endless response carries no further credentials, so those of its
+ * start are watched.
+ */
 export function closeWhenUnauthorized(
   authenticator: Authenticator,
-  { request, principal }: HttpExchange,
+  { request, principal }: Pick<HttpExchange, 'request' | 'principal'>,
 ): void {
-  if (!principal.may('administer')) return
+  const isAdministrator = principal.may('administer')
+  if (!isAdministrator && principal.releases === undefined) return
   const socket: Socket = request.socket
+  if (socket.destroyed) return
   const token = tokenOf(request.headers.authorization ?? '') ?? ''
   const reverify = async () => {
     const verified = await authenticator.verify(token)
-    return verified.ok && verified.value?.principal.may('administer') === true
+    return verified.ok && verified.value?.principal.may('administer') === isAdministrator
   }
   const timer = setInterval(async () => {
     if (!(await reverify().catch(() => false))) socket.destroy()

@@ -162,3 +162,13 @@ test('a token for one blueprint tells nothing of others', async () => {
   expect([await statusOf('mine'), await statusOf('mine/log')]).toEqual([200, 200])
   expect([await statusOf('other'), await statusOf('other/log')]).toEqual([403, 403])
 })
+
+test('following a log ends when the token expires', async () => {
+  await apply('followed')
+  const request = JSON.stringify({ name: 'brief', role: 'admin', lifetimeMs: 4_000 })
+  const { body } = await ask('POST', '/api/v1/tokens', request)
+  const headers = { Authorization: `Bearer ${body.token}` }
+  const log = await fetch(`${node.url}/api/v1/blueprints/followed/log?follow=true`, { headers })
+  expect(log.status).toBe(200)
+  await expect(log.text()).rejects.toThrow('terminated')
+})

@@ -3,6 +3,8 @@ import type { ServerResponse } from 'node:http'
 import { getBlueprintLog } from '../../../api-types/blueprints.ts'
 import { JSON_LINES } from '../../../api-types/endpoint.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
+import type { Authenticator } from '../../access/authenticator.ts'
+import { closeWhenUnauthorized } from '../../http/credentials.ts'
 import { HEARTBEAT_MS, jsonLine } from '../../http/json.ts'
 import { type ApiRefusal, notFound } from '../api-refusal.ts'
 import { platformRefusal } from '../platform-refusal.ts'
@@ -13,7 +15,7 @@ const LINES_DEFAULT = 100
 /** The lines are sorted in memory. */
 const LINES_MAX = 10_000
 
-export function logRoutes(platform: Platform): Route[] {
+export function logRoutes(platform: Platform, authenticator: Authenticator): Route[] {
   const { logs } = platform
   return [
     rawRoute(getBlueprintLog, async ({ params: { name }, query, exchange }) => {
@@ -26,7 +28,10 @@ export function logRoutes(platform: Platform): Route[] {
       const refusal = hasLogs ? undefined : refuseUnknown(platform, name, query.slice)
       if (refusal !== undefined) return refusal
       response.writeHead(200, { 'Content-Type': JSON_LINES })
-      if (query.follow && request.method !== 'HEAD') await follow(response, platform, owner, count)
+      if (query.follow && request.method !== 'HEAD') {
+        closeWhenUnauthorized(authenticator, exchange)
+        await follow(response, platform, owner, count)
+      }
       response.end(lines.map(jsonLine).join(''))
       return undefined
     }),
