@@ -48,6 +48,15 @@ export function isIoFile(path: string): boolean {
 
 /** What a file imports, declares and uses, read from its syntax tree. */
 export function factsOf(file: SourceFile): Facts {
+  const facts = PARSED.get(file.text) ?? readFacts(file)
+  PARSED.set(file.text, facts)
+  return facts
+}
+
+/** By the text of a file: several house tests read the whole source, often in one process. */
+const PARSED = new Map<string, Facts>()
+
+function readFacts(file: SourceFile): Facts {
   const found = { imports: [] as Import[], declared: [] as Named[], uses: [] as Named[] }
   const packedLines: number[] = []
   const bindings = new Set<string>()
@@ -55,15 +64,14 @@ export function factsOf(file: SourceFile): Facts {
   const lineOf = (node: Node) => lineStarts.findLastIndex((start) => start <= node.start) + 1
 
   const visit = (node: Node, inType: boolean) => {
-    const line = lineOf(node)
     const imported = importOf(node)
-    if (imported !== undefined) found.imports.push({ ...imported, line })
-    if (isPacked(node)) packedLines.push(line)
+    if (imported !== undefined) found.imports.push({ ...imported, line: lineOf(node) })
+    if (isPacked(node)) packedLines.push(lineOf(node))
     for (const name of bindingsOf(node)) bindings.add(name)
     const declared = DECLARATIONS.has(node.type) ? nameOf(node['id']) : undefined
-    if (declared !== undefined) found.declared.push({ name: declared, line })
+    if (declared !== undefined) found.declared.push({ name: declared, line: lineOf(node) })
     const used = inType ? undefined : useOf(node)
-    if (used !== undefined) found.uses.push({ name: used, line })
+    if (used !== undefined) found.uses.push({ name: used, line: lineOf(node) })
     for (const [key, child] of childrenOf(node)) visit(child, inType || TYPE_KEYS.has(key))
   }
   const program = parseAst(file.text, { lang: 'ts' }, file.path)

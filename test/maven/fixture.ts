@@ -16,9 +16,17 @@ import { Repositories } from '../../src/maven/repositories/repository.ts'
 import { ArtifactStore } from '../../src/maven/store/store.ts'
 import { Tree } from '../../src/maven/store/tree.ts'
 import { newDeletion } from '../../src/maven/trash/trash-index.ts'
+import { createPrincipal } from '../../src/slice/index.ts'
 import { BlobCache } from '../../src/storage/index.ts'
 import { openTwinStorage } from '../cluster/fixture.ts'
 import { DiskTwin } from '../twin/disk.ts'
+
+/** May deploy everywhere. */
+export const DEPLOYER = createPrincipal({
+  name: 'someone',
+  isAnonymous: false,
+  permissions: [{ action: 'deploy' }],
+})
 
 /** A blob store as a node has it on a disk in memory, with a cache in which nothing has room. */
 export async function openBlobs(): Promise<{ store: BlobStore; close(): Promise<void> }> {

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Digest } from '../../src/base/ids.ts'
 import { ComponentUpload } from '../../src/maven/deploy/component-upload.ts'
 import { seededRandom } from '../twin/random.ts'
-import { openRepository } from './fixture.ts'
+import { DEPLOYER, openRepository } from './fixture.ts'
 
 let opened: Awaited<ReturnType<typeof openRepository>>
 
@@ -73,7 +73,7 @@ test('the bytes of a file go that is replaced in the middle of its removal', asy
 
 test('the files of a form that is refused are not kept', async () => {
   const { repository } = opened
-  const upload = new ComponentUpload(opened, { repository, publisher: 'someone' })
+  const upload = new ComponentUpload(opened, repository, DEPLOYER)
   expect(await upload.file('maven2.asset1', streamed(A))).toMatchObject({ ok: true })
   expect(await upload.store()).toMatchObject({ ok: false })
   expect(await isKept(A)).toBe(true)

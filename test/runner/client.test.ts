@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readlink } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -164,7 +165,10 @@ test.concurrent('takes nothing of its node along, and gives nothing to its insta
     expect(text).toMatch(/^CapInh:\t0+\nCapPrm:\t0+\nCapEff:\t0+$/m)
   }
   const { pid } = recordOf(directory).runner
-  const open = readdirSync(`/proc/${pid}/fd`).map((name) => readlinkSync(`/proc/${pid}/fd/${name}`))
+  // The runner opens and closes files of /proc all the time.
+  const links = readdirSync(`/proc/${pid}/fd`).map((name) => readlink(`/proc/${pid}/fd/${name}`))
+  const open = (await Promise.allSettled(links)).flatMap((link) => link.value ?? [])
+  expect(open).not.toEqual([])
   expect(open.filter((path) => path.includes('engine'))).toEqual([])
 })
 

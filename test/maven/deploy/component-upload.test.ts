@@ -5,7 +5,7 @@ import { ComponentUpload } from '../../../src/maven/deploy/component-upload.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { SnapshotBuilds } from '../../../src/maven/model/snapshot.ts'
 import type { HostedRepository } from '../../../src/maven/repositories/repository.ts'
-import { openRepository } from '../fixture.ts'
+import { DEPLOYER, openRepository } from '../fixture.ts'
 
 type Opened = Awaited<ReturnType<typeof openRepository>>
 
@@ -48,7 +48,7 @@ async function send(
   versions: HostedRepository['versions'] = 'release',
 ): Promise<string> {
   const repository = { ...opened.repository, versions }
-  const upload = new ComponentUpload(opened, { repository, publisher: 'someone' })
+  const upload = new ComponentUpload(opened, repository, DEPLOYER)
   for (const [name, value] of parts) {
     const taken = value.startsWith('@')
       ? await upload.file(name, once(value.slice(1)))
@@ -197,7 +197,7 @@ describe('a form', () => {
 
   it('is refused before a file comes when its version is not for the repository', async () => {
     const { repository } = opened
-    const upload = new ComponentUpload(opened, { repository, publisher: 'someone' })
+    const upload = new ComponentUpload(opened, repository, DEPLOYER)
     for (const [name, value] of PROJECT.slice(0, 2)) upload.field(name, value)
     upload.field('maven2.version', '1.0-SNAPSHOT')
     const unread = { [Symbol.asyncIterator]: () => expect.unreachable('the file is read') }
