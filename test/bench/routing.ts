@@ -102,7 +102,7 @@ function judge(
   }
 }
 
-/** What the router adds at a thousand requests a second, where no other program makes a request wait. The least of all runs counts. */
+/** What the router adds at a thousand requests a second, where no other program makes a request wait. Medians of all runs. */
 async function measureAdded(scratch: string): Promise<{ passed: boolean; text: string }> {
   const program = await startNginx(scratch)
   // Waits for its core as the router does.
@@ -117,7 +117,9 @@ async function measureAdded(scratch: string): Promise<{ passed: boolean; text: s
     const through = p99Of(await measureLoad(router, PACED, durationS))
     runs.push([through, p99Of(await measureLoad(direct, PACED, durationS))])
   }
-  const [through = 0, alone = 0] = [0, 1].map((at) => spreadOf(runs.map((run) => run[at] ?? 0)).min)
+  const [through = 0, alone = 0] = [0, 1].map(
+    (at) => spreadOf(runs.map((run) => run[at] ?? 0)).median,
+  )
   const passed = through - alone <= BARS.addedMs
   const figures = `at 1,000 requests/s the slowest of 100 takes ${through.toFixed(2)} ms, and ${alone.toFixed(2)} ms without the router`
   return { passed, text: `${figures}; at most ${BARS.addedMs} more: ${verdict(passed)}` }
