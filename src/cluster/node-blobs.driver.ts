@@ -23,6 +23,9 @@ export type NodeBlobsOptions = {
   readonly report: Report
 }
 
+/** Longer than the second between two reports, and than the pauses within a build's downloads. */
+const BUSY_MS = 3_000
+
 /** The blob store of this node, with its copies on other nodes and its background work. */
 export class NodeBlobs {
   readonly store: BlobStore & BlobTransfer
@@ -31,6 +34,7 @@ export class NodeBlobs {
   readonly #replication: BlobReplication | undefined
   readonly placement: ChunkPlacement
   readonly upkeep: ChunkUpkeep
+  #usedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: NodeBlobsOptions) {
     const { self, member, map, chunks, cache, report, isAlone } = options
@@ -47,6 +51,7 @@ export class NodeBlobs {
       isEnabled: () => control.isKnownByAll('chunk-references'),
       isCoordinator: () => isAlone || firstUp() === self,
       members: () => (isAlone ? new Map([[self, this.#ownChunks()]]) : membersOf(member)),
+      busyMembers: () => busyMembersOf(member),
       report,
     })
     map.replicas.onStored((partition, entries) => upkeep.stored(partition, entries))
@@ -66,6 +71,9 @@ export class NodeBlobs {
       replication,
       index: upkeep.index,
       suspect: (entry) => upkeep.repair.suspect(entry),
+      onUse: () => {
+        this.#usedMs = performance.now()
+      },
       pause: this.pause,
     })
   }
@@ -80,6 +88,7 @@ export class NodeBlobs {
       repaired: fetcher.fetched,
       isCatchingUp,
       isIndexed,
+      isBusy: performance.now() - this.#usedMs < BUSY_MS,
       byCopies: census.latest.byCopies,
       lastCopies: census.latest.lastCopies,
       unreferencedBytes: backfill.unreferencedBytes,
@@ -136,4 +145,9 @@ function membersOf({ roles }: ClusterMember): ReadonlyMap<NodeId, MemberChunks> 
     })
   }
   return members
+}
+
+function busyMembersOf({ roles }: ClusterMember): ReadonlyMap<NodeId, boolean> {
+  const up = roles.liveness.health().filter(({ state }) => state !== 'down')
+  return new Map(up.map(({ id, vitals }) => [id, vitals?.storage?.isBusy === true]))
 }

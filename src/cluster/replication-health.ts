@@ -32,6 +32,8 @@ export type ReplicationHealth = {
     readonly isCatchingUp: boolean
     /** All blobs have their chunk references. The rest is known only then. */
     readonly isIndexed: boolean
+    /** Clients have uploaded or downloaded a blob in the last seconds. */
+    readonly isBusy: boolean
     /** As in `Census`, of the partitions that this node leads. */
     readonly byCopies: readonly number[]
     readonly lastCopies: ReadonlyMap<NodeId, number>

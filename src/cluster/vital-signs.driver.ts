@@ -55,6 +55,7 @@ export class VitalSigns {
         chunksByCopies: chunks.byCopies,
         lastCopies: [...chunks.lastCopies].map(([node, count]) => ({ node, chunks: count })),
         unreferencedBytes: chunks.unreferencedBytes,
+        isBusy: chunks.isBusy,
       },
     })
   }

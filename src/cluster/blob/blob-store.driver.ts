@@ -55,6 +55,8 @@ export type BlobStoreParts = {
   readonly index?: ChunkIndex
   /** Called when a read finds a chunk damaged or missing on this node. */
   readonly suspect?: (entry: ChunkEntry) => void
+  /** Called at the start of each upload and download. */
+  readonly onUse?: () => void
   /** Defers releases while a backup runs. Its owner closes it. */
   readonly pause?: DeletionPause
 }
@@ -112,14 +114,25 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   readonly #outgoing = new OutgoingMemory(this.#uploadMemory)
   readonly #index: ChunkIndex | undefined
   readonly #suspect: BlobStoreParts['suspect']
+  readonly #onUse: BlobStoreParts['onUse']
   readonly #pause: DeletionPause | undefined
   readonly #releases = new Releases((digest, references) => this.#release(digest, references))
   #openUploads = 0
 
-  constructor({ manifests, chunks, cache, replication, index, suspect, pause }: BlobStoreParts) {
+  constructor({
+    manifests,
+    chunks,
+    cache,
+    replication,
+    index,
+    suspect,
+    onUse,
+    pause,
+  }: BlobStoreParts) {
     this.#manifests = new Manifests(manifests)
     this.#index = index
     this.#suspect = suspect
+    this.#onUse = onUse
     this.#pause = pause
     this.#chunks = chunks
     this.#cache = cache
@@ -132,6 +145,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     begun?: (blob: PartialBlob) => void,
     reference = newReference(),
   ): Promise<Result<StoredBlob, PutRefusal>> {
+    this.#onUse?.()
     if (this.#openUploads >= UPLOADS_OPEN_MAX) {
       return err({ kind: 'unavailable', reason: `${UPLOADS_OPEN_MAX} uploads are open` })
     }
@@ -186,6 +200,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     digest: Digest,
     range?: ByteRange,
   ): Promise<Result<BlobReader, Missing | Corrupt | Unavailable>> {
+    this.#onUse?.()
     const cached = this.#cachedReader(digest, range)
     if (cached !== undefined) return ok(cached)
     const first = await this.#manifests.page(digest, 0)

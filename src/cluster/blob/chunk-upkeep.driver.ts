@@ -17,6 +17,7 @@ import { ChunkFetcher } from './repair/chunk-fetcher.driver.ts'
 import { ChunkRepair } from './repair/chunk-repair.driver.ts'
 import { ChunkScrubber } from './repair/chunk-scrubber.driver.ts'
 import { ChunkCatalog } from './repair/index.ts'
+import { MoveThrottle, type MoveThrottleOptions } from './repair/move-throttle.driver.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
 
 export type ChunkUpkeepOptions = {
@@ -31,6 +32,7 @@ export type ChunkUpkeepOptions = {
   /** Whether work that one node does for all is this one's. */
   readonly isCoordinator: () => boolean
   readonly members: ChunkCensusOptions['members']
+  readonly busyMembers: MoveThrottleOptions['busyMembers']
   readonly report: Report
   /** Shorter times, for tests. */
   readonly timing?: {
@@ -99,7 +101,8 @@ export class ChunkUpkeep {
     const fetcher = new ChunkFetcher(chunks, replication)
     this.catalog = catalog
     this.fetcher = fetcher
-    this.repair = new ChunkRepair({ chunks, catalog, placement, index, fetcher, report })
+    const throttle = new MoveThrottle({ placement, busyMembers: options.busyMembers })
+    this.repair = new ChunkRepair({ chunks, catalog, placement, index, fetcher, throttle, report })
     const peers = replication?.peers
     const pauseMs = timing?.pauseMs
     this.sweeper = new ChunkSweeper({ chunks, map, index, placement, peers, report, pauseMs })

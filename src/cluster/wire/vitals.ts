@@ -56,6 +56,7 @@ export type StorageVitals = {
   readonly chunksByCopies: readonly number[]
   readonly lastCopies: readonly LastCopies[]
   readonly unreferencedBytes: number
+  readonly isBusy: boolean
 }
 
 type LastCopies = { readonly node: NodeId; readonly chunks: number }
@@ -73,6 +74,7 @@ const storage = record<StorageVitals>({
   chunksByCopies: list(whole(0)),
   lastCopies: list(record<LastCopies>({ node, chunks: whole(0) })),
   unreferencedBytes: whole(0),
+  isBusy: flag,
 })
 
 const known = record<Vitals>({

@@ -86,6 +86,7 @@ export class BlobWorld {
     const replication = new BlobReplication({ network, chunks, placement, waitMs })
     const map = this.#mapView()
     const upkeep = new ChunkUpkeep({
+      busyMembers: () => new Map(),
       chunks,
       map,
       control: this.#controlView(),

@@ -30,6 +30,7 @@ const heartbeat = {
       chunksByCopies: [1, 0, 40],
       lastCopies: [{ node: 'n2' as NodeId, chunks: 1 }],
       unreferencedBytes: 2 ** 40,
+      isBusy: true,
     },
   },
 }

@@ -9,6 +9,7 @@ import type { ChunkEntry } from '../manifest.ts'
 import type { ChunkIndex } from '../references/chunk-index.driver.ts'
 import type { ChunkCatalog } from './chunk-catalog.ts'
 import { type ChunkFetcher, FETCHES_AT_ONCE } from './chunk-fetcher.driver.ts'
+import type { MoveThrottle } from './move-throttle.driver.ts'
 import { emptyTally, PartitionStock } from './partition-stock.ts'
 
 export type ChunkRepairOptions = {
@@ -17,6 +18,7 @@ export type ChunkRepairOptions = {
   readonly placement: ChunkPlacement
   readonly index: ChunkIndex
   readonly fetcher: ChunkFetcher
+  readonly throttle: MoveThrottle
   readonly report: Report
 }
 
@@ -205,6 +207,7 @@ export class ChunkRepair {
         const { digest, sizeBytes } = chunk.entry
         tally.bytes += sizeBytes
         if (stock.expected.has(digest) || (await chunks.has(digest))) continue
+        await this.#options.throttle.wait(partition, sizeBytes)
         const outcome = await this.#restore(chunk)
         if (outcome === 'fetched') {
           stock.tally.missingBytes = Math.max(0, stock.tally.missingBytes - sizeBytes)
