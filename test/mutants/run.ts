@@ -84,7 +84,11 @@ const OTHERS = [
       'map/partition-remover',
     ],
   },
-  { mutants: ROUTING_MUTANTS, program: undefined, tests: ['map/map-routing', 'map/map-cluster'] },
+  {
+    mutants: ROUTING_MUTANTS,
+    program: undefined,
+    tests: ['map/map-routing.long', 'map/map-cluster.long'],
+  },
   {
     mutants: BLOB_MUTANTS,
     program: undefined,
@@ -108,7 +112,7 @@ const OTHERS = [
   {
     mutants: PLACEMENT_MUTANTS,
     program: undefined,
-    tests: ['platform/coordination', 'platform/lease'],
+    tests: ['scheduler/scheduler', 'platform/lease'],
   },
 ] as const
 

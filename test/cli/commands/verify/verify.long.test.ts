@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { hash } from 'node:crypto'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 /** The data directory of the released version, opened by this one and restored from a backup. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'

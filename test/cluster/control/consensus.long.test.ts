@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { RequestId } from '../../../src/base/ids.ts'

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startServer } from '../fixture/server.ts'
 import { Client, detailOf, head, Wire } from './client.ts'

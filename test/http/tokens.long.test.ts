@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { freePort } from '../fixture/port.ts'

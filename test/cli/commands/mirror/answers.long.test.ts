@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { pomOf } from '../../fixture.ts'

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { afterEach, describe } from 'vitest'
 import { blobStoreConformance } from '../conformance/blob-store.ts'
 import { describeControlStore } from '../conformance/control.ts'

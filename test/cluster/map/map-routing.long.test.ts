@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { text, utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { aether } from '../cli/fixture.ts'

@@ -1,3 +1,4 @@
+/** @module-tag ci */
 import { describe } from 'vitest'
 import type { DistributedMap } from '../../../src/base/port.ts'
 import type { Harness } from '../../conformance/harness.ts'
