@@ -2,14 +2,15 @@
 import * as z from 'zod/mini'
 import { ownValue } from '../base/own-value.ts'
 import { AdminMethodInfo, AdminProgress, type JsonSchema } from '../slice/index.ts'
+import { Panel } from '../slice/service/index.ts'
 import { endpoint, ProblemBody } from './endpoint.ts'
 
 export const listAdminMethods = endpoint({
   method: 'GET',
   path: '/services/{name}/methods',
-  summary: 'List the admin methods of a service',
+  summary: 'List the admin methods of a service, and its panels for the console',
   right: 'read:somewhere',
-  response: z.object({ methods: z.array(AdminMethodInfo) }),
+  response: z.object({ methods: z.array(AdminMethodInfo), panels: z.optional(z.array(Panel)) }),
 })
 
 /** Below `/api/v1`. */

@@ -1,5 +1,6 @@
 import type { Slice } from 'aether/slice'
 import { NodeLink } from './control/node-link.driver.ts'
+import { trafficMethod } from './control/traffic-method.ts'
 import { HttpRouter } from './proxy/router.http.ts'
 
 let router: HttpRouter | undefined
@@ -7,6 +8,8 @@ let link: NodeLink | undefined
 
 /** Routes requests from outside to the instances of slices. `service.toml` describes it. */
 export const slice: Slice = {
+  admin: [trafficMethod(() => router?.traffic)],
+
   async start({ environment: { host, listeners }, feed, log }) {
     const [plain, secure] = ['http', 'https'].map((name) => {
       return listeners[name]?.bind.find((socket) => 'fd' in socket)

@@ -172,6 +172,7 @@ export const ADMIN_METHODS = {
   'caching/clear': ADMIN,
   'caching/list': ADMIN,
   'caching/stats': ADMIN,
+  'http-routing/traffic': ADMIN,
 }
 
 /** Outside `/api/v1`, where no document lists the routes. Limited rights are on `com.acme.shop`. */

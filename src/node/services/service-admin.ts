@@ -47,7 +47,7 @@ export class ServiceAdmin {
     const methods = describedMethods(descriptor?.admin ?? [], (method, input, call) =>
       this.#call(name, method, input, call),
     )
-    const service = { name, methods, digest }
+    const service = { name, methods, panels: descriptor?.panels, digest }
     this.#known.set(name, service)
     return service
   }

@@ -9,6 +9,7 @@ import { AdminMethodInfo } from '../admin-method.ts'
 import type { SchemaIssue } from '../definition.ts'
 import { integer } from '../setting-types.ts'
 import { camelCase, readSettings, snakeCase } from '../settings.ts'
+import { faultsInPanels, Panel } from './panel.ts'
 import { type DeclaredSettings, PORT_MAX, Setting, schemaOfValue } from './settings.ts'
 
 /** Where the descriptor is inside a jar. */
@@ -61,7 +62,8 @@ const File = z.strictObject({
   blueprintSettings: z.prefault(Settings, {}),
   listeners: z._default(z.record(Name, Listener), {}),
   variables: z._default(z.record(VariableName, z.string()), {}),
-  admin: z._default(z.array(AdminMethodInfo), []),
+  admin: z._default(z.array(z.strictObject(AdminMethodInfo.shape)), []),
+  panels: z.optional(z.array(Panel)),
   onDelete: z.prefault(
     z.strictObject({
       directory: z.optional(
@@ -126,6 +128,7 @@ function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
     ...faultsInReference(['memory_setting'], memorySetting, 'bytes', settings),
     ...faultsInListeners(descriptor),
     ...faultsInVariables(descriptor),
+    ...faultsInPanels(descriptor.panels ?? [], admin),
   ]
   if (upgrade === 'overlap' && (descriptor.dataDirectory || descriptor.placement)) {
     faults.push([['upgrade'], 'two versions cannot share a data directory or a placement'])

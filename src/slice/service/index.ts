@@ -16,6 +16,7 @@ export {
   parseDescriptor,
   type ServiceDescriptor,
 } from './descriptor.ts'
+export { Panel, type PanelAction, type PanelField, type PanelView } from './panel.ts'
 export { HOLDERS_MAX, type PlacedProcess, type Placement } from './placement.ts'
 export { readServiceReport } from './report.ts'
 export {

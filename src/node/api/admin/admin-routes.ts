@@ -8,6 +8,7 @@ import {
 import { BYTES, type Endpoint, parameterNamesOf } from '../../../api-types/endpoint.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { AdminAlias, AdminMethod, AdminMethodInfo, JsonSchema } from '../../../slice/index.ts'
+import type { Panel } from '../../../slice/service/index.ts'
 import { type ApiRefusal, badRequest, notFound } from '../api-refusal.ts'
 import { acceptStream, queryOf, readJson } from '../request.ts'
 import { type ApiRequest, auditDeclared, type Route, rawRoute, route } from '../route.ts'
@@ -15,7 +16,11 @@ import { adminRefusal } from './admin-refusal.ts'
 import { AdminResponse, isDownload } from './admin-response.ts'
 
 /** A service with its admin methods. `methods` is the same array until the service changes. */
-export type AdminService = { readonly name: string; readonly methods: readonly AdminMethod[] }
+export type AdminService = {
+  readonly name: string
+  readonly methods: readonly AdminMethod[]
+  readonly panels?: readonly Panel[] | undefined
+}
 
 /** The routes of all admin methods and their aliases. `stopping` aborts the calls in flight. */
 export function adminRoutes(services: readonly AdminService[], stopping: AbortSignal): Route[] {
@@ -34,7 +39,8 @@ export function adminRoutes(services: readonly AdminService[], stopping: AbortSi
   })
   const list = route(listAdminMethods, ({ params: { name } }) => {
     const infos = methods.filter(({ service }) => service === name).map(({ info }) => info)
-    if (services.some((service) => service.name === name)) return ok({ methods: infos })
+    const found = services.find((service) => service.name === name)
+    if (found !== undefined) return ok({ methods: infos, panels: found.panels })
     const names = services.map((service) => service.name).join(', ')
     return err(notFound(`There is no service '${name}'; there are ${names}.`))
   })

@@ -1,0 +1,45 @@
+import { type AdminMethod, CallError, defineAdminMethod } from 'aether/slice'
+import type { RouteTraffic, TrafficReport } from '../../route-table/index.ts'
+
+/** `aether admin http-routing traffic`. `current` is undefined until the router has started. */
+export function trafficMethod(current: () => Omit<TrafficReport, 'run'> | undefined): AdminMethod {
+  const spec = {
+    name: 'traffic',
+    description: "Count the requests of each route since this node's router was started",
+    readOnly: true,
+  }
+  return defineAdminMethod(spec, () => {
+    const report = current()
+    if (report === undefined) throw new CallError('overloaded', 'the router is starting')
+    const all = report.traffic.map(summaryOf)
+    return {
+      requests: sum(all.map(({ requests }) => requests)),
+      underWay: sum(all.map(({ underWay }) => underWay)),
+      unrouted: all.find(({ route }) => route === '')?.requests ?? 0,
+      ejected: report.ejected,
+      routes: all.filter(({ route }) => route !== ''),
+    }
+  })
+}
+
+function summaryOf(traffic: RouteTraffic) {
+  const { route, blueprint, slice, retries, underWay, sentBytes, seconds } = traffic
+  const requests = sum(traffic.requests)
+  const [, , , , clientErrors, serverErrors] = traffic.requests
+  return {
+    route,
+    blueprint,
+    slice,
+    requests,
+    clientErrors,
+    serverErrors,
+    retries,
+    underWay,
+    sentBytes,
+    meanDurationMs: requests === 0 ? undefined : (seconds * 1_000) / requests,
+  }
+}
+
+function sum(counts: readonly number[]): number {
+  return counts.reduce((total, count) => total + count, 0)
+}

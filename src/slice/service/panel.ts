@@ -1,0 +1,124 @@
+/**
+ * `[[panels]]` of a descriptor: how the console shows the answers of a service's admin methods.
+ * They are data, so that no code of a service runs in an administrator's browser.
+ */
+
+import * as z from 'zod/mini'
+import type { AdminMethodInfo } from '../admin-method.ts'
+
+const Text = z.string().check(z.minLength(1))
+
+const FieldPath = z
+  .string()
+  .check(z.regex(/^\w+(?:\.\w+)*$/, 'must be a field such as "memory.usedBytes"'))
+
+/** A figure, or a column of a table. */
+const PanelField = z.strictObject({
+  label: Text,
+  field: FieldPath,
+  /** `duration` is in milliseconds, `percent` from 0 to 1. Without one the value's type decides. */
+  format: z.optional(z.enum(['text', 'code', 'number', 'bytes', 'duration', 'time', 'percent'])),
+})
+export type PanelField = z.output<typeof PanelField>
+
+/** How an answer is shown. */
+const view = {
+  figures: z.optional(z.array(PanelField)),
+  /** The field of the answer that has the table's rows. */
+  rows: z.optional(FieldPath),
+  columns: z.optional(z.array(PanelField)),
+  /** Shown in place of a table without rows. */
+  empty: z.optional(Text),
+}
+
+const PanelAction = z.strictObject({
+  label: Text,
+  method: Text,
+  /** `{field}` in a text stands for a field of the row. A form asks for the rest of the input. */
+  input: z.optional(z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))),
+  /** The question before a destructive action. */
+  confirm: z.optional(Text),
+  ...view,
+})
+export type PanelAction = z.output<typeof PanelAction>
+
+export const Panel = z.strictObject({
+  title: Text,
+  description: z.optional(Text),
+  /** A read-only method that needs no input. */
+  method: Text,
+  ...view,
+  actions: z.optional(z.array(PanelAction)),
+  rowActions: z.optional(z.array(PanelAction)),
+})
+export type Panel = z.output<typeof Panel>
+
+export type PanelView = Pick<Panel, keyof typeof view>
+
+type Fault = readonly [path: readonly string[], rule: string]
+
+/** What only shows when panels are read together with the methods that they name. */
+export function faultsInPanels(
+  panels: readonly Panel[],
+  methods: readonly AdminMethodInfo[],
+): readonly Fault[] {
+  return panels.flatMap((panel, index) => {
+    const path = ['panels', `${index}`]
+    const inActions = (key: string, actions: readonly PanelAction[] = []) =>
+      actions.flatMap((action, at) => faultsInAction([...path, key, `${at}`], action, methods))
+    return [
+      ...faultsInPanel(path, panel, methods),
+      ...faultsInView(path, panel),
+      ...inActions('actions', panel.actions),
+      ...inActions('row_actions', panel.rowActions),
+    ]
+  })
+}
+
+function faultsInPanel(
+  path: readonly string[],
+  { method, figures, rows, rowActions }: Panel,
+  methods: readonly AdminMethodInfo[],
+): readonly Fault[] {
+  const usable = methods.filter(({ readOnly, input: { required } }) => {
+    return readOnly && !(Array.isArray(required) && required.length > 0)
+  })
+  if (usable.every(({ name }) => name !== method)) {
+    const rule = `must be a read-only admin method that needs no input; ${choices(usable)}`
+    return [[[...path, 'method'], rule]]
+  }
+  if (rows === undefined && figures === undefined) return [[path, 'needs figures or rows']]
+  if (rows === undefined && rowActions !== undefined) {
+    return [[[...path, 'row_actions'], 'needs rows']]
+  }
+  return []
+}
+
+function faultsInAction(
+  path: readonly string[],
+  action: PanelAction,
+  methods: readonly AdminMethodInfo[],
+): readonly Fault[] {
+  const method = methods.find(({ name }) => name === action.method)
+  if (method === undefined) {
+    return [[[...path, 'method'], `must be one of its admin methods; ${choices(methods)}`]]
+  }
+  const { properties } = method.input
+  // Not every schema library describes its fields.
+  const known = Object.keys(properties ?? action.input ?? {})
+  const unknown = Object.keys(action.input ?? {}).filter((name) => !known.includes(name))
+  return [
+    ...unknown.map((name): Fault => [[...path, 'input', name], `is no input of ${method.name}`]),
+    ...faultsInView(path, action),
+  ]
+}
+
+function faultsInView(path: readonly string[], { rows, columns }: PanelView): readonly Fault[] {
+  if ((rows === undefined) === (columns === undefined)) return []
+  return [[path, 'needs both rows and columns, or neither']]
+}
+
+function choices(methods: readonly AdminMethodInfo[]): string {
+  const names = methods.map(({ name }) => name).join(', ')
+  return names === '' ? 'it has none' : `there are ${names}`
+}
