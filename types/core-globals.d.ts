@@ -61,6 +61,10 @@ declare module 'node:crypto' {
 }
 declare module 'node:zlib' {
   function crc32(bytes: Uint8Array, previous?: number): number
+  function gzipSync(bytes: Uint8Array): Uint8Array
+  function gunzipSync(bytes: Uint8Array, options: { maxOutputLength: number }): Uint8Array
+  function zstdCompressSync(bytes: Uint8Array): Uint8Array
+  function zstdDecompressSync(bytes: Uint8Array, options: { maxOutputLength: number }): Uint8Array
 }
 
 /** Opaque here: a pure file may pass a request on, never read from it. */

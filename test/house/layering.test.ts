@@ -99,6 +99,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   // What `aether/slice` shares with the host of slices alone.
   '#route-registry': { in: ['launch'], doesIo: true },
   '@hono/node-server': { in: ['node', 'launch'], doesIo: true },
+  '@platformatic/wasm-utils': { in: ['messaging'] },
   // The package's own export for authors of slices.
   aether: { in: ['base', 'slice', 'calls', 'context', 'launch', 'routing', 'cache', 'messaging'] },
   busboy: { in: ['maven'], doesIo: true },

@@ -9,7 +9,7 @@ const PURE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     ...['createPrivateKey', 'createPublicKey', 'sign', 'verify'],
   ],
   'node:http': ['IncomingMessage', 'ServerResponse'],
-  'node:zlib': ['crc32'],
+  'node:zlib': ['crc32', 'gunzipSync', 'gzipSync', 'zstdCompressSync', 'zstdDecompressSync'],
 }
 
 /** Time, randomness and the outside world, as they are reached without an import. */

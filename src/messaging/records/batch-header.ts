@@ -1,0 +1,91 @@
+/** The header of a record batch in Kafka's format 2, in which all messages are stored. */
+import { COMPRESSIONS, type Compression } from './compression.ts'
+
+export type BatchHeader = {
+  readonly baseOffset: number
+  /** Compaction keeps it, so there may be fewer records than offsets. */
+  readonly lastOffset: number
+  readonly recordCount: number
+  /** Of the whole batch. */
+  readonly sizeBytes: number
+  readonly maxTimestampMs: number
+  /** -1 unless the producer is idempotent. */
+  readonly producerId: number
+  readonly producerEpoch: number
+  readonly baseSequence: number
+  readonly compression: Compression
+}
+
+export const BATCH_HEADER_BYTES = 61
+
+/** Kafka's default `message.max.bytes`, which the defaults of its clients stay below. */
+export const BATCH_BYTES_MAX = 1024 * 1024 + 12
+
+/** Where each field begins. The length counts from `leaderEpoch`, the CRC from `attributes`. */
+export const FIELD_AT = {
+  baseOffset: 0,
+  length: 8,
+  leaderEpoch: 12,
+  magic: 16,
+  crc: 17,
+  attributes: 21,
+  lastOffsetDelta: 23,
+  baseTimestamp: 27,
+  maxTimestamp: 35,
+  producerId: 43,
+  producerEpoch: 51,
+  baseSequence: 53,
+  recordCount: 57,
+} as const
+
+/** The bits of the attributes. */
+export const ATTRIBUTE = { compression: 7, appendTime: 8, transactional: 16, control: 32 } as const
+
+export const MAGIC = 2
+
+/** The header of the batch that begins at `at`, and has been validated or built here. */
+export function batchHeader(bytes: Uint8Array, at = 0): BatchHeader {
+  const view = headerView(bytes, at)
+  const baseOffset = getInt64(view, FIELD_AT.baseOffset)
+  return {
+    baseOffset,
+    lastOffset: baseOffset + view.getInt32(FIELD_AT.lastOffsetDelta),
+    recordCount: view.getInt32(FIELD_AT.recordCount),
+    sizeBytes: FIELD_AT.leaderEpoch + view.getInt32(FIELD_AT.length),
+    maxTimestampMs: getInt64(view, FIELD_AT.maxTimestamp),
+    producerId: getInt64(view, FIELD_AT.producerId),
+    producerEpoch: view.getInt16(FIELD_AT.producerEpoch),
+    baseSequence: view.getInt32(FIELD_AT.baseSequence),
+    compression: COMPRESSIONS[view.getInt16(FIELD_AT.attributes) & ATTRIBUTE.compression] ?? 'none',
+  }
+}
+
+/** Views of the batches that follow each other in `bytes`. One that is cut off is left out. */
+export function splitBatches(bytes: Uint8Array): Uint8Array[] {
+  const batches: Uint8Array[] = []
+  for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; ) {
+    const end = at + FIELD_AT.leaderEpoch + headerView(bytes, at).getInt32(FIELD_AT.length)
+    if (end < at + BATCH_HEADER_BYTES || end > bytes.length) break
+    batches.push(bytes.subarray(at, end))
+    at = end
+  }
+  return batches
+}
+
+/** Changes `batch` in place. The CRC does not cover the base offset. */
+export function setBaseOffset(batch: Uint8Array, offset: number): void {
+  setInt64(headerView(batch), FIELD_AT.baseOffset, offset)
+}
+
+export function headerView(bytes: Uint8Array, at = 0): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset + at, BATCH_HEADER_BYTES)
+}
+
+export function getInt64(view: DataView, at: number): number {
+  return view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4)
+}
+
+export function setInt64(view: DataView, at: number, value: number): void {
+  view.setInt32(at, Math.floor(value / 2 ** 32))
+  view.setInt32(at + 4, value % 2 ** 32)
+}

@@ -1,0 +1,121 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import {
+  ATTRIBUTE,
+  BATCH_BYTES_MAX,
+  BATCH_HEADER_BYTES,
+  type BatchHeader,
+  batchHeader,
+  FIELD_AT,
+  getInt64,
+  headerView,
+  MAGIC,
+  setInt64,
+} from './batch-header.ts'
+import { COMPRESSIONS, decompress, UNPACKED_BYTES_MAX } from './compression.ts'
+import { OutputLimitError } from './lz-decoders.ts'
+import { checksumOf } from './record-batch.ts'
+import { MalformedError, WireReader } from './wire-reader.ts'
+
+export type BatchRefusal = {
+  /** `corrupt` may be damage on the way, and is worth another attempt; the others are not. */
+  readonly kind: 'corrupt' | 'invalid' | 'too-large' | 'transactional'
+  readonly message: string
+}
+
+/**
+ * Checks that `bytes` from a producer are exactly one batch, every record of which any consumer can
+ * read. Corrects in place what a broker decides: the leader epoch, and the latest timestamp, which
+ * some clients leave out.
+ */
+export function validateBatch(
+  bytes: Uint8Array,
+  { requireKeys = false }: { readonly requireKeys?: boolean } = {},
+): Result<BatchHeader, BatchRefusal> {
+  const refusal = refuseHeader(bytes)
+  if (refusal !== undefined) return err(refusal)
+  let latestDeltaMs: number
+  try {
+    latestDeltaMs = checkRecords(bytes, requireKeys)
+  } catch (error) {
+    if (error instanceof MalformedError) return err({ kind: 'invalid', message: error.message })
+    if (!(error instanceof OutputLimitError)) throw error
+    const message = `a batch may have ${UNPACKED_BYTES_MAX} bytes uncompressed; lower batch.size`
+    return err({ kind: 'too-large', message })
+  }
+  const view = headerView(bytes)
+  const maxTimestampMs = getInt64(view, FIELD_AT.baseTimestamp) + latestDeltaMs
+  if (!Number.isSafeInteger(maxTimestampMs)) return err(invalid('a timestamp is out of range'))
+  view.setInt32(FIELD_AT.leaderEpoch, -1)
+  if (getInt64(view, FIELD_AT.maxTimestamp) !== maxTimestampMs) {
+    setInt64(view, FIELD_AT.maxTimestamp, maxTimestampMs)
+    view.setUint32(FIELD_AT.crc, checksumOf(bytes))
+  }
+  return ok(batchHeader(bytes))
+}
+
+function refuseHeader(bytes: Uint8Array): BatchRefusal | undefined {
+  if (bytes.length > BATCH_BYTES_MAX) {
+    const message = `a batch may have ${BATCH_BYTES_MAX} bytes, and this one has ${bytes.length}`
+    return { kind: 'too-large', message }
+  }
+  if (bytes[FIELD_AT.magic] !== MAGIC) return invalid('only record batches of format 2 are stored')
+  if (bytes.length < BATCH_HEADER_BYTES) return { kind: 'corrupt', message: 'the batch is cut off' }
+  const header = batchHeader(bytes)
+  const view = headerView(bytes)
+  if (header.sizeBytes !== bytes.length) return invalid('a partition takes one batch in a request')
+  if (view.getUint32(FIELD_AT.crc) !== checksumOf(bytes)) {
+    return { kind: 'corrupt', message: 'the CRC of the batch is wrong' }
+  }
+  const attributes = view.getInt16(FIELD_AT.attributes)
+  if (attributes & ATTRIBUTE.transactional) {
+    return { kind: 'transactional', message: 'the batch is part of a transaction' }
+  }
+  if (attributes & ~ATTRIBUTE.compression) return invalid('the batch has attributes of a broker')
+  if (attributes >= COMPRESSIONS.length) return invalid(`the compression ${attributes} is unknown`)
+  if (header.recordCount < 1) return invalid('the batch has no record')
+  if (view.getInt32(FIELD_AT.lastOffsetDelta) !== header.recordCount - 1) {
+    return invalid('the batch has another number of offsets than of records')
+  }
+  if (!Number.isSafeInteger(header.producerId)) return invalid('the producer id is not from here')
+  if (header.producerId >= 0 && (header.baseSequence < 0 || header.producerEpoch < 0)) {
+    return invalid('the batch of an idempotent producer has no sequence or no epoch')
+  }
+  return undefined
+}
+
+/** Walks through the records without building them. Gives their largest timestamp delta. */
+function checkRecords(batch: Uint8Array, requireKeys: boolean): number {
+  const { compression, recordCount } = batchHeader(batch)
+  const reader = new WireReader(decompress(compression, batch.subarray(BATCH_HEADER_BYTES)))
+  let latestDeltaMs = Number.NEGATIVE_INFINITY
+  for (let index = 0; index < recordCount; index++) {
+    const end = reader.varint() + reader.position
+    reader.int8()
+    latestDeltaMs = Math.max(latestDeltaMs, reader.varint())
+    if (reader.varint() !== index) throw new MalformedError(`record ${index} has a wrong offset`)
+    const hasKey = skipNullable(reader)
+    if (requireKeys && !hasKey) throw new MalformedError('a compacted topic needs a key in records')
+    skipNullable(reader)
+    const headerCount = reader.varint()
+    for (let header = 0; header < headerCount; header++) {
+      reader.skip(reader.varint())
+      skipNullable(reader)
+    }
+    if (headerCount < 0 || reader.position !== end) {
+      throw new MalformedError(`record ${index} has another size than it says`)
+    }
+  }
+  if (reader.remaining > 0) throw new MalformedError('bytes follow the last record')
+  return latestDeltaMs
+}
+
+/** Gives whether the field is there. */
+function skipNullable(reader: WireReader): boolean {
+  const size = reader.varint()
+  if (size !== -1) reader.skip(size)
+  return size !== -1
+}
+
+function invalid(message: string): BatchRefusal {
+  return { kind: 'invalid', message }
+}

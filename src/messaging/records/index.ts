@@ -1,0 +1,21 @@
+export {
+  BATCH_BYTES_MAX,
+  BATCH_HEADER_BYTES,
+  type BatchHeader,
+  batchHeader,
+  setBaseOffset,
+  splitBatches,
+} from './batch-header.ts'
+export { type BatchRefusal, validateBatch } from './batch-validation.ts'
+export type { Compression } from './compression.ts'
+export { partitionOfKey } from './partitioner.ts'
+export { ProducerTable } from './producer-table.ts'
+export {
+  decodeRecords,
+  encodeBatch,
+  filterBatch,
+  type NewRecord,
+  type StoredRecord,
+} from './record-batch.ts'
+export { MalformedError, WireReader } from './wire-reader.ts'
+export { WireWriter } from './wire-writer.ts'

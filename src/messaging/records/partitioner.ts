@@ -1,0 +1,19 @@
+/** The partition that Kafka's Java client chooses for `key`: its MurmurHash2, without the sign. */
+export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
+  const view = new DataView(key.buffer, key.byteOffset, key.length)
+  const wholeWordsEnd = key.length & ~3
+  let hash = SEED ^ key.length
+  for (let at = 0; at < wholeWordsEnd; at += 4) {
+    const word = Math.imul(view.getInt32(at, true), MULTIPLIER)
+    hash = Math.imul(hash, MULTIPLIER) ^ Math.imul(word ^ (word >>> 24), MULTIPLIER)
+  }
+  for (let at = wholeWordsEnd; at < key.length; at++) {
+    hash ^= view.getUint8(at) << (8 * (at - wholeWordsEnd))
+  }
+  if (wholeWordsEnd < key.length) hash = Math.imul(hash, MULTIPLIER)
+  hash = Math.imul(hash ^ (hash >>> 13), MULTIPLIER)
+  return ((hash ^ (hash >>> 15)) & 0x7fffffff) % partitionCount
+}
+
+const SEED = 0x9747b28c
+const MULTIPLIER = 0x5bd1e995

@@ -1,0 +1,102 @@
+import { concat } from '../../base/bytes.ts'
+
+/** From this size on, a write of its own is cheaper than a copy. */
+const SHARED_BYTES_MIN = 4_096
+
+/** Writes the primitive types of Kafka's protocol. */
+export class WireWriter {
+  /** Of all that has been written. */
+  sizeBytes = 0
+  readonly #parts: Uint8Array[] = []
+  #bytes = new Uint8Array(256)
+  #view = new DataView(this.#bytes.buffer)
+  /** What lies between these two in `#bytes` is not in `#parts` yet. */
+  #start = 0
+  #end = 0
+
+  int8(value: number): this {
+    const at = this.#reserve(1)
+    this.#view.setInt8(at, value)
+    return this
+  }
+
+  int16(value: number): this {
+    const at = this.#reserve(2)
+    this.#view.setInt16(at, value)
+    return this
+  }
+
+  int32(value: number): this {
+    const at = this.#reserve(4)
+    this.#view.setInt32(at, value)
+    return this
+  }
+
+  int64(value: number): this {
+    return this.int32(Math.floor(value / 2 ** 32)).int32(value % 2 ** 32)
+  }
+
+  unsignedVarint(value: number): this {
+    let rest = value
+    for (; rest >= 128; rest = Math.floor(rest / 128)) this.int8((rest % 128) | 0x80)
+    return this.int8(rest)
+  }
+
+  /** A varint or varlong in zigzag encoding. */
+  varint(value: number): this {
+    return this.unsignedVarint(zigzag(value))
+  }
+
+  /** A large `value` is not copied, so it must not change afterwards. */
+  bytes(value: Uint8Array): this {
+    if (value.length < SHARED_BYTES_MIN) {
+      const at = this.#reserve(value.length)
+      this.#bytes.set(value, at)
+    } else {
+      this.#closePart()
+      this.#parts.push(value)
+      this.sizeBytes += value.length
+    }
+    return this
+  }
+
+  /** All that has been written, in order. */
+  parts(): Uint8Array[] {
+    this.#closePart()
+    return this.#parts
+  }
+
+  /** The same in one new array. */
+  whole(): Uint8Array {
+    return concat(this.parts())
+  }
+
+  #reserve(size: number): number {
+    if (this.#end + size > this.#bytes.length) {
+      this.#closePart()
+      this.#bytes = new Uint8Array(Math.max(size, 2 * this.#bytes.length))
+      this.#view = new DataView(this.#bytes.buffer)
+      this.#start = 0
+      this.#end = 0
+    }
+    this.#end += size
+    this.sizeBytes += size
+    return this.#end - size
+  }
+
+  #closePart(): void {
+    if (this.#end > this.#start) this.#parts.push(this.#bytes.subarray(this.#start, this.#end))
+    this.#start = this.#end
+  }
+}
+
+/** How many bytes `WireWriter.varint` writes. */
+export function varintBytes(value: number): number {
+  let size = 1
+  for (let rest = zigzag(value); rest >= 128; rest = Math.floor(rest / 128)) size++
+  return size
+}
+
+function zigzag(value: number): number {
+  return value >= 0 ? 2 * value : -2 * value - 1
+}
