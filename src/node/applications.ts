@@ -39,6 +39,8 @@ type RunningNode = {
   /** Of the node, once it listens. */
   readonly url: () => string
   readonly newRequestId: () => RequestId
+  /** What this node tells the others about itself. */
+  readonly answers: Readonly<Record<'requests' | 'backups', () => Promise<unknown>>>
 }
 
 /** What a node runs besides its own code. */
@@ -57,7 +59,7 @@ export type Applications = {
 export function createApplications(
   { cluster, loaded, services, metrics: { registry }, auditor }: Opened,
   { config, logger }: { readonly config: Config; readonly logger: Logger },
-  { http, authenticator, tokens, url, newRequestId }: RunningNode,
+  { http, authenticator, tokens, url, newRequestId, answers }: RunningNode,
 ): Applications {
   const { repository, bundled } = loaded
   services.useHttp({ port: () => Number(new URL(url()).port), tls: http.tls })
@@ -84,7 +86,7 @@ export function createApplications(
     tokens: () => serviceTokens(tokens()),
     callService: (name, method, input) =>
       connections.callAdmin(name, method, input, platformCall()),
-    remotes: () => remotesOf(repository),
+    answer: (topic) => (topic === 'remotes' ? remotesOf(repository) : answers[topic]()),
     url: () => localUrl(config.host, url()),
     newRequestId,
     report: (level, message, detail) => logger[level](detail, message),

@@ -149,12 +149,17 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const notReady = (): string | undefined => reasonNotReady(http, parts)
   const isReady = () => notReady() === undefined
   const vitals = vitalSigns(cluster, config, isReady)
+  const backups = backupsOf(parts, options)
   const node = {
     http,
     authenticator,
     tokens: () => bringUp.access.tokens,
     url: () => url,
     newRequestId,
+    answers: {
+      requests: async () => metrics.history.read(Date.now()),
+      backups: () => backups.schedules(),
+    },
   }
   const applications = createApplications(parts, options, node)
   const { platform, calls, adminServices } = applications
@@ -172,7 +177,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     isAlone: config.cluster === undefined,
     accessSettings: accessSettingsOf(config),
     audit: parts.auditor,
-    backups: backupsOf(parts, options),
+    backups,
     slicePlatform: slicePlatform(parts, http, options, host),
   })
   const shown = {

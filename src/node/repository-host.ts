@@ -9,7 +9,7 @@ import { unanswered } from './api/api-refusal.ts'
 
 type HostParts = {
   readonly cluster: Pick<Cluster, 'isKnownByAll'>
-  readonly platform: Pick<Platform, 'remotes'>
+  readonly platform: Pick<Platform, 'askAll'>
   readonly tokens: TokenStore
   readonly bundleKeys: RepositoryHost['bundleKeys']
 }
@@ -24,7 +24,10 @@ export function repositoryHost({
   return {
     cluster: {
       supports: async (name) => isFeature(name) && waitForFeature(() => cluster.isKnownByAll(name)),
-      upstreamReports: () => platform.remotes(),
+      upstreamReports: async () => {
+        const { told, silent } = await platform.askAll('remotes')
+        return { told: told.map(({ node, answer }) => ({ node, remotes: answer })), silent }
+      },
     },
     recordings: recordingsIn(tokens, cluster),
     bundleKeys,

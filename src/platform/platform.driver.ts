@@ -23,8 +23,8 @@ import { Deployments, type DeploymentsOptions } from './deployments/deployments.
 import { PlatformHistory } from './deployments/history.driver.ts'
 import { instancesOf, statusesOf, type View } from './deployments/overview.ts'
 import { Secrets } from './deployments/secrets.driver.ts'
+import { askAll, type NodeAnswers } from './node-answers.driver.ts'
 import type { PlatformFeature } from './refusal.ts'
-import { type RemoteReports, remoteReports } from './remotes.driver.ts'
 import { AnsweredRequests } from './routes/answered-requests.ts'
 import { RouteRegistry } from './routes/route-registry.driver.ts'
 import { RouteTables } from './routes/route-tables.driver.ts'
@@ -37,7 +37,7 @@ import {
   type ServiceParts,
 } from './services/service-parts.driver.ts'
 import type { Services } from './services/services.driver.ts'
-import { PlatformPeers, type Question } from './state/peers.driver.ts'
+import { type NodeTopic, PlatformPeers, type Question } from './state/peers.driver.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
 
@@ -47,7 +47,7 @@ export type PlatformOptions = ServiceOptions & {
   readonly network: PeerNetwork
   readonly isKnownByAll: (feature: PlatformFeature) => boolean
   readonly audit: DeploymentsOptions['audit']
-  readonly remotes: () => Promise<unknown>
+  readonly answer: (topic: NodeTopic) => Promise<unknown>
   /** Where instances reach this node. */
   readonly url: () => string
 }
@@ -229,10 +229,10 @@ export class Platform {
     return instancesOf(this.#view())
   }
 
-  /** What the nodes report about the servers of other repositories. */
-  remotes(): Promise<RemoteReports> {
-    const { members, isKnownByAll, remotes } = this.#options
-    return remoteReports({ members, isKnownByAll, remotes, peers: this.#peers })
+  /** What each node says about a topic. */
+  askAll<Answer>(topic: NodeTopic): Promise<NodeAnswers<Answer>> {
+    const { members, isKnownByAll, answer } = this.#options
+    return askAll(topic, { members, isKnownByAll, answer, peers: this.#peers })
   }
 
   /** What keeps a draining node in the cluster, in words. */
@@ -319,7 +319,9 @@ export class Platform {
       case 'tell':
         return this.#findJavas().then(() => this.#report())
       case 'remotes':
-        return this.#options.remotes()
+      case 'requests':
+      case 'backups':
+        return this.#options.answer(question.kind)
       case 'delete-data':
         return this.#serviceParts.dataDeletion.deleteDirectories(question.blueprint)
       case 'log':

@@ -18,6 +18,7 @@ import { controlRoutes } from './routes/control.ts'
 import { logRoutes } from './routes/logs.ts'
 import { mapRoutes } from './routes/map.ts'
 import { type NodeRouteParts, nodeRoutes } from './routes/node.ts'
+import { nodeReportRoutes } from './routes/node-reports.ts'
 import { routeRoutes } from './routes/routes.ts'
 import { secretRoutes } from './routes/secrets.ts'
 import { type SelfParts, selfRoutes } from './routes/self.ts'
@@ -48,6 +49,7 @@ export function routeTable(parts: ApiParts): Route[] {
   return [
     ...nodeRoutes(parts),
     ...clusterRoutes(parts.members, parts.restarts),
+    ...nodeReportRoutes(parts.platform, parts.control),
     ...verifyRoutes(parts.verifier),
     ...accessRoutes(parts),
     ...auditRoutes(parts.auditor.log),

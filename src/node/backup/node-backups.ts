@@ -1,5 +1,6 @@
 import type { Logger } from 'pino'
 import { Counter, Gauge, type Registry } from 'prom-client'
+import type { ScheduleStatus } from '../../api-types/backup-status.ts'
 import { ControlFollower } from '../../cluster/control/follower.driver.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
@@ -21,6 +22,8 @@ export class NodeBackups {
   readonly #follower: ControlFollower
   readonly #closing = new AbortController()
   #running: Promise<void> | undefined
+  /** Why the latest scheduled backup has failed. */
+  #failure: string | undefined
 
   constructor(options: NodeBackupsOptions) {
     this.#options = options
@@ -34,6 +37,19 @@ export class NodeBackups {
     if (this.#closing.signal.aborted) return
     this.#showAge()
     if (schedule !== undefined) this.#running = this.#run(schedule)
+  }
+
+  /** This node's schedule with its backups; empty without one. Never rejects. */
+  async schedules(): Promise<readonly ScheduleStatus[]> {
+    const { schedule } = this.#options
+    if (schedule === undefined) return []
+    const { directory, every: everyMs, keep } = schedule
+    const { listBackups } = await import('./schedule.ts')
+    const found = await listBackups(schedule).then(
+      (backups) => ({ backups, failure: this.#failure }),
+      (error: Error) => ({ backups: [], failure: this.#failure ?? error.message }),
+    )
+    return [{ directory, everyMs, keep, ...found }]
   }
 
   /** Interrupts a scheduled backup; the next one resumes it. */
@@ -52,7 +68,11 @@ export class NodeBackups {
     })
     const { runSchedule } = await import('./schedule.ts')
     const { signal } = this.#closing
-    await runSchedule({ schedule, parts, log, signal, onFailure: () => failures.inc() })
+    const onOutcome = (failure: string | undefined) => {
+      this.#failure = failure
+      if (failure !== undefined) failures.inc()
+    }
+    await runSchedule({ schedule, parts, log, signal, onOutcome })
   }
 
   /** The metric appears with the first backup, or with a schedule. */

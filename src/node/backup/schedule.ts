@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
+import type { ScheduleStatus } from '../../api-types/backup-status.ts'
 import { createBackup } from '../../backup/create.driver.ts'
 import { BackupDirectory } from '../../backup/directory.disk.ts'
 import { DirectoryBusy } from '../../backup/lock.disk.ts'
@@ -12,7 +13,8 @@ export type ScheduleOptions = {
   readonly schedule: BackupSchedule
   readonly parts: BackupParts
   readonly log: Logger
-  readonly onFailure: () => void
+  /** Called after each attempt, with the reason if it has failed. */
+  readonly onOutcome: (failure: string | undefined) => void
   readonly signal: AbortSignal
 }
 
@@ -42,7 +44,7 @@ export async function runSchedule(options: ScheduleOptions): Promise<void> {
       const detail = { directory: schedule.directory, reason: (error as Error).message, next }
       if (error instanceof DirectoryBusy) log.info(detail, 'the scheduled backup waits')
       else {
-        options.onFailure()
+        options.onOutcome(detail.reason)
         log.error(detail, 'the scheduled backup has failed')
       }
     }
@@ -50,6 +52,21 @@ export async function runSchedule(options: ScheduleOptions): Promise<void> {
     const jitterMs = Math.random() * POLL_MS
     await sleep(Math.min(waitMs, RETRY_MS) + jitterMs, 0, { signal, ref: false }).catch(() => {})
   }
+}
+
+/** More than a month of daily backups; each takes a read of the directory. */
+const LISTED_MAX = 50
+
+/** The newest backups of a schedule, without those whose table of contents is damaged. */
+export async function listBackups(schedule: BackupSchedule): Promise<ScheduleStatus['backups']> {
+  const directory = new BackupDirectory(schedule.directory)
+  const ids = (await directory.ids()).slice(-LISTED_MAX).reverse()
+  const read = await Promise.all(ids.map((id) => directory.readBackup(id)))
+  return read.flatMap((backup) => {
+    if (!backup.ok) return []
+    const { id, createdMs, sizeBytes } = backup.value
+    return { id, createdMs, sizeBytes }
+  })
 }
 
 /** Resolves with the time until the next backup is due. */
@@ -70,10 +87,9 @@ async function backUpIfDue(options: ScheduleOptions): Promise<number> {
   if (isNewKey) log.warn({ keyFile, keyId }, NEW_KEY)
   log.info({ directory, id, sizeBytes, addedBytes, removed, keyFile }, 'a backup is complete')
   if (damage !== undefined) log.warn({ directory, ...damage }, OLD_DAMAGE)
-  if (unreadableBlobs.length > 0) {
-    options.onFailure()
-    log.error({ id, unreadableBlobs }, 'the backup lacks files that are damaged on the server')
-  }
+  const isWhole = unreadableBlobs.length === 0
+  if (!isWhole) log.error({ id, unreadableBlobs }, LACKS_FILES)
+  options.onOutcome(isWhole ? undefined : LACKS_FILES)
   return Math.max(0, backup.createdMs + every - Date.now())
 }
 
@@ -87,6 +103,7 @@ async function newestAgeMs(directory: BackupDirectory): Promise<number> {
   return Infinity
 }
 
+const LACKS_FILES = 'the backup lacks files that are damaged on the server'
 const NEW_KEY =
   'a key for backups was made: keep a copy on another machine, since secrets cannot be restored without it'
 const OLD_DAMAGE = 'an older backup is damaged, so no space was freed; run aether backup verify'

@@ -1,11 +1,13 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import type { Metrics } from '../../slice/index.ts'
+import { RequestHistory } from './request-history.ts'
 
 /**
  * Everything `/metrics` shows. One registry a node, so that several nodes may run in one process in
  * tests.
  */
 export class NodeMetrics {
+  readonly history = new RequestHistory(Date.now())
   readonly #registry = new Registry()
   readonly #requests: Counter<'method' | 'status'>
   readonly #durations: Histogram<'method'>
@@ -52,6 +54,7 @@ export class NodeMetrics {
    * read, or for many requests at a time.
    */
   request(method: string, status: number, durationMs: number): void {
+    this.history.record(status, durationMs, Date.now())
     const known = KNOWN_METHODS.has(method) ? method : 'OTHER'
     let byStatus = this.#counts.get(known)
     if (byStatus === undefined) {

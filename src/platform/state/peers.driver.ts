@@ -16,8 +16,7 @@ export type Question =
   | { readonly kind: 'greeting'; readonly isBack: boolean }
   /** Asks for the receiver's report. */
   | { readonly kind: 'tell' }
-  /** Asks how upstream repositories answer the receiver. */
-  | { readonly kind: 'remotes' }
+  | { readonly kind: NodeTopic }
   /** The blueprint was deleted with its data: the receiver removes its directories. */
   | { readonly kind: 'delete-data'; readonly blueprint: string }
   /** Asks for the output of the receiver's instances. */
@@ -27,6 +26,12 @@ export type Question =
       readonly lines: number
       readonly afterMs?: number | undefined
     }
+
+/**
+ * What each node knows only of itself: how upstream repositories answer it, its last hour of
+ * requests, and its scheduled backups.
+ */
+export type NodeTopic = 'remotes' | 'requests' | 'backups'
 
 /** Questions between the nodes about instances: JSON over a channel of their own. */
 export class PlatformPeers {

@@ -1,0 +1,29 @@
+import * as z from 'zod/mini'
+import { endpoint, type Infer } from './endpoint.ts'
+
+/** The `[backup]` of one node, and what has come of it. */
+const ScheduleStatus = z.object({
+  directory: z.string(),
+  everyMs: z.number(),
+  keep: z.int(),
+  /** Those in the directory, newest first. */
+  backups: z.array(z.object({ id: z.string(), createdMs: z.number(), sizeBytes: z.number() })),
+  /** Why the latest attempt has failed, or the directory cannot be read. */
+  failure: z.optional(z.string()),
+})
+export type ScheduleStatus = Infer<typeof ScheduleStatus>
+
+export const getBackupStatus = endpoint({
+  method: 'GET',
+  path: '/backup',
+  summary: 'Get the time of the last backup, and the scheduled backups of all nodes',
+  right: 'administer',
+  response: z.object({
+    /** When the last complete backup began, whoever took it. */
+    lastMs: z.optional(z.number()),
+    schedules: z.array(z.extend(ScheduleStatus, { node: z.string() })),
+    /** Nodes that are down, do not answer in time, or are of an older version. */
+    silent: z.array(z.string()),
+  }),
+})
+export type BackupStatus = Infer<typeof getBackupStatus.response>

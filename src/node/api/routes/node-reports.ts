@@ -1,0 +1,29 @@
+import { getBackupStatus, type ScheduleStatus } from '../../../api-types/backup-status.ts'
+import { getRequestHistory, type NodeHistory } from '../../../api-types/request-history.ts'
+import type { ControlStore } from '../../../base/port.ts'
+import { err, ok } from '../../../base/result.ts'
+import type { Platform } from '../../../platform/platform.driver.ts'
+import { LAST_BACKUP } from '../../backup/control-keys.ts'
+import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
+import { unanswered } from '../api-refusal.ts'
+import { type Route, route } from '../route.ts'
+
+/** What each node knows only of itself, collected from all by the node that is asked. */
+export function nodeReportRoutes(platform: Platform, control: ControlStore): Route[] {
+  return [
+    route(getRequestHistory, async () => {
+      const { told, silent } = await platform.askAll<NodeHistory>('requests')
+      const nodes = told.map(({ node, answer }) => ({ node, ...answer }))
+      const nowMs = Date.now()
+      return ok({ nowMs, stepMs: HISTORY_STEP_MS, windowMs: HISTORY_WINDOW_MS, nodes, silent })
+    }),
+
+    route(getBackupStatus, async () => {
+      const last = await control.get(LAST_BACKUP)
+      if (!last.ok) return err(unanswered(last.error, 'Try again.'))
+      const { told, silent } = await platform.askAll<readonly ScheduleStatus[]>('backups')
+      const schedules = told.flatMap(({ node, answer }) => answer.map((it) => ({ node, ...it })))
+      return ok({ lastMs: last.value && Number(last.value.value), schedules, silent })
+    }),
+  ]
+}
