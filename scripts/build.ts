@@ -22,6 +22,7 @@ import {
   SERVICE_GROUP,
 } from '../src/slice/index.ts'
 import { DESCRIPTOR_PATH, parseDescriptor } from '../src/slice/service/index.ts'
+import { buildConsole } from './build-console.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const quiet = process.argv.includes('--quiet')
@@ -59,6 +60,9 @@ await fill('dist/runner', (await bundle('src/runner/main.driver.ts')).slice(-1))
 
 // What only requests need is a part of its own here as well: most instances wait most of the time.
 await fill('dist/launch', await bundle('src/launch/module-host.driver.ts', { splitting: true }))
+
+const web = await buildConsole(root)
+await fill('dist/console', [await licencesOf(web.inputs), ...web.files])
 
 // As deep below the root as the sources, which find package.json and lib/infra from where they are.
 // What only some commands need is a part of its own: a node does not carry the client about with

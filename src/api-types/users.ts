@@ -57,10 +57,10 @@ export const startSignIn = endpoint({
 export const signInCallback = endpoint({
   method: 'GET',
   path: '/sign-in/callback',
-  summary: 'Pass the answer of the OpenID provider on to aether login',
+  summary: 'Pass the answer of the OpenID provider on to the console or to aether login',
   right: 'anyone',
   query: z.object({ state: RandomText }),
-  otherStatuses: { 303: 'To the loopback port with which `state` begins' },
+  otherStatuses: { 303: 'To the console, or to the loopback port with which `state` begins' },
   response: { mediaType: 'text/plain' },
 })
 

@@ -55,6 +55,9 @@ const STOP_DELAY =
 const OPEN_SECRET =
   'other users of this machine may read the secret of the cluster: close its file to them'
 
+/** The bundled program is as deep below the root as this file. */
+const CONSOLE = new URL('../../dist/console/', import.meta.url)
+
 /** A running node. */
 export type AetherNode = {
   /** Where clients reach it; it answers, though perhaps only that it is not ready. */
@@ -198,7 +201,6 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     repository: loaded.repository,
     newRequestId,
   }
-  const page = { ...shown, ...placeOf(config), notReady }
   http.mount(
     '/api/',
     lazyHandler(
@@ -206,10 +208,10 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       ({ createApi }) => createApi(shown),
     ),
   )
-  http.showPage(
+  http.showConsole(
     lazyHandler(
-      () => import('./ui/page.ts'),
-      ({ createPage }) => createPage(page),
+      () => import('./ui/console.ts'),
+      ({ createConsole }) => createConsole({ directory: CONSOLE, pathPrefix: config.pathPrefix }),
     ),
   )
   const url = urlOf(config, await listen(http, vitals, parts, config))

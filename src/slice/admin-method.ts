@@ -117,9 +117,13 @@ export type Immutable<T> = T extends string | number | boolean | Uint8Array
     : T
 
 /** Returns the declaration unchanged; only for its type. */
-export function adminSpec<Input extends z.ZodMiniType, Output extends z.ZodMiniType>(
-  spec: AdminSpec<Input, Output>,
-): AdminSpec<Input, Output> {
+export function adminSpec<
+  Input extends z.ZodMiniType,
+  Output extends z.ZodMiniType,
+  const Name extends string,
+>(
+  spec: AdminSpec<Input, Output> & { readonly name: Name },
+): AdminSpec<Input, Output> & { readonly name: Name } {
   return spec
 }
 

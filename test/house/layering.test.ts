@@ -53,6 +53,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'api-types',
     'compat',
   ],
+  console: ['base', 'slice', 'api-types'],
   cli: ['base', 'slice', 'maven', 'blueprint', 'node', 'bundle-format', 'backup', 'api-types'],
 }
 
@@ -114,10 +115,13 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   msgpackr: { in: ['storage', 'cluster', 'maven', 'cache'] },
   'openid-client': { in: ['node'], doesIo: true },
   pino: { in: ['node'], doesIo: true },
+  preact: { in: ['console'] },
   'prom-client': { in: ['node'], doesIo: true },
   sax: { in: ['maven', 'cli'] },
   semver: { in: ['slice', 'bootstrap', 'node'] },
   'smol-toml': { in: ['base', 'cli'] },
+  uplot: { in: ['console'] },
+  'wouter-preact': { in: ['console'] },
   xml2js: { in: ['maven'] },
   yauzl: { in: ['slice', 'launch', 'cli'], doesIo: true },
   yazl: { in: ['launch', 'cli'], doesIo: true },

@@ -31,7 +31,7 @@ export function readSources(...folders: string[]): SourceFile[] {
   const root = join(import.meta.dirname, '../..')
   return folders
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
+    .filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name))
     .sort()
     .map((path) => ({
@@ -42,7 +42,7 @@ export function readSources(...folders: string[]): SourceFile[] {
 
 /** The files that may touch sockets, files, timers, the wall clock or randomness. */
 export function isIoFile(path: string): boolean {
-  const inIoFolder = /^src\/(node|cli)\//.test(path)
+  const inIoFolder = /^src\/(node|cli|console)\//.test(path)
   return inIoFolder || /[/.](http|tcp|disk|driver|process)\.ts$/.test(path)
 }
 
@@ -74,7 +74,7 @@ function readFacts(file: SourceFile): Facts {
     if (used !== undefined) found.uses.push({ name: used, line: lineOf(node) })
     for (const [key, child] of childrenOf(node)) visit(child, inType || TYPE_KEYS.has(key))
   }
-  const program = parseAst(file.text, { lang: 'ts' }, file.path)
+  const program = parseAst(file.text, { lang: file.path.endsWith('x') ? 'tsx' : 'ts' }, file.path)
   for (const [, child] of childrenOf(program as unknown as Node)) visit(child, false)
 
   const isFree = (name: string) => !bindings.has(name.replace(/^new /, '').split(/[.(]/)[0] ?? '')

@@ -66,7 +66,7 @@ export class HttpServer {
   readonly #server: Server
   readonly #mounts = new Mounts()
   readonly #connections: Connections
-  #page: HttpHandler | undefined
+  #console: HttpHandler | undefined
   #draining = false
   /** Requests whose handlers have not ended, though their clients may be gone. */
   #inFlight = 0
@@ -126,9 +126,9 @@ export class HttpServer {
     this.#mounts.set(prefix, { owner: 'the node', handler, isOpen: true })
   }
 
-  /** Has `handler` answer browsers that ask for the start page, or for what only they ask for. */
-  showPage(handler: HttpHandler): void {
-    this.#page = handler
+  /** Has `handler` serve the web console, and the paths that lead browsers there. */
+  showConsole(handler: HttpHandler): void {
+    this.#console = handler
   }
 
   /** The mounts of a slice that is being started. */
@@ -248,7 +248,8 @@ export class HttpServer {
   #dispatch(exchange: HttpExchange, path: string, isProbe: boolean): void {
     const { request, response, principal } = exchange
     if (asksForFrames(request)) closeWhenUnauthorized(this.#parts.authenticator, exchange)
-    const handler = this.#mounts.find(path) ?? (isForPage(request, path) ? this.#page : undefined)
+    const handler =
+      this.#mounts.find(path) ?? (isForConsole(request, path) ? this.#console : undefined)
     if (handler !== undefined) {
       this.#run(handler, exchange)
       return
@@ -337,7 +338,8 @@ function asksForFrames({ headers }: IncomingMessage): boolean {
 }
 
 /** Other clients get the start page as text. */
-function isForPage({ method, headers }: IncomingMessage, path: string): boolean {
+function isForConsole({ method, headers }: IncomingMessage, path: string): boolean {
+  if (/^\/console(?:[/?]|$)/.test(path)) return true
   if (method !== 'GET' && method !== 'HEAD') return false
   const wantsPage = headers.accept?.includes('text/html') === true
   return /^\/(?:search|sign-in)(?:\?|$)/.test(path) || (wantsPage && /^\/(?:\?|$)/.test(path))

@@ -59,5 +59,6 @@ export function operationListener(parts: OperationParts): RequestListener {
 const NOT_FOUND = {
   status: 404,
   title: 'Not found',
-  detail: 'There are /repository/<name>/…, /api/v1/…, /health/live, /health/ready and /metrics.',
+  detail:
+    'There are /repository/<name>/…, /api/v1/…, /console/, /health/live, /health/ready and /metrics.',
 }

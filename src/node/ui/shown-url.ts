@@ -34,6 +34,14 @@ export function shownUrl({ url, headers }: Asked, { knows, pathPrefix }: PublicA
   return shown.origin + (forwarded.prefix ?? pathPrefix)
 }
 
+/** The path of that URL. */
+export function shownPrefix(
+  headers: IncomingHttpHeaders,
+  { pathPrefix }: Pick<PublicAddress, 'pathPrefix'>,
+): string {
+  return forwardedOf(headers).prefix ?? pathPrefix
+}
+
 type Forwarded = {
   readonly scheme: string | undefined
   readonly host: string | undefined

@@ -59,17 +59,17 @@ async function signIn(
 }
 
 /**
- * Sends the browser on to `aether login`, so that the provider needs to know only one redirect
- * URI. Without a port in `state` the person copies the answer. It is useless without the code
- * verifier, which never leaves the client before.
+ * Sends the browser on to the console or to `aether login`, so that the provider needs to know only
+ * one redirect URI. If `state` names neither, the person copies the answer. It is useless without
+ * the code verifier, which never leaves the client before.
  */
 function passOn(exchange: Exchange, state: string): undefined {
   const { request, response } = exchange
-  const [, port] = /^([1-9]\d{0,4})\./.exec(state) ?? []
   const query = queryOf(exchange).toString()
-  const text = port === undefined ? `${COPY_THIS}\n\n${query}\n` : ''
-  response.writeHead(port === undefined ? 200 : 303, {
-    ...(port !== undefined && { Location: `http://127.0.0.1:${port}/?${query}` }),
+  const target = targetOf(state, query)
+  const text = target === undefined ? `${COPY_THIS}\n\n${query}\n` : ''
+  response.writeHead(target === undefined ? 200 : 303, {
+    ...(target !== undefined && { Location: target }),
     'Content-Type': 'text/plain; charset=utf-8',
     'Content-Length': Buffer.byteLength(text),
     'Cache-Control': 'no-store',
@@ -78,6 +78,12 @@ function passOn(exchange: Exchange, state: string): undefined {
   })
   response.end(request.method === 'HEAD' ? undefined : text)
   return undefined
+}
+
+function targetOf(state: string, query: string): string | undefined {
+  if (state.startsWith('console.')) return `../../../console/sign-in#${query}`
+  const [, port] = /^([1-9]\d{0,4})\./.exec(state) ?? []
+  return port === undefined ? undefined : `http://127.0.0.1:${port}/?${query}`
 }
 
 const COPY_THIS =

@@ -1,0 +1,49 @@
+/** Bundles the web console for browsers. `src/node/ui/console.ts` serves the result. */
+import { basename } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { build, type Metafile } from 'esbuild'
+import type { ConsoleManifest } from '../src/node/ui/console.ts'
+
+const SCRIPT = 'src/console/main.tsx'
+const STYLE = 'src/console/style.css'
+
+/** The manifest comes last, after all that it names. `inputs` are the bundled source files. */
+export async function buildConsole(root: string) {
+  const { outputFiles, metafile } = await build({
+    entryPoints: [SCRIPT, STYLE],
+    absWorkingDir: root,
+    outdir: root,
+    entryNames: '[name]-[hash]',
+    bundle: true,
+    splitting: true,
+    minify: true,
+    write: false,
+    metafile: true,
+    format: 'esm',
+    target: ['chrome120', 'firefox121', 'safari17.4'],
+    // Said here too, since esbuild reads no tsconfig.json of a package that is installed.
+    jsx: 'automatic',
+    jsxImportSource: 'preact',
+  })
+  const assets = outputFiles.map(({ path, contents }) => ({
+    name: `${basename(path)}.gz`,
+    contents: gzipSync(contents, { level: 9 }),
+  }))
+  const contents = Buffer.from(JSON.stringify(manifestOf(metafile)))
+  return {
+    files: [...assets, { name: 'manifest.json', contents }],
+    inputs: Object.keys(metafile.inputs),
+  }
+}
+
+function manifestOf({ outputs }: Metafile): ConsoleManifest {
+  const outputOf = (entry: string) => {
+    const name = Object.keys(outputs).find((each) => outputs[each]?.entryPoint === entry)
+    if (name === undefined) throw new Error(`${entry} gave no output`)
+    return name
+  }
+  const script = outputOf(SCRIPT)
+  const imports = outputs[script]?.imports ?? []
+  const modules = imports.filter(({ kind }) => kind === 'import-statement').map(({ path }) => path)
+  return { style: outputOf(STYLE), script, modules }
+}

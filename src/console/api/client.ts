@@ -1,0 +1,95 @@
+/**
+ * Calls the API that the command line uses. Its declarations are imported as types, so no schema
+ * reaches the browser, and the compiler compares each method and path with its declaration.
+ */
+import type { Endpoint, Infer, PathParams, Schema, Sent } from '../../api-types/endpoint.ts'
+import type { AdminSpec } from '../../slice/index.ts'
+import { encodePath, NODE_URL } from '../location.ts'
+import { ApiError, NO_ANSWER, refusalOf } from './api-error.ts'
+import { storedToken, storeToken } from './stored-token.ts'
+
+export type RequestOptions = {
+  readonly method?: string
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: BodyInit | undefined
+  readonly signal?: AbortSignal | undefined
+  /** Instead of the stored one; null for none. */
+  readonly token?: string | null | undefined
+}
+
+/** Sends a request to a path of the node. Rejects with an `ApiError` unless it succeeds. */
+export async function request(path: string, options: RequestOptions = {}): Promise<Response> {
+  const { method = 'GET', body = null, signal = null, token = storedToken() } = options
+  const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) }
+  // With credentials, a 401 would make the browser ask for a password in a dialog of its own.
+  const sending = fetch(NODE_URL + path, { method, headers, body, signal, credentials: 'omit' })
+  const response = await sending.catch((cause: unknown) => {
+    throw signal?.aborted ? cause : new ApiError(NO_ANSWER)
+  })
+  if (response.ok) return response
+  const hasEnded = response.status === 401 && options.token === undefined && token !== undefined
+  if (hasEnded && token === storedToken()) storeToken(undefined)
+  throw refusalOf(response.status, await response.text())
+}
+
+export type Answer<E> = E extends { readonly response: infer Of extends Schema }
+  ? Infer<Of>
+  : unknown
+
+type Call<E extends Endpoint> = Pick<RequestOptions, 'signal' | 'token'> & {
+  readonly params?: PathParams<E['path']>
+  readonly query?: Sent<E, 'query'>
+  readonly body?: Sent<E, 'body'>
+}
+
+/** `call<typeof revokeToken>('DELETE', '/tokens/{name}', { params: { name } })` */
+export async function call<E extends Endpoint>(
+  method: E['method'],
+  path: E['path'],
+  { params, query, body, signal, token }: Call<E> = {},
+): Promise<Answer<E>> {
+  const values: Readonly<Record<string, string>> = params ?? {}
+  const filled = path.replace(/\{(\w+)([+*]?)\}/g, (_, name: string, isRest: string) =>
+    (isRest ? encodePath : encodeURIComponent)(values[name] ?? ''),
+  )
+  return (await sendJson(filled + queryOf(query), body, { method, signal, token })) as Answer<E>
+}
+
+/** Calls an admin method of a service. */
+export async function callService<Spec extends AdminSpec>(
+  service: string,
+  name: Spec['name'],
+  input: Sent<Spec, 'input'>,
+  signal?: AbortSignal,
+): Promise<Infer<Spec['output']>> {
+  const path = `/services/${encodeURIComponent(service)}/${encodeURIComponent(name)}`
+  return (await sendJson(path, input, { method: 'POST', signal })) as Infer<Spec['output']>
+}
+
+/** `callRepository<typeof listUpstreams>('list-upstreams', {})` */
+export function callRepository<Spec extends AdminSpec>(
+  name: Spec['name'],
+  input: Sent<Spec, 'input'>,
+  signal?: AbortSignal,
+): Promise<Infer<Spec['output']>> {
+  return callService<Spec>('artifact-repo', name, input, signal)
+}
+
+async function sendJson(path: string, value: unknown, options: RequestOptions): Promise<unknown> {
+  const body = value === undefined ? undefined : JSON.stringify(value)
+  const headers = {
+    Accept: 'application/json',
+    ...(body && { 'Content-Type': 'application/json' }),
+  }
+  const response = await request(`/api/v1${path}`, { ...options, headers, body })
+  const text = await response.text()
+  return text === '' ? undefined : JSON.parse(text)
+}
+
+/** With its question mark, or empty. A list repeats its name. */
+export function queryOf(values: unknown): string {
+  const pairs = Object.entries(values ?? {}).flatMap(([name, value]) =>
+    [value ?? []].flat().map((each) => [name, `${each}`]),
+  )
+  return pairs.length === 0 ? '' : `?${new URLSearchParams(pairs)}`
+}

@@ -1,0 +1,33 @@
+import type { ComponentChildren } from 'preact'
+import { Icon, type IconName } from './icon.tsx'
+
+export type ButtonProps = {
+  readonly kind?: 'plain' | 'primary' | 'danger' | 'quiet' | undefined
+  readonly icon?: IconName | undefined
+  /** For screen readers, where the text alone is missing or says too little. */
+  readonly label?: string | undefined
+  readonly type?: 'button' | 'submit'
+  /** Unlike a disabled button, a busy one keeps the focus. */
+  readonly isBusy?: boolean
+  readonly disabled?: boolean | undefined
+  readonly onClick?: () => unknown
+  readonly children?: ComponentChildren
+}
+
+export function Button(props: ButtonProps) {
+  const { kind = 'plain', type = 'button', icon, label, isBusy, disabled, onClick } = props
+  return (
+    <button
+      type={type}
+      class={`button ${kind}`}
+      aria-label={label}
+      title={props.children === undefined ? label : undefined}
+      aria-busy={isBusy}
+      disabled={disabled}
+      onClick={() => onClick?.()}
+    >
+      {icon && <Icon name={icon} />}
+      {props.children}
+    </button>
+  )
+}

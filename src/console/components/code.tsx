@@ -1,0 +1,83 @@
+/** Text to copy. */
+import { useState } from 'preact/hooks'
+import { Button } from './button.tsx'
+import { useScrollFocus } from './scroll-focus.ts'
+import { Tabs } from './tabs.tsx'
+
+const COPIED_MS = 2_000
+
+/** `label` names what is copied: `SHA-1`. */
+type CopyProps = { readonly text: string; readonly label: string }
+
+export function CopyButton({ text, label }: CopyProps) {
+  const [isCopied, setCopied] = useState(false)
+  const copy = async () => {
+    await writeClipboard(text)
+    setCopied(true)
+    setTimeout(() => setCopied(false), COPIED_MS)
+  }
+  return (
+    <span class="copy">
+      <Button
+        kind="quiet"
+        icon={isCopied ? 'check' : 'copy'}
+        label={`Copy ${label}`}
+        onClick={copy}
+      />
+      <span class="unseen" aria-live="polite">
+        {isCopied ? 'Copied' : ''}
+      </span>
+    </span>
+  )
+}
+
+async function writeClipboard(text: string): Promise<void> {
+  try {
+    await navigator.clipboard.writeText(text)
+  } catch {
+    // Pages that came by plain HTTP have no `navigator.clipboard`.
+    const fill = (event: ClipboardEvent) => {
+      event.clipboardData?.setData('text/plain', text)
+      event.preventDefault()
+    }
+    document.addEventListener('copy', fill, { once: true })
+    document.execCommand('copy')
+  }
+}
+
+export function CodeBlock({ text, label }: CopyProps) {
+  const scroller = useScrollFocus<HTMLPreElement>()
+  return (
+    <div class="code-block">
+      <pre ref={scroller}>{text}</pre>
+      <CopyButton text={text} label={label} />
+    </div>
+  )
+}
+
+export type Snippet = CopyProps & { readonly note?: string }
+
+type SnippetsProps = { readonly label: string; readonly snippets: readonly Snippet[] }
+
+/** One of several texts. The choice is remembered by `label`: people keep to their build tool. */
+export function Snippets({ label, snippets }: SnippetsProps) {
+  const key = `aether-tab:${label}`
+  const [chosen, setChosen] = useState(() => localStorage.getItem(key))
+  const shown = snippets.find((snippet) => snippet.label === chosen) ?? snippets[0]
+  if (shown === undefined) return null
+  const choose = (tab: string) => {
+    localStorage.setItem(key, tab)
+    setChosen(tab)
+  }
+  return (
+    <Tabs
+      label={label}
+      tabs={snippets.map((it) => it.label)}
+      selected={shown.label}
+      onSelect={choose}
+    >
+      {shown.note && <p class="faint small">{shown.note}</p>}
+      <CodeBlock text={shown.text} label={shown.label} />
+    </Tabs>
+  )
+}

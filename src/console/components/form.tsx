@@ -1,0 +1,141 @@
+import type { ComponentChildren, InputHTMLAttributes } from 'preact'
+import { useId } from 'preact/hooks'
+import { useAction } from '../api/use-action.ts'
+import { Button } from './button.tsx'
+import { ProblemNotice } from './feedback.tsx'
+
+/** What was entered, by the names of the fields. */
+export type FormValues = {
+  /** Trimmed. */
+  text(name: string): string
+  /** Untrimmed, for passwords and files. */
+  exact(name: string): string
+  /** Trimmed; undefined when empty. */
+  optional(name: string): string | undefined
+  /** Split at commas and spaces; undefined when empty. */
+  list(name: string): string[] | undefined
+  isChecked(name: string): boolean
+}
+
+export type FormProps = {
+  /** The text of the button. */
+  readonly submit: string
+  readonly isDangerous?: boolean | undefined
+  /** What it throws is shown in the form. */
+  readonly onSubmit: (values: FormValues) => unknown
+  readonly onCancel?: () => void
+  readonly children?: ComponentChildren
+}
+
+export function Form({ submit, isDangerous, onSubmit, onCancel, children }: FormProps) {
+  const { run, isBusy, problem } = useAction(onSubmit)
+  return (
+    <form
+      class="form"
+      onSubmit={(event) => {
+        event.preventDefault()
+        void run(valuesOf(new FormData(event.currentTarget)))
+      }}
+    >
+      {children}
+      <ProblemNotice problem={problem} />
+      <div class="form-actions">
+        {onCancel && <Button onClick={onCancel}>Cancel</Button>}
+        <Button type="submit" kind={isDangerous ? 'danger' : 'primary'} isBusy={isBusy}>
+          {submit}
+        </Button>
+      </div>
+    </form>
+  )
+}
+
+function valuesOf(data: FormData): FormValues {
+  const exact = (name: string) => `${data.get(name) ?? ''}`
+  return {
+    exact,
+    text: (name) => exact(name).trim(),
+    optional: (name) => exact(name).trim() || undefined,
+    list: (name) => exact(name).match(/[^\s,]+/g) ?? undefined,
+    isChecked: (name) => data.has(name),
+  }
+}
+
+type Labelled = { readonly label: string; readonly name: string; readonly hint?: ComponentChildren }
+
+type ControlProps = { readonly id: string; readonly 'aria-describedby': string | undefined }
+
+function Labelled(
+  props: Omit<Labelled, 'name'> & { readonly children: (ids: ControlProps) => ComponentChildren },
+) {
+  const id = useId()
+  const hintId = props.hint === undefined ? undefined : `${id}-hint`
+  return (
+    <div class="field">
+      <label for={id}>{props.label}</label>
+      {props.children({ id, 'aria-describedby': hintId })}
+      {hintId && <small id={hintId}>{props.hint}</small>}
+    </div>
+  )
+}
+
+/** A line of text, with all attributes of `<input>`. */
+export function Field({ label, hint, ...input }: Labelled & InputHTMLAttributes<HTMLInputElement>) {
+  return (
+    <Labelled label={label} hint={hint}>
+      {(ids) => (
+        <input autocomplete="off" autocapitalize="off" spellcheck={false} {...ids} {...input} />
+      )}
+    </Labelled>
+  )
+}
+
+type SelectProps = Labelled & {
+  readonly options: readonly (string | { readonly value: string; readonly label: string })[]
+  /** Without `onChange`, only the first choice. */
+  readonly value?: string | undefined
+  readonly onChange?: (value: string) => void
+}
+
+export function Select({ label, hint, name, options, value, onChange }: SelectProps) {
+  const choices = options.map((it) => (typeof it === 'string' ? { value: it, label: it } : it))
+  return (
+    <Labelled label={label} hint={hint}>
+      {(ids) => (
+        <select {...ids} name={name} onChange={(event) => onChange?.(event.currentTarget.value)}>
+          {choices.map((choice) => (
+            <option key={choice.value} value={choice.value} selected={choice.value === value}>
+              {choice.label}
+            </option>
+          ))}
+        </select>
+      )}
+    </Labelled>
+  )
+}
+
+type TextAreaProps = Labelled & {
+  readonly defaultValue?: string | undefined
+  readonly placeholder?: string
+  readonly rows?: number
+  readonly required?: boolean
+}
+
+export function TextArea({ label, hint, rows = 8, ...area }: TextAreaProps) {
+  return (
+    <Labelled label={label} hint={hint}>
+      {(ids) => <textarea spellcheck={false} rows={rows} {...ids} {...area} />}
+    </Labelled>
+  )
+}
+
+export function Checkbox({
+  label,
+  ...input
+}: Omit<Labelled, 'hint'> & InputHTMLAttributes<HTMLInputElement>) {
+  return (
+    <label class="checkbox">
+      <input type="checkbox" {...input} />
+      {label}
+    </label>
+  )
+}

@@ -1,0 +1,19 @@
+import type { RefObject } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+
+/** Lets the keyboard reach an element while it has something to scroll, which Safari does not. */
+export function useScrollFocus<Scroller extends HTMLElement>(): RefObject<Scroller> {
+  const ref = useRef<Scroller>(null)
+  useLayoutEffect(() => {
+    const element = ref.current
+    if (element === null) return undefined
+    const observer = new ResizeObserver(() => {
+      const { scrollWidth, clientWidth, scrollHeight, clientHeight } = element
+      if (scrollWidth > clientWidth || scrollHeight > clientHeight) element.tabIndex = 0
+      else element.removeAttribute('tabindex')
+    })
+    observer.observe(element)
+    return () => observer.disconnect()
+  })
+  return ref
+}

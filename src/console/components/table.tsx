@@ -1,0 +1,112 @@
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { showNumber } from '../format.ts'
+import { Button } from './button.tsx'
+import { useScrollFocus } from './scroll-focus.ts'
+
+export type Column<Row> = {
+  readonly title: string
+  readonly cell: (row: Row) => ComponentChildren
+  /** Numbers are aligned to the right. So are actions, whose title only screen readers get. */
+  readonly kind?: 'number' | 'actions'
+  /** The column is left out on a phone. */
+  readonly isOptional?: boolean
+  /** Makes the column sortable. */
+  readonly sortBy?: (row: Row) => number | string
+}
+
+type TableProps<Row> = {
+  /** Its name for screen readers. */
+  readonly label: string
+  readonly columns: readonly Column<Row>[]
+  readonly rows: readonly Row[]
+  readonly keyOf: (row: Row) => string
+  /** Shown in place of a table without rows. */
+  readonly empty?: ComponentChildren
+  /** How many rows are shown at first. */
+  readonly rowsMax?: number
+}
+
+/** A browser lays this many out without a pause. */
+const ROWS_AT_ONCE = 100
+
+type Order = { readonly title: string; readonly direction: 'ascending' | 'descending' }
+
+export function Table<Row>(props: TableProps<Row>) {
+  const { label, columns, rows, keyOf, empty, rowsMax = ROWS_AT_ONCE } = props
+  const [order, setOrder] = useState<Order>()
+  const [shownMax, setShownMax] = useState(rowsMax)
+  const scroller = useScrollFocus<HTMLDivElement>()
+  if (rows.length === 0) return <>{empty}</>
+  const shown = sorted(rows, columns, order).slice(0, shownMax)
+  return (
+    <div class="table" ref={scroller}>
+      <table aria-label={label}>
+        <thead>
+          <tr>
+            {columns.map((column) => (
+              <Heading key={column.title} column={column} order={order} onOrder={setOrder} />
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {shown.map((row) => (
+            <tr key={keyOf(row)}>
+              {columns.map((column) => (
+                <td key={column.title} class={classOf(column)}>
+                  {column.cell(row)}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {rows.length > shown.length && (
+        <div class="table-foot">
+          <Button onClick={() => setShownMax(shownMax + ROWS_AT_ONCE)}>Show more</Button>
+          {showNumber(shown.length)} of {showNumber(rows.length)}
+        </div>
+      )}
+    </div>
+  )
+}
+
+type HeadingProps<Row> = {
+  readonly column: Column<Row>
+  readonly order: Order | undefined
+  readonly onOrder: (order: Order) => void
+}
+
+function Heading<Row>({ column, order, onOrder }: HeadingProps<Row>) {
+  const { title, kind, sortBy } = column
+  const current = order?.title === title ? order.direction : undefined
+  const direction = current === 'ascending' ? 'descending' : 'ascending'
+  return (
+    <th scope="col" class={classOf(column)} aria-sort={current}>
+      {sortBy === undefined ? (
+        <span class={kind === 'actions' ? 'unseen' : undefined}>{title}</span>
+      ) : (
+        <button type="button" onClick={() => onOrder({ title, direction })}>
+          {title}
+        </button>
+      )}
+    </th>
+  )
+}
+
+function classOf<Row>({ kind, isOptional }: Column<Row>): string {
+  return `${kind ?? ''} ${isOptional ? 'optional' : ''}`
+}
+
+const COLLATOR = new Intl.Collator('en', { numeric: true })
+
+function sorted<Row>(rows: readonly Row[], columns: readonly Column<Row>[], order?: Order) {
+  const sortBy = columns.find(({ title }) => title === order?.title)?.sortBy
+  if (sortBy === undefined) return rows
+  const sign = order?.direction === 'descending' ? -1 : 1
+  return rows.toSorted((first, second) => {
+    const [a, b] = [sortBy(first), sortBy(second)]
+    const isNumeric = typeof a === 'number' && typeof b === 'number'
+    return sign * (isNumeric ? a - b : COLLATOR.compare(`${a}`, `${b}`))
+  })
+}

@@ -1,0 +1,77 @@
+import type { ComponentChildren } from 'preact'
+import { useId } from 'preact/hooks'
+import { Link } from 'wouter-preact'
+import { showNumber } from '../format.ts'
+
+type TabsProps = {
+  readonly label: string
+  readonly tabs: readonly string[]
+  readonly selected: string
+  readonly onSelect: (tab: string) => void
+  /** The content of the selected tab. */
+  readonly children: ComponentChildren
+}
+
+const STEPS: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 }
+
+/** Tabs within a page, which the arrow keys change. */
+export function Tabs({ label, tabs, selected, onSelect, children }: TabsProps) {
+  const id = useId()
+  const at = tabs.indexOf(selected)
+  const move = ({ key }: KeyboardEvent) => {
+    const step = STEPS[key]
+    if (step === undefined) return
+    const next = (at + step + tabs.length) % tabs.length
+    onSelect(tabs[next] ?? selected)
+    document.getElementById(`${id}-${next}`)?.focus()
+  }
+  return (
+    <div class="stack tight">
+      <div class="tabs" role="tablist" aria-label={label} onKeyDown={move}>
+        {tabs.map((tab, index) => (
+          <button
+            key={tab}
+            id={`${id}-${index}`}
+            type="button"
+            role="tab"
+            aria-selected={index === at}
+            tabIndex={index === at ? 0 : -1}
+            onClick={() => onSelect(tab)}
+          >
+            {tab}
+          </button>
+        ))}
+      </div>
+      <div class="stack tight" role="tabpanel" aria-labelledby={`${id}-${at}`}>
+        {children}
+      </div>
+    </div>
+  )
+}
+
+export type TabLink = {
+  readonly label: string
+  readonly href: string
+  readonly isCurrent: boolean
+  readonly count?: number | undefined
+}
+
+/** Tabs that are pages, each with its URL. */
+export function TabLinks({
+  label,
+  tabs,
+}: {
+  readonly label: string
+  readonly tabs: readonly TabLink[]
+}) {
+  return (
+    <nav class="tabs" aria-label={label}>
+      {tabs.map(({ label, href, isCurrent, count }) => (
+        <Link key={href} href={href} aria-current={isCurrent ? 'page' : undefined}>
+          {label}
+          {count !== undefined && <span class="badge neutral">{showNumber(count)}</span>}
+        </Link>
+      ))}
+    </nav>
+  )
+}

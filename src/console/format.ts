@@ -1,0 +1,46 @@
+/** How numbers and times are shown on all pages. */
+export { showBytes } from '../base/quantity.ts'
+
+const NUMBER = new Intl.NumberFormat('en', { maximumFractionDigits: 2 })
+
+/** `12,345`. */
+export function showNumber(value: number): string {
+  return NUMBER.format(value)
+}
+
+/** `1 file`, `12,345 files`. */
+export function showCount(count: number, one: string, many = `${one}s`): string {
+  return `${showNumber(count)} ${count === 1 ? one : many}`
+}
+
+const UNITS = [
+  { name: 'years', ms: 365 * 86_400_000 },
+  { name: 'months', ms: 30 * 86_400_000 },
+  { name: 'days', ms: 86_400_000 },
+  { name: 'h', ms: 3_600_000 },
+  { name: 'min', ms: 60_000 },
+  { name: 's', ms: 1_000 },
+]
+
+/** In the largest unit of which there are two: `90 s`, `5 min`, `3 days`. */
+export function showDuration(ms: number): string {
+  const unit = UNITS.find((each) => ms >= 2 * each.ms)
+  if (unit !== undefined) return `${Math.floor(ms / unit.ms)} ${unit.name}`
+  return `${showNumber(ms < 10 ? Math.max(0, ms) : Math.round(ms))} ms`
+}
+
+/** The clocks of browser and node differ, so times this near are not told apart. */
+const JUST_NOW_MS = 10_000
+
+/** `5 min ago`, `in 3 days`. */
+export function showRelativeTime(timeMs: number, nowMs: number): string {
+  const distanceMs = Math.abs(nowMs - timeMs)
+  if (distanceMs < JUST_NOW_MS) return 'just now'
+  return timeMs < nowMs ? `${showDuration(distanceMs)} ago` : `in ${showDuration(distanceMs)}`
+}
+
+/** `2026-03-01 14:05:09`, in the reader's time zone. */
+export function showDateTime(timeMs: number): string {
+  const local = new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000)
+  return local.toISOString().slice(0, 19).replace('T', ' ')
+}

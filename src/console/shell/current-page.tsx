@@ -1,0 +1,69 @@
+import { useErrorBoundary } from 'preact/hooks'
+import { Link, matchRoute, useLocation, useRouter } from 'wouter-preact'
+import { useSession } from '../api/session.ts'
+import { useLoad } from '../api/use-load.ts'
+import { Button } from '../components/button.tsx'
+import { Empty, Spinner } from '../components/feedback.tsx'
+import { Page } from '../components/page.tsx'
+import { CONSOLE_PATH } from '../location.ts'
+import type { PageProps, PageRoute } from '../page-route.ts'
+import { SignIn } from './sign-in.tsx'
+
+/** The page that the URL names, or what stands in for it. */
+export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] }) {
+  const session = useSession()
+  const { parser } = useRouter()
+  // Only subscribes: its path is partly decoded, and parameters must be decoded exactly once.
+  useLocation()
+  const path = location.pathname.slice(CONSOLE_PATH.length)
+  if (path === '/sign-in') return <SignIn />
+  for (const route of routes) {
+    const [isMatch, params] = matchRoute(parser, route.path, path)
+    if (!isMatch) continue
+    if (!route.isAllowed(session)) return session.isAnonymous ? <SignIn /> : <Forbidden />
+    return <LazyPage key={route.path} route={route} params={decoded(params)} />
+  }
+  return (
+    <Page title="Not found">
+      <Empty title="There is no such page">
+        Search above, or go to the <Link href="/">start page</Link>.
+      </Empty>
+    </Page>
+  )
+}
+
+function decoded(params: Readonly<Record<string, string | undefined>>): Record<string, string> {
+  const pairs = Object.entries(params).map(([name, value = '']) => [
+    name === '*' ? 'rest' : name,
+    // Unlike `decodeURIComponent`, this does not throw for a stray percent sign.
+    new URLSearchParams(`v=${value.replace(/[+&]/g, encodeURIComponent)}`).get('v'),
+  ])
+  return Object.fromEntries(pairs)
+}
+
+function LazyPage({ route, params }: PageProps<string> & { readonly route: PageRoute }) {
+  const { value: Component, problem } = useLoad(route.load, [])
+  const [error] = useErrorBoundary(reportError)
+  if (problem === undefined && error === undefined) {
+    return Component === undefined ? <Spinner /> : <Component params={params} />
+  }
+  return (
+    <Page title="This page cannot be shown">
+      <Empty
+        title="Aether may have been updated, or cannot be reached"
+        action={<Button onClick={() => location.reload()}>Reload</Button>}
+      />
+    </Page>
+  )
+}
+
+function Forbidden() {
+  const { name } = useSession()
+  return (
+    <Page title="Not allowed">
+      <Empty title={`${name} may not use this page`}>
+        Ask an administrator for the right, or <Link href="/sign-in">sign in</Link> as someone else.
+      </Empty>
+    </Page>
+  )
+}

@@ -1,0 +1,110 @@
+import type { ComponentChildren } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { Link, useLocation } from 'wouter-preact'
+import { signOut, useSession } from '../api/session.ts'
+import { useAction } from '../api/use-action.ts'
+import { Button } from '../components/button.tsx'
+import { Icon } from '../components/icon.tsx'
+import { Toasts } from '../components/toast.tsx'
+import type { PageRoute } from '../page-route.ts'
+import { SearchBox } from './search-box.tsx'
+
+type LayoutProps = { readonly routes: readonly PageRoute[]; readonly children: ComponentChildren }
+
+/** What surrounds every page: the bar with the search, and the navigation. */
+export function Layout({ routes, children }: LayoutProps) {
+  const session = useSession()
+  const [path] = useLocation()
+  const [isMenuOpen, setMenuOpen] = useState(false)
+  const main = useRef<HTMLElement>(null)
+  const links = routes.flatMap(({ link, isAllowed }) => (link && isAllowed(session) ? [link] : []))
+
+  const firstPath = useRef<string | undefined>(path)
+  useEffect(() => {
+    if (path === firstPath.current) return
+    firstPath.current = undefined
+    setMenuOpen(false)
+    scrollTo(0, 0)
+    // As after loading a document, the keyboard goes on at the content, unless someone is typing.
+    if (document.activeElement?.matches('input')) return
+    main.current?.focus({ preventScroll: true })
+  }, [path])
+
+  return (
+    <div class={links.length === 0 ? 'layout bare' : 'layout'}>
+      <header class="top-bar">
+        <button type="button" class="skip button" onClick={() => main.current?.focus()}>
+          Skip to content
+        </button>
+        <button
+          type="button"
+          class="menu button quiet"
+          aria-label="Menu"
+          aria-expanded={isMenuOpen}
+          onClick={() => setMenuOpen(!isMenuOpen)}
+        >
+          <Icon name="menu" />
+        </button>
+        <Link href="/" class="brand" aria-label="Aether">
+          <Icon name="logo" />
+          <span>Aether</span>
+        </Link>
+        {session.maySomewhere('read') && <SearchBox />}
+        <Account />
+      </header>
+      {links.length > 0 && <Navigation links={links} path={path} isOpen={isMenuOpen} />}
+      <main ref={main} tabIndex={-1}>
+        {children}
+      </main>
+      <Toasts />
+    </div>
+  )
+}
+
+type NavigationProps = {
+  readonly links: readonly NonNullable<PageRoute['link']>[]
+  readonly path: string
+  /** On a phone. */
+  readonly isOpen: boolean
+}
+
+function Navigation({ links, path, isOpen }: NavigationProps) {
+  const isCurrent = (href: string) => path === href || path.startsWith(`${href}/`)
+  return (
+    <nav class={isOpen ? 'side-bar open' : 'side-bar'} aria-label="Pages">
+      {[...Map.groupBy(links, ({ section }) => section)].map(([section, members]) => (
+        <div key={section}>
+          {section !== '' && <p>{section}</p>}
+          {members.map(({ href, icon, label }) => (
+            <Link key={href} href={href} aria-current={isCurrent(href) ? 'page' : undefined}>
+              <Icon name={icon} />
+              {label}
+            </Link>
+          ))}
+        </div>
+      ))}
+    </nav>
+  )
+}
+
+function Account() {
+  const session = useSession()
+  const [path] = useLocation()
+  const leaving = useAction(() => signOut(session))
+  if (session.isAnonymous) {
+    if (path === '/sign-in' || !session.maySomewhere('read')) return null
+    return (
+      <Link href="/sign-in" state={{ from: location.pathname }} class="account button">
+        Sign in
+      </Link>
+    )
+  }
+  return (
+    <div class="account">
+      <span class="faint">{session.name.replace(/^user:/, '')}</span>
+      <Button kind="quiet" onClick={leaving.run} isBusy={leaving.isBusy}>
+        Sign out
+      </Button>
+    </div>
+  )
+}

@@ -1,0 +1,114 @@
+import { useEffect, useState } from 'preact/hooks'
+import { useLocation } from 'wouter-preact'
+import type { signInMethod, signInWithPassword } from '../../api-types/users.ts'
+import { call } from '../api/client.ts'
+import { loadSession } from '../api/session.ts'
+import { storeToken } from '../api/stored-token.ts'
+import { useAction } from '../api/use-action.ts'
+import { useLoad } from '../api/use-load.ts'
+import { Button } from '../components/button.tsx'
+import { Loaded, ProblemNotice, Spinner } from '../components/feedback.tsx'
+import { Field, Form, type FormValues } from '../components/form.tsx'
+import { Card, Page } from '../components/page.tsx'
+import { CONSOLE_PATH } from '../location.ts'
+import { finishWithProvider, isBackFromProvider, leaveForProvider } from './openid.ts'
+
+/** Shown at `/sign-in`, and in place of any page that needs a sign-in. */
+export function SignIn() {
+  const [path, navigate] = useLocation()
+  const [prefersToken, setPrefersToken] = useState(false)
+  const offered = useLoad(() => call<typeof signInMethod>('GET', '/sign-in', { token: null }), [])
+  const returnTo: string =
+    path === '/sign-in'
+      ? (history.state?.from ?? `${CONSOLE_PATH}/`)
+      : location.pathname + location.search
+
+  const enter = (token: string, target = returnTo) => {
+    navigate(`~${target}`, { replace: true })
+    storeToken(token)
+  }
+  const returning = useAction(async () => {
+    const finished = await finishWithProvider()
+    enter(finished.token, finished.returnTo)
+  })
+  useEffect(() => {
+    if (isBackFromProvider()) void returning.run()
+  }, [])
+  if (returning.isBusy) return <Spinner />
+
+  return (
+    <div class="sign-in">
+      <Page title="Sign in">
+        <Loaded from={offered}>
+          {({ method }) => (
+            <Card>
+              <ProblemNotice problem={returning.problem} />
+              {(method === 'none' || prefersToken) && <TokenForm onToken={enter} />}
+              {method === 'ldap' && !prefersToken && <PasswordForm onToken={enter} />}
+              {method === 'oidc' && !prefersToken && (
+                <Form
+                  submit="Sign in with single sign-on"
+                  onSubmit={() => leaveForProvider(returnTo)}
+                />
+              )}
+              {method !== 'none' && (
+                <Button kind="quiet" onClick={() => setPrefersToken(!prefersToken)}>
+                  {prefersToken ? 'Use your account instead' : 'Use a token instead'}
+                </Button>
+              )}
+            </Card>
+          )}
+        </Loaded>
+      </Page>
+    </div>
+  )
+}
+
+type FormProps = { readonly onToken: (token: string) => void }
+
+function TokenForm({ onToken }: FormProps) {
+  const submit = async (values: FormValues) => {
+    const token = values.text('token')
+    // Other characters cannot be sent in a header.
+    if (!/^[\x21-\x7e]+$/.test(token)) throw new Error('This is no token: one begins with aether_.')
+    await loadSession(token)
+    onToken(token)
+  }
+  return (
+    <>
+      <Form submit="Sign in" onSubmit={submit}>
+        <Field
+          label="Token"
+          name="token"
+          type="password"
+          autocomplete="current-password"
+          required
+        />
+      </Form>
+      <p class="faint small">
+        An administrator makes one with <code>aether token create</code>. The administrator's own
+        was printed by the first start; <code>aether start --new-admin-token</code> replaces it.
+      </p>
+    </>
+  )
+}
+
+function PasswordForm({ onToken }: FormProps) {
+  const submit = async (values: FormValues) => {
+    const body = { username: values.text('username'), password: values.exact('password') }
+    const options = { body, token: null }
+    onToken((await call<typeof signInWithPassword>('POST', '/sign-in/password', options)).token)
+  }
+  return (
+    <Form submit="Sign in" onSubmit={submit}>
+      <Field label="User name" name="username" autocomplete="username" required />
+      <Field
+        label="Password"
+        name="password"
+        type="password"
+        autocomplete="current-password"
+        required
+      />
+    </Form>
+  )
+}

@@ -1,0 +1,146 @@
+import { readFile } from 'node:fs/promises'
+import { promisify } from 'node:util'
+import { gunzip } from 'node:zlib'
+import type { Exchange, HttpHandler, Problem } from '../../slice/index.ts'
+import { type PublicAddress, shownPrefix } from './shown-url.ts'
+
+export type ConsoleParts = Pick<PublicAddress, 'pathPrefix'> & {
+  /** What the build has made of `src/console`: `manifest.json`, and each asset in gzip. */
+  readonly directory: URL
+}
+
+/** The assets that every page needs. */
+export type ConsoleManifest = {
+  readonly style: string
+  readonly script: string
+  /** What the script imports. */
+  readonly modules: readonly string[]
+}
+
+const ROOT = '/console/'
+const ASSET = /^\/console\/assets\/([\w-]+\.(js|css))$/
+
+/**
+ * Serves the web console: its assets, and one document for all pages. They hold no data, so they
+ * need no token. Nothing is kept in memory, since browsers cache the assets for good.
+ */
+export function createConsole(parts: ConsoleParts): HttpHandler {
+  return async (exchange) => {
+    const { method, url = '' } = exchange.request
+    const [, path = '', query = ''] = /^(?:https?:\/\/[^/]*)?([^?]*)(.*)$/is.exec(url) ?? []
+    if (method !== 'GET' && method !== 'HEAD') exchange.refuse(READ_ONLY, { Allow: 'GET, HEAD' })
+    else if (!path.startsWith(ROOT)) redirect(exchange, path, query, parts)
+    else if (path.startsWith(`${ROOT}assets/`)) await sendAsset(exchange, path, parts)
+    else await sendDocument(exchange, path, parts)
+  }
+}
+
+/** From `/`, `/console`, `/search` and `/sign-in`. */
+function redirect(
+  { request, response }: Exchange,
+  path: string,
+  query: string,
+  parts: ConsoleParts,
+) {
+  const page = path === '/console' ? '' : path.slice(1)
+  // A relative target also works behind a proxy that removes a prefix without saying so.
+  const prefix = shownPrefix(request.headers, parts) || '.'
+  const headers = { Location: prefix + ROOT + page + query, 'Cache-Control': 'no-store' }
+  response.writeHead(302, { ...headers, 'Content-Length': 0 }).end()
+}
+
+async function sendAsset(exchange: Exchange, path: string, { directory }: ConsoleParts) {
+  const [, name, extension] = ASSET.exec(path) ?? []
+  const packed = name && (await readIfPresent(new URL(`${name}.gz`, directory)))
+  if (!packed) return exchange.refuse(NO_ASSET, { 'Cache-Control': 'no-store' })
+  const takesGzip = /\bgzip\b(?!;\s*q=0(?:\.0*)?\s*(?:,|$))/.test(
+    `${exchange.request.headers['accept-encoding']}`,
+  )
+  send(exchange, takesGzip ? packed : await promisify(gunzip)(packed), {
+    'Content-Type': `text/${extension === 'js' ? 'javascript' : 'css'}; charset=utf-8`,
+    ...(takesGzip && { 'Content-Encoding': 'gzip' }),
+    Vary: 'Accept-Encoding',
+    // The name has a digest of the content.
+    'Cache-Control': 'public, max-age=31536000, immutable',
+  })
+}
+
+async function sendDocument(exchange: Exchange, path: string, { directory }: ConsoleParts) {
+  const manifest = await readIfPresent(new URL('manifest.json', directory))
+  if (manifest === undefined) return exchange.refuse(NOT_BUILT)
+  const depth = path.slice(ROOT.length).split('/').length - 1
+  const document = documentOf(JSON.parse(`${manifest}`), `${'../'.repeat(depth)}assets`)
+  send(exchange, Buffer.from(document), {
+    'Content-Type': 'text/html; charset=utf-8',
+    'Content-Security-Policy': POLICY,
+    'Cross-Origin-Opener-Policy': 'same-origin',
+    'Referrer-Policy': 'same-origin',
+    'Cache-Control': 'no-cache',
+  })
+}
+
+/** `assets` is relative, so that the document works under any path prefix. */
+function documentOf({ style, script, modules }: ConsoleManifest, assets: string): string {
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Aether</title>
+<link rel="icon" href="${ICON}">
+<link rel="stylesheet" href="${assets}/${style}">
+<script type="module" src="${assets}/${script}"></script>
+${modules.map((name) => `<link rel="modulepreload" href="${assets}/${name}">`).join('\n')}
+</head>
+<body><noscript>The console of Aether needs JavaScript.</noscript></body>
+</html>
+`
+}
+
+function send({ request, response }: Exchange, body: Buffer, headers: Record<string, string>) {
+  const always = { 'Content-Length': body.length, 'X-Content-Type-Options': 'nosniff' }
+  response.writeHead(200, { ...always, ...headers })
+  response.end(request.method === 'HEAD' ? undefined : body)
+}
+
+function readIfPresent(file: URL): Promise<Buffer | undefined> {
+  return readFile(file).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'ENOENT' || cause.code === 'ENAMETOOLONG') return undefined
+    throw cause
+  })
+}
+
+/** Nothing comes from elsewhere, no text becomes markup, and no other page may frame this one. */
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self' data:",
+  "connect-src 'self'",
+  "form-action 'none'",
+  "base-uri 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+].join('; ')
+
+const ICON = `data:image/svg+xml,${encodeURIComponent(
+  '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24"><path d="M12 3 3.5 20h17zM7.5 14.5c3-2.5 6 2.5 9 0" fill="none" stroke="#4a7be8" stroke-width="2.5" stroke-linejoin="round"/></svg>',
+)}`
+
+const READ_ONLY: Problem = {
+  status: 405,
+  title: 'Method not allowed',
+  detail: 'The console only has pages. Changes go to /api/v1/….',
+}
+
+const NO_ASSET: Problem = {
+  status: 404,
+  title: 'Not found',
+  detail: 'This version of the console has no such file. Reload the page.',
+}
+
+const NOT_BUILT: Problem = {
+  status: 404,
+  title: 'Not found',
+  detail: 'The console is not built. Build it with npm run compile.',
+}
