@@ -5,6 +5,9 @@
 
 export { groupIdOfDirectory, groupIdOfFile } from './access/group-id.ts'
 export type { Backend } from './admin/backend.ts'
+export { fileOf } from './dependencies/dependency.ts'
+export { EffectivePoms } from './dependencies/effective-poms.ts'
+export { formatGav, type Gav, isValidGav } from './dependencies/pom-source.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { renderMetadata } from './metadata/metadata-xml.ts'
 export {

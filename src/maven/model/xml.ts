@@ -9,14 +9,14 @@ import { err, ok, type Result } from '../../base/result.ts'
 /** Reads the document whose root element is `<root>`. */
 export function parseXml(
   bytes: Uint8Array,
-  { root, bytesMax, children }: XmlOptions,
+  { root, bytesMax, children, elementsMax = ELEMENTS_MAX }: XmlOptions,
 ): Result<XmlElement, XmlRefusal> {
   if (bytes.length > bytesMax) {
     return refuse('too-large', `The document has ${bytes.length} bytes; ${bytesMax} are allowed.`)
   }
   const source = decodeXml(bytes)
   if (source === undefined) return malformed('says that it is in UTF-16, and is not')
-  const pruned = prune(source, children)
+  const pruned = prune(source, elementsMax, children)
   if (!pruned.ok) return pruned
   const element = parse(pruned.value)
   if (!element.ok || element.value.name === root) return element
@@ -42,6 +42,7 @@ export function textsOf(element: XmlElement | undefined, name: string): readonly
 export type XmlOptions = {
   readonly root: string
   readonly bytesMax: number
+  readonly elementsMax?: number
   /** The root's children to read; all if absent. The others may even be malformed inside. */
   readonly children?: readonly string[]
 }
@@ -108,7 +109,11 @@ type OpenElement = { readonly name: string; text: string; readonly children: Ope
  * The source without its document type and without the root's children that are not read. The
  * parser has no limits of its own, so its input is bounded here, in one pass.
  */
-function prune(source: string, children?: readonly string[]): Result<string, XmlRefusal> {
+function prune(
+  source: string,
+  elementsMax: number,
+  children?: readonly string[],
+): Result<string, XmlRefusal> {
   if (ILLEGAL.test(source)) return malformed('contains a character that XML does not allow')
   let depth = 0
   let elements = 0
@@ -146,10 +151,10 @@ function prune(source: string, children?: readonly string[]): Result<string, Xml
         isSkipping = false
       }
     }
-    if (depth > DEPTH_MAX || elements > ELEMENTS_MAX) {
+    if (depth > DEPTH_MAX || elements > elementsMax) {
       return refuse(
         'too-complex',
-        `The document has more than ${ELEMENTS_MAX} elements, or nests them more than ${DEPTH_MAX} deep.`,
+        `The document has more than ${elementsMax} elements, or nests them more than ${DEPTH_MAX} deep.`,
       )
     }
   }

@@ -1,7 +1,15 @@
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { artifactPath, formatCoordinates } from '../../../maven/index.ts'
+import { Semaphore } from '../../../base/semaphore.ts'
+import {
+  artifactPath,
+  EffectivePoms,
+  formatCoordinates,
+  formatGav,
+  type Gav,
+  isValidGav,
+} from '../../../maven/index.ts'
 import { Server } from '../../client/server.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { decodeUserText } from '../../input/user-text.ts'
@@ -10,7 +18,6 @@ import { plain } from '../../output/plain.ts'
 import { Progress } from '../../output/progress.ts'
 import { parseArtifactList } from './list.ts'
 import { localProjects } from './local-projects.ts'
-import { type Gav, Poms } from './poms.ts'
 import { nextOf, recording } from './record.ts'
 import { ofType, type Wanted } from './wanted.ts'
 
@@ -65,12 +72,17 @@ type Fetched = {
 /** An artifact moves once or twice; relocations that lead back end here. */
 const RELOCATIONS_MAX = 10
 
+const MODULE_MARKER = 'do_not_remove: published-with-gradle-metadata'
+
 /** The listed artifacts and what their POMs need. */
 class Closure {
   readonly #server: Server
   readonly #repository: string
   readonly #progress: Progress
-  readonly #poms: Poms
+  readonly #poms: EffectivePoms
+  /** The versions about which Gradle finds more in a `.module` file. */
+  readonly #withModule = new Set<string>()
+  readonly #turns = new Semaphore(FETCHES_MAX, Number.POSITIVE_INFINITY)
   readonly #missing: string[] = []
   readonly #leftOut: string[] = []
   #files = 0
@@ -81,16 +93,13 @@ class Closure {
     this.#server = server
     this.#repository = session.repository ?? 'public'
     this.#progress = new Progress(session, '', undefined)
-    this.#poms = new Poms((gav) => this.#pom(gav))
+    this.#poms = new EffectivePoms({ pom: (gav) => this.#turns.take(() => this.#pom(gav)) })
   }
 
   async fetch(wanted: readonly Wanted[]): Promise<Result<Fetched, Failure>> {
     const seen = new Set<string>()
     const fresh = (gavs: readonly Gav[]) =>
-      gavs.filter(({ groupId, artifactId, version }) => {
-        const key = `${groupId}:${artifactId}:${version}`
-        return !seen.has(key) && seen.add(key)
-      })
+      gavs.filter((gav) => !seen.has(formatGav(gav)) && seen.add(formatGav(gav)))
     let poms = fresh(await this.#each(wanted, (each) => this.#artifact(each)))
     while (poms.length > 0) {
       poms = fresh(await this.#each(poms, (gav) => this.#needsOf(gav)))
@@ -118,8 +127,8 @@ class Closure {
   async #artifact(wanted: Wanted, moves = 0): Promise<readonly Gav[]> {
     const pom = await this.#poms.of(wanted)
     const own = pom === undefined ? [] : [wanted]
-    const moved = pom?.relocation && { ...wanted, ...pom.relocation }
-    if (moved !== undefined && !isSameGav(moved, wanted) && moves < RELOCATIONS_MAX) {
+    const moved = pom?.relocation && isValidGav(pom.relocation) && { ...wanted, ...pom.relocation }
+    if (moved && formatGav(moved) !== formatGav(wanted) && moves < RELOCATIONS_MAX) {
       return [...own, ...(await this.#artifact(moved, moves + 1))]
     }
     const extensions = extensionsOf(wanted, pom?.packaging ?? 'jar')
@@ -145,8 +154,8 @@ class Closure {
     if (pom === undefined) return []
     const path = artifactPath({ ...gav, extension: 'pom' })
     await this.#has(`${path}.asc`)
-    if (pom.hasModule) await this.#has(path.replace(/\.pom$/, '.module'))
-    return [...(pom.parent === undefined ? [] : [pom.parent]), ...pom.imports]
+    if (this.#withModule.has(formatGav(gav))) await this.#has(path.replace(/\.pom$/, '.module'))
+    return [...(pom.parent === undefined ? [] : [pom.parent]), ...pom.imports].filter(isValidGav)
   }
 
   async #pom(gav: Gav): Promise<Uint8Array | undefined> {
@@ -155,6 +164,7 @@ class Closure {
     if (!read.ok) this.#failure ??= read.error
     if (!read.ok || read.value === undefined) return undefined
     this.#count(read.value.length)
+    if (Buffer.from(read.value).includes(MODULE_MARKER)) this.#withModule.add(formatGav(gav))
     return read.value
   }
 
@@ -181,9 +191,4 @@ function extensionsOf(wanted: Wanted, packaging: string): readonly string[] {
   if (!/^[\w.-]+$/.test(extension)) return ['jar']
   const mayBeJar = extension === packaging && !/^(?:jar|pom)$/.test(extension)
   return mayBeJar ? [extension, 'jar'] : [extension]
-}
-
-function isSameGav(one: Gav, other: Gav): boolean {
-  const { groupId, artifactId, version } = other
-  return one.groupId === groupId && one.artifactId === artifactId && one.version === version
 }

@@ -1,5 +1,4 @@
-import { ownValue } from '../../../base/own-value.ts'
-import type { Coordinates } from '../../../maven/index.ts'
+import { type Coordinates, fileOf } from '../../../maven/index.ts'
 
 /** An artifact in a list; without an extension its POM says what it is. */
 export type Wanted = Omit<Coordinates, 'extension'> & {
@@ -21,31 +20,5 @@ export type ListRefusal = { readonly kind: 'no-coordinates'; readonly detail: st
 
 /** The file of a dependency of this type, which tools write where an extension would be. */
 export function ofType(wanted: Wanted, type: string): Wanted {
-  const classifier = wanted.classifier ?? ownValue(CLASSIFIERS, type)
-  const isJar = JARS.has(type) || Object.hasOwn(CLASSIFIERS, type)
-  const extension = type === 'bom' ? 'pom' : type
-  return { ...wanted, ...(classifier && { classifier }), extension: isJar ? 'jar' : extension }
+  return { ...wanted, ...fileOf({ ...wanted, type }) }
 }
-
-/** Types that stand for a jar with a classifier (Maven's artifact handlers). */
-const CLASSIFIERS: Readonly<Record<string, string>> = {
-  'test-jar': 'tests',
-  'ejb-client': 'client',
-  'java-source': 'sources',
-  javadoc: 'javadoc',
-}
-
-/** Types of Maven 3 and 4, and of common plugins, whose file is a plain jar. */
-const JARS: ReadonlySet<string> = new Set([
-  'bundle',
-  'classpath-jar',
-  'classpath-processor',
-  'eclipse-plugin',
-  'ejb',
-  'fatjar',
-  'maven-archetype',
-  'maven-plugin',
-  'modular-jar',
-  'modular-processor',
-  'processor',
-])

@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseArtifactList } from '../../../../src/cli/commands/mirror/list.ts'
-import { Poms } from '../../../../src/cli/commands/mirror/poms.ts'
 import { artifactPath, checkPath } from '../../../../src/maven/index.ts'
 
 const LIB = { groupId: 'org.lib', artifactId: 'lib', version: '1.0' }
@@ -177,26 +176,5 @@ test('names the line that it cannot read', () => {
   expect(parseArtifactList('org.lib:lib:1.0\nnonsense')).toMatchObject({
     ok: false,
     error: { detail: expect.stringContaining('line 2: "nonsense"') },
-  })
-})
-
-test('finds imported POMs whose versions are properties of a parent', async () => {
-  const parent = { ...LIB, artifactId: 'parent' }
-  const texts: Record<string, string> = {
-    parent: '<project><properties><v>7</v><w>${v}.1</w></properties></project>',
-    lib: `<project><parent><groupId>org.lib</groupId><artifactId>parent</artifactId><version>1.0</version></parent>
-      <dependencyManagement><dependencies>
-        <dependency><groupId>\${project.groupId}</groupId><artifactId>bom</artifactId><version>\${w}</version><type>pom</type><scope>import</scope></dependency>
-        <dependency><groupId>g</groupId><artifactId>unknown</artifactId><version>\${no}</version><scope>import</scope></dependency>
-        <dependency><groupId>g</groupId><artifactId>managed</artifactId><version>1</version></dependency>
-      </dependencies></dependencyManagement></project>`,
-  }
-  const poms = new Poms(async ({ artifactId }) => {
-    const text = texts[artifactId]
-    return text === undefined ? undefined : Buffer.from(text)
-  })
-  expect(await poms.of(LIB)).toEqual({
-    ...{ packaging: 'jar', parent, hasModule: false },
-    imports: [{ groupId: 'org.lib', artifactId: 'bom', version: '7.1' }],
   })
 })

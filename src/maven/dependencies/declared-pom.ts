@@ -1,0 +1,137 @@
+import { ok, type Result } from '../../base/result.ts'
+import { POM_BYTES_MAX } from '../model/pom.ts'
+import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from '../model/xml.ts'
+import type { Dependency } from './dependency.ts'
+import type { Gav } from './pom-source.ts'
+import type { Activation } from './profile-activation.ts'
+
+/** A POM as it is written: nothing is inherited, and no property replaced. */
+export type DeclaredPom = Sections & {
+  /** Parts that it inherits are empty. */
+  readonly coordinates: Gav
+  readonly parent: Gav | undefined
+  readonly packaging: string | undefined
+  readonly name: string | undefined
+  readonly description: string | undefined
+  readonly url: string | undefined
+  readonly scmUrl: string | undefined
+  readonly licences: readonly Licence[]
+  /** Parts that stay the same are empty. */
+  readonly relocation: Gav | undefined
+  readonly profiles: readonly Profile[]
+}
+
+/** What a project and its profiles both have. */
+export type Sections = {
+  readonly properties: ReadonlyMap<string, string>
+  readonly dependencies: readonly DeclaredDependency[]
+  readonly managed: readonly DeclaredDependency[]
+}
+
+/** `optional` is text, since it may be a property. */
+export type DeclaredDependency = Omit<Dependency, 'isOptional'> & { readonly optional: string }
+
+export type Profile = Sections & { readonly activation: Activation }
+
+export type Licence = { readonly name: string | undefined; readonly url: string | undefined }
+
+export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefusal> {
+  const limits = { bytesMax: POM_BYTES_MAX, elementsMax: ELEMENTS_MAX }
+  const document = parseXml(bytes, { root: 'project', children: READ, ...limits })
+  if (!document.ok) return document
+  const project = document.value
+  const parent = childAt(project, 'parent')
+  const relocation = childAt(project, 'distributionManagement', 'relocation')
+  return ok({
+    coordinates: gavIn(project),
+    parent: parent && gavIn(parent),
+    packaging: textOf(project, 'packaging'),
+    name: textOf(project, 'name'),
+    description: textOf(project, 'description'),
+    url: textOf(project, 'url'),
+    scmUrl: textOf(childAt(project, 'scm'), 'url'),
+    licences: childrenOf(childAt(project, 'licenses'), 'license').map((licence) => ({
+      name: textOf(licence, 'name'),
+      url: textOf(licence, 'url'),
+    })),
+    relocation: relocation && gavIn(relocation),
+    profiles: childrenOf(childAt(project, 'profiles'), 'profile').map((profile) => ({
+      activation: activationIn(childAt(profile, 'activation')),
+      ...sectionsIn(profile),
+    })),
+    ...sectionsIn(project),
+  })
+}
+
+/** As many as a BOM of `POM_BYTES_MAX` has. */
+const ELEMENTS_MAX = 60_000
+
+const READ = [
+  'parent',
+  'groupId',
+  'artifactId',
+  'version',
+  'packaging',
+  'name',
+  'description',
+  'url',
+  'scm',
+  'licenses',
+  'properties',
+  'dependencies',
+  'dependencyManagement',
+  'distributionManagement',
+  'profiles',
+]
+
+function sectionsIn(element: XmlElement): Sections {
+  const properties = childAt(element, 'properties')?.children ?? []
+  return {
+    properties: new Map(properties.map(({ name, text }) => [name, text.trim()])),
+    dependencies: dependenciesIn(element),
+    managed: dependenciesIn(childAt(element, 'dependencyManagement')),
+  }
+}
+
+function dependenciesIn(element: XmlElement | undefined): readonly DeclaredDependency[] {
+  return childrenOf(childAt(element, 'dependencies'), 'dependency').map((dependency) => ({
+    ...gavIn(dependency),
+    type: textOf(dependency, 'type') ?? 'jar',
+    classifier: textOf(dependency, 'classifier') ?? '',
+    scope: textOf(dependency, 'scope') ?? '',
+    optional: textOf(dependency, 'optional') ?? '',
+    systemPath: textOf(dependency, 'systemPath') ?? '',
+    exclusions: childrenOf(childAt(dependency, 'exclusions'), 'exclusion').map(gavIn),
+  }))
+}
+
+function activationIn(element: XmlElement | undefined): Activation {
+  const [os, property, file] = ['os', 'property', 'file'].map((name) => childAt(element, name))
+  return {
+    isDefault: textOf(element, 'activeByDefault')?.toLowerCase() === 'true',
+    jdk: textOf(element, 'jdk'),
+    os: os && {
+      name: textOf(os, 'name'),
+      family: textOf(os, 'family'),
+      arch: textOf(os, 'arch'),
+      version: textOf(os, 'version'),
+    },
+    property: property && {
+      name: textOf(property, 'name') ?? '',
+      value: textOf(property, 'value'),
+    },
+    file: file && { exists: textOf(file, 'exists'), missing: textOf(file, 'missing') },
+  }
+}
+
+function gavIn(element: XmlElement): Gav {
+  return {
+    groupId: textOf(element, 'groupId') ?? '',
+    artifactId: textOf(element, 'artifactId') ?? '',
+    version: textOf(element, 'version') ?? '',
+  }
+}
+
+function childAt(element: XmlElement | undefined, ...path: string[]): XmlElement | undefined {
+  return path.reduce((found, name) => childrenOf(found, name)[0], element)
+}

@@ -1,0 +1,42 @@
+import { parseCoordinates } from '../model/coordinates.ts'
+
+export type Gav = {
+  readonly groupId: string
+  readonly artifactId: string
+  readonly version: string
+}
+
+/**
+ * Where POMs come from. It is asked only for valid coordinates. A source that cannot tell whether
+ * a POM exists rejects, and so does whatever was asked of it.
+ */
+export type PomSource = {
+  /** Undefined when no repository has it. */
+  pom(gav: Gav): Promise<Uint8Array | Withheld | undefined>
+  /** All listed versions, in any order. Without it no version range can be resolved. */
+  versions?(groupId: string, artifactId: string): Promise<readonly string[]>
+}
+
+/** A POM that may exist but is not handed out, as that of a blocked version. */
+export type Withheld = { readonly reason: string }
+
+export function formatGav({ groupId, artifactId, version }: Gav): string {
+  return `${groupId}:${artifactId}:${version}`
+}
+
+/** Why a text names no artifact. */
+export function describeInvalid(name: string): string {
+  const property = /\$\{[^}]*\}/.exec(name)?.[0]
+  if (property !== undefined) {
+    return `${name} uses ${property}, which no POM defines: only a build knows it. Write its value, or deploy the POM with flatten-maven-plugin`
+  }
+  if (name.endsWith(':')) return `${name.slice(0, -1)} has no version`
+  if (/:(?:LATEST|RELEASE)$/.test(name)) return `${name} names no version: write one, or a range`
+  return `${name} are no valid coordinates`
+}
+
+/** Whether these are the coordinates of one version. */
+export function isValidGav(gav: Gav): boolean {
+  const parts = [gav.groupId, gav.artifactId, gav.version]
+  return !parts.some((part) => /\$\{|[:@]/.test(part)) && parseCoordinates(formatGav(gav)).ok
+}
