@@ -38,7 +38,7 @@ export type TokenOwner =
 /** A figure by which a blueprint can be scaled, such as the lag of its consumers. */
 export type LoadFigure = {
   readonly blueprint: string
-  /** In snake_case, with its unit: `lag_messages`. */
+  /** In snake_case, with its unit: `lag_messages`; of one part, `lag_messages:orders`. */
   readonly name: string
   readonly value: number
 }

@@ -142,7 +142,10 @@ export type SliceContext = {
   readonly environment: ServiceEnvironment
   /** Services only: members, peers, blueprints and tokens. */
   readonly feed: Feed
-  /** Services only: replaces the figures of this process, at most 1,000. */
+  /**
+   * Services only: replaces the figures of this process, at most 1,000. Repeat it every five
+   * seconds, since the autoscaler ignores old figures.
+   */
   reportLoad(figures: readonly LoadFigure[]): void
 }
 

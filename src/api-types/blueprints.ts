@@ -59,6 +59,8 @@ export const SliceSummary = z.object({
   /** The desired and the healthy number of instances. */
   wanted: z.number(),
   healthy: z.number(),
+  /** The range within which `wanted` follows the load. */
+  autoscaling: z.optional(z.object({ min: z.number(), max: z.number() })),
   /** Of all its instances, through routes. */
   requests: z.number(),
   failures: z.number(),
@@ -115,6 +117,18 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
       reason: z.string(),
       log: Texts,
     }),
+  ),
+  /** The latest decisions of the autoscaler, oldest first. */
+  scalingDecisions: z.optional(
+    z.array(
+      z.object({
+        atMs: z.number(),
+        slice: z.string(),
+        from: z.number(),
+        to: z.number(),
+        reason: z.string(),
+      }),
+    ),
   ),
   /** Services that are not ACTIVE yet, and those of them that do not start. */
   waitingFor: Texts,

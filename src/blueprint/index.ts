@@ -1,4 +1,5 @@
 export { parseSliceArtifact, sliceNameOf } from './artifact.ts'
+export type { Autoscaling } from './autoscaling.ts'
 export * from './blueprint.ts'
 export type { Fault } from './fault.ts'
 export type * from './instance.ts'

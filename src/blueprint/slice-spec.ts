@@ -1,10 +1,15 @@
+import type { Autoscaling } from './autoscaling.ts'
+
 /** A slice as a blueprint wants it. */
 export type SliceSpec = {
   /** Derived from the artifactId; routes and other slices use it. */
   readonly name: string
   /** The coordinates as they were written; see `parseSliceArtifact`. */
   readonly artifact: string
+  /** With `autoscaling`, its `min`. */
   readonly instances: number
+  /** Not part of the build. */
+  readonly autoscaling?: Autoscaling | undefined
   /** The memory limit of one instance with all its child processes. */
   readonly memoryBytes: number
   /**

@@ -1,11 +1,10 @@
 import * as z from 'zod'
 import { parseSliceArtifact, sliceNameOf } from './artifact.ts'
+import { INSTANCES_MAX, readAutoscaling } from './autoscaling.ts'
 import type { Fault } from './fault.ts'
 import { Bytes, Duration } from './quantities.ts'
 import type { SliceSpec } from './slice-spec.ts'
 
-/** Far more than a machine runs, so that typing errors are refused. */
-const INSTANCES_MAX = 100
 /** More than any program opens; each is a port of the machine for every instance. */
 const PORTS_MAX = 8
 
@@ -41,7 +40,7 @@ const HEALTH_RULE = 'must be a path such as "/health", or "admin:/health" on one
 const Flag = z.boolean('must be true or false')
 
 const Settings = z.strictObject({
-  instances: Instances.default(1),
+  instances: z.union([Instances, z.record(z.string(), z.unknown())], INSTANCES_RULE).default(1),
   memory: Bytes.prefault(DEFAULT_MEMORY),
   health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
   startTimeout: Duration.prefault(DEFAULT_START_TIMEOUT),
@@ -74,13 +73,20 @@ export function sliceOf(key: string, settings: z.output<typeof Settings>): Slice
     const detail = `"${key}" is not "groupId:artifactId:version", or that with ":classifier"`
     return { path: ['slices', key], detail }
   }
+  const { instances } = settings
+  const count =
+    typeof instances === 'number'
+      ? instances
+      : readAutoscaling(instances, ['slices', key, 'instances'])
+  if (typeof count === 'object' && 'detail' in count) return count
   const [, healthPort, health] = HEALTH.exec(settings.health ?? '') ?? []
   // The build is a digest of this as JSON: keys keep their order, and new ones are absent if
   // unused.
   return {
     name,
     artifact: key,
-    instances: settings.instances,
+    instances: typeof count === 'number' ? count : count.min,
+    autoscaling: typeof count === 'number' ? undefined : count,
     memoryBytes: settings.memory,
     startTimeoutMs: settings.startTimeout,
     isSingleton: settings.singleton,
@@ -112,6 +118,10 @@ export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
   }
   if (slice.isSingleton && instances > 1) {
     refuse(`a singleton has one instance, not ${instances}`, 'instances')
+  }
+  if (slice.autoscaling !== undefined && (slice.isSingleton || slice.hasData)) {
+    const why = slice.isSingleton ? 'a singleton' : 'a slice with data = true'
+    refuse(`${why} needs a fixed number of instances, not a range`, 'instances')
   }
   if (healthPort !== undefined) checkPort(healthPort, 'health')
   else if (slice.isWorker && health !== undefined) {

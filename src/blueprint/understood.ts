@@ -1,3 +1,4 @@
+import type { Autoscaling } from './autoscaling.ts'
 import { type Blueprint, minHealthyMsOf } from './blueprint.ts'
 import type { CacheConfig, CacheConfigs } from './caches.ts'
 import type { Route } from './route.ts'
@@ -23,7 +24,7 @@ export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>>
 function settingsOf(slice: SliceSpec): object {
   const { memoryBytes, health, healthPort, env, args, config } = slice
   return {
-    instances: slice.instances,
+    instances: slice.autoscaling === undefined ? slice.instances : rangeOf(slice.autoscaling),
     memory: sizeText(memoryBytes),
     health: healthPort === undefined ? health : `${healthPort}:${health}`,
     start_timeout: durationText(slice.startTimeoutMs),
@@ -37,6 +38,18 @@ function settingsOf(slice: SliceSpec): object {
     env: unlessEmpty(env),
     files: slice.files,
     config: unlessEmpty(config),
+  }
+}
+
+function rangeOf(autoscaling: Autoscaling): object {
+  return {
+    min: autoscaling.min,
+    max: autoscaling.max,
+    cpu: autoscaling.cpuCores,
+    requests: autoscaling.requests,
+    warm_up: durationText(autoscaling.warmUpMs),
+    cool_down: durationText(autoscaling.coolDownMs),
+    load: autoscaling.load,
   }
 }
 

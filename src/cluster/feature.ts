@@ -46,6 +46,8 @@ export const FEATURES = {
   'range-hashes': 5,
   /** The channel on which replicas compare and repair their records. */
   'record-repair': 5,
+  /** Slices with a range of instances, the autoscaler's decisions, and its question for load. */
+  autoscaling: 5,
   /** Blueprints with `[caches]`. The processes of the caches agree among themselves on the rest. */
   'cache-settings': 5,
   /** Services with a descriptor, `[services]` in blueprints, `platform/{placement,cleanup}/`. */

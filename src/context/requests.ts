@@ -94,7 +94,7 @@ export const REQUESTS = {
         .array(
           z.object({
             blueprint: z.string().check(z.maxLength(200)),
-            name: z.string().check(z.regex(/^[a-z][a-z0-9_]{0,99}$/)),
+            name: z.string().check(z.regex(/^[a-z][a-z0-9_]{0,99}(:[ -~]{1,500})?$/)),
             value: z.number(),
           }),
         )

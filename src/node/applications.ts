@@ -87,6 +87,7 @@ export function createApplications(
     callService: (name, method, input) =>
       connections.callAdmin(name, method, input, platformCall()),
     answer: (topic) => (topic === 'remotes' ? remotesOf(repository) : answers[topic]()),
+    loadFigures: () => connections.load(),
     url: () => localUrl(config.host, url()),
     newRequestId,
     report: (level, message, detail) => logger[level](detail, message),

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { BlueprintStatus, Instance } from '../api-types/blueprints.ts'
 import type { NodeId } from '../base/ids.ts'
 import type { DistributedMap } from '../base/port.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
 import type { PeerNetwork } from '../cluster/wire/index.ts'
 import { releasedHostFields } from '../compat/index.ts'
 import { findJavas } from '../launch/javas.process.ts'
@@ -18,6 +19,8 @@ import { ownerOfSocket } from './agent/socket-owner.disk.ts'
 import { StatusReports } from './agent/status-reports.driver.ts'
 import { digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.ts'
 import { isSliceUser } from './agent/users.disk.ts'
+import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
+import { type AgedFigure, LoadMeter } from './autoscaler/load-meter.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
 import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
 import { PlatformHistory } from './deployments/history.driver.ts'
@@ -48,6 +51,8 @@ export type PlatformOptions = ServiceOptions & {
   readonly isKnownByAll: (feature: PlatformFeature) => boolean
   readonly audit: DeploymentsOptions['audit']
   readonly answer: (topic: NodeTopic) => Promise<unknown>
+  /** What the services on this node report for the autoscaler. */
+  readonly loadFigures: () => readonly AgedFigure[]
   /** Where instances reach this node. */
   readonly url: () => string
 }
@@ -69,6 +74,7 @@ export class Platform {
   readonly state: PlatformState
   readonly maps: SliceMaps
   readonly answered = new AnsweredRequests()
+  readonly load = new LoadMeter(systemClock)
   readonly registered: RouteRegistry
   readonly routes: RouteTables
   /** Whether this node has heard of the instances of the cluster since it has started. */
@@ -77,6 +83,7 @@ export class Platform {
   readonly #peers: PlatformPeers
   readonly #agent: Agent
   readonly #reconciler: Reconciler
+  readonly #autoscaler: Autoscaler
   readonly #serviceParts: ServiceParts
   readonly #connection: RunnerConnection
   #tidying: NodeJS.Timeout | undefined
@@ -125,6 +132,7 @@ export class Platform {
     this.feed = services.feed
     this.#serviceParts = services
     this.#reconciler = this.#createReconciler()
+    this.#autoscaler = this.#createAutoscaler()
     this.deployments = this.#createDeployments(this.jars, this.history, services)
   }
 
@@ -144,7 +152,10 @@ export class Platform {
     return new RunnerConnection({
       directory,
       lease,
-      onState: (statuses) => this.#agent.noteStatuses(statuses),
+      onState: (statuses) => {
+        this.load.noteStatuses(statuses)
+        this.#agent.noteStatuses(statuses)
+      },
       report,
     })
   }
@@ -178,6 +189,21 @@ export class Platform {
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
       tidy: () => this.registered.tidy(),
       lastLines: (id, reason) => this.logs.excerpt(id, LINES_OF_FAILURE, reason),
+    })
+  }
+
+  #createAutoscaler(): Autoscaler {
+    const { control, members, loadFigures, newRequestId, report } = this.#options
+    return new Autoscaler({
+      control,
+      members,
+      report,
+      newRequestId,
+      state: this.state,
+      statusReports: this.statusReports,
+      peers: this.#peers,
+      ownLoad: () => this.load.read(loadFigures()),
+      wallClock: { nowMs: Date.now },
     })
   }
 
@@ -286,6 +312,7 @@ export class Platform {
   async close(endsInstances: boolean): Promise<void> {
     clearInterval(this.#tidying)
     this.#reconciler.close()
+    this.#autoscaler.close()
     this.#serviceParts.close()
     this.#agent.close()
     this.state.close()
@@ -318,6 +345,8 @@ export class Platform {
         return question.isBack ? this.#reconciler.settled().then(() => null) : Promise.resolve(null)
       case 'tell':
         return this.#findJavas().then(() => this.#report())
+      case 'load':
+        return Promise.resolve(this.load.read(this.#options.loadFigures()))
       case 'remotes':
       case 'requests':
       case 'backups':

@@ -20,6 +20,7 @@ export function unavailable(detail: string): PlatformRefusal {
 /** What nodes of an older release lack. They would misread the records, and might be the leader. */
 const LACKS = {
   instances: 'cannot run applications yet',
+  autoscaling: 'has no autoscaling yet',
   canaries: 'has no canaries yet',
   'cache-settings': 'knows no [caches] yet',
   routes: 'knows no hosts in routes yet',

@@ -26,6 +26,8 @@ export type Answered = {
   readonly requests: number
   /** The requests that it has answered with 5xx or not at all. */
   readonly failures: number
+  /** Those without an answer yet, averaged over a few seconds. Older routers omit it. */
+  readonly underWay?: number | undefined
 }
 
 /** What a router reports to its node. */

@@ -102,7 +102,19 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   '@hono/node-server': { in: ['node', 'launch'], doesIo: true },
   '@platformatic/wasm-utils': { in: ['messaging'] },
   // The package's own export for authors of slices.
-  aether: { in: ['base', 'slice', 'calls', 'context', 'launch', 'routing', 'cache', 'messaging'] },
+  aether: {
+    in: [
+      'base',
+      'platform',
+      'slice',
+      'calls',
+      'context',
+      'launch',
+      'routing',
+      'cache',
+      'messaging',
+    ],
+  },
   busboy: { in: ['maven'], doesIo: true },
   commander: { in: ['cli'], doesIo: true },
   esbuild: { in: ['cli'], doesIo: true },

@@ -42,7 +42,11 @@ export class ServiceConnection {
   readonly closed = this.#closed.promise
   /** The process has started, and takes calls of its admin methods. */
   isAdminReady = false
-  load: readonly LoadFigure[] = []
+  /** The latest report, and when it came by `performance.now()`. */
+  load: { readonly figures: readonly LoadFigure[]; readonly atMs: number } = {
+    figures: [],
+    atMs: 0,
+  }
   readonly #parts: ContextParts
   readonly #channel: Channel
   readonly #blobs: BlobHandlers
@@ -115,7 +119,7 @@ export class ServiceConnection {
       'feed.report': async (report) => void feed.report(this.service, report),
       'token.verify': async ({ token }) => ({ json: await this.#verify(token) }),
       'load.report': async ({ figures }) => {
-        this.load = figures
+        this.load = { figures, atMs: performance.now() }
       },
       'admin.ready': async () => {
         this.isAdminReady = true

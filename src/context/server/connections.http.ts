@@ -66,10 +66,12 @@ export class ServiceConnections {
   }
 
   /** The figures to scale by, as the newest process of each service has reported them. */
-  load(): readonly (LoadFigure & { readonly service: string })[] {
-    const reporting = [...this.#connections].filter(({ load }) => load.length > 0)
+  load(): readonly (LoadFigure & { readonly service: string; readonly ageMs: number })[] {
+    const reporting = [...this.#connections].filter(({ load }) => load.figures.length > 0)
     const newest = new Map(reporting.map(({ service, load }) => [service, load]))
-    return [...newest].flatMap(([service, load]) => load.map((it) => ({ ...it, service })))
+    return [...newest].flatMap(([service, { figures, atMs }]) =>
+      figures.map((it) => ({ ...it, service, ageMs: performance.now() - atMs })),
+    )
   }
 
   /** Takes no more connections, and resolves when all are closed. */

@@ -14,7 +14,14 @@ export const ReportedTraffic = z.object({
   ejected: z.number(),
   // An older router does not report this.
   answered: z
-    .array(z.object({ instance: z.string(), requests: z.number(), failures: z.number() }))
+    .array(
+      z.object({
+        instance: z.string(),
+        requests: z.number(),
+        failures: z.number(),
+        underWay: z.number().optional(),
+      }),
+    )
     .default([]),
   traffic: z.array(
     z.object({

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import { carriedOver, scaledSlices } from '../autoscaler/scaled.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
 
@@ -9,7 +10,7 @@ import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/record
 export function canarySlices(record: BlueprintRecord | undefined): readonly DeployedSlice[] {
   if (record?.canary === undefined) return []
   const { version, percent } = record.canary
-  return changedSlices(record.desired, version).map((slice) => {
+  return scaledSlices(changedSlices(record.desired, version), record.scaled).map((slice) => {
     return { ...slice, instances: Math.ceil((slice.instances * percent) / 100) }
   })
 }
@@ -24,9 +25,10 @@ export function withVersion(
   percent: number | undefined,
 ): Result<BlueprintRecord, PlatformRefusal> {
   const { failed } = record === undefined ? {} : withoutCanary(record, version)
+  const scaled = carriedOver(record, version)
   if (percent === undefined) {
     const good = record?.state === 'healthy' ? record.desired : record?.good
-    return ok({ desired: version, good, state: 'changing', failed })
+    return ok({ desired: version, good, state: 'changing', failed, scaled })
   }
   if (record?.state !== 'healthy') {
     const why = record === undefined ? 'does not run yet' : 'is not healthy'
@@ -49,6 +51,7 @@ export function withVersion(
     state: 'healthy',
     canary: { version: kept, percent, hasStarted: false },
     failed,
+    scaled,
   })
 }
 
@@ -66,7 +69,11 @@ export function withoutCanary(record: BlueprintRecord, next?: Deployment): Bluep
 /** Whether one could replace the other without anybody noticing. */
 export function isSame(a: Deployment, b: Deployment): boolean {
   const what = ({ slices, routes, requires }: Deployment) =>
-    JSON.stringify([slices.map(({ build, instances }) => [build, instances]), routes, requires])
+    JSON.stringify([
+      slices.map((it) => [it.build, it.autoscaling ?? it.instances]),
+      routes,
+      requires,
+    ])
   return what(a) === what(b) && JSON.stringify(a.caches) === JSON.stringify(b.caches)
 }
 

@@ -142,9 +142,10 @@ export function oversizeOf(
     const sizes = `${Math.ceil(bytes / 1_024)} KB, of ${DEPLOYMENT_BYTES_MAX / 1_024} KB`
     return `its ${desired.slices.length} slices take ${sizes} that one blueprint may have: split it into several`
   }
-  const instances = running.reduce((sum, slice) => sum + slice.instances, 0)
+  const mostOf = (slice: DeployedSlice) => slice.autoscaling?.max ?? slice.instances
+  const instances = running.reduce((sum, slice) => sum + mostOf(slice), 0)
   const entries = running.map(
-    ({ name, instances }) => instances * (desired.name.length + 2 * name.length + ENTRY_BYTES),
+    (slice) => mostOf(slice) * (desired.name.length + 2 * slice.name.length + ENTRY_BYTES),
   )
   if (entries.reduce((sum, size) => sum + size, 0) <= ENTRIES_BYTES_MAX) return undefined
   return `${instances} instances are more than one blueprint may have: split it into several`

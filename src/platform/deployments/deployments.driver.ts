@@ -136,6 +136,7 @@ export class Deployments {
     const { state, isKnownByAll } = this.#options
     const features: PlatformFeature[] = [...routeFeaturesOf(blueprint)]
     if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
+    if (blueprint.slices.some(({ autoscaling }) => autoscaling)) features.push('autoscaling')
     if (blueprint.caches !== undefined) features.push('cache-settings')
     if (blueprint.services !== undefined) features.push('service-descriptors')
     const lacking = features.find((needed) => !isKnownByAll(needed))

@@ -2,6 +2,7 @@ import type { BlueprintStatus, Instance, SliceSummary } from '../../api-types/bl
 import type { NodeId } from '../../base/ids.ts'
 import { minHealthyMsOf } from '../../blueprint/index.ts'
 import type { SliceState } from '../../slice/index.ts'
+import { scaledSlices } from '../autoscaler/scaled.ts'
 import {
   ownedRoutes,
   type RouteRecords,
@@ -116,9 +117,9 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
     const own = instances.filter(({ blueprint }) => blueprint === name)
     const record = view.blueprints.get(name)?.record
     if (record === undefined) return { ...NOTHING, name, instances: own }
-    const { desired, state, failure, canary } = record
+    const { desired, state, failure, canary, scaled } = record
     const slices = summariesOf(
-      desired.slices,
+      scaledSlices(desired.slices, scaled),
       own.filter(({ isCanary = false }) => !isCanary),
     )
     const tried = summariesOf(
@@ -140,6 +141,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       routes,
       slices,
       failure,
+      scalingDecisions: scaled?.decisions,
       waitingFor,
       failedServices: waitingFor.filter(view.hasFailed),
       instances: own,
@@ -162,12 +164,13 @@ function summariesOf(
   slices: readonly DeployedSlice[],
   instances: readonly Instance[],
 ): readonly SliceSummary[] {
-  return slices.map(({ name, artifact, instances: wanted }) => {
+  return slices.map(({ name, artifact, instances: wanted, autoscaling }) => {
     const own = instances.filter(({ slice }) => slice === name)
     const healthy = own.filter(({ state }) => state === 'healthy').length
     const requests = own.reduce((sum, it) => sum + (it.requests ?? 0), 0)
     const failures = own.reduce((sum, it) => sum + (it.failures ?? 0), 0)
-    return { name, artifact, wanted, healthy, requests, failures }
+    const range = autoscaling && { min: autoscaling.min, max: autoscaling.max }
+    return { name, artifact, wanted, healthy, requests, failures, autoscaling: range }
   })
 }
 

@@ -66,7 +66,7 @@ function needsPort(
  * `providers` are the services that give it variables.
  */
 export function buildOf(
-  { instances, isSingleton, isSticky, ...slice }: SliceSpec,
+  { instances, autoscaling, isSingleton, isSticky, ...slice }: SliceSpec,
   digest: Digest,
   secrets: Records['secrets'],
   providers: readonly string[],

@@ -13,6 +13,7 @@ import {
   type Situation,
   type Wanted,
 } from '../../blueprint/index.ts'
+import { scaledSlices } from '../autoscaler/scaled.ts'
 import { canarySlices, FAILED_MAX, withoutCanary } from '../deployments/canary.ts'
 import type { Read } from '../state/records.ts'
 import {
@@ -64,8 +65,16 @@ export const TAKEOVER_MS = 8_000
  */
 export function decide(world: World): readonly Decision[] {
   const names = new Set([...world.blueprints.keys(), ...world.assignments.keys()])
-  const placer = new Placer(world.hosts, occupants(world))
+  const placer = placerOf(world)
   return [...names].sort().map((name) => decideOn(name, world, placer))
+}
+
+/** What tells where instances are. */
+type Layout = Omit<World, 'isActive'>
+
+/** Knows the memory that is free beside the assigned instances. */
+export function placerOf(world: Layout): Placer {
+  return new Placer(world.hosts, occupants(world))
 }
 
 function decideOn(name: string, world: World, placer: Placer): Decision {
@@ -121,9 +130,10 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
 }
 
 /** Until a version is healthy, its instances have to stay healthy for a while to count. */
-function desiredSlices({ desired, good, state }: BlueprintRecord): readonly Wanted[] {
-  if (state === 'healthy') return desired.slices.map(wantedOf)
-  return desired.slices.map((slice) => ({
+function desiredSlices({ desired, good, state, scaled }: BlueprintRecord): readonly Wanted[] {
+  const slices = scaledSlices(desired.slices, scaled)
+  if (state === 'healthy') return slices.map(wantedOf)
+  return slices.map((slice) => ({
     ...wantedOf(slice),
     minHealthyMs: minHealthyMsOf(desired),
     isNew: !good?.slices.some(({ build }) => build === slice.build),
@@ -169,7 +179,7 @@ export function wantedOf(slice: DeployedSlice): Wanted {
 }
 
 /** The instances that take memory now, without those that have ended. */
-function occupants(world: World) {
+function occupants(world: Layout) {
   return [...world.assignments].flatMap(([name, { record }]) => {
     const { record: blueprint } = world.blueprints.get(name) ?? {}
     const known = blueprint && versionsIn(blueprint).flatMap(({ slices }) => slices)
@@ -192,7 +202,7 @@ function healthOf(
 }
 
 /** A report about an older assignment may predate the instance. */
-function hasEnded({ id, node }: Instance, world: World, name: string): boolean {
+function hasEnded({ id, node }: Instance, world: Layout, name: string): boolean {
   const { seen, statuses } = world.nodes.get(node) ?? {}
   const revision = world.assignments.get(name)?.revision ?? 0
   return (seen?.get(name) ?? 0) >= revision && statuses?.has(id) === false
@@ -210,7 +220,7 @@ export function nextRecord(
   { progress }: Decision,
   log: readonly string[],
 ): BlueprintRecord | undefined {
-  const { desired, good, state, failure, failed = [], canary } = record
+  const { desired, good, state, failure, failed = [], canary, scaled } = record
   if (progress.kind === 'under-way') return undefined
   if (canary !== undefined) return afterTrial({ ...record, canary }, progress, log)
   // A version that has stayed healthy once keeps running and is never rolled back automatically.
@@ -220,16 +230,16 @@ export function nextRecord(
     const isOver = failure?.revision === desired.revision
     const others = failed.filter((revision) => revision !== desired.revision)
     const last = isOver ? undefined : failure
-    return { desired, good: desired, state: 'healthy', failure: last, failed: others }
+    return { desired, good: desired, state: 'healthy', failure: last, failed: others, scaled }
   }
   if (state === 'failed') return undefined
   const found = failureOf(desired, progress, log)
   const known = [...failed, desired.revision].slice(-FAILED_MAX)
   if (good === undefined || failure?.revision === desired.revision - 1) {
-    return { desired, good, state: 'failed', failure: failure ?? found, failed: known }
+    return { desired, good, state: 'failed', failure: failure ?? found, failed: known, scaled }
   }
   const restored = { ...good, revision: desired.revision + 1 }
-  return { desired: restored, good, state, failure: found, failed: known }
+  return { desired: restored, good, state, failure: found, failed: known, scaled }
 }
 
 /** A canary is taken back whenever it crashes, and for want of room only before it has started. */

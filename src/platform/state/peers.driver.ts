@@ -17,6 +17,8 @@ export type Question =
   /** Asks for the receiver's report. */
   | { readonly kind: 'tell' }
   | { readonly kind: NodeTopic }
+  /** Asks for the load of the receiver's instances. */
+  | { readonly kind: 'load' }
   /** The blueprint was deleted with its data: the receiver removes its directories. */
   | { readonly kind: 'delete-data'; readonly blueprint: string }
   /** Asks for the output of the receiver's instances. */

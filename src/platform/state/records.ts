@@ -73,6 +73,25 @@ export type BlueprintRecord = {
    * still be kept: nobody wants to go back to one.
    */
   readonly failed?: readonly number[] | undefined
+  readonly scaled?: Scaled | undefined
+}
+
+/** The autoscaler's part of the desired state. It outlasts versions. */
+export type Scaled = {
+  readonly slices: readonly { readonly name: string; readonly instances: number }[]
+  /** The latest ones, oldest first. */
+  readonly decisions: readonly ScalingDecision[]
+}
+
+export type ScalingDecision = {
+  /** In milliseconds since 1970. */
+  readonly atMs: number
+  readonly slice: string
+  readonly from: number
+  /** The same as `from` when more instances were needed and none had room. */
+  readonly to: number
+  /** In words, with the figures. */
+  readonly reason: string
 }
 
 /** All versions that may have instances. */

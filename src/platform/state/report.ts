@@ -1,3 +1,4 @@
+import type { LoadFigure } from 'aether/slice'
 import type { NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
 import type { ReleasedHostFields } from '../../compat/index.ts'
@@ -47,3 +48,14 @@ export type HostReport = ReleasedHostFields & {
   /** What the processes of services there have reported, by service. */
   readonly services?: Readonly<Record<string, ServiceStatus>> | undefined
 }
+
+/** A node's answer to the autoscaler. It has only figures that are fresh. */
+export type NodeLoad = {
+  /** Undefined when they are stale. */
+  readonly instances?: readonly InstanceLoad[] | undefined
+  /** What the processes of services there have reported. */
+  readonly figures: readonly LoadFigure[]
+}
+
+/** Averages over the last few seconds. */
+type InstanceLoad = { readonly id: string; readonly cpuCores: number; readonly requests: number }

@@ -23,7 +23,7 @@ export class Upstream {
   /** The last one was used last. */
   #idle: Connection[] = []
   #inFlight = 0
-  readonly #answered = { requests: 0, failures: 0 }
+  readonly #answered = { requests: 0, failures: 0, underWay: 0 }
   /** Undefined while the program has none, or is about to end. */
   #trunk: Trunk | undefined
   #isOpening = false
@@ -74,6 +74,7 @@ export class Upstream {
 
   /** To be called every `periodMs`. */
   tick(periodMs: number): void {
+    this.#answered.underWay += ((this.#inFlight - this.#answered.underWay) * periodMs) / AVERAGE_MS
     this.#ejection.tick(periodMs)
     for (const connection of this.#all) connection.tick(periodMs)
     this.#all = this.#all.filter(({ isOpen }) => isOpen)
@@ -143,6 +144,9 @@ export class Upstream {
     return isRouter || outcome === 'no-json' || outcome === 'too-large' ? undefined : true
   }
 }
+
+/** The node gets the average of the requests under way every five seconds. */
+const AVERAGE_MS = 4_000
 
 /** Longer bodies have a connection of their own, so that they hold up nobody. */
 const SHORT_BYTES = 64 * 1_024

@@ -78,6 +78,22 @@ export class VirtualCluster {
     return this.runsOf(name).filter(({ endedMs }) => endedMs === undefined)
   }
 
+  /** Has each runner measure that its processes have used `cpuMsOf(run)` more processor time. */
+  measure(cpuMsOf: (run: Run) => number, nodes: readonly string[] = NODES): void {
+    for (const [node, runner] of this.#runners) {
+      if (!nodes.includes(node)) continue
+      const own = this.runs.filter((run) => run.node === node && run.endedMs === undefined)
+      for (const run of own) run.cpuMs = (run.cpuMs ?? 0) + cpuMsOf(run)
+      const usages = own.map(({ id, cpuMs }) => ({ id, cpuMs, memoryBytes: 1 }))
+      runner.step({ kind: 'measured', usages })
+    }
+  }
+
+  /** What a service on that node reports for `shop` from now on. */
+  reportLoad(at: string, name: string, value: number, ageMs = 0): void {
+    this.#nodes.get(at).platform.figures = [{ blueprint: 'shop', name, value, ageMs }]
+  }
+
   /** Whether the failure detector of `at` has found the node down. */
   isDown(id: string, at: string): boolean {
     const { members } = this.#nodes.get(at).member.status()

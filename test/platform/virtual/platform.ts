@@ -3,6 +3,8 @@ import { Agent } from '../../../src/platform/agent/agent.driver.ts'
 import { NodeLease } from '../../../src/platform/agent/node-lease.driver.ts'
 import { StatusReports } from '../../../src/platform/agent/status-reports.driver.ts'
 import { LEASE_MS, leaseMsOf, mayOverlap } from '../../../src/platform/agent/tasks.ts'
+import { Autoscaler } from '../../../src/platform/autoscaler/autoscaler.driver.ts'
+import { LoadMeter } from '../../../src/platform/autoscaler/load-meter.ts'
 import { Reconciler } from '../../../src/platform/scheduler/reconciler.driver.ts'
 import { PlatformPeers, type Question } from '../../../src/platform/state/peers.driver.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
@@ -18,6 +20,9 @@ export const newRequestId = () => `virtual ${++requests}`
 /** The parts of `Platform` that place and run instances, wired as there, without jars and sockets. */
 export class VirtualPlatform {
   readonly state: PlatformState
+  /** What a service on this node reports. */
+  figures = []
+  readonly #load: LoadMeter
   readonly #member: VirtualMember
   readonly #peers: PlatformPeers
   readonly #statusReports: StatusReports
@@ -75,6 +80,19 @@ export class VirtualPlatform {
       lastLines: async () => [],
       report: () => {},
     })
+    this.#load = new LoadMeter(clock)
+    new Autoscaler({
+      clock,
+      control,
+      state,
+      newRequestId,
+      members: member,
+      statusReports: this.#statusReports,
+      peers: this.#peers,
+      ownLoad: () => this.#load.read(this.figures),
+      wallClock: clock,
+      report: () => {},
+    })
     const isCurrent = () => this.#nodeLease.holds
     const heardAgoMs = () => this.#nodeLease.heardAgoMs
     this.#renewal = new LeaseRenewal({ isCurrent, heardAgoMs, mayOverlap }, clock)
@@ -85,7 +103,11 @@ export class VirtualPlatform {
     const { clock } = this.#member
     await this.state.open(async () => {})
     this.#nodeLease.open()
-    runner.onState = (statuses) => clock.after(0, () => this.#agent.noteStatuses(statuses))
+    runner.onState = (statuses) =>
+      clock.after(0, () => {
+        this.#load.noteStatuses(statuses)
+        this.#agent.noteStatuses(statuses)
+      })
     runner.step({ kind: 'connected', hasNode: true })
     this.#agent.noteStatuses(runner.statuses)
     this.#renewal.connected((message) => runner.step(message))
@@ -95,6 +117,7 @@ export class VirtualPlatform {
 
   async #answer(from: string, question: Question): Promise<unknown> {
     if (question.kind === 'tell') return this.#report()
+    if (question.kind === 'load') return this.#load.read(this.figures)
     if (question.kind === 'report') return this.#statusReports.heard(question.report)
     this.#statusReports.noteHeartbeat(from)
     return question.isBack ? this.#reconciler.settled() : undefined

@@ -12,6 +12,7 @@ export type Run = {
   readonly startedMs: number
   terminatedMs?: number
   endedMs?: number
+  cpuMs?: number
 }
 
 /** A program answers its health check from this age on. */

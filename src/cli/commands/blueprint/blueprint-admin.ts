@@ -104,7 +104,7 @@ export async function history(name: string, { server }: Session): Outcome {
   if (!answer.ok) return answer
   const rows = answer.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
     `${revision}${hasFailed ? ' (failed)' : ''}`,
-    new Date(appliedMs).toISOString().slice(0, 16).replace('T', ' '),
+    minuteOf(appliedMs),
     by,
     slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
   ])
@@ -187,12 +187,29 @@ function describe(status: BlueprintStatus): string {
   for (const { id, log = [] } of instances) {
     if (log.length > 0) lines.push('', `${id}:`, ...log.map(quoted))
   }
+  lines.push(...scalingText(status))
   if (urls.length > 0) lines.push('', ...urls.map(plain))
   lines.push(...superfluousText(status.superfluous))
   if (canary !== undefined) {
     lines.push('', `Next: aether blueprint promote ${name}, or aether blueprint rollback ${name}.`)
   }
   return lines.join('\n')
+}
+
+/** The latest decisions of the autoscaler; `--json` has more of them. */
+function scalingText({ scalingDecisions = [] }: BlueprintStatus): readonly string[] {
+  const rows = scalingDecisions
+    .slice(-DECISIONS_SHOWN)
+    .map(({ atMs, slice, from, to, reason }) => [minuteOf(atMs), slice, `${from} → ${to}`, reason])
+  return rows.length === 0
+    ? []
+    : ['', plainTable(['scaled (UTC)', 'slice', 'instances', 'why'], rows)]
+}
+
+const DECISIONS_SHOWN = 5
+
+function minuteOf(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')
 }
 
 /** The figures that compare the canary with the stable version. */
@@ -211,6 +228,9 @@ function superfluousText(routes: readonly string[] = []): readonly string[] {
 }
 
 function countsOf(slices: BlueprintStatus['slices']): string {
-  const counts = slices.map(({ name, healthy, wanted }) => `${name} ${healthy} of ${wanted}`)
+  const counts = slices.map(({ name, healthy, wanted, autoscaling }) => {
+    const range = autoscaling ? ` (scales from ${autoscaling.min} to ${autoscaling.max})` : ''
+    return `${name} ${healthy} of ${wanted}${range}`
+  })
   return counts.join(', ') || 'it has no slices'
 }

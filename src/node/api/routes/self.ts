@@ -66,6 +66,7 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfParts):
       if (!traffic.ok) return traffic
       routeMetrics.report(instance.id, traffic.value)
       platform.answered.report(instance.id, traffic.value.answered)
+      platform.load.noteRequests(instance.id, traffic.value.answered)
       platform.statusReports.publish()
       return ok(undefined)
     }),

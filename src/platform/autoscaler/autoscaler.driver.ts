@@ -1,0 +1,193 @@
+import type { Clock, MonotonicClock, Timer } from '../../base/clock.ts'
+import type { NodeId, RequestId } from '../../base/ids.ts'
+import type { ControlStore } from '../../base/port.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
+import type { Autoscaling, Placer } from '../../blueprint/index.ts'
+import type { Report } from '../../cluster/index.ts'
+import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
+import { isLeader } from '../scheduler/leader.ts'
+import { placerOf, wantedOf } from '../scheduler/scheduler.ts'
+import type { PlatformPeers } from '../state/peers.driver.ts'
+import {
+  BLUEPRINTS,
+  type BlueprintRecord,
+  type DeployedSlice,
+  encodeBlueprintRecord,
+  type Read,
+  type ScalingDecision,
+} from '../state/records.ts'
+import type { NodeLoad } from '../state/report.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import { coolDownMsOf, decideScale, withSample } from './decision-tree.ts'
+import { type Sample, sampleOf } from './sample.ts'
+import { scaledSlices, withDecision } from './scaled.ts'
+
+export type AutoscalerOptions = {
+  readonly control: ControlStore
+  readonly members: Pick<ClusterAdmin, 'status'>
+  readonly state: PlatformState
+  readonly statusReports: StatusReports
+  readonly peers: PlatformPeers
+  readonly ownLoad: () => NodeLoad
+  readonly newRequestId: () => RequestId
+  readonly report: Report
+  /** For the times of recorded decisions. */
+  readonly wallClock: Clock
+  readonly clock?: MonotonicClock
+}
+
+/** A slice with a range of instances, with its desired number. */
+type Candidate = {
+  readonly blueprint: Read<BlueprintRecord>
+  readonly slice: DeployedSlice
+  readonly autoscaling: Autoscaling
+}
+
+/**
+ * On the leader, polls the nodes for their load and writes the verdicts of the decision tree to the
+ * desired state. The reconciler starts and stops the instances. It polls only while a slice has a
+ * range, and a new leader begins without samples.
+ */
+export class Autoscaler {
+  readonly #options: AutoscalerOptions
+  readonly #clock: MonotonicClock
+  /** By `keyOf`. */
+  #samples = new Map<string, readonly Sample[]>()
+  #timer: Timer | undefined
+  #isClosed = false
+
+  constructor(options: AutoscalerOptions) {
+    this.#options = options
+    this.#clock = options.clock ?? systemClock
+    options.state.onChange(() => this.#schedule())
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  #schedule(): void {
+    if (this.#isClosed || this.#timer !== undefined || this.#candidates().length === 0) return
+    this.#timer = this.#clock.after(POLL_INTERVAL_MS, async () => {
+      try {
+        await this.#poll()
+      } catch (cause) {
+        this.#options.report('warn', NOT_SCALED, { reason: (cause as Error).message })
+      }
+      this.#timer = undefined
+      this.#schedule()
+    })
+  }
+
+  /** While a blueprint changes, its load is spread over two versions and says little of either. */
+  #candidates(): readonly Candidate[] {
+    return [...this.#options.state.records.blueprints.values()].flatMap((blueprint) => {
+      const { desired, scaled, state } = blueprint.record
+      if (state !== 'healthy') return []
+      return scaledSlices(desired.slices, scaled).flatMap((slice) =>
+        slice.autoscaling === undefined ? [] : { blueprint, slice, autoscaling: slice.autoscaling },
+      )
+    })
+  }
+
+  async #poll(): Promise<void> {
+    const { members, state, statusReports } = this.#options
+    if (!isLeader(members.status())) return
+    const loads = await this.#askNodes()
+    if (this.#isClosed) return
+    const candidates = this.#candidates()
+    this.#samples = new Map(candidates.map((it) => [keyOf(it), this.#samplesOf(it, loads)]))
+    const { blueprints, assignments } = state.records
+    const hosts = statusReports.hosts()
+    const placer = placerOf({ blueprints, assignments, hosts, nodes: statusReports.nodes() })
+    for (const candidate of candidates) {
+      const decision = this.#decide(candidate, placer)
+      if (decision !== undefined) await this.#write(candidate, decision)
+    }
+  }
+
+  async #askNodes(): Promise<ReadonlyMap<NodeId, NodeLoad>> {
+    const { members, peers, ownLoad } = this.#options
+    const { self, members: all } = members.status()
+    const loads = new Map([[self, ownLoad()]])
+    const others = all.filter(({ id, state }) => id !== self && state !== 'down')
+    await Promise.all(
+      others.map(async ({ id }) => {
+        const answer = await peers.ask<NodeLoad>(id, { kind: 'load' })
+        if (answer.ok) loads.set(id, answer.value)
+      }),
+    )
+    return loads
+  }
+
+  /** A missing figure discards the earlier samples, so that no rule reads across it. */
+  #samplesOf(candidate: Candidate, loads: ReadonlyMap<NodeId, NodeLoad>): readonly Sample[] {
+    const { state, statusReports } = this.#options
+    const { slice, autoscaling } = candidate
+    const blueprint = candidate.blueprint.record.desired.name
+    const nodes = statusReports.nodes()
+    const instances = (state.records.assignments.get(blueprint)?.record.instances ?? [])
+      .filter((it) => it.slice === slice.name && it.build === slice.build && !it.isLeaving)
+      .map(({ id, node }) => ({ id, node, health: nodes.get(node)?.statuses.get(id) }))
+    const observed = { blueprint, autoscaling, desired: slice.instances, instances }
+    const sample = sampleOf(observed, loads, this.#clock.nowMs())
+    if (sample === undefined) return []
+    return withSample(this.#samples.get(keyOf(candidate)) ?? [], sample, autoscaling)
+  }
+
+  #decide(candidate: Candidate, placer: Placer): ScalingDecision | undefined {
+    const { blueprint, slice, autoscaling } = candidate
+    const atMs = this.#options.wallClock.nowMs()
+    const past = blueprint.record.scaled?.decisions.filter((it) => it.slice === slice.name) ?? []
+    const from = slice.instances
+    const verdict = decideScale({
+      autoscaling,
+      current: from,
+      samples: this.#samples.get(keyOf(candidate)) ?? [],
+      nowMs: this.#clock.nowMs(),
+      coolDownMs: coolDownMsOf(autoscaling, past, atMs),
+      roomFor: (count) => reserve(placer, slice, count),
+    })
+    if (verdict === undefined) return undefined
+    // A lack of memory is recorded once, not at each poll.
+    const last = past.at(-1)
+    if (verdict.to === from && last?.from === from && last.to === from) return undefined
+    return { atMs, slice: slice.name, from, to: verdict.to, reason: verdict.reason }
+  }
+
+  /** Refused if the record has changed since the decision; the next poll decides again. */
+  async #write({ blueprint }: Candidate, decision: ScalingDecision): Promise<void> {
+    const { control, state, newRequestId, report } = this.#options
+    const { name } = blueprint.record.desired
+    const key = BLUEPRINTS + name
+    const value = encodeBlueprintRecord(withDecision(blueprint.record, decision))
+    const written = await control.write([{ kind: 'put', key, value }], {
+      preconditions: [{ key, revision: blueprint.revision }],
+      requestId: newRequestId(),
+    })
+    await state.read()
+    if (!written.ok) return
+    const { slice, from, to, reason } = decision
+    report(from === to ? 'warn' : 'info', SCALED, { blueprint: name, slice, from, to, reason })
+  }
+}
+
+/** Another version or number of instances has samples of its own. */
+function keyOf({ blueprint, slice }: Candidate): string {
+  const { name, revision } = blueprint.record.desired
+  return [name, revision, slice.name, slice.instances].join(' ')
+}
+
+/** Takes room for up to `count` instances, so that the next slice does not count on it too. */
+function reserve(placer: Placer, slice: DeployedSlice, count: number): number {
+  let reserved = 0
+  while (reserved < count && placer.take(wantedOf(slice)) !== undefined) reserved++
+  return reserved
+}
+
+const POLL_INTERVAL_MS = 2_000
+
+const SCALED = 'the autoscaler has decided on the instances of a slice'
+const NOT_SCALED = 'the autoscaler has failed, and tries again'

@@ -1,0 +1,58 @@
+import type { NodeId } from '../../base/ids.ts'
+import { type Autoscaling, hasStayedHealthy, type InstanceHealth } from '../../blueprint/index.ts'
+import type { NodeLoad } from '../state/report.ts'
+
+/** The load of all instances of a slice together, at one moment. */
+export type Sample = {
+  /** By a monotonic clock. */
+  readonly atMs: number
+  /** Of the instances that have warmed up: a start takes processor time at any load. */
+  readonly cpuCores: number
+  readonly requests: number
+  /** The figures of services that the slice has targets for. */
+  readonly load: Readonly<Record<string, number>>
+  /** All desired instances are healthy and have warmed up. */
+  readonly isSettled: boolean
+}
+
+/** A slice and what is known of its instances. */
+export type Observed = {
+  readonly blueprint: string
+  readonly autoscaling: Autoscaling
+  readonly desired: number
+  /** Those that take requests or are about to. */
+  readonly instances: readonly {
+    readonly id: string
+    readonly node: NodeId
+    readonly health: InstanceHealth | undefined
+  }[]
+}
+
+/** Adds up what the nodes have just answered. Undefined when a figure is missing or stale. */
+export function sampleOf(
+  { blueprint, autoscaling, desired, instances }: Observed,
+  loads: ReadonlyMap<NodeId, NodeLoad>,
+  atMs: number,
+): Sample | undefined {
+  let cpuCores = 0
+  let requests = 0
+  let warm = 0
+  for (const { id, node, health } of instances) {
+    const measured = loads.get(node)?.instances
+    if (measured === undefined) return undefined
+    const own = measured.find((instance) => instance.id === id)
+    if (own === undefined) continue
+    requests += own.requests
+    if (health === undefined || !hasStayedHealthy(health, autoscaling.warmUpMs)) continue
+    cpuCores += own.cpuCores
+    warm++
+  }
+  const figures = [...loads.values()].flatMap(({ figures }) => figures)
+  const load: [string, number][] = []
+  for (const name of Object.keys(autoscaling.load ?? {})) {
+    const parts = figures.filter((it) => it.blueprint === blueprint && it.name === name)
+    if (parts.length === 0) return undefined
+    load.push([name, parts.reduce((sum, { value }) => sum + value, 0)])
+  }
+  return { atMs, cpuCores, requests, load: Object.fromEntries(load), isSettled: warm === desired }
+}
