@@ -1,6 +1,6 @@
 import type { AdminMethod } from './admin.js'
 import type { Feed, LoadFigure, ServiceEnvironment } from './feed.js'
-import type { BlobStore, ControlStore, DistributedMap, RequestId } from './ports.js'
+import type { ControlStore, DistributedMap, RequestId, ServiceBlobs } from './ports.js'
 import type { HttpRoutes } from './route.js'
 
 export * from './admin.js'
@@ -135,7 +135,7 @@ export type SliceContext = {
   /** A new id, unique in the cluster; keep it for the retries of one write. */
   newRequestId(): RequestId
   /** Services only: the blobs to which this service holds a reference. */
-  readonly blobs: BlobStore
+  readonly blobs: ServiceBlobs
   /** Services only: this service's own keys of the control state, 1 MiB in all. */
   readonly control: ControlStore
   /** Services only: its node, and where to listen. */

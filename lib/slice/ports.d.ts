@@ -262,6 +262,21 @@ export interface BlobStore {
   ): Promise<Result<BlobReader, Missing | Corrupt | Unavailable>>
 }
 
+/** The blobs of a service that runs in its own process. */
+export interface ServiceBlobs extends BlobStore {
+  /**
+   * A reference for one `put`. Recorded with the digest before that gets its last byte, it can be
+   * released after a crash, whether or not the blob was stored.
+   */
+  newReference(): BlobReference
+  put(
+    bytes: AsyncIterable<Uint8Array>,
+    expected?: BlobExpectation,
+    begun?: (blob: PartialBlob) => void,
+    reference?: BlobReference,
+  ): Promise<Result<StoredBlob, PutRefusal>>
+}
+
 /** The count of writes to the control state so far; each write has the next one. */
 export type Revision = number
 

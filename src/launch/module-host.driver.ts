@@ -115,7 +115,7 @@ function refuseIfHostIsNeeded(): void {
 }
 
 async function serve(): Promise<void> {
-  const client = await openServiceClient(log)
+  const client = await openServiceClient(identity.name, log)
   await module.slice?.start?.(contextOf({ identity, configuration, log, http }, client))
   if (module.slice?.admin !== undefined) client?.serveAdmin(module.slice.admin)
   const registered = await registering

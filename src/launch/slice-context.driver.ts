@@ -22,11 +22,14 @@ const platform: Platform = {
 }
 
 /** Undefined in a slice of a blueprint, which never loads the code. */
-export async function openServiceClient(log: Given['log']): Promise<ServiceClient | undefined> {
+export async function openServiceClient(
+  service: string,
+  log: Given['log'],
+): Promise<ServiceClient | undefined> {
   const environment = process.env['AETHER_SERVICE']
   if (environment === undefined) return undefined
   const { ServiceClient } = await import('../context/client/service-client.driver.ts')
-  return new ServiceClient({ ...platform, log }, JSON.parse(environment))
+  return new ServiceClient({ ...platform, service, log }, JSON.parse(environment))
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { DistributedMap, SliceContext } from 'aether/slice'
+import type { BlobStore, DistributedMap, SliceContext } from 'aether/slice'
 import type { AuditRecorder } from './audit.ts'
 import type { Hosting } from './hosting.ts'
 import type { Principal } from './principal.ts'
@@ -11,16 +11,14 @@ import type { RepositoryHost } from './repository.ts'
  * The `SliceContext` of the service that runs inside the node. It has the same ports, without a
  * namespace since its data is older than those, and serves HTTP on the node's own port.
  */
-export type InlineContext = Pick<
-  SliceContext,
-  'identity' | 'clock' | 'newRequestId' | 'control' | 'blobs'
-> &
+export type InlineContext = Pick<SliceContext, 'identity' | 'clock' | 'newRequestId' | 'control'> &
   RepositoryHost & {
     /** The slice's settings, as checked by its own `settings`; empty when it has none. */
     readonly configuration: unknown
     readonly log: Log
     readonly metrics: Metrics
     readonly map: DistributedMap
+    readonly blobs: BlobStore
     readonly http: HttpMounts
     readonly remotes: Remotes
     /** These two are absent on nodes of 0.2.0. */

@@ -52,7 +52,10 @@ function unwrap(result) {
 }
 
 if (import.meta.main) {
-  const client = new ServiceClient({ url: process.argv[2], token: 'bench', log: console }, {})
+  const client = new ServiceClient(
+    { url: process.argv[2], token: 'bench', service: 'bench', log: console },
+    {},
+  )
   process.on('message', async (load) => process.send(await runLoad(client, load)))
   process.on('disconnect', () => process.exit(0))
 }

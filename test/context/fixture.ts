@@ -66,7 +66,7 @@ export class ContextNode {
 
   client(service = 'flags', options = {}) {
     const token = `service.${service}`
-    const client = new ServiceClient({ url: this.url, token, log: SILENT, ...options }, {})
+    const client = new ServiceClient({ url: this.url, token, service, log: SILENT, ...options }, {})
     this.#clients.push(client)
     return client
   }

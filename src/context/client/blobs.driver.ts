@@ -1,4 +1,6 @@
 import { randomBytes } from 'node:crypto'
+import type { ServiceBlobs } from 'aether/slice'
+import { assert } from '../../base/assert.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
 import type {
   BlobExpectation,
@@ -9,20 +11,26 @@ import type {
 } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import type { Request } from '../requests.ts'
+import { Namespace } from '../server/namespace.ts'
 import type { NodeConnection } from './connection.tcp.ts'
 import { Upload } from './upload.driver.ts'
 
 /** As often as the node itself tries a refused release again. */
 const RELEASE_RETRY_MS = 5_000
 
+/** What follows the service's prefix in a reference. */
+const NONCE_BYTES = 10
+
 /** The service's blobs, through its node. */
-export class RemoteBlobs implements BlobStore {
+export class RemoteBlobs implements ServiceBlobs {
   readonly #connection: NodeConnection
+  readonly #namespace: Namespace
   readonly #uploads = new Map<number, Upload>()
   #lastId = 0
 
-  constructor(connection: NodeConnection) {
+  constructor(connection: NodeConnection, service: string) {
     this.#connection = connection
+    this.#namespace = new Namespace(service)
     connection.handle('blob.pull', async (pull: { upload: number; storedBytes: number }) => {
       const upload = this.#uploads.get(pull.upload)
       if (upload === undefined) throw new Error('the upload has ended')
@@ -30,17 +38,23 @@ export class RemoteBlobs implements BlobStore {
     })
   }
 
+  newReference(): BlobReference {
+    return this.#namespace.reference(newNonce())
+  }
+
   async put(
     bytes: AsyncIterable<Uint8Array>,
     expected: BlobExpectation = {},
     begun?: (blob: PartialBlob) => void,
+    reference = this.newReference(),
   ): ReturnType<BlobStore['put']> {
+    assert(this.#namespace.owns(reference), 'a reference that is not from newReference')
     const id = ++this.#lastId
     const upload = new Upload(this.#connection, id, bytes)
     begun?.(upload)
     this.#uploads.set(id, upload)
     try {
-      return await upload.run(expected, newNonce())
+      return await upload.run(expected, reference.slice(-2 * NONCE_BYTES))
     } finally {
       this.#uploads.delete(id)
     }
@@ -122,5 +136,5 @@ class RemoteReader implements BlobReader {
 }
 
 function newNonce(): string {
-  return randomBytes(10).toString('hex')
+  return randomBytes(NONCE_BYTES).toString('hex')
 }

@@ -1,10 +1,10 @@
 import type {
   AdminMethod,
-  BlobStore,
   ControlStore,
   DistributedMap,
   Feed,
   LoadFigure,
+  ServiceBlobs,
   ServiceEnvironment,
 } from 'aether/slice'
 import { serveAdmin } from './admin.driver.ts'
@@ -18,19 +18,22 @@ import { RemoteMap } from './map.driver.ts'
 export class ServiceClient {
   readonly environment: ServiceEnvironment
   readonly map: DistributedMap
-  readonly blobs: BlobStore
+  readonly blobs: ServiceBlobs
   readonly control: ControlStore
   readonly feed: Feed
   readonly #connection: NodeConnection
   readonly #log: ConnectionOptions['log']
 
-  constructor(options: ConnectionOptions, environment: ServiceEnvironment) {
+  constructor(
+    options: ConnectionOptions & { readonly service: string },
+    environment: ServiceEnvironment,
+  ) {
     const connection = new NodeConnection(options)
     this.#connection = connection
     this.#log = options.log
     this.environment = environment
     this.map = new RemoteMap(connection)
-    this.blobs = new RemoteBlobs(connection)
+    this.blobs = new RemoteBlobs(connection, options.service)
     this.control = remoteControl(connection)
     this.feed = new RemoteFeed(connection, options.log)
   }
