@@ -11,6 +11,7 @@ import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
 import { defineCluster } from './commands/cluster/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
+import { defineFiles } from './commands/files/files.ts'
 import { defineLifecycle } from './commands/lifecycle/command.ts'
 import { defineLogin } from './commands/login/command.ts'
 import { defineMirror } from './commands/mirror/command.ts'
@@ -100,6 +101,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
   defineRepo(program, run)
   defineMirror(program, run)
   defineCache(program, run)
+  defineFiles(program, run)
   definePlatform(program, run)
   defineRoute(program, run)
   defineAdmin(program, run)

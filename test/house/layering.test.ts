@@ -20,6 +20,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   routing: ['base', 'slice', 'calls', 'route-table'],
   cache: ['base', 'slice', 'api-types'],
   messaging: ['base', 'slice', 'api-types'],
+  files: ['base', 'slice', 'api-types'],
   compat: ['base', 'slice', 'api-types', 'route-table', 'maven'],
   bootstrap: ['base', 'slice'],
   blueprint: ['base', 'slice'],
@@ -105,6 +106,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   aether: {
     in: [
       'base',
+      'files',
       'platform',
       'slice',
       'calls',
@@ -129,7 +131,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   pino: { in: ['node'], doesIo: true },
   preact: { in: ['console'] },
   'prom-client': { in: ['node'], doesIo: true },
-  sax: { in: ['maven', 'cli'] },
+  sax: { in: ['maven', 'files', 'cli'] },
   semver: { in: ['slice', 'bootstrap', 'node'] },
   'smol-toml': { in: ['base', 'cli'] },
   uplot: { in: ['console'] },

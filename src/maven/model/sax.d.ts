@@ -11,6 +11,7 @@ declare module 'sax' {
     onclosetag: () => void
     ontext: (text: string) => void
     oncdata: (text: string) => void
+    ondoctype: (text: string) => void
     onerror: (error: Error) => void
     /** Takes a piece of the document. */
     write(text: string): Parser

@@ -1,0 +1,55 @@
+import { getAccessKey, getFileStats, listBuckets } from '../../../api-types/files.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+
+const FILES = 'files'
+
+/** `aether files list` */
+export async function filesList(session: Session): Outcome {
+  const listed = await callAdmin(session, FILES, listBuckets, {})
+  if (!listed.ok) return listed
+  const rows = listed.value.buckets.map(({ blueprint, bucket, objects, sizeBytes, uploads }) => {
+    return [blueprint, bucket, `${objects}`, showBytes(sizeBytes), `${uploads}`]
+  })
+  const none =
+    'No bucket yet. Create one: eval "$(aether files key BLUEPRINT)"; aws s3 mb s3://NAME'
+  const table = plainTable(['blueprint', 'bucket', 'objects', 'size', 'open uploads'], rows)
+  return ok({ data: listed.value, text: rows.length === 0 ? none : table })
+}
+
+/** `aether files stats shop` */
+export async function filesStats(blueprint: string | undefined, session: Session): Outcome {
+  const input = blueprint === undefined ? {} : { blueprint }
+  const found = await callAdmin(session, FILES, getFileStats, input)
+  if (!found.ok) return found
+  const rows = found.value.blueprints.map((each) => [
+    each.blueprint,
+    `${each.buckets}`,
+    `${each.objects}`,
+    showBytes(each.uploadBytes),
+    showBytes(each.usedBytes),
+    each.quotaBytes === undefined ? 'no longer requires files' : showBytes(each.quotaBytes),
+  ])
+  const headings = ['blueprint', 'buckets', 'objects', 'in open uploads', 'used', 'quota']
+  return ok({ data: found.value, text: plainTable(headings, rows) })
+}
+
+/** `aether files key shop` */
+export async function filesKey(blueprint: string, session: Session): Outcome {
+  const key = await callAdmin(session, FILES, getAccessKey, { blueprint })
+  if (!key.ok) return key
+  const variables = {
+    AWS_ENDPOINT_URL_S3: key.value.endpoint,
+    AWS_REGION: key.value.region,
+    AWS_ACCESS_KEY_ID: key.value.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: key.value.secretAccessKey,
+  }
+  const lines = Object.entries(variables).map(([name, value]) => {
+    return `export ${name}='${plain(value).replaceAll("'", "'\\''")}'`
+  })
+  return ok({ data: key.value, text: lines.join('\n') })
+}

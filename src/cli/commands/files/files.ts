@@ -1,0 +1,30 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** Adds `aether files …`. `run` executes the commands that call a server. */
+export function defineFiles(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  const files = program.command('files').description('look after S3 buckets (administrators only)')
+  files
+    .command('list')
+    .description('show the buckets of all blueprints')
+    .action(() => run(async (session) => (await admin()).filesList(session)))
+  files
+    .command('stats [blueprint]')
+    .description('show how much of its quota each blueprint uses')
+    .action((blueprint: string | undefined) =>
+      run(async (session) => (await admin()).filesStats(blueprint, session)),
+    )
+  files
+    .command('key <blueprint>')
+    .description('show the endpoint and keys of a blueprint, as variables for a shell')
+    .action((blueprint: string) =>
+      run(async (session) => (await admin()).filesKey(blueprint, session)),
+    )
+}
+
+function admin(): Promise<typeof import('./files-admin.ts')> {
+  return import('./files-admin.ts')
+}

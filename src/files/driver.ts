@@ -1,0 +1,60 @@
+import type { Slice } from 'aether/slice'
+import type { Timer } from '../base/clock.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
+import { type Administered, adminMethods } from './admin-methods.ts'
+import { FileService } from './file-service.ts'
+import { hostOf } from './host.driver.ts'
+import { S3Server } from './server.http.ts'
+
+/** Half the time for which removed content stays anyway. */
+const CLEAN_UP_INTERVAL_MS = 15_000
+
+let server: S3Server | undefined
+let timer: Timer | undefined
+let administered: Administered | undefined
+
+/** Serves S3 on this node, while a blueprint requires it. */
+export const slice: Slice = {
+  admin: adminMethods(() => administered),
+
+  async start(context) {
+    const { configuration, environment, feed, log, metrics } = context
+    const { bind = [], port = 0 } = environment.listeners['s3'] ?? {}
+    const service = new FileService(hostOf(context), ['localhost', environment.host.toLowerCase()])
+    server = new S3Server(service, log, metrics)
+    let isCleaner = false
+    let hasCertificate = false
+    await feed.watch(({ blueprints, members, self, tls }) => {
+      service.use(blueprints)
+      server?.useTls(tls)
+      hasCertificate = tls?.http !== undefined
+      // Of the nodes on which this service runs. Two that both take themselves for it do no harm.
+      isCleaner = members.every(({ node, isUp, status }) => node >= self || !isUp || !status)
+    })
+    for (const address of bind) await server.listen(address)
+    feed.report({ status: { features: [] } })
+
+    const isPublic = configuration['port'] !== undefined && !environment.isLocal
+    const host = environment.host.includes(':') ? `[${environment.host}]` : environment.host
+    const origin = () => (hasCertificate ? `https://${host}` : `http://${host}`)
+    administered = {
+      service,
+      endpoint: () => `${isPublic ? origin() : 'http://127.0.0.1'}:${port}`,
+    }
+
+    const cleanUp = async () => {
+      if (isCleaner) {
+        await service.cleanUp(log).catch(({ stack }: Error) => {
+          log.error({ error: stack }, 'removing unused data has failed')
+        })
+      }
+      timer = systemClock.after(CLEAN_UP_INTERVAL_MS, cleanUp)
+    }
+    void cleanUp()
+  },
+
+  async stop() {
+    timer?.cancel()
+    await server?.close()
+  },
+}

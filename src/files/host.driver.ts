@@ -1,0 +1,25 @@
+import { randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { SliceContext } from 'aether/slice'
+import { systemClock } from '../base/system-clock.driver.ts'
+import type { Host } from './store/host.ts'
+
+type Given = Pick<SliceContext, 'environment' | 'blobs' | 'clock' | 'newRequestId'> &
+  Pick<Host, 'map'>
+
+export function hostOf({ environment, map, blobs, clock, newRequestId }: Given): Host {
+  return {
+    node: environment.node,
+    map,
+    blobs,
+    nowMs: () => clock.nowMs(),
+    newId() {
+      // The first and the last group of a UUID are all random.
+      const random = randomUUID().replace(/-.*-/, '')
+      return Math.floor(clock.nowMs()).toString(16).padStart(12, '0') + random
+    },
+    newRequestId,
+    backOff: (maxMs) => sleep(Math.random() * maxMs),
+    every: systemClock.every,
+  }
+}

@@ -1,0 +1,67 @@
+import { ok } from '../../base/result.ts'
+import { INVALID_BUCKET_NAME, isBucketName, readCount } from '../protocol/request.ts'
+import { notImplemented } from '../refusal.ts'
+import { BUCKETS } from '../store/records.ts'
+import { isoTime, NO_CONTENT, type Operation, ownerOf, readXml, xmlReply } from './call.ts'
+
+/** What applications are told. Requests may be signed for any region. */
+export const REGION = 'us-east-1'
+
+export const listBuckets: Operation = async (call) => {
+  const { request, store } = call
+  const countMax = readCount(request, 'max-buckets', 0)
+  if (!countMax.ok) return countMax
+  const all = await store.partition.all(BUCKETS)
+  if (!all.ok) return all
+  const prefix = request.query.get('prefix')
+  const after = request.query.get('continuation-token') ?? ''
+  const matching = all.value.filter(({ key }) => key.startsWith(prefix ?? '') && key > after)
+  const shown = matching.slice(0, countMax.value || undefined)
+  const Bucket = shown.map(({ key, value }) => ({
+    Name: key,
+    CreationDate: isoTime(value.createdMs),
+  }))
+  return xmlReply('ListAllMyBucketsResult', {
+    Owner: ownerOf(call),
+    Buckets: { Bucket },
+    ContinuationToken: shown.length < matching.length ? shown.at(-1)?.key : undefined,
+    Prefix: prefix,
+  })
+}
+
+/** As in S3's us-east-1, creating a bucket again succeeds and changes nothing. */
+export const createBucket: Operation = async (call) => {
+  const { bucket } = call.request
+  if (!isBucketName(bucket)) return INVALID_BUCKET_NAME
+  const configuration = await readXml(call, 'CreateBucketConfiguration')
+  if (!configuration.ok) return configuration
+  const other = configuration.value?.children.find(({ name, children }) => {
+    return name !== 'LocationConstraint' && children.length > 0
+  })
+  if (other !== undefined) return notImplemented(`<${other.name}> for a bucket`)
+  const created = await call.store.createBucket(bucket)
+  return created.ok ? ok({ kind: 'ok', headers: { location: `/${bucket}` } }) : created
+}
+
+export const headBucket: Operation = async ({ request, store }) => {
+  const found = await store.buckets.get(request.bucket)
+  return found.ok ? ok({ kind: 'ok', headers: { 'x-amz-bucket-region': REGION } }) : found
+}
+
+export const deleteBucket: Operation = async ({ request, store }) => {
+  const deleted = await store.buckets.delete(request.bucket)
+  return deleted.ok ? NO_CONTENT : deleted
+}
+
+/** Empty stands for us-east-1. */
+export const getBucketLocation = emptyDocument('LocationConstraint')
+
+/** Empty says that versioning was never enabled. */
+export const getBucketVersioning = emptyDocument('VersioningConfiguration')
+
+function emptyDocument(root: string): Operation {
+  return async ({ request, store }) => {
+    const found = await store.buckets.get(request.bucket)
+    return found.ok ? xmlReply(root, '') : found
+  }
+}

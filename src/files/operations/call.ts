@@ -1,0 +1,67 @@
+import { ok } from '../../base/result.ts'
+import type { Checksum } from '../protocol/checksum.ts'
+import type { Payload, PayloadOptions } from '../protocol/payload.ts'
+import type { Request } from '../protocol/request.ts'
+import { formatXml, parseXml, type XmlElement, type XmlFields } from '../protocol/xml.ts'
+import type { Outcome } from '../refusal.ts'
+import type { BlueprintStore } from '../store/blueprint-store.ts'
+import { readWhole } from '../store/source.ts'
+
+/** An authentic request, and the buckets of the blueprint that has signed it. */
+export type Call = {
+  readonly request: Request
+  readonly store: BlueprintStore
+  /** A client that waits for `100 Continue` gets it when the first piece is asked for. */
+  payload(options: PayloadOptions): Outcome<Payload>
+}
+
+export type ReplyHeaders = Readonly<Record<string, string>>
+
+/** Writes the pieces to `send`, which resolves with false when the client is gone. */
+export type Download = (send: (piece: Uint8Array) => Promise<boolean>) => Promise<Outcome>
+
+export type Reply = {
+  readonly kind: 'ok' | 'no-content' | 'partial' | 'not-modified'
+  readonly headers?: ReplyHeaders
+  readonly body?: Uint8Array | Download
+}
+
+export type Operation = (call: Call) => Promise<Outcome<Reply>>
+
+/** 10,000 parts with their checksums, or 1,000 of the longest keys. */
+const XML_BYTES_MAX = 4 * 1_024 ** 2
+
+export const NO_CONTENT: Outcome<Reply> = ok({ kind: 'no-content' })
+
+export function xmlReply(
+  root: string,
+  content: XmlFields | string,
+  further: ReplyHeaders = {},
+): Outcome<Reply> {
+  const headers = { ...further, 'content-type': 'application/xml' }
+  return ok({ kind: 'ok', headers, body: formatXml(root, content) })
+}
+
+/** Undefined when the body is empty. */
+export async function readXml(
+  call: Call,
+  root: string,
+  ignoresChecksum = false,
+): Promise<Outcome<XmlElement | undefined>> {
+  const payload = call.payload({ bytesMax: XML_BYTES_MAX, needsSize: false, ignoresChecksum })
+  const bytes = payload.ok ? await readWhole(payload.value) : payload
+  if (!bytes.ok) return bytes
+  return bytes.value.length === 0 ? ok(undefined) : parseXml(bytes.value, root)
+}
+
+export function ownerOf({ store }: Call): XmlFields {
+  return { ID: store.partition.blueprint, DisplayName: store.partition.blueprint }
+}
+
+export function checksumField(checksum: Checksum | undefined): XmlFields {
+  return checksum === undefined ? {} : { [`Checksum${checksum.algorithm}`]: checksum.value }
+}
+
+export function isoTime(ms: number): string {
+  return new Date(ms).toISOString()
+}

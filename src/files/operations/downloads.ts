@@ -1,0 +1,108 @@
+import type { ByteRange } from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
+import { type Checksum, checksumHeader } from '../protocol/checksum.ts'
+import { checkRead, httpDate, PRECONDITION_FAILED, rangeOf } from '../protocol/conditions.ts'
+import { overridesOf } from '../protocol/metadata.ts'
+import { type Request, readCount } from '../protocol/request.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import { type OpenObject, readObject } from '../store/object-reader.ts'
+import {
+  type Call,
+  type Download,
+  type Operation,
+  type Reply,
+  type ReplyHeaders,
+  xmlReply,
+} from './call.ts'
+
+export const getObject: Operation = async (call) => {
+  const object = await call.store.objects.open(call.request)
+  if (!object.ok) return object
+  const head = headOf(call.request, object.value)
+  if (!head.ok) return head
+  const { range, ...reply } = head.value
+  return ok(range === undefined ? reply : { ...reply, body: bodyOf(call, object.value, range) })
+}
+
+export const headObject: Operation = async ({ request, store }) => {
+  if (request.query.has('partNumber')) {
+    const object = await store.objects.open(request)
+    return object.ok ? headOf(request, object.value) : object
+  }
+  const record = await store.objects.head(request)
+  return record.ok ? headOf(request, { record: record.value }) : record
+}
+
+/** No object has tags. The AWS CLI asks for them before it copies a large one. */
+export const getObjectTagging: Operation = async ({ request, store }) => {
+  const record = await store.objects.head(request)
+  return record.ok ? xmlReply('Tagging', { TagSet: '' }) : record
+}
+
+export function checksumHeaders(checksum: Checksum | undefined): ReplyHeaders {
+  if (checksum === undefined) return {}
+  const { algorithm, value, type } = checksum
+  return { [checksumHeader(algorithm)]: value, 'x-amz-checksum-type': type }
+}
+
+/** The answer without its body, and the range that belongs there. */
+function headOf(request: Request, object: OpenObject): Outcome<Reply & { range?: ByteRange }> {
+  const { record } = object
+  const overrides = overridesOf(request)
+  if (!overrides.ok) return overrides
+  const validators = { etag: `"${record.etag}"`, 'last-modified': httpDate(record.modifiedMs) }
+  const condition = checkRead(request.headers, record)
+  if (condition === 'failed') return PRECONDITION_FAILED
+  if (condition === 'not-modified') return ok({ kind: 'not-modified', headers: validators })
+
+  const hasPart = request.query.has('partNumber')
+  const wanted = hasPart ? rangeOfPart(request, object) : rangeOf(request.headers, record)
+  if (!wanted.ok) return wanted
+  const range = wanted.value ?? { start: 0, end: record.sizeBytes }
+  const isPartial = wanted.value !== undefined && range.start < range.end
+  // A client would compare the checksum of the whole with the range that it gets.
+  const hasChecksum = !isPartial && request.headers.get('x-amz-checksum-mode') === 'ENABLED'
+  const { content } = record
+  const headers = {
+    ...record.metadata,
+    ...overrides.value,
+    ...validators,
+    ...(hasChecksum && checksumHeaders(record.checksum)),
+    ...(hasPart && content.kind === 'parts' && { 'x-amz-mp-parts-count': `${content.count}` }),
+    ...(isPartial && {
+      'content-range': `bytes ${range.start}-${range.end - 1}/${record.sizeBytes}`,
+    }),
+    'accept-ranges': 'bytes',
+    // Last: after this one, Node would decode Content-Disposition as UTF-8.
+    'content-length': `${range.end - range.start}`,
+  }
+  return ok({ kind: isPartial ? 'partial' : 'ok', headers, range })
+}
+
+/** An object that was not uploaded in parts is its own first part. */
+function rangeOfPart(request: Request, { record, layout }: OpenObject): Outcome<ByteRange> {
+  if (request.headers.has('range')) {
+    return refuse('InvalidRequest', 'Ask for either a range or a part number.')
+  }
+  const number = readCount(request, 'partNumber', 0)
+  if (!number.ok) return number
+  const sizes = layout?.map(([, sizeBytes]) => sizeBytes) ?? [record.sizeBytes]
+  const sizeBytes = sizes[number.value - 1]
+  if (sizeBytes === undefined) {
+    return refuse('InvalidPart', `The object has the parts 1 to ${sizes.length}.`)
+  }
+  const start = sizes.slice(0, number.value - 1).reduce((sum, each) => sum + each, 0)
+  return ok({ start, end: start + sizeBytes })
+}
+
+function bodyOf({ store }: Call, object: OpenObject, range: ByteRange): Uint8Array | Download {
+  if (object.bytes !== undefined) return object.bytes.subarray(range.start, range.end)
+  return (send) =>
+    store.transfers.download(async () => {
+      for await (const piece of readObject(store.partition, object, range)) {
+        if (!piece.ok) return piece
+        if (!(await send(piece.value))) break
+      }
+      return ok(undefined)
+    })
+}

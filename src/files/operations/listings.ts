@@ -1,0 +1,180 @@
+import { SCAN_LIMIT_MAX } from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
+import {
+  isKeyTooLong,
+  KEY_TOO_LONG,
+  percentDecode,
+  percentEncode,
+  percentEncodePath,
+  readCount,
+} from '../protocol/request.ts'
+import type { XmlFields } from '../protocol/xml.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import { type Listing, type ListingQuery, list } from '../store/listing.ts'
+import type { Row } from '../store/partition.ts'
+import { OBJECTS, type ObjectRecord, UPLOADS } from '../store/records.ts'
+import { type Call, isoTime, type Operation, ownerOf, xmlReply } from './call.ts'
+
+/** As in S3. */
+export const PAGE_SIZE_MAX = SCAN_LIMIT_MAX
+
+type Parameters = {
+  readonly query: ListingQuery
+  /** For each key in the answer; percent-encodes it if the client has asked for that. */
+  encode(key: string): string
+}
+
+export const listObjects: Operation = async (call) => {
+  const marker = call.request.query.get('marker') ?? ''
+  const found = await findObjects(call, marker)
+  if (!found.ok) return found
+  const { listing, query, encode } = found.value
+  return xmlReply('ListBucketResult', {
+    Name: query.bucket,
+    // Unlike all other listings, S3 does not encode this one's prefix, and boto3 relies on that.
+    Prefix: query.prefix,
+    Marker: encode(marker),
+    NextMarker: listing.last && encode(listing.last.key),
+    MaxKeys: query.countMax,
+    ...commonFields(call, found.value, listing),
+    Contents: listing.rows.map((row) => objectFields(row, encode, ownerOf(call))),
+  })
+}
+
+export const listObjectsV2: Operation = async (call) => {
+  const parameters = call.request.query
+  if (parameters.get('list-type') !== '2') return refuse('InvalidArgument', 'list-type must be 2.')
+  const token = parameters.get('continuation-token')
+  const startAfter = parameters.get('start-after')
+  const after = token ? percentDecode(token) : (startAfter ?? '')
+  if (after === undefined) return refuse('InvalidArgument', 'The continuation token is not valid.')
+  const found = await findObjects(call, after)
+  if (!found.ok) return found
+  const { listing, query, encode } = found.value
+  const owner = parameters.get('fetch-owner') === 'true' ? ownerOf(call) : undefined
+  return xmlReply('ListBucketResult', {
+    Name: query.bucket,
+    Prefix: encode(query.prefix),
+    StartAfter: startAfter && encode(startAfter),
+    ContinuationToken: token,
+    NextContinuationToken: listing.last && percentEncode(listing.last.key),
+    KeyCount: listing.rows.length + listing.commonPrefixes.length,
+    MaxKeys: query.countMax,
+    ...commonFields(call, found.value, listing),
+    Contents: listing.rows.map((row) => objectFields(row, encode, owner)),
+  })
+}
+
+/** Each object has the one version `null`. Tools list versions to empty a bucket. */
+export const listObjectVersions: Operation = async (call) => {
+  const marker = call.request.query.get('key-marker') ?? ''
+  const found = await findObjects(call, marker)
+  if (!found.ok) return found
+  const { listing, query, encode } = found.value
+  return xmlReply('ListVersionsResult', {
+    Name: query.bucket,
+    Prefix: encode(query.prefix),
+    KeyMarker: encode(marker),
+    VersionIdMarker: '',
+    NextKeyMarker: listing.last && encode(listing.last.key),
+    NextVersionIdMarker: listing.last && 'null',
+    MaxKeys: query.countMax,
+    ...commonFields(call, found.value, listing),
+    Version: listing.rows.map((row) => {
+      return { ...objectFields(row, encode, ownerOf(call)), VersionId: 'null', IsLatest: true }
+    }),
+  })
+}
+
+export const listMultipartUploads: Operation = async (call) => {
+  const { request, store } = call
+  const marker = request.query.get('key-marker') ?? ''
+  const idMarker = request.query.get('upload-id-marker') ?? ''
+  const parameters = await parametersOf(call, marker, 'max-uploads')
+  if (!parameters.ok) return parameters
+  const { query, encode } = parameters.value
+  // Ids are hex digits, so `~` follows all uploads of the key.
+  const after = marker === '' ? '' : `${marker}\0${idMarker.slice(0, 64) || '~'}`
+  const listing = await list(store.partition, UPLOADS, { ...query, after }, (it) => it.value.key)
+  if (!listing.ok) return listing
+  const { rows, last } = listing.value
+  return xmlReply('ListMultipartUploadsResult', {
+    Bucket: query.bucket,
+    Prefix: encode(query.prefix),
+    KeyMarker: encode(marker),
+    UploadIdMarker: idMarker,
+    NextKeyMarker: last && encode(last.key),
+    NextUploadIdMarker: last?.value?.id,
+    MaxUploads: query.countMax,
+    ...commonFields(call, parameters.value, listing.value),
+    Upload: rows.map(({ key, value }) => ({
+      Key: encode(key),
+      UploadId: value.id,
+      Initiator: ownerOf(call),
+      Owner: ownerOf(call),
+      StorageClass: 'STANDARD',
+      Initiated: isoTime(value.createdMs),
+      ChecksumAlgorithm: value.checksumMethod?.algorithm,
+      ChecksumType: value.checksumMethod?.type,
+    })),
+  })
+}
+
+async function findObjects(call: Call, after: string) {
+  const parameters = await parametersOf(call, after, 'max-keys')
+  if (!parameters.ok) return parameters
+  const listing = await list(call.store.partition, OBJECTS, parameters.value.query)
+  return listing.ok ? ok({ ...parameters.value, listing: listing.value }) : listing
+}
+
+/** Refuses when the bucket does not exist. */
+async function parametersOf(
+  { request, store }: Call,
+  after: string,
+  countName: string,
+): Promise<Outcome<Parameters>> {
+  const count = readCount(request, countName, PAGE_SIZE_MAX)
+  if (!count.ok) return count
+  const prefix = request.query.get('prefix') ?? ''
+  if (isKeyTooLong(prefix) || isKeyTooLong(after)) return KEY_TOO_LONG
+  const encoding = request.query.get('encoding-type')
+  if (encoding !== undefined && encoding !== 'url') {
+    return refuse('InvalidArgument', 'encoding-type must be url.')
+  }
+  const { bucket } = request
+  const found = await store.buckets.get(bucket)
+  if (!found.ok) return found
+  const delimiter = request.query.get('delimiter') ?? ''
+  return ok({
+    query: { bucket, prefix, delimiter, after, countMax: Math.min(count.value, PAGE_SIZE_MAX) },
+    encode: encoding === undefined ? (key) => key : percentEncodePath,
+  })
+}
+
+function commonFields(
+  { request }: Call,
+  { query, encode }: Parameters,
+  { last, commonPrefixes }: Listing<unknown>,
+): XmlFields {
+  return {
+    Delimiter: query.delimiter === '' ? undefined : encode(query.delimiter),
+    EncodingType: request.query.get('encoding-type'),
+    IsTruncated: last !== undefined,
+    CommonPrefixes: commonPrefixes.map((prefix) => ({ Prefix: encode(prefix) })),
+  }
+}
+
+function objectFields(
+  { key, value }: Row<ObjectRecord>,
+  encode: Parameters['encode'],
+  owner: XmlFields | undefined,
+): XmlFields {
+  return {
+    Key: encode(key),
+    LastModified: isoTime(value.modifiedMs - (value.modifiedMs % 1_000)),
+    ETag: `"${value.etag}"`,
+    Size: value.sizeBytes,
+    StorageClass: 'STANDARD',
+    Owner: owner,
+  }
+}

@@ -1,0 +1,140 @@
+import { ok } from '../../base/result.ts'
+import { checkRead, checkWrite, matches, PRECONDITION_FAILED } from '../protocol/conditions.ts'
+import { metadataOf } from '../protocol/metadata.ts'
+import {
+  type Headers,
+  isKeyTooLong,
+  KEY_TOO_LONG,
+  parseName,
+  splitOnce,
+} from '../protocol/request.ts'
+import { childrenOf, malformedXml, textOf, type XmlElement } from '../protocol/xml.ts'
+import { notImplemented, type Outcome, refuse } from '../refusal.ts'
+import type { Precondition } from '../store/objects.ts'
+import type { ObjectName, ObjectRecord } from '../store/records.ts'
+import {
+  type Call,
+  checksumField,
+  isoTime,
+  NO_CONTENT,
+  type Operation,
+  readXml,
+  xmlReply,
+} from './call.ts'
+import { checksumHeaders } from './downloads.ts'
+
+/** Of one request or part, as in S3. Larger objects are uploaded in parts. */
+export const BODY_BYTES_MAX = 5 * 1_024 ** 3
+
+/** As in S3. */
+const DELETES_MAX = 1_000
+
+export const putObject: Operation = async (call) => {
+  const { request, store } = call
+  const metadata = metadataOf(request.headers)
+  if (!metadata.ok) return metadata
+  const payload = call.payload({ bytesMax: BODY_BYTES_MAX, needsSize: true })
+  if (!payload.ok) return payload
+  const options = { metadata: metadata.value, precondition: preconditionOf(call) }
+  const stored = await store.objects.put(request, payload.value, options)
+  if (!stored.ok) return stored
+  const { etag, checksum } = stored.value
+  return ok({ kind: 'ok', headers: { etag: `"${etag}"`, ...checksumHeaders(checksum) } })
+}
+
+/** The copy keeps the ETag and the checksum of its source, since no byte is read. */
+export const copyObject: Operation = async (call) => {
+  const { request, store } = call
+  const { headers } = request
+  const from = copySourceOf(headers)
+  if (!from.ok) return from
+  const directive = headers.get('x-amz-metadata-directive') ?? 'COPY'
+  if (directive !== 'COPY' && directive !== 'REPLACE') {
+    return refuse('InvalidArgument', 'x-amz-metadata-directive must be COPY or REPLACE.')
+  }
+  const isSame = from.value.bucket === request.bucket && from.value.key === request.key
+  if (isSame && directive === 'COPY') {
+    const detail =
+      'An object can be copied onto itself only with x-amz-metadata-directive: REPLACE.'
+    return refuse('InvalidRequest', detail)
+  }
+  const metadata = metadataOf(headers)
+  if (!metadata.ok) return metadata
+  const algorithm = headers.get('x-amz-checksum-algorithm')?.toUpperCase()
+  const derive = (source: ObjectRecord) => {
+    const allowed = checkCopySource(headers, source)
+    if (!allowed.ok) return allowed
+    if (algorithm !== undefined && algorithm !== source.checksum?.algorithm) {
+      return notImplemented('another checksum for a copy than that of its source')
+    }
+    return ok(directive === 'COPY' ? source : { ...source, metadata: metadata.value })
+  }
+  const precondition = preconditionOf(call)
+  const copied = await store.objects.copy(from.value, request, { derive, precondition })
+  if (!copied.ok) return copied
+  const { etag, modifiedMs, checksum } = copied.value
+  const fields = { ETag: `"${etag}"`, LastModified: isoTime(modifiedMs) }
+  return xmlReply('CopyObjectResult', { ...fields, ...checksumField(checksum) })
+}
+
+export const deleteObject: Operation = async (call) => {
+  const deleted = await call.store.objects.delete(call.request, preconditionOf(call))
+  return deleted.ok ? NO_CONTENT : deleted
+}
+
+export const deleteObjects: Operation = async (call) => {
+  const bucket = await call.store.buckets.get(call.request.bucket)
+  const document = bucket.ok ? await readXml(call, 'Delete') : bucket
+  if (!document.ok) return document
+  const objects = document.value === undefined ? [] : childrenOf(document.value, 'Object')
+  if (objects.length === 0 || objects.length > DELETES_MAX) {
+    return malformedXml(`it must name 1 to ${DELETES_MAX} objects`)
+  }
+  if (objects.some((object) => !textOf(object, 'Key'))) return malformedXml('a <Key> is missing')
+  const results = await Promise.all(
+    objects.map(async (object) => ({
+      name: { Key: textOf(object, 'Key'), VersionId: textOf(object, 'VersionId') },
+      outcome: await deleteListed(call, object),
+    })),
+  )
+  const isQuiet = document.value && textOf(document.value, 'Quiet')?.trim() === 'true'
+  return xmlReply('DeleteResult', {
+    Deleted: results.flatMap(({ name, outcome }) => (outcome.ok && !isQuiet ? name : [])),
+    Error: results.flatMap(({ name, outcome }) =>
+      outcome.ok ? [] : { ...name, Code: outcome.error.kind, Message: outcome.error.detail },
+    ),
+  })
+}
+
+export function preconditionOf({ request }: Call): Precondition {
+  return (current) => checkWrite(request.headers, current)
+}
+
+export function copySourceOf(headers: Headers): Outcome<ObjectName> {
+  const [path, query] = splitOnce(headers.get('x-amz-copy-source') ?? '', '?')
+  if (query !== '' && query !== 'versionId=null') return notImplemented('versions of objects')
+  // The SDK for JavaScript leaves the encoding to its users, so the header may have raw UTF-8.
+  const encoded = path.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`)
+  const name = parseName(encoded.replace(/^\//, ''))
+  if (name.ok && name.value.key !== '') return name
+  return refuse('InvalidArgument', 'x-amz-copy-source must be <bucket>/<key>, percent-encoded.')
+}
+
+export function checkCopySource(headers: Headers, source: ObjectRecord): Outcome {
+  const condition = checkRead(headers, source, 'x-amz-copy-source-')
+  return condition === 'proceed' ? ok(undefined) : PRECONDITION_FAILED
+}
+
+async function deleteListed({ request, store }: Call, object: XmlElement): Promise<Outcome> {
+  const key = textOf(object, 'Key') ?? ''
+  if (isKeyTooLong(key)) return KEY_TOO_LONG
+  if ((textOf(object, 'VersionId') || 'null') !== 'null') {
+    return notImplemented('versions of objects')
+  }
+  const other = object.children.find(({ name }) => !['Key', 'VersionId', 'ETag'].includes(name))
+  if (other !== undefined) return notImplemented(`the condition <${other.name}>`)
+  const etag = textOf(object, 'ETag') ?? '*'
+  return store.objects.delete({ bucket: request.bucket, key }, (current) =>
+    matches(etag, current?.etag ?? '') ? ok(undefined) : PRECONDITION_FAILED,
+  )
+}

@@ -1,0 +1,102 @@
+/**
+ * The body encoding `aws-chunked`, with or without signatures and a trailer:
+ *
+ *     <size in hex>[;chunk-signature=<hex>] CRLF <data> CRLF     for each chunk
+ *     0[;chunk-signature=<hex>] CRLF
+ *     <name>:<value> CRLF                                        for each header of the trailer
+ *     [x-amz-trailer-signature:<hex> CRLF]
+ *     CRLF
+ */
+import { createHash } from 'node:crypto'
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import { splitOnce } from './request.ts'
+import { type SignatureChain, WRONG_SIGNATURE } from './signature.ts'
+
+/** The longest, a SHA-512 in the trailer, has 110 characters. */
+const LINE_LENGTH_MAX = 256
+
+/** A checksum, a signature, and the empty lines that clients put around them. */
+const TRAILER_LINES_MAX = 8
+
+const LINE_FEED = 0x0a
+
+const MALFORMED = refuse('IncompleteBody', 'The body is not valid aws-chunked, or ends early.')
+
+/** Gives data before their signature is checked: nothing may rest on them until `end` agrees. */
+export class AwsChunkedDecoder {
+  readonly #chain: SignatureChain | undefined
+  #state: 'size' | 'data' | 'data-end' | 'trailer' = 'size'
+  #line = ''
+  #remainingBytes = 0
+  #signature = ''
+  #hash = createHash('sha256')
+  readonly #trailer: string[] = []
+
+  /** Without a `chain` the chunks are unsigned. */
+  constructor(chain: SignatureChain | undefined) {
+    this.#chain = chain
+  }
+
+  /** The data in these bytes, as views of them. Do not call it again after a refusal. */
+  push(bytes: Uint8Array): Outcome<Uint8Array[]> {
+    const data: Uint8Array[] = []
+    for (let at = 0; at < bytes.length; ) {
+      if (this.#state === 'data') {
+        const piece = bytes.subarray(at, at + this.#remainingBytes)
+        data.push(piece)
+        if (this.#chain !== undefined) this.#hash.update(piece)
+        at += piece.length
+        this.#remainingBytes -= piece.length
+        if (this.#remainingBytes === 0) this.#state = 'data-end'
+        continue
+      }
+      const lineEnd = bytes.indexOf(LINE_FEED, at)
+      const end = lineEnd < 0 ? bytes.length : lineEnd
+      if (this.#line.length + end - at > LINE_LENGTH_MAX) return MALFORMED
+      this.#line += String.fromCharCode(...bytes.subarray(at, end))
+      at = end + 1
+      if (lineEnd < 0) break
+      const taken = this.#takeLine(this.#line.replace(/\r$/, ''))
+      if (!taken.ok) return taken
+      this.#line = ''
+    }
+    return ok(data)
+  }
+
+  /** The headers of the trailer, if the body was complete and all signatures match. */
+  end(): Outcome<ReadonlyMap<string, string>> {
+    if (this.#state !== 'trailer' || this.#line !== '') return MALFORMED
+    const fields = this.#trailer.filter((line) => line !== '').map((line) => splitOnce(line, ':'))
+    const trailer = new Map(fields.map(([name, value]) => [name.toLowerCase(), value.trim()]))
+    const signature = trailer.get('x-amz-trailer-signature') ?? ''
+    trailer.delete('x-amz-trailer-signature')
+    if (this.#chain === undefined || trailer.size === 0) return ok(trailer)
+    const signed = [...trailer].map(([name, value]) => `${name}:${value}\n`).join('')
+    return this.#chain.acceptsTrailer(signed, signature) ? ok(trailer) : WRONG_SIGNATURE
+  }
+
+  #takeLine(line: string): Outcome {
+    if (this.#state === 'trailer') {
+      return this.#trailer.push(line) > TRAILER_LINES_MAX ? MALFORMED : ok(undefined)
+    }
+    if (this.#state === 'data-end') {
+      this.#state = 'size'
+      return line === '' ? this.#checkChunk() : MALFORMED
+    }
+    const [, size, signature = ''] =
+      /^([\da-f]{1,12})(?:;chunk-signature=(\w+))?$/i.exec(line) ?? []
+    if (size === undefined) return MALFORMED
+    this.#signature = signature
+    this.#remainingBytes = Number.parseInt(size, 16)
+    this.#state = this.#remainingBytes === 0 ? 'trailer' : 'data'
+    return this.#remainingBytes === 0 ? this.#checkChunk() : ok(undefined)
+  }
+
+  #checkChunk(): Outcome {
+    if (this.#chain === undefined) return ok(undefined)
+    const sha256 = this.#hash.digest('hex')
+    this.#hash = createHash('sha256')
+    return this.#chain.acceptsChunk(sha256, this.#signature) ? ok(undefined) : WRONG_SIGNATURE
+  }
+}

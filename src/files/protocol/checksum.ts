@@ -1,0 +1,111 @@
+/** ETags, and the checksums that clients send in `x-amz-checksum-…`. */
+import { createHash } from 'node:crypto'
+import { bytesOfHex, concat } from '../../base/bytes.ts'
+import { crc32 } from '../../base/hash.ts'
+import type { Digest } from '../../base/ids.ts'
+import { CRCS } from './crc.ts'
+
+const HASHES = { MD5: 'md5', SHA1: 'sha1', SHA256: 'sha256', SHA512: 'sha512' } as const
+
+type CrcName = keyof typeof CRCS
+export type Algorithm = CrcName | keyof typeof HASHES
+
+export const ALGORITHMS = [...Object.keys(CRCS), ...Object.keys(HASHES)] as readonly Algorithm[]
+
+/** `COMPOSITE` is the checksum of the parts' checksums. Only CRCs give `FULL_OBJECT` for parts. */
+export type ChecksumMethod = {
+  readonly algorithm: Algorithm
+  readonly type: 'FULL_OBJECT' | 'COMPOSITE'
+}
+
+/** `value` is in base 64; a composite one ends with `-` and the number of parts. */
+export type Checksum = ChecksumMethod & { readonly value: string }
+
+export type Digests = {
+  /** In hex. */
+  readonly md5: string
+  readonly sha256: Digest
+  readonly checksum: Checksum | undefined
+}
+
+type RunningHash = { update(bytes: Uint8Array): unknown; digest(): Uint8Array }
+
+/** Computes the digests of a body while it passes. */
+export class Digester {
+  readonly #algorithm: Algorithm | undefined
+  readonly #md5 = createHash('md5')
+  readonly #sha256 = createHash('sha256')
+  readonly #checksum: RunningHash | undefined
+
+  constructor(algorithm: Algorithm | undefined) {
+    this.#algorithm = algorithm
+    this.#checksum = algorithm && hashOf(algorithm)
+  }
+
+  /** Returns its argument. */
+  update(bytes: Uint8Array): Uint8Array {
+    this.#md5.update(bytes)
+    this.#sha256.update(bytes)
+    this.#checksum?.update(bytes)
+    return bytes
+  }
+
+  /** Call it once. */
+  finish(): Digests {
+    const algorithm = this.#algorithm
+    const value = this.#checksum?.digest().toBase64() ?? ''
+    return {
+      md5: this.#md5.digest('hex'),
+      sha256: this.#sha256.digest('hex') as Digest,
+      checksum: algorithm && { algorithm, type: 'FULL_OBJECT', value },
+    }
+  }
+}
+
+export function checksumHeader(algorithm: Algorithm): string {
+  return `x-amz-checksum-${algorithm.toLowerCase()}`
+}
+
+export function isCrc(algorithm: Algorithm): algorithm is CrcName {
+  return algorithm in CRCS
+}
+
+/** The MD5 of the parts' MD5s, and their number. */
+export function multipartEtag(etags: readonly string[]): string {
+  const md5 = createHash('md5').update(bytesOfHex(etags.join('')))
+  return `${md5.digest('hex')}-${etags.length}`
+}
+
+/** The checksum of an object from those of its parts, which are in base 64. */
+export function combineChecksums(
+  { algorithm, type }: ChecksumMethod,
+  parts: readonly { readonly value: string; readonly sizeBytes: number }[],
+): Checksum {
+  if (type === 'FULL_OBJECT' && isCrc(algorithm)) {
+    const crcs = parts.map(({ value, sizeBytes }) => {
+      return { crc: BigInt(`0x${Uint8Array.fromBase64(value).toHex()}`), sizeBytes }
+    })
+    const value = bytesOfCrc(algorithm, CRCS[algorithm].combine(crcs)).toBase64()
+    return { algorithm, type, value }
+  }
+  const hash = hashOf(algorithm)
+  hash.update(concat(parts.map(({ value }) => Uint8Array.fromBase64(value))))
+  return { algorithm, type, value: `${hash.digest().toBase64()}-${parts.length}` }
+}
+
+function hashOf(algorithm: Algorithm): RunningHash {
+  if (!isCrc(algorithm)) return createHash(HASHES[algorithm])
+  let crc = 0n
+  return {
+    update(bytes) {
+      // Node computes the most common one natively.
+      if (algorithm === 'CRC32') crc = BigInt(crc32(bytes, Number(crc)))
+      else crc = CRCS[algorithm].update(bytes, crc)
+    },
+    digest: () => bytesOfCrc(algorithm, crc),
+  }
+}
+
+function bytesOfCrc(name: CrcName, crc: bigint): Uint8Array {
+  return bytesOfHex(crc.toString(16).padStart(2 * CRCS[name].sizeBytes, '0'))
+}

@@ -1,0 +1,84 @@
+/** Conditional requests and ranges (RFC 9110, sections 13 and 14), as S3 has them. */
+import type { ByteRange } from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
+import { NO_SUCH_KEY, type Outcome, refuse } from '../refusal.ts'
+import type { Headers } from './request.ts'
+
+type Validators = { readonly etag: string; readonly modifiedMs: number }
+
+export const PRECONDITION_FAILED = refuse(
+  'PreconditionFailed',
+  'At least one of the preconditions you specified did not hold.',
+)
+
+/** `prefix` precedes the names of the headers, for the source of a copy. */
+export function checkRead(
+  headers: Headers,
+  { etag, modifiedMs }: Validators,
+  prefix = '',
+): 'proceed' | 'not-modified' | 'failed' {
+  const match = headers.get(`${prefix}if-match`)
+  const noneMatch = headers.get(`${prefix}if-none-match`)
+  // A date that is absent or not valid is NaN, with which every comparison is false.
+  const dateOf = (name: string) => Date.parse(headers.get(prefix + name) ?? '')
+  const secondMs = modifiedMs - (modifiedMs % 1_000)
+  const hasFailed =
+    match === undefined ? secondMs > dateOf('if-unmodified-since') : !matches(match, etag)
+  if (hasFailed) return 'failed'
+  const isUnchanged =
+    noneMatch === undefined ? secondMs <= dateOf('if-modified-since') : matches(noneMatch, etag)
+  return isUnchanged ? 'not-modified' : 'proceed'
+}
+
+/** `If-Match` and `If-None-Match` of a write, against the object that it would replace. */
+export function checkWrite(headers: Headers, current: Validators | undefined): Outcome {
+  const match = headers.get('if-match')
+  const noneMatch = headers.get('if-none-match')
+  if (current === undefined) return match === undefined ? ok(undefined) : NO_SUCH_KEY
+  if (match !== undefined && !matches(match, current.etag)) return PRECONDITION_FAILED
+  if (noneMatch !== undefined && matches(noneMatch, current.etag)) return PRECONDITION_FAILED
+  return ok(undefined)
+}
+
+/** Whether a list of ETags, with or without quotes, or `*`, has this one. */
+export function matches(list: string, etag: string): boolean {
+  return list.split(',').some((each) => each.trim() === '*' || unquote(each) === etag)
+}
+
+export function unquote(etag: string): string {
+  return etag.trim().replace(/^(?:W\/)?"(.*)"$/, '$1')
+}
+
+/** Undefined for the whole object: as in S3, also for several ranges or one that is not valid. */
+export function rangeOf(
+  headers: Headers,
+  { sizeBytes, etag, modifiedMs }: Validators & { readonly sizeBytes: number },
+): Outcome<ByteRange | undefined> {
+  const [, first = '', last = ''] = /^bytes=(\d*)-(\d*)$/.exec(headers.get('range') ?? '') ?? []
+  const isBackwards = first !== '' && last !== '' && Number(last) < Number(first)
+  const ifRange = headers.get('if-range')
+  const isCurrent =
+    ifRange === undefined || ifRange === `"${etag}"` || ifRange === httpDate(modifiedMs)
+  if ((first === '' && last === '') || isBackwards || !isCurrent) return ok(undefined)
+  const start = first === '' ? Math.max(0, sizeBytes - Number(last)) : Number(first)
+  const end = first === '' || last === '' ? sizeBytes : Math.min(sizeBytes, Number(last) + 1)
+  return start < end ? ok({ start, end }) : outsideOf(sizeBytes)
+}
+
+/** `x-amz-copy-source-range`, which has both ends and lies inside the source. */
+export function copyRangeOf(headers: Headers, sizeBytes: number): Outcome<ByteRange> {
+  const given = headers.get('x-amz-copy-source-range')
+  if (given === undefined) return ok({ start: 0, end: sizeBytes })
+  const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(given) ?? []
+  const range = { start: Number(first), end: Number(last) + 1 }
+  if (range.start < range.end) return range.end <= sizeBytes ? ok(range) : outsideOf(sizeBytes)
+  return refuse('InvalidArgument', 'x-amz-copy-source-range must be bytes=<first>-<last>.')
+}
+
+export function httpDate(ms: number): string {
+  return new Date(ms).toUTCString()
+}
+
+function outsideOf(sizeBytes: number): Outcome<never> {
+  return refuse('InvalidRange', `The range is not within the object's ${sizeBytes} bytes.`)
+}

@@ -1,0 +1,54 @@
+/** The headers that are stored with an object, and sent with it again. */
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import { type Headers, headerValueOf, type Request } from './request.ts'
+
+const STANDARD = [
+  'cache-control',
+  'content-disposition',
+  'content-encoding',
+  'content-language',
+  'content-type',
+  'expires',
+]
+
+/** The parameters by which a download replaces them. */
+export const OVERRIDES = STANDARD.map((name) => `response-${name}`)
+
+export const USER_METADATA_PREFIX = 'x-amz-meta-'
+
+/** What S3 allows for all headers of an upload; for those of the user it allows 2 KB. */
+const METADATA_BYTES_MAX = 8 * 1_024
+
+export function metadataOf(headers: Headers): Outcome<Record<string, string>> {
+  const metadata: Record<string, string> = { 'content-type': 'binary/octet-stream' }
+  let sizeBytes = 0
+  for (const [name, given] of headers) {
+    if (!STANDARD.includes(name) && !name.startsWith(USER_METADATA_PREFIX)) continue
+    const value = name === 'content-encoding' ? withoutAwsChunked(given) : given
+    if (value !== '' || name.startsWith(USER_METADATA_PREFIX)) metadata[name] = value
+    sizeBytes += name.length + value.length
+  }
+  if (sizeBytes <= METADATA_BYTES_MAX) return ok(metadata)
+  const detail = `The metadata have ${sizeBytes} bytes; ${METADATA_BYTES_MAX} are allowed.`
+  return refuse('MetadataTooLarge', detail)
+}
+
+export function overridesOf({ query }: Request): Outcome<Record<string, string>> {
+  const overrides: Record<string, string> = {}
+  for (const name of STANDARD) {
+    const given = query.get(`response-${name}`)
+    if (given === undefined) continue
+    const value = headerValueOf(given)
+    if (value === undefined) {
+      return refuse('InvalidArgument', `response-${name} has a control character.`)
+    }
+    overrides[name] = value
+  }
+  return ok(overrides)
+}
+
+function withoutAwsChunked(encodings: string): string {
+  const others = encodings.split(',').filter((each) => each.trim().toLowerCase() !== 'aws-chunked')
+  return others.join(',').trim()
+}

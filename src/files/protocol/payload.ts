@@ -1,0 +1,165 @@
+import { bytesOfHex } from '../../base/bytes.ts'
+import { ok } from '../../base/result.ts'
+import { notImplemented, type Outcome, refuse } from '../refusal.ts'
+import { AwsChunkedDecoder } from './aws-chunked.ts'
+import { ALGORITHMS, type Algorithm, checksumHeader, Digester, type Digests } from './checksum.ts'
+import type { Headers } from './request.ts'
+import { type Signed, UNSIGNED_PAYLOAD } from './signature.ts'
+
+/** The values of `x-amz-content-sha256` for `aws-chunked`, and whether the chunks are signed. */
+const STREAMING: ReadonlyMap<string, boolean> = new Map([
+  ['STREAMING-AWS4-HMAC-SHA256-PAYLOAD', true],
+  ['STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER', true],
+  ['STREAMING-UNSIGNED-PAYLOAD-TRAILER', false],
+])
+
+export type PayloadOptions = {
+  readonly bytesMax: number
+  /** Without it a body may also come in the chunks of HTTP, with no size. */
+  readonly needsSize: boolean
+  /** The checksum to compute, also when the client sends none. */
+  readonly algorithm?: Algorithm | undefined
+  /** `x-amz-checksum-…` is about something else than this body. */
+  readonly ignoresChecksum?: boolean
+}
+
+type Expected = {
+  readonly sizeBytes: number | undefined
+  readonly bytesMax: number
+  readonly sha256: string | undefined
+  readonly md5: string | undefined
+  readonly algorithm: Algorithm | undefined
+  /** From a header; or it follows in the trailer; or there is none. */
+  readonly checksum: string | undefined
+  readonly hasTrailer: boolean
+}
+
+const WRONG_SIZE = refuse('IncompleteBody', 'The body does not have the announced size.')
+
+/** The body of a request: decoded, and checked against everything that its head says of it. */
+export class Payload {
+  readonly #raw: AsyncIterable<Uint8Array>
+  readonly #decoder: AwsChunkedDecoder | undefined
+  readonly #expected: Expected
+  #verdict: Outcome<Digests> = WRONG_SIZE
+
+  /** Reads nothing yet. `raw` may end early, but does not throw. */
+  static open(
+    headers: Headers,
+    { payloadHash, chain }: Signed,
+    raw: AsyncIterable<Uint8Array>,
+    options: PayloadOptions,
+  ): Outcome<Payload> {
+    const expected = expectationOf(headers, payloadHash, options)
+    if (!expected.ok) return expected
+    const isSigned = STREAMING.get(payloadHash)
+    if (isSigned === undefined) return ok(new Payload(raw, undefined, expected.value))
+    return ok(new Payload(raw, new AwsChunkedDecoder(isSigned ? chain : undefined), expected.value))
+  }
+
+  private constructor(
+    raw: AsyncIterable<Uint8Array>,
+    decoder: AwsChunkedDecoder | undefined,
+    expected: Expected,
+  ) {
+    this.#raw = raw
+    this.#decoder = decoder
+    this.#expected = expected
+  }
+
+  /** With `needsSize`. */
+  get sizeBytes(): number {
+    return this.#expected.sizeBytes ?? 0
+  }
+
+  /** On a failure they end early, and `verify` says why. */
+  async *pieces(): AsyncGenerator<Uint8Array> {
+    const { sizeBytes, bytesMax, algorithm } = this.#expected
+    const digester = new Digester(algorithm)
+    let takenBytes = 0
+    for await (const bytes of this.#raw) {
+      const decoded = this.#decoder?.push(bytes) ?? ok([bytes])
+      if (!decoded.ok) {
+        this.#verdict = decoded
+        return
+      }
+      for (const piece of decoded.value) {
+        takenBytes += piece.length
+        if (takenBytes > (sizeBytes ?? bytesMax)) return
+        yield digester.update(piece)
+      }
+    }
+    if (takenBytes === (sizeBytes ?? takenBytes)) this.#verdict = this.#check(digester.finish())
+  }
+
+  verify(): Outcome<Digests> {
+    return this.#verdict
+  }
+
+  #check(digests: Digests): Outcome<Digests> {
+    const { sha256, md5, algorithm, hasTrailer } = this.#expected
+    const trailer = this.#decoder?.end()
+    if (trailer?.ok === false) return trailer
+    if (sha256 !== undefined && sha256 !== digests.sha256) {
+      return refuse('XAmzContentSHA256Mismatch', 'The body does not match x-amz-content-sha256.')
+    }
+    if (md5 !== undefined && md5 !== bytesOfHex(digests.md5).toBase64()) {
+      return refuse('BadDigest', 'The body does not match Content-MD5.')
+    }
+    if (algorithm === undefined) return ok(digests)
+    const name = checksumHeader(algorithm)
+    const checksum = hasTrailer ? (trailer?.value.get(name) ?? '') : this.#expected.checksum
+    if (checksum === undefined || checksum === digests.checksum?.value) return ok(digests)
+    return refuse('BadDigest', `The body does not match ${name}.`)
+  }
+}
+
+/** It is `x-amz-content-sha256` that says how a body is encoded, and not `Content-Encoding`. */
+function expectationOf(
+  headers: Headers,
+  payloadHash: string,
+  options: PayloadOptions,
+): Outcome<Expected> {
+  const { bytesMax, needsSize } = options
+  const isStreaming = STREAMING.has(payloadHash)
+  const sha256 = /^[0-9a-f]{64}$/i.test(payloadHash) ? payloadHash.toLowerCase() : undefined
+  if (!isStreaming && sha256 === undefined && payloadHash !== UNSIGNED_PAYLOAD) {
+    const values = ['a SHA-256', UNSIGNED_PAYLOAD, ...STREAMING.keys()].join(', ')
+    return refuse('InvalidArgument', `x-amz-content-sha256 must be one of: ${values}.`)
+  }
+  if (!isStreaming && headers.has('x-amz-decoded-content-length')) {
+    return refuse('InvalidRequest', 'aws-chunked needs STREAMING-… in x-amz-content-sha256.')
+  }
+  const sizeHeader = isStreaming ? 'x-amz-decoded-content-length' : 'content-length'
+  const size = headers.get(sizeHeader)
+  if (size === undefined ? needsSize : !/^\d+$/.test(size)) {
+    return refuse('MissingContentLength', `The header ${sizeHeader} must give the body's size.`)
+  }
+  const sizeBytes = size === undefined ? undefined : Number(size)
+  if ((sizeBytes ?? 0) > bytesMax) {
+    return refuse('EntityTooLarge', `The body has ${size} bytes; ${bytesMax} are allowed.`)
+  }
+  const md5 = headers.get('content-md5')
+  if (md5 !== undefined && !/^[A-Za-z0-9+/]{22}==$/.test(md5)) {
+    return refuse('InvalidDigest', 'Content-MD5 must be 16 bytes in base 64.')
+  }
+  const checksum = checksumOf(options.ignoresChecksum ? new Map() : headers, options.algorithm)
+  return checksum.ok ? ok({ sizeBytes, bytesMax, sha256, md5, ...checksum.value }) : checksum
+}
+
+function checksumOf(
+  headers: Headers,
+  required: Algorithm | undefined,
+): Outcome<Pick<Expected, 'algorithm' | 'checksum' | 'hasTrailer'>> {
+  const trailer = headers.get('x-amz-trailer')?.toLowerCase()
+  const trailed = ALGORITHMS.find((each) => checksumHeader(each) === trailer)
+  if (trailer !== undefined && trailed === undefined)
+    return notImplemented(`the trailer ${trailer}`)
+  const sent = ALGORITHMS.filter((each) => headers.has(checksumHeader(each)))
+  const [algorithm, other] = new Set([required, trailed, ...sent].filter((it) => it !== undefined))
+  if (other !== undefined) {
+    return refuse('InvalidRequest', `One checksum is expected, not ${algorithm} and ${other}.`)
+  }
+  const checksum = algorithm && headers.get(checksumHeader(algorithm))
+  return ok({ algorithm, checksum, hasTrailer: trailed !== undefined })
+}

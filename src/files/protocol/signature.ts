@@ -1,0 +1,233 @@
+/**
+ * AWS Signature Version 4, in the `Authorization` header or in the query of a presigned URL. Any
+ * region is accepted. See "Authenticating Requests" in the API reference of Amazon S3.
+ */
+import { createHmac, hash, timingSafeEqual } from 'node:crypto'
+import { utf8 } from '../../base/bytes.ts'
+import { hmacSha256, sha256Hex } from '../../base/hash.ts'
+import { remembered } from '../../base/remembered.ts'
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import {
+  percentDecode,
+  percentEncode,
+  percentEncodePath,
+  type Request,
+  splitOnce,
+} from './request.ts'
+
+const ALGORITHM = 'AWS4-HMAC-SHA256'
+
+export const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD'
+
+/** Both as in S3. */
+const SKEW_MS_MAX = 15 * 60_000
+const EXPIRES_SECONDS_MAX = 7 * 86_400
+
+/** The parameters that make a URL a presigned one. */
+export const SIGNATURE_PARAMETERS = [
+  'X-Amz-Algorithm',
+  'X-Amz-Credential',
+  'X-Amz-Date',
+  'X-Amz-Expires',
+  'X-Amz-SignedHeaders',
+  'X-Amz-Signature',
+]
+
+/** A request whose head is authentic. Its body has yet to be checked against `payloadHash`. */
+export type Signed = {
+  readonly accessKeyId: string
+  /** The value of `x-amz-content-sha256`. */
+  readonly payloadHash: string
+  readonly chain: SignatureChain
+}
+
+/** What a request says of its signature. */
+type Claim = {
+  readonly credential: string
+  readonly signedHeaders: string
+  readonly signature: string
+  /** `20261224T183000Z` */
+  readonly time: string
+  readonly payloadHash: string
+}
+
+export function verifySignature(
+  request: Request,
+  secretOf: (accessKeyId: string) => string | undefined,
+  nowMs: number,
+): Outcome<Signed> {
+  const isPresigned = request.query.has('X-Amz-Algorithm')
+  const claim = isPresigned ? claimOfQuery(request, nowMs) : claimOfHeader(request, nowMs)
+  if (!claim.ok) return claim
+  const { credential, signedHeaders, signature, time, payloadHash } = claim.value
+  const [accessKeyId, scope] = splitOnce(credential, '/')
+  if (
+    !/^\d{8}\/[\w.-]{0,64}\/s3\/aws4_request$/.test(scope) ||
+    !time.startsWith(scope.slice(0, 8))
+  ) {
+    return refuse(
+      isPresigned ? 'AuthorizationQueryParametersError' : 'AuthorizationHeaderMalformed',
+      'The credential must be <access key>/<day of the request>/<region>/s3/aws4_request.',
+    )
+  }
+  const secret = secretOf(accessKeyId)
+  if (secret === undefined) return UNKNOWN_KEY
+  const names = signedHeaders.split(';')
+  const unsigned = [...request.headers.keys()].find((name) => mustBeSigned(name, names))
+  if (unsigned !== undefined) return refuse('AccessDenied', `The header ${unsigned} is not signed.`)
+
+  const key = signingKeyOf(`${scope} ${secret}`)
+  const isSignedWith = (path: string) => {
+    const canonical = canonicalRequest(request, path, names, payloadHash)
+    return isSignature(signature, key, [ALGORITHM, time, scope, canonical])
+  }
+  // Some HTTP libraries and proxies change which characters are encoded after the signing.
+  const reencoded = () => percentEncodePath(percentDecode(request.path) ?? '')
+  if (!isSignedWith(request.path) && !isSignedWith(reencoded())) return WRONG_SIGNATURE
+  return ok({ accessKeyId, payloadHash, chain: new SignatureChain(key, time, scope, signature) })
+}
+
+/** Checks the signatures of chunks and of their trailer. Each signs the one before it. */
+export class SignatureChain {
+  readonly #key: Uint8Array
+  readonly #timeAndScope: string
+  #previous: string
+
+  constructor(key: Uint8Array, time: string, scope: string, seed: string) {
+    this.#key = key
+    this.#timeAndScope = `${time}\n${scope}`
+    this.#previous = seed
+  }
+
+  acceptsChunk(sha256: string, signature: string): boolean {
+    return this.#accepts('PAYLOAD', `${EMPTY_SHA256}\n${sha256}`, signature)
+  }
+
+  /** `trailer` has a line `name:value` for each header. */
+  acceptsTrailer(trailer: string, signature: string): boolean {
+    return this.#accepts('TRAILER', sha256Hex(trailer), signature)
+  }
+
+  #accepts(kind: string, hashes: string, signature: string): boolean {
+    const lines = [`${ALGORITHM}-${kind}`, this.#timeAndScope, this.#previous, hashes]
+    this.#previous = signature
+    return isSignature(signature, this.#key, lines)
+  }
+}
+
+const EMPTY_SHA256 = sha256Hex('')
+
+const UNKNOWN_KEY = refuse(
+  'InvalidAccessKeyId',
+  'The access key must be the name of a blueprint that requires files. See aether files key.',
+)
+
+export const WRONG_SIGNATURE = refuse(
+  'SignatureDoesNotMatch',
+  'The signature does not match. Check the secret key, and that no proxy changes the Host header.',
+)
+
+const OTHER_VERSION = refuse(
+  'InvalidRequest',
+  `Please use ${ALGORITHM}: only signature version 4 is supported (s3v4 in boto3 and the AWS CLI).`,
+)
+
+function claimOfHeader({ headers, query }: Request, nowMs: number): Outcome<Claim> {
+  const authorization = headers.get('authorization')
+  if (authorization === undefined) {
+    if (query.has('AWSAccessKeyId')) return OTHER_VERSION
+    return refuse('AccessDenied', 'Requests must be signed. aether files key shows the keys.')
+  }
+  const [algorithm, rest] = splitOnce(authorization, ' ')
+  if (algorithm !== ALGORITHM) return OTHER_VERSION
+  const fields = new Map(rest.split(',').map((field) => splitOnce(field.trim(), '=')))
+  const [credential, signedHeaders, signature] = ['Credential', 'SignedHeaders', 'Signature'].map(
+    (name) => fields.get(name),
+  )
+  if (!credential || !signedHeaders || !signature) {
+    const detail = 'Authorization needs Credential, SignedHeaders and Signature.'
+    return refuse('AuthorizationHeaderMalformed', detail)
+  }
+  const time = headers.get('x-amz-date') ?? formatTime(Date.parse(headers.get('date') ?? ''))
+  const signedMs = parseTime(time)
+  if (Number.isNaN(signedMs)) return refuse('AccessDenied', 'A valid x-amz-date header is needed.')
+  if (Math.abs(nowMs - signedMs) > SKEW_MS_MAX) {
+    const detail = `The request was signed at ${time}, and here it is ${formatTime(nowMs)}.`
+    return refuse('RequestTimeTooSkewed', detail)
+  }
+  const payloadHash = headers.get('x-amz-content-sha256')
+  if (payloadHash === undefined) {
+    return refuse('InvalidRequest', 'The header x-amz-content-sha256 is missing.')
+  }
+  return ok({ credential, signedHeaders, signature, time, payloadHash })
+}
+
+function claimOfQuery({ query, headers }: Request, nowMs: number): Outcome<Claim> {
+  const [algorithm, credential, time = '', expires = '', signedHeaders, signature] =
+    SIGNATURE_PARAMETERS.map((name) => query.get(name))
+  if (algorithm !== ALGORITHM) return OTHER_VERSION
+  const signedMs = parseTime(time)
+  const isValid = /^-?\d+$/.test(expires) && Number(expires) <= EXPIRES_SECONDS_MAX
+  if (!credential || !signedHeaders || !signature || !isValid || Number.isNaN(signedMs)) {
+    const detail = `A presigned URL needs ${SIGNATURE_PARAMETERS.join(', ')}, and lasts a week at most.`
+    return refuse('AuthorizationQueryParametersError', detail)
+  }
+  if (signedMs - nowMs > SKEW_MS_MAX) return refuse('AccessDenied', 'Request is not valid yet')
+  if (nowMs > signedMs + 1_000 * Number(expires)) {
+    return refuse('AccessDenied', 'Request has expired')
+  }
+  const payloadHash =
+    query.get('X-Amz-Content-Sha256') ?? headers.get('x-amz-content-sha256') ?? UNSIGNED_PAYLOAD
+  return ok({ credential, signedHeaders, signature, time, payloadHash })
+}
+
+/** Otherwise whoever has a presigned URL could add `x-amz-copy-source`, and read any object. */
+function mustBeSigned(name: string, signed: readonly string[]): boolean {
+  const matters = name === 'host' || (name.startsWith('x-amz-') && name !== 'x-amz-content-sha256')
+  return matters && !signed.includes(name)
+}
+
+/** Its SHA-256, in hex. */
+function canonicalRequest(
+  { method, parameters, headers }: Request,
+  path: string,
+  names: readonly string[],
+  payloadHash: string,
+): string {
+  const query = parameters
+    .filter(([name]) => name !== 'X-Amz-Signature')
+    .map(([name, value]) => `${percentEncode(name)} ${percentEncode(value)}`)
+    // The space sorts before all that a name can have, which `=` does not.
+    .sort()
+    .map((pair) => pair.replace(' ', '='))
+  const lines = names.map((name) => `${name}:${headers.get(name)?.replace(/[ \t]+/g, ' ') ?? ''}`)
+  const text = [method, path, query.join('&'), ...lines, '', names.join(';'), payloadHash].join(
+    '\n',
+  )
+  if (!/[\x80-\xff]/.test(text)) return sha256Hex(text)
+  const bytes = Uint8Array.from(text, (character) => character.charCodeAt(0))
+  return hash('sha256', bytes, 'hex')
+}
+
+/** A key lasts for a day. Its argument is the scope, a space, and the secret. */
+const signingKeyOf = remembered(1_024, (scopeAndSecret) => {
+  const [scope, secret] = splitOnce(scopeAndSecret, ' ')
+  return scope.split('/').reduce((key, part) => hmacSha256(key, utf8(part)), utf8(`AWS4${secret}`))
+})
+
+function isSignature(given: string, key: Uint8Array, lines: readonly string[]): boolean {
+  if (!/^[0-9a-f]{64}$/.test(given)) return false
+  const expected = createHmac('sha256', key).update(lines.join('\n')).digest()
+  return timingSafeEqual(Uint8Array.fromHex(given), expected)
+}
+
+/** NaN when it is not valid. */
+function parseTime(time: string): number {
+  const form = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/
+  return form.test(time) ? Date.parse(time.replace(form, '$1-$2-$3T$4:$5:$6Z')) : Number.NaN
+}
+
+function formatTime(ms: number): string {
+  return Number.isNaN(ms) ? '' : new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '')
+}

@@ -1,0 +1,92 @@
+/** The XML of requests and answers. Text is never trimmed, since keys may begin with a space. */
+import sax from 'sax'
+import { text, utf8 } from '../../base/bytes.ts'
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+
+/** Child elements by name. A list repeats its element, and undefined leaves it out. */
+export type XmlFields = { readonly [name: string]: XmlValue | readonly XmlValue[] }
+type XmlValue = string | number | boolean | undefined | XmlFields
+
+export type XmlElement = { readonly name: string; text: string; readonly children: XmlElement[] }
+
+const NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/'
+
+/** 10,000 parts with four fields each. */
+const ELEMENTS_MAX = 60_000
+
+export function formatXml(root: string, content: XmlFields | string): Uint8Array {
+  // The SDKs find the code of an error only without a namespace.
+  const start = root === 'Error' ? root : `${root} xmlns="${NAMESPACE}"`
+  return utf8(`<?xml version="1.0" encoding="UTF-8"?>\n<${start}>${formatValue(content)}</${root}>`)
+}
+
+/** A document with the root element `root`. One with a document type is refused. */
+export function parseXml(bytes: Uint8Array, root: string): Outcome<XmlElement> {
+  const document: XmlElement = { name: '', text: '', children: [] }
+  const open = [document]
+  let count = 0
+  const parser = sax.parser(true)
+  parser.onopentag = ({ name }) => {
+    if (++count > ELEMENTS_MAX) throw new Error(`it has more than ${ELEMENTS_MAX} elements`)
+    const element = { name: name.slice(name.indexOf(':') + 1), text: '', children: [] }
+    open.at(-1)?.children.push(element)
+    open.push(element)
+  }
+  parser.onclosetag = () => open.pop()
+  parser.ontext = parser.oncdata = (characters) => {
+    const element = open.at(-1)
+    if (element !== undefined) element.text += characters
+  }
+  parser.ondoctype = () => {
+    throw new Error('it has a document type')
+  }
+  parser.onerror = (error) => {
+    throw error
+  }
+  try {
+    parser.write(text(bytes)).close()
+  } catch (error) {
+    return malformedXml(error instanceof Error ? (error.message.split('\n')[0] ?? '') : '')
+  }
+  const [element, other] = document.children
+  if (element?.name === root && other === undefined) return ok(element)
+  return malformedXml(`its root element must be <${root}>`)
+}
+
+export function childrenOf(element: XmlElement, name: string): readonly XmlElement[] {
+  return element.children.filter((child) => child.name === name)
+}
+
+export function textOf(element: XmlElement, name: string): string | undefined {
+  return element.children.find((child) => child.name === name)?.text
+}
+
+export function malformedXml(reason: string): Outcome<never> {
+  return refuse('MalformedXML', `The XML of the request is not valid: ${reason}`)
+}
+
+function formatValue(value: Exclude<XmlValue, undefined>): string {
+  if (typeof value !== 'object') return String(value).replace(SPECIAL, escapeCharacter)
+  let xml = ''
+  for (const [name, field] of Object.entries(value)) {
+    for (const each of Array.isArray(field) ? field : [field]) {
+      if (each !== undefined) xml += `<${name}>${formatValue(each)}</${name}>`
+    }
+  }
+  return xml
+}
+
+/** Markup, and what a parser would change: control characters and line ends. */
+const SPECIAL = /[&<>"]|[^ -~\u00a0-\u2027\u2029-\ufffd]/g
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+}
+
+function escapeCharacter(character: string): string {
+  return ENTITIES[character] ?? `&#x${character.charCodeAt(0).toString(16)};`
+}

@@ -1,0 +1,72 @@
+import type { NoSpace, OutcomeUnknown, Unavailable } from '../base/port.ts'
+import { err, type Result } from '../base/result.ts'
+
+/** The error codes of S3 that this service answers with. */
+export type ErrorCode =
+  | 'AccessDenied'
+  | 'AuthorizationHeaderMalformed'
+  | 'AuthorizationQueryParametersError'
+  | 'BadDigest'
+  | 'BucketNotEmpty'
+  | 'EntityTooLarge'
+  | 'EntityTooSmall'
+  | 'IncompleteBody'
+  | 'InsufficientStorage'
+  | 'InternalError'
+  | 'InvalidAccessKeyId'
+  | 'InvalidArgument'
+  | 'InvalidBucketName'
+  | 'InvalidDigest'
+  | 'InvalidPart'
+  | 'InvalidPartOrder'
+  | 'InvalidRange'
+  | 'InvalidRequest'
+  | 'InvalidURI'
+  | 'KeyTooLongError'
+  | 'MalformedXML'
+  | 'MetadataTooLarge'
+  | 'MissingContentLength'
+  | 'NoSuchBucket'
+  | 'NoSuchKey'
+  | 'NoSuchUpload'
+  | 'NotImplemented'
+  | 'PreconditionFailed'
+  | 'QuotaExceeded'
+  | 'RequestTimeTooSkewed'
+  | 'ServiceUnavailable'
+  | 'SignatureDoesNotMatch'
+  | 'SlowDown'
+  | 'TooManyBuckets'
+  | 'XAmzContentSHA256Mismatch'
+
+/** `detail` is the message that the client's user reads. */
+export type Refusal = { readonly kind: ErrorCode; readonly detail: string }
+
+export type Outcome<T = undefined> = Result<T, Refusal>
+
+export function refuse(kind: ErrorCode, detail: string): Outcome<never> {
+  return err({ kind, detail })
+}
+
+/** A failure of the map or the blobs. It never becomes "not found". */
+export function storeFailure(error: Unavailable | OutcomeUnknown | NoSpace): Outcome<never> {
+  if (error.kind === 'no-space') return refuse('InsufficientStorage', 'The disks are full.')
+  const state = error.kind === 'unavailable' ? 'is unavailable' : 'has not confirmed the write'
+  return refuse('ServiceUnavailable', `The cluster ${state}: ${error.reason}. Try again.`)
+}
+
+export function notImplemented(what: string): Outcome<never> {
+  return refuse('NotImplemented', `Aether does not implement ${what}.`)
+}
+
+export function noSuchBucket(bucket: string): Outcome<never> {
+  const detail = `This blueprint has no bucket '${bucket}'. Create it: aws s3 mb s3://${bucket}`
+  return refuse('NoSuchBucket', detail)
+}
+
+export const NO_SUCH_KEY = refuse('NoSuchKey', 'The specified key does not exist.')
+
+export const NO_SUCH_UPLOAD = refuse(
+  'NoSuchUpload',
+  'The upload does not exist. It may have been completed, aborted, or removed as abandoned.',
+)

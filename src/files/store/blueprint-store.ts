@@ -1,0 +1,91 @@
+import { ok } from '../../base/result.ts'
+import { type Outcome, storeFailure } from '../refusal.ts'
+import { Buckets } from './buckets.ts'
+import { abortAbandoned, collectGarbage } from './collector.ts'
+import type { Host } from './host.ts'
+import { Objects } from './objects.ts'
+import { allDone, Partition } from './partition.ts'
+import { Quota } from './quota.ts'
+import { BUCKETS, OBJECTS } from './records.ts'
+import type { Transfers } from './transfers.ts'
+import { Uploads } from './uploads.ts'
+
+/** A space with one entry for each blueprint that has created a bucket, in one partition key. */
+const OWNERS = 'owners'
+
+/** The buckets of one blueprint, with all that is in them. */
+export class BlueprintStore {
+  readonly partition: Partition
+  readonly transfers: Transfers
+  readonly quota: Quota
+  readonly objects: Objects
+  readonly uploads: Uploads
+  readonly buckets: Buckets
+
+  constructor(host: Host, blueprint: string, transfers: Transfers) {
+    this.partition = new Partition(host, blueprint)
+    this.transfers = transfers
+    this.quota = new Quota(this.partition)
+    this.objects = new Objects(this.partition, this.quota, transfers)
+    this.uploads = new Uploads(this.partition, this.objects, this.quota, transfers)
+    this.buckets = new Buckets(this.partition, this.uploads)
+  }
+
+  /** Records the blueprint first, so that its buckets are found after it has been deleted. */
+  async createBucket(name: string): Promise<Outcome> {
+    const recorded = await this.#recordOwner('put')
+    return recorded.ok ? this.buckets.create(name) : recorded
+  }
+
+  /** Aborts the uploads that have been idle for `uploadExpiryMs`, and removes what is due. */
+  async cleanUp(uploadExpiryMs: number): Promise<Outcome<unknown>> {
+    const nowMs = this.partition.host.nowMs()
+    const aborted = await abortAbandoned(this.partition, this.uploads, nowMs - uploadExpiryMs)
+    return aborted.ok ? collectGarbage(this.partition, nowMs) : aborted
+  }
+
+  /** Deletes everything. After a refusal, another call goes on where this one has ended. */
+  async purge(): Promise<Outcome> {
+    const emptied = await this.partition.forEachPage(OBJECTS, '', (rows) => {
+      const deletes = rows.map(({ key }) => {
+        const slash = key.indexOf('/')
+        return this.objects.delete({ bucket: key.slice(0, slash), key: key.slice(slash + 1) })
+      })
+      return allDone(deletes)
+    })
+    if (!emptied.ok) return emptied
+    const deleted = await this.partition.forEachPage(BUCKETS, '', (rows) =>
+      allDone(rows.map(({ key }) => this.buckets.delete(key))),
+    )
+    if (!deleted.ok) return deleted
+    // Removed parts leave their blobs as further garbage.
+    for (;;) {
+      const collected = await collectGarbage(this.partition, Number.POSITIVE_INFINITY)
+      if (!collected.ok) return collected
+      if (collected.value === 0) return this.#recordOwner('delete')
+    }
+  }
+
+  async #recordOwner(kind: 'put' | 'delete'): Promise<Outcome> {
+    const { host, blueprint: sortKey } = this.partition
+    const operation =
+      kind === 'put' ? { kind, sortKey, value: Uint8Array.of(1) } : { kind, sortKey }
+    const options = { requestId: host.newRequestId() }
+    const written = await host.map.space(OWNERS).write(OWNERS, [operation], options)
+    return written.ok || written.error.kind === 'conflict'
+      ? ok(undefined)
+      : storeFailure(written.error)
+  }
+}
+
+/** The blueprints that may have buckets, also those that no longer require the service. */
+export async function readOwners(host: Host): Promise<Outcome<readonly string[]>> {
+  const owners: string[] = []
+  for (let options = {}; ; ) {
+    const page = await host.map.space(OWNERS).scan(OWNERS, '', options)
+    if (!page.ok) return storeFailure(page.error)
+    owners.push(...page.value.entries.map(({ sortKey }) => sortKey))
+    if (page.value.next === undefined) return ok(owners)
+    options = { after: page.value.next }
+  }
+}

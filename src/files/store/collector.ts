@@ -1,0 +1,92 @@
+/** Removes what nothing uses any more. Every step may be repeated, also by two nodes at once. */
+import { concurrently } from '../../base/concurrently.ts'
+import { ok } from '../../base/result.ts'
+import { type Outcome, storeFailure } from '../refusal.ts'
+import { giveUpBlob, removeUse } from './contents.ts'
+import type { Partition, Row } from './partition.ts'
+import { GARBAGE, type GarbageRecord, PARTS, UPLOADS } from './records.ts'
+import type { Uploads } from './uploads.ts'
+
+/** Enough to share writes, and few enough to leave room for those of clients. */
+const CONCURRENCY = 16
+
+/** Removes the garbage that is due by `untilMs`. Resolves with how many entries that were. */
+export async function collectGarbage(
+  partition: Partition,
+  untilMs: number,
+): Promise<Outcome<number>> {
+  let count = 0
+  const collected = await partition.forEachPage(GARBAGE, '', (rows) => {
+    const due = rows.filter(({ value }) => value.dueMs <= untilMs)
+    count += due.length
+    return forEach(due, ({ key }) => collect(partition, key, untilMs))
+  })
+  return collected.ok ? ok(count) : collected
+}
+
+/** Aborts the uploads that have got no part since `idleSinceMs`. */
+export function abortAbandoned(
+  partition: Partition,
+  uploads: Uploads,
+  idleSinceMs: number,
+): Promise<Outcome> {
+  return partition.forEachPage(UPLOADS, '', (rows) => {
+    const idle = rows.filter(({ value }) => value.activeMs <= idleSinceMs)
+    return forEach(idle, async ({ key, value }) => {
+      const name = { bucket: key.slice(0, key.indexOf('/')), key: value.key, id: value.id }
+      const aborted = await uploads.abort(name, idleSinceMs)
+      return aborted.ok || aborted.error.kind !== 'NoSuchUpload' ? aborted : ok(undefined)
+    })
+  })
+}
+
+async function collect(partition: Partition, id: string, untilMs: number): Promise<Outcome> {
+  // Read again, since a download may have extended its time, or a write have taken it.
+  const found = await partition.get(GARBAGE, id)
+  if (!found.ok) return found
+  const garbage = found.value
+  if (garbage === undefined || garbage.dueMs > untilMs) return ok(undefined)
+  if (garbage.kind === 'pending') {
+    const givenUp = await giveUpBlob(partition, id)
+    return givenUp.ok ? collect(partition, id, untilMs) : givenUp
+  }
+  const removed = await remove(partition, garbage)
+  if (!removed.ok) return removed
+  return partition.transact([], async (transaction) => ok(void transaction.delete(GARBAGE, id)))
+}
+
+async function remove(partition: Partition, garbage: GarbageRecord): Promise<Outcome> {
+  if (garbage.kind !== 'parts') {
+    const released = await partition.host.blobs.release(garbage.blob.digest, garbage.blob.reference)
+    return released.ok ? ok(undefined) : storeFailure(released.error)
+  }
+  const kept = new Set(garbage.kept)
+  return partition.forEachPage(PARTS, `${garbage.upload}/`, (rows) => {
+    const unused = rows.filter(({ value }) => !kept.has(value.number))
+    return forEach(unused, ({ key }) => removePart(partition, key))
+  })
+}
+
+function removePart(partition: Partition, key: string): Promise<Outcome> {
+  return partition.transact([PARTS.prefix + key], async (transaction) => {
+    const part = await transaction.get(PARTS, key)
+    for (const { id } of part?.segments ?? []) {
+      await removeUse(transaction, id, partition.host.nowMs())
+    }
+    transaction.delete(PARTS, key)
+    return ok(undefined)
+  })
+}
+
+/** Begins nothing after the first refusal. */
+async function forEach<Value>(
+  rows: readonly Row<Value>[],
+  work: (row: Row<Value>) => Promise<Outcome>,
+): Promise<Outcome> {
+  let refused: Outcome | undefined
+  await concurrently(rows, CONCURRENCY, async (row) => {
+    const outcome = refused ?? (await work(row))
+    if (!outcome.ok) refused = outcome
+  })
+  return refused ?? ok(undefined)
+}

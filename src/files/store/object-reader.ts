@@ -1,0 +1,94 @@
+import type { ByteRange, Corrupt, Missing, Unavailable } from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse, storeFailure } from '../refusal.ts'
+import { extendGrace, GRACE_MS } from './contents.ts'
+import type { Partition } from './partition.ts'
+import { type Layout, type ObjectRecord, PARTS, partKey, type Segment } from './records.ts'
+
+/** An object with what it takes to read it: the `bytes` of an inline one, or its parts. */
+export type OpenObject = {
+  readonly record: ObjectRecord
+  readonly bytes?: Uint8Array
+  readonly layout?: Layout
+}
+
+const GONE = refuse('ServiceUnavailable', 'The object was replaced while it was read. Try again.')
+
+/**
+ * The bytes of a range, up to the first refusal. A piece is valid until the next one is asked for.
+ * They stay readable if the object is replaced or deleted meanwhile.
+ */
+export async function* readObject(
+  partition: Partition,
+  object: OpenObject,
+  range: ByteRange,
+): AsyncGenerator<Outcome<Uint8Array>> {
+  if (object.bytes !== undefined) {
+    yield ok(object.bytes.subarray(range.start, range.end))
+    return
+  }
+  const { id } = object.record.content
+  const timer = partition.host.every(GRACE_MS / 3, () => void extendGrace(partition, id))
+  try {
+    for await (const segment of segmentsOf(partition, object, range)) {
+      if (!segment.ok) return yield segment
+      for await (const piece of readSegment(partition, segment.value)) {
+        yield piece
+        if (!piece.ok) return
+      }
+    }
+  } finally {
+    timer.cancel()
+  }
+}
+
+/** The ranges of blobs that make up a range of an object that is not inline. */
+export async function* segmentsOf(
+  partition: Partition,
+  { record: { content }, layout = [] }: OpenObject,
+  range: ByteRange,
+): AsyncGenerator<Outcome<Segment>> {
+  if (content.kind === 'blob') {
+    yield ok({ id: content.id, digest: content.digest, start: range.start, end: range.end })
+    return
+  }
+  let partEnd = 0
+  for (const [number, sizeBytes] of layout) {
+    let offset = partEnd
+    partEnd += sizeBytes
+    if (partEnd <= range.start) continue
+    if (offset >= range.end) return
+    const part = await partition.get(PARTS, partKey(content.id, number))
+    if (!part.ok || part.value === undefined) return yield part.ok ? GONE : part
+    for (const segment of part.value.segments) {
+      const start = segment.start + Math.max(0, range.start - offset)
+      const end = Math.min(segment.end, segment.start + range.end - offset)
+      offset += segment.end - segment.start
+      if (start < end) yield ok({ ...segment, start, end })
+    }
+  }
+}
+
+async function* readSegment(
+  { host }: Partition,
+  { digest, start, end }: Segment,
+): AsyncGenerator<Outcome<Uint8Array>> {
+  const opened = await host.blobs.get(digest, { start, end })
+  if (!opened.ok) return yield readFailure(opened.error)
+  try {
+    for (;;) {
+      const piece = await opened.value.next()
+      if (!piece.ok) return yield readFailure(piece.error)
+      if (piece.value === undefined) return
+      yield ok(piece.value)
+    }
+  } finally {
+    opened.value.close()
+  }
+}
+
+function readFailure(error: Missing | Corrupt | Unavailable): Outcome<never> {
+  if (error.kind === 'unavailable') return storeFailure(error)
+  if (error.kind === 'missing') return GONE
+  return refuse('InternalError', `The object is damaged: ${error.reason}. Run aether verify.`)
+}

@@ -1,0 +1,229 @@
+import { ok } from '../../base/result.ts'
+import { NO_SUCH_KEY, noSuchBucket, type Outcome, refuse } from '../refusal.ts'
+import { addUse, giveUpBlob, putBlob, removeContent, takeBlob } from './contents.ts'
+import type { OpenObject } from './object-reader.ts'
+import type { Partition } from './partition.ts'
+import type { Quota } from './quota.ts'
+import {
+  BUCKETS,
+  CONTENTS,
+  type Content,
+  INLINE,
+  type Metadata,
+  OBJECTS,
+  type ObjectName,
+  type ObjectRecord,
+  objectKey,
+} from './records.ts'
+import { readWhole, type Source } from './source.ts'
+import type { Transaction } from './transaction.ts'
+import type { Transfers } from './transfers.ts'
+import { countChange } from './usage.ts'
+
+/** Decides whether a write may replace or delete the current object, atomically with it. */
+export type Precondition = (current: ObjectRecord | undefined) => Outcome
+
+export type PutOptions = { readonly metadata: Metadata; readonly precondition: Precondition }
+
+export type CopyOptions = {
+  /** Gives the copy's record, or refuses this source. */
+  readonly derive: (source: ObjectRecord) => Outcome<ObjectRecord>
+  readonly precondition: Precondition
+}
+
+/**
+ * Up to this size an object is stored in the map, with one shared write instead of three. More
+ * would concentrate too much data in one partition.
+ */
+export const INLINE_BYTES_MAX = 16 * 1_024
+
+/** Each further attempt means that the object was replaced between two reads. */
+const OPEN_ATTEMPTS_MAX = 20
+
+/** The objects of a blueprint. */
+export class Objects {
+  readonly #partition: Partition
+  readonly #quota: Quota
+  readonly #transfers: Transfers
+
+  constructor(partition: Partition, quota: Quota, transfers: Transfers) {
+    this.#partition = partition
+    this.#quota = quota
+    this.#transfers = transfers
+  }
+
+  async head(name: ObjectName): Promise<Outcome<ObjectRecord>> {
+    const found = await this.#find(name)
+    if (!found.ok) return found
+    return found.value === undefined ? NO_SUCH_KEY : ok(found.value)
+  }
+
+  async open(name: ObjectName): Promise<Outcome<OpenObject>> {
+    for (let attempt = 0; attempt < OPEN_ATTEMPTS_MAX; attempt++) {
+      const found = await this.head(name)
+      if (!found.ok) return found
+      const record = found.value
+      const { kind, id } = record.content
+      if (kind === 'blob') return ok({ record })
+      if (kind === 'inline') {
+        const bytes = await this.#partition.get(INLINE, id)
+        if (!bytes.ok) return bytes
+        if (bytes.value !== undefined) return ok({ record, bytes: bytes.value })
+      } else {
+        const content = await this.#partition.get(CONTENTS, id)
+        if (!content.ok) return content
+        if (content.value?.kind === 'parts') return ok({ record, layout: content.value.layout })
+      }
+    }
+    return refuse('SlowDown', 'The object is replaced faster than it can be read. Try again.')
+  }
+
+  /** A large source is not read when the write is known to be refused. */
+  put(name: ObjectName, source: Source, options: PutOptions): Promise<Outcome<ObjectRecord>> {
+    return this.#quota.within(
+      source.sizeBytes,
+      () => this.#sizeOf(name),
+      () =>
+        source.sizeBytes <= INLINE_BYTES_MAX
+          ? this.#putInline(name, source, options)
+          : this.#putBlob(name, source, options),
+    )
+  }
+
+  /** The copy shares the content of its source. */
+  async copy(
+    from: ObjectName,
+    to: ObjectName,
+    { derive, precondition }: CopyOptions,
+  ): Promise<Outcome<ObjectRecord>> {
+    const found = await this.head(from)
+    if (!found.ok) return found
+    const { host } = this.#partition
+    const work = async (transaction: Transaction) => {
+      const source = await transaction.get(OBJECTS, objectKey(from))
+      const derived = source === undefined ? NO_SUCH_KEY : derive(source)
+      if (!derived.ok) return derived
+      const content = await shareContent(transaction, derived.value.content, host.newId())
+      if (!content.ok) return content
+      const record = { ...derived.value, content: content.value, modifiedMs: host.nowMs() }
+      return this.replace(transaction, to, record, precondition)
+    }
+    return this.#quota.within(
+      found.value.sizeBytes,
+      () => this.#sizeOf(to),
+      () => this.#partition.transact([...readsOf(from), ...readsOf(to)], work),
+    )
+  }
+
+  /** Succeeds when there is no such object. */
+  delete(name: ObjectName, precondition?: Precondition): Promise<Outcome> {
+    const { host } = this.#partition
+    return this.#partition.transact(readsOf(name), async (transaction) => {
+      const current = await transaction.get(OBJECTS, objectKey(name))
+      if (current === undefined) {
+        const bucket = await transaction.get(BUCKETS, name.bucket)
+        return bucket === undefined ? noSuchBucket(name.bucket) : ok(undefined)
+      }
+      const allowed = precondition?.(current)
+      if (allowed?.ok === false) return allowed
+      transaction.delete(OBJECTS, objectKey(name))
+      await removeContent(transaction, current.content, host.nowMs())
+      const change = { objects: -1, sizeBytes: -current.sizeBytes }
+      return countChange(transaction, host.node, name.bucket, change)
+    })
+  }
+
+  /** Makes `record` the object of that name. The caller has counted the use of its content. */
+  async replace(
+    transaction: Transaction,
+    name: ObjectName,
+    record: ObjectRecord,
+    precondition: Precondition,
+  ): Promise<Outcome<ObjectRecord>> {
+    const { host } = this.#partition
+    const current = await transaction.get(OBJECTS, objectKey(name))
+    const counted = await countChange(transaction, host.node, name.bucket, {
+      objects: current === undefined ? 1 : 0,
+      sizeBytes: record.sizeBytes - (current?.sizeBytes ?? 0),
+    })
+    const allowed = counted.ok ? precondition(current) : counted
+    if (!allowed.ok) return allowed
+    if (current !== undefined) await removeContent(transaction, current.content, host.nowMs())
+    transaction.put(OBJECTS, objectKey(name), record)
+    return ok(record)
+  }
+
+  async #putInline(name: ObjectName, source: Source, options: PutOptions) {
+    const bytes = await readWhole(source)
+    if (!bytes.ok) return bytes
+    const content = { kind: 'inline', id: this.#partition.host.newId() } as const
+    return this.#partition.transact(readsOf(name), async (transaction) => {
+      transaction.put(INLINE, content.id, bytes.value)
+      return this.#store(transaction, name, source, content, options)
+    })
+  }
+
+  async #putBlob(name: ObjectName, source: Source, options: PutOptions) {
+    const current = await this.#find(name)
+    const allowed = current.ok ? options.precondition(current.value) : current
+    if (!allowed.ok) return allowed
+    const blob = await this.#transfers.upload(() => putBlob(this.#partition, source))
+    if (!blob.ok) return blob
+    const content = { kind: 'blob', ...blob.value } as const
+    const stored = await this.#partition.transact(readsOf(name), async (transaction) => {
+      const taken = await takeBlob(transaction, content.id)
+      return taken.ok ? this.#store(transaction, name, source, content, options) : taken
+    })
+    if (!stored.ok) void giveUpBlob(this.#partition, content.id)
+    return stored
+  }
+
+  async #store(
+    transaction: Transaction,
+    name: ObjectName,
+    source: Source,
+    content: Content,
+    { metadata, precondition }: PutOptions,
+  ): Promise<Outcome<ObjectRecord>> {
+    const digests = source.verify()
+    if (!digests.ok) return digests
+    const { md5: etag, checksum } = digests.value
+    const modifiedMs = this.#partition.host.nowMs()
+    const record = { sizeBytes: source.sizeBytes, etag, modifiedMs, metadata, checksum, content }
+    return this.replace(transaction, name, record, precondition)
+  }
+
+  /** Undefined when the bucket exists and the object does not. */
+  async #find(name: ObjectName): Promise<Outcome<ObjectRecord | undefined>> {
+    const found = await this.#partition.get(OBJECTS, objectKey(name))
+    if (!found.ok || found.value !== undefined) return found
+    const bucket = await this.#partition.get(BUCKETS, name.bucket)
+    if (!bucket.ok) return bucket
+    return bucket.value === undefined ? noSuchBucket(name.bucket) : found
+  }
+
+  async #sizeOf(name: ObjectName): Promise<Outcome<number | undefined>> {
+    const found = await this.#find(name)
+    return found.ok ? ok(found.value?.sizeBytes) : found
+  }
+}
+
+function readsOf(name: ObjectName): string[] {
+  return [BUCKETS.prefix + name.bucket, OBJECTS.prefix + objectKey(name)]
+}
+
+/** Inline bytes have no use count, so that deleting them needs no read. They are duplicated. */
+async function shareContent(
+  transaction: Transaction,
+  content: Content,
+  newId: string,
+): Promise<Outcome<Content>> {
+  if (content.kind !== 'inline') {
+    const added = await addUse(transaction, content.id)
+    return added.ok ? ok(content) : added
+  }
+  const bytes = await transaction.get(INLINE, content.id)
+  if (bytes === undefined) return NO_SUCH_KEY
+  transaction.put(INLINE, newId, bytes)
+  return ok({ kind: 'inline', id: newId })
+}

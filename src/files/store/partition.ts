@@ -1,0 +1,83 @@
+import type { MapSpace, ScanOptions } from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
+import { type Outcome, storeFailure } from '../refusal.ts'
+import { GroupCommit, type Work } from './group-commit.ts'
+import type { Host } from './host.ts'
+import type { Table } from './records.ts'
+
+/** `key` is the sort key without the prefix of its table. */
+export type Row<Value> = { readonly key: string; readonly value: Value }
+
+export type Rows<Value> = { readonly rows: readonly Row<Value>[]; readonly hasMore: boolean }
+
+/** The entries of one blueprint. Reads are linearizable. */
+export class Partition {
+  readonly blueprint: string
+  readonly host: Host
+  readonly #space: MapSpace
+  readonly #commits: GroupCommit
+
+  constructor(host: Host, blueprint: string) {
+    this.blueprint = blueprint
+    this.host = host
+    this.#space = host.map.space('buckets')
+    this.#commits = new GroupCommit(this.#space, blueprint, host)
+  }
+
+  async get<Value>(table: Table<Value>, key: string): Promise<Outcome<Value | undefined>> {
+    const found = await this.#space.get(this.blueprint, table.prefix + key)
+    if (!found.ok) return storeFailure(found.error)
+    return ok(found.value && table.decode(found.value.value))
+  }
+
+  /** One page of the keys that begin with `prefix`, in the order of their UTF-8 bytes. */
+  async page<Value>(
+    table: Table<Value>,
+    prefix: string,
+    options: ScanOptions = {},
+  ): Promise<Outcome<Rows<Value>>> {
+    const { after } = options
+    const range = after === undefined ? options : { ...options, after: table.prefix + after }
+    const page = await this.#space.scan(this.blueprint, table.prefix + prefix, range)
+    if (!page.ok) return storeFailure(page.error)
+    const rows = page.value.entries.map(({ sortKey, value }) => {
+      return { key: sortKey.slice(table.prefix.length), value: table.decode(value) }
+    })
+    return ok({ rows, hasMore: page.value.next !== undefined })
+  }
+
+  /** Visits all rows below `prefix`, a page at a time, up to the first refusal. */
+  async forEachPage<Value>(
+    table: Table<Value>,
+    prefix: string,
+    visit: (rows: readonly Row<Value>[]) => Promise<Outcome<unknown>> | Outcome<unknown>,
+  ): Promise<Outcome> {
+    for (let options: ScanOptions = {}; ; ) {
+      const page = await this.page(table, prefix, options)
+      if (!page.ok) return page
+      const visited = await visit(page.value.rows)
+      if (!visited.ok) return visited
+      const last = page.value.rows.at(-1)
+      if (!page.value.hasMore || last === undefined) return ok(undefined)
+      options = { after: last.key }
+    }
+  }
+
+  /** For tables whose size is limited: buckets, their usage, and the parts of an upload. */
+  async all<Value>(table: Table<Value>, prefix = ''): Promise<Outcome<readonly Row<Value>[]>> {
+    const all: Row<Value>[] = []
+    const read = await this.forEachPage(table, prefix, (rows) => ok(all.push(...rows)))
+    return read.ok ? ok(all) : read
+  }
+
+  /** As `GroupCommit.run`. */
+  transact<Value>(expectedReads: readonly string[], work: Work<Value>): Promise<Outcome<Value>> {
+    return this.#commits.run(expectedReads, work)
+  }
+}
+
+/** Waits for all, and gives the first refusal. */
+export async function allDone(work: readonly Promise<Outcome<unknown>>[]): Promise<Outcome> {
+  const outcomes = await Promise.all(work)
+  return outcomes.find((outcome) => !outcome.ok) ?? ok(undefined)
+}

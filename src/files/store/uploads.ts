@@ -1,0 +1,259 @@
+import type { ByteRange } from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
+import { type ChecksumMethod, Digester, type Digests } from '../protocol/checksum.ts'
+import { NO_SUCH_UPLOAD, noSuchBucket, type Outcome, refuse } from '../refusal.ts'
+import { addUse, giveUpBlob, putBlob, removeUse, takeBlob } from './contents.ts'
+import { type OpenObject, readObject, segmentsOf } from './object-reader.ts'
+import type { Objects, Precondition } from './objects.ts'
+import type { Partition } from './partition.ts'
+import type { Quota } from './quota.ts'
+import {
+  BUCKETS,
+  CONTENTS,
+  GARBAGE,
+  type Metadata,
+  type ObjectName,
+  type ObjectRecord,
+  PARTS,
+  type PartRecord,
+  partKey,
+  type Segment,
+  UPLOADS,
+  type UploadName,
+  type UploadRecord,
+  uploadKey,
+} from './records.ts'
+import type { Source } from './source.ts'
+import type { Transaction } from './transaction.ts'
+import type { Transfers } from './transfers.ts'
+import { countChange } from './usage.ts'
+
+export type PartName = UploadName & { readonly number: number }
+
+/** The parts that make up the object, and what follows from them. */
+export type Assembly = Pick<ObjectRecord, 'etag' | 'checksum'> & {
+  readonly parts: readonly PartRecord[]
+}
+
+export type Assemble = (upload: UploadRecord, stored: readonly PartRecord[]) => Outcome<Assembly>
+
+/** Replacing a part takes three operations of a write for each segment. */
+const SEGMENTS_MAX = 16
+
+/** The multipart uploads of a blueprint. */
+export class Uploads {
+  readonly #partition: Partition
+  readonly #objects: Objects
+  readonly #quota: Quota
+  readonly #transfers: Transfers
+
+  constructor(partition: Partition, objects: Objects, quota: Quota, transfers: Transfers) {
+    this.#partition = partition
+    this.#objects = objects
+    this.#quota = quota
+    this.#transfers = transfers
+  }
+
+  /** Resolves with the upload's id. */
+  create(
+    { bucket, key }: ObjectName,
+    metadata: Metadata,
+    checksumMethod: ChecksumMethod | undefined,
+  ): Promise<Outcome<string>> {
+    const { host } = this.#partition
+    const id = host.newId()
+    const times = { createdMs: host.nowMs(), activeMs: host.nowMs() }
+    const upload = { id, key, ...times, revision: 0, sizeBytes: 0, metadata, checksumMethod }
+    const work = async (transaction: Transaction) => {
+      transaction.put(UPLOADS, uploadKey({ bucket, key, id }), upload)
+      const counted = await countChange(transaction, host.node, bucket, { uploads: 1 })
+      return counted.ok ? ok(id) : counted
+    }
+    const replacesNothing = async () => ok(undefined)
+    return this.#quota.within(0, replacesNothing, () => this.#partition.transact([], work))
+  }
+
+  async get(name: UploadName): Promise<Outcome<UploadRecord>> {
+    const found = await this.#partition.get(UPLOADS, uploadKey(name))
+    if (!found.ok) return found
+    if (found.value !== undefined) return ok(found.value)
+    const bucket = await this.#partition.get(BUCKETS, name.bucket)
+    if (!bucket.ok) return bucket
+    return bucket.value === undefined ? noSuchBucket(name.bucket) : NO_SUCH_UPLOAD
+  }
+
+  putPart(name: PartName, source: Source): Promise<Outcome<PartRecord>> {
+    return this.#withinQuota(name, source.sizeBytes, () => this.#putBlob(name, source))
+  }
+
+  /**
+   * The part shares the blobs of its source, which are read once for its ETag. A range that is
+   * inline, or spans too many blobs, is stored anew.
+   */
+  async copyPart(
+    name: PartName,
+    { checksumMethod }: UploadRecord,
+    object: OpenObject,
+    range: ByteRange,
+  ): Promise<Outcome<PartRecord>> {
+    const segments: Segment[] = []
+    for await (const segment of segmentsOf(this.#partition, object, range)) {
+      if (!segment.ok) return segment
+      if (segments.push(segment.value) > SEGMENTS_MAX) break
+    }
+    const pieces = readObject(this.#partition, object, range)
+    const source = sourceOf(pieces, range.end - range.start, checksumMethod)
+    const copy = async () => {
+      const isShared = segments.length > 0 && segments.length <= SEGMENTS_MAX
+      if (!isShared) return this.#putBlob(name, source)
+      await discard(source)
+      return this.#store(name, source, segments, addUse)
+    }
+    return this.#withinQuota(name, source.sizeBytes, () => this.#transfers.download(copy))
+  }
+
+  /** Repeated after it has succeeded, it gives the same object, while that exists. */
+  async complete(
+    name: UploadName,
+    assemble: Assemble,
+    precondition: Precondition,
+  ): Promise<Outcome<ObjectRecord>> {
+    const completed = await this.#complete(name, assemble, precondition)
+    if (completed.ok || completed.error.kind === 'NoSuchBucket') return completed
+    const object = await this.#objects.head(name)
+    if (object.ok) return object.value.content.id === name.id ? object : completed
+    return object.error.kind === 'NoSuchKey' ? completed : object
+  }
+
+  /** With `idleSinceMs`, only if no part was stored after that. */
+  abort(name: UploadName, idleSinceMs = Number.POSITIVE_INFINITY): Promise<Outcome> {
+    return this.#partition.transact([UPLOADS.prefix + uploadKey(name)], async (transaction) => {
+      const upload = await transaction.get(UPLOADS, uploadKey(name))
+      if (upload === undefined) return NO_SUCH_UPLOAD
+      if (upload.activeMs > idleSinceMs) return ok(undefined)
+      transaction.put(GARBAGE, name.id, { kind: 'parts', upload: name.id, dueMs: 0 })
+      return this.#end(transaction, name, upload)
+    })
+  }
+
+  async #complete(name: UploadName, assemble: Assemble, precondition: Precondition) {
+    const { host } = this.#partition
+    const upload = await this.get(name)
+    if (!upload.ok) return upload
+    const rows = await this.#partition.all(PARTS, `${name.id}/`)
+    if (!rows.ok) return rows
+    const stored = rows.value.map(({ value }) => value)
+    const assembly = assemble(upload.value, stored)
+    if (!assembly.ok) return assembly
+    const { parts, etag, checksum } = assembly.value
+    const layout = parts.map(({ number, sizeBytes }) => [number, sizeBytes] as const)
+    const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0)
+    const content = { kind: 'parts', id: name.id, count: parts.length } as const
+
+    return this.#partition.transact([], async (transaction) => {
+      const current = await transaction.get(UPLOADS, uploadKey(name))
+      if (current === undefined) return NO_SUCH_UPLOAD
+      if (current.revision !== upload.value.revision) {
+        return refuse('SlowDown', 'A part was stored while the upload was completed. Try again.')
+      }
+      transaction.put(CONTENTS, name.id, { kind: 'parts', layout, uses: 1 })
+      if (parts.length < stored.length) {
+        const kept = parts.map(({ number }) => number)
+        transaction.put(GARBAGE, host.newId(), { kind: 'parts', upload: name.id, kept, dueMs: 0 })
+      }
+      const ended = await this.#end(transaction, name, current)
+      if (!ended.ok) return ended
+      const { metadata } = current
+      const record = { sizeBytes, etag, modifiedMs: host.nowMs(), metadata, checksum, content }
+      return this.#objects.replace(transaction, name, record, precondition)
+    })
+  }
+
+  #end(transaction: Transaction, name: UploadName, upload: UploadRecord): Promise<Outcome> {
+    transaction.delete(UPLOADS, uploadKey(name))
+    const change = { uploads: -1, uploadBytes: -upload.sizeBytes }
+    return countChange(transaction, this.#partition.host.node, name.bucket, change)
+  }
+
+  #withinQuota(name: PartName, sizeBytes: number, store: () => Promise<Outcome<PartRecord>>) {
+    const replacedBytes = async () => {
+      const part = await this.#partition.get(PARTS, partKey(name.id, name.number))
+      return part.ok ? ok(part.value?.sizeBytes) : part
+    }
+    return this.#quota.within(sizeBytes, replacedBytes, store)
+  }
+
+  async #putBlob(name: PartName, source: Source): Promise<Outcome<PartRecord>> {
+    const blob = await this.#transfers.upload(() => putBlob(this.#partition, source))
+    if (!blob.ok) return blob
+    const segment = { ...blob.value, start: 0, end: source.sizeBytes }
+    const stored = await this.#store(name, source, [segment], takeBlob)
+    if (!stored.ok) void giveUpBlob(this.#partition, segment.id)
+    return stored
+  }
+
+  /** `use` counts the use of a segment's content. */
+  async #store(
+    name: PartName,
+    source: Source,
+    segments: readonly Segment[],
+    use: (transaction: Transaction, id: string) => Promise<Outcome>,
+  ): Promise<Outcome<PartRecord>> {
+    const digests = source.verify()
+    if (!digests.ok) return digests
+    const { host } = this.#partition
+    const { md5: etag, checksum } = digests.value
+    const { sizeBytes } = source
+    const key = partKey(name.id, name.number)
+    const reads = [UPLOADS.prefix + uploadKey(name), PARTS.prefix + key]
+    return this.#partition.transact(reads, async (transaction) => {
+      const upload = await transaction.get(UPLOADS, uploadKey(name))
+      if (upload === undefined) return NO_SUCH_UPLOAD
+      for (const { id } of segments) {
+        const used = await use(transaction, id)
+        if (!used.ok) return used
+      }
+      const nowMs = host.nowMs()
+      const replaced = await transaction.get(PARTS, key)
+      for (const { id } of replaced?.segments ?? []) await removeUse(transaction, id, nowMs)
+      const part = { number: name.number, sizeBytes, etag, modifiedMs: nowMs, checksum, segments }
+      const uploadBytes = sizeBytes - (replaced?.sizeBytes ?? 0)
+      transaction.put(PARTS, key, part)
+      transaction.put(UPLOADS, uploadKey(name), {
+        ...upload,
+        activeMs: nowMs,
+        revision: upload.revision + 1,
+        sizeBytes: upload.sizeBytes + uploadBytes,
+      })
+      const counted = await countChange(transaction, host.node, name.bucket, { uploadBytes })
+      return counted.ok ? ok(part) : counted
+    })
+  }
+}
+
+function sourceOf(
+  pieces: AsyncIterable<Outcome<Uint8Array>>,
+  sizeBytes: number,
+  method: ChecksumMethod | undefined,
+): Source {
+  const digester = new Digester(method?.algorithm)
+  let verdict: Outcome<Digests> | undefined
+  return {
+    sizeBytes,
+    async *pieces() {
+      for await (const piece of pieces) {
+        if (piece.ok) yield digester.update(piece.value)
+        else verdict = piece
+      }
+    },
+    verify() {
+      verdict ??= ok(digester.finish())
+      return verdict
+    },
+  }
+}
+
+/** Reads a source for its digests alone. */
+async function discard(source: Source): Promise<void> {
+  for await (const _ of source.pieces());
+}
