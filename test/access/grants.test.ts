@@ -152,14 +152,10 @@ test('the search of Nexus and calls find only what may be read', async () => {
   expect((await call('deploy', { artifact, repository: 'releases', content: '' })).status).toBe(403)
 })
 
-test('the start page, the search and aether why show only what may be read', async () => {
+test('the list of repositories, the search and aether why show only what may be read', async () => {
   const reader = await admin.createToken('searcher --repository releases --group com.acme.shop')
-  const page = await reader.get('/', { Accept: 'text/html' })
-  expect(linksOf(page).filter((link) => link.startsWith('repository/'))).toEqual([
-    'repository/public/',
-    'repository/releases/',
-  ])
-  expect(page.text).not.toMatch(/id="nodes"|id="remotes"/)
+  const listed = JSON.parse((await reader.get('/service/rest/v1/repositories')).text)
+  expect(listed.map(({ name }) => name).sort()).toEqual(['public', 'releases'])
   const found = async (actor: Actor) => {
     const { text } = await actor.get('/api/v1/services/artifact-repo/search?text=acme')
     return JSON.parse(text).artifacts.filter((it) => /cart|ledger|shop/.test(it.artifactId))
@@ -174,7 +170,6 @@ test('the start page, the search and aether why show only what may be read', asy
       repositories: ['releases'],
     },
   ])
-  expect((await reader.get('/search?q=ledger')).text).not.toContain('payments')
   expect(await shop.ok('why com.acme.shop:cart:1.0')).toContain('releases')
   expect((await shop.run('why com.acme.payments:ledger:1.0')).stderr).toContain('403')
 })

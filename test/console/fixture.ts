@@ -13,6 +13,9 @@ afterEveryFile.push(async () => {
   browser = undefined
 })
 
+/** Only ends a test that hangs. */
+const WAIT_MS = 45_000
+
 const DESKTOP = { width: 1280, height: 800 }
 const PHONE = { width: 390, height: 800 }
 
@@ -39,6 +42,7 @@ export async function openConsole(url: string, path = '/', options: Options = {}
     storageState: { cookies: [], origins: [{ origin, localStorage }] },
     ...settings,
   })
+  context.setDefaultTimeout(WAIT_MS)
   const faults: string[] = []
   context.on('weberror', (thrown) => faults.push(`${thrown.error().stack}`))
   context.on('console', (message) => {
@@ -47,7 +51,10 @@ export async function openConsole(url: string, path = '/', options: Options = {}
   })
   const isForeign = (target: URL) => ![origin, ...otherOrigins].includes(target.origin)
   await context.route(isForeign, (route) => {
-    faults.push(`a request to ${route.request().url()}`)
+    const asked = route.request()
+    // The pages of those servers are not ours, and may ask for what they like: it is not sent.
+    const isOurs = !otherOrigins.some((other) => asked.frame().url().startsWith(other))
+    if (isOurs) faults.push(`a request to ${asked.url()}`)
     return route.abort()
   })
   onTestFinished(async () => {

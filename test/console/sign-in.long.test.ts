@@ -1,23 +1,103 @@
 /** @module-tag ci */
-import { expect, test } from 'vitest'
-import { startCompany } from '../access/fixture.ts'
+import { once } from 'node:events'
+import { createServer, request } from 'node:http'
+import { expect, onTestFinished, test } from 'vitest'
+import { Directory, isSlapdMissing } from '../access/directory.ts'
+import { Actor, startCompany } from '../access/fixture.ts'
+import { startProvider } from '../access/openid-provider.ts'
+import { freePort } from '../fixture/port.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
-test('asks for a token, refuses a wrong one, and forgets it at the sign-out', async () => {
-  const { server } = await startCompany()
-  const page = await openConsole(server.url)
+test('asks for a token, refuses a wrong one, and asks again when it is revoked', async () => {
+  const { admin } = await startCompany()
+  const { token } = await admin.createToken('laptop --role read')
+  const page = await openConsole(admin.url)
   await page.getByLabel('Token').fill('aether_wrong')
   await page.keyboard.press('Enter')
   await see(page, 'Wrong credentials')
   await checkPage(page, 'sign-in')
 
-  await page.getByLabel('Token').fill(` ${server.token} `)
+  await page.getByLabel('Token').fill(` ${token} `)
   await page.keyboard.press('Enter')
-  await see(page, `<url>${server.url}/repository/public</url>`)
-  await checkPage(page, 'home-empty')
+  await see(page, `<url>${admin.url}/repository/public</url>`)
   expect(await page.context().cookies()).toEqual([])
 
-  await page.getByRole('button', { name: 'Sign out' }).click()
-  await page.getByLabel('Token').waitFor()
+  await admin.ok('token revoke laptop')
+  await page.getByRole('link', { name: 'Browse' }).click()
+  await page.getByRole('heading', { name: 'Sign in' }).waitFor()
   expect(await page.evaluate(() => localStorage.length)).toBe(0)
+})
+
+test.skipIf(isSlapdMissing)('a person of the directory makes and revokes a token', async () => {
+  const directory = await Directory.create()
+  await directory.addUser('alice', 'shop')
+  const { admin } = await startCompany(directory.settings())
+  await admin.ok('grant group:shop deploy --group com.acme.shop')
+  const page = await openConsole(admin.url, '/tokens')
+  await page.getByLabel('User name').fill('alice')
+  await page.getByLabel('Password').fill('password of alice')
+  await page.keyboard.press('Enter')
+
+  await page.getByRole('button', { name: 'New token' }).click()
+  await page.getByLabel('Name').fill('laptop')
+  await page.getByLabel('Role').selectOption('deploy')
+  await page.getByRole('button', { name: 'Create' }).click()
+  await page.getByRole('button', { name: 'Copy settings.xml' }).click()
+  const settings = await page.evaluate(() => navigator.clipboard.readText())
+  const builds = new Actor(admin.url, /^<settings>.*<password>(.*)<\/password>/s.exec(settings)[1])
+  expect(await builds.deploy('com.acme.shop:cart:1.0')).toBe(201)
+  await checkPage(page, 'token-created')
+  await page.keyboard.press('Escape')
+  await checkPage(page, 'tokens')
+
+  await page.getByRole('button', { name: 'Revoke laptop' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Revoke' }).click()
+  await expect.poll(() => builds.status('/api/v1/me')).toBe(401)
+
+  await page.getByRole('button', { name: 'Sign out' }).click()
+  await page.getByLabel('User name').waitFor()
+  expect((await admin.json('user list')).users).toMatchObject([{ name: 'alice', tokens: [] }])
+})
+
+/** A proxy that serves the node below `/tools/maven`, and removes that without telling it. */
+async function startPrefixProxy(port: number): Promise<string> {
+  const prefix = '/tools/maven'
+  const proxy = createServer((incoming, response) => {
+    const { url, method, headers } = incoming
+    if (!url.startsWith(`${prefix}/`)) return response.writeHead(404).end()
+    const options = { host: '127.0.0.1', port, path: url.slice(prefix.length), method, headers }
+    const passed = request(options, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
+    )
+    incoming.pipe(passed.on('error', () => response.destroy()))
+  })
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void proxy.close())
+  return `http://127.0.0.1:${proxy.address().port}${prefix}`
+}
+
+test('below a path prefix, a link leads through OpenID Connect to its page', async () => {
+  const port = await freePort()
+  const url = await startPrefixProxy(port)
+  const provider = await startProvider([url])
+  onTestFinished(() => provider.close())
+  provider.accounts.set('id-bob', { preferred_username: 'bob', groups: [] })
+  const { admin } = await startCompany(provider.settings, { port })
+  await admin.ok('grant authenticated read')
+  await admin.deploy('com.acme:cart:1.0')
+
+  const issuer = /http:[^"]+/.exec(provider.settings)[0]
+  const path = '/artifacts/com.acme/cart/1.0?tab=versions'
+  const page = await openConsole(url, path, { otherOrigins: [issuer] })
+  await page.getByRole('button', { name: 'single sign-on' }).click()
+  await page.locator('[name=login]').fill('id-bob')
+  await page.locator('[name=password]').fill('any')
+  await page.keyboard.press('Enter')
+  await page.getByRole('button', { name: 'Continue' }).click()
+  await page.getByRole('table', { name: 'Versions' }).waitFor()
+  expect(page.url()).toBe(`${url}/console${path}`)
+
+  await page.goto(`${url}/`)
+  await see(page, `<url>${url}/repository/public</url>`)
+  await see(page, /^bob$/)
 })

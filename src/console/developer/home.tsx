@@ -1,12 +1,92 @@
+import { Link } from 'wouter-preact'
+import type { findArtifacts } from '../../api-types/catalog.ts'
+import { callRepository } from '../api/client.ts'
+import { useSession } from '../api/session.ts'
+import { useLoad } from '../api/use-load.ts'
+import { CopyButton } from '../components/code.tsx'
+import { Empty, Loaded } from '../components/feedback.tsx'
 import { Card, Page } from '../components/page.tsx'
+import { type Column, Table } from '../components/table.tsx'
+import { NODE_URL } from '../location.ts'
 import { BuildSetup } from './build-setup.tsx'
+import { HitList } from './hit-list.tsx'
+import { browseHref } from './links.ts'
+import { useRepositories, type VisibleRepository } from './repositories.tsx'
+
+const RECENT_COUNT = 5
+const REFRESH_MS = 10_000
 
 export function Home() {
   return (
     <Page title="Home">
-      <Card title="Use it in your builds">
-        <BuildSetup />
-      </Card>
+      <div class="split">
+        <div class="stack">
+          <Recent />
+          <Card title="Use it in your builds">
+            <BuildSetup />
+          </Card>
+        </div>
+        <Repositories />
+      </div>
     </Page>
+  )
+}
+
+function Recent() {
+  const mayDeploy = useSession().maySomewhere('deploy')
+  const recent = useLoad(
+    (signal) =>
+      callRepository<typeof findArtifacts>('find', { q: '', limit: RECENT_COUNT }, signal),
+    [],
+    { refreshMs: REFRESH_MS },
+  )
+  const none = mayDeploy ? (
+    <Empty title="No artifacts yet">
+      Set up a build as shown below and run <code>mvn deploy</code>, or{' '}
+      <Link href="/upload">upload a jar</Link>.
+    </Empty>
+  ) : (
+    <Empty title="No artifacts yet">What is deployed or fetched for a build appears here.</Empty>
+  )
+  return (
+    <Card
+      title="Recently updated"
+      actions={recent.value?.hasMore && <Link href="/search">More</Link>}
+    >
+      <Loaded from={recent}>
+        {({ hits }) => (hits.length === 0 ? none : <HitList hits={hits} />)}
+      </Loaded>
+    </Card>
+  )
+}
+
+const COLUMNS: readonly Column<VisibleRepository>[] = [
+  { title: 'Name', cell: ({ name }) => <Link href={browseHref('', name)}>{name}</Link> },
+  { title: 'Type', cell: ({ type }) => <span class="faint">{type}</span> },
+  {
+    title: 'URL',
+    kind: 'actions',
+    cell: ({ name }) => (
+      <CopyButton text={`${NODE_URL}/repository/${name}`} label={`the URL of ${name}`} />
+    ),
+  },
+]
+
+function Repositories() {
+  const repositories = useRepositories()
+  return (
+    <Card title="Repositories">
+      <Loaded from={repositories}>
+        {(all) => (
+          <Table
+            label="Repositories"
+            columns={COLUMNS}
+            // Builds resolve from groups.
+            rows={all.toSorted((a, b) => Number(b.type === 'group') - Number(a.type === 'group'))}
+            keyOf={({ name }) => name}
+          />
+        )}
+      </Loaded>
+    </Card>
   )
 }

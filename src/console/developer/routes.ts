@@ -11,4 +11,38 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     isAllowed: mayRead,
     link: { section: '', label: 'Home', href: '/', icon: 'home' },
   },
+  {
+    path: '/search',
+    load: async () => (await import('./search.tsx')).Search,
+    isAllowed: mayRead,
+  },
+  {
+    path: '/artifacts/:group/:artifact/:version?',
+    load: async () => (await import('./artifact/artifact.tsx')).Artifact,
+    isAllowed: mayRead,
+  },
+  {
+    path: '/browse/*?',
+    load: async () => (await import('./browse.tsx')).Browse,
+    isAllowed: mayRead,
+    link: { section: '', label: 'Browse', href: '/browse', icon: 'folder' },
+  },
+  {
+    path: '/upload',
+    load: async () => (await import('./upload/upload.tsx')).Upload,
+    isAllowed: (session) => session.maySomewhere('deploy'),
+    link: { section: '', label: 'Upload', href: '/upload', icon: 'upload' },
+  },
+  {
+    path: '/tokens',
+    load: async () => (await import('./own-tokens.tsx')).OwnTokens,
+    isAllowed: (session) => !session.isAnonymous,
+    link: { section: '', label: 'My tokens', href: '/tokens', icon: 'key' },
+  },
+  {
+    path: '/api',
+    load: async () => (await import('./reference/reference.tsx')).Reference,
+    isAllowed: mayRead,
+    link: { section: '', label: 'API', href: '/api', icon: 'code' },
+  },
 ]

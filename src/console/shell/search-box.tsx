@@ -1,14 +1,20 @@
 import { useEffect, useRef } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
+import type { QUERY_LENGTH_MAX } from '../../api-types/catalog.ts'
 import { Icon } from '../components/icon.tsx'
 import { href, useQueryParameter } from '../location.ts'
+
+const QUERY_MAX: typeof QUERY_LENGTH_MAX = 4_096
 
 /** The search of every page. Typing shows the results; `/` moves the keyboard here. */
 export function SearchBox() {
   const [path, navigate] = useLocation()
-  const [query] = useQueryParameter('q')
+  const [query, setQuery] = useQueryParameter('q')
   const input = useRef<HTMLInputElement>(null)
   const isSearching = path === '/search'
+
+  const search = (text: string) =>
+    isSearching ? setQuery(text) : navigate(href`/search?q=${text}`)
 
   useEffect(() => {
     const focusOnSlash = (event: KeyboardEvent) => {
@@ -41,9 +47,8 @@ export function SearchBox() {
         autocapitalize="off"
         spellcheck={false}
         value={isSearching ? query : ''}
-        onInput={({ currentTarget: { value } }) =>
-          navigate(href`/search?q=${value.toWellFormed()}`, { replace: isSearching })
-        }
+        maxLength={QUERY_MAX}
+        onInput={({ currentTarget }) => search(currentTarget.value.toWellFormed())}
         onKeyDown={enterResults}
       />
       <kbd>/</kbd>

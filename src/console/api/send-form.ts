@@ -1,0 +1,24 @@
+import { NODE_URL } from '../location.ts'
+import { ApiError, NO_ANSWER, refusalOf } from './api-error.ts'
+import { storedToken } from './stored-token.ts'
+
+/** Posts a form with files, and reports the share that is sent, which `fetch` cannot. */
+export function sendForm(
+  path: string,
+  form: FormData,
+  onProgress: (share: number) => void,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const request = new XMLHttpRequest()
+    request.open('POST', NODE_URL + path)
+    const token = storedToken()
+    if (token !== undefined) request.setRequestHeader('Authorization', `Bearer ${token}`)
+    request.upload.onprogress = ({ loaded, total }) => onProgress(loaded / total)
+    request.onerror = () => reject(new ApiError(NO_ANSWER))
+    request.onload = () => {
+      if (request.status < 300) resolve()
+      else reject(refusalOf(request.status, request.responseText))
+    }
+    request.send(form)
+  })
+}

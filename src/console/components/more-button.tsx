@@ -1,0 +1,16 @@
+import type { Action } from '../api/use-action.ts'
+import { Button } from './button.tsx'
+import { ProblemNotice } from './feedback.tsx'
+
+/** Below a list of `usePages`; nothing once the list is complete. */
+export function MoreButton({ more }: { readonly more: Action<[]> | undefined }) {
+  if (more === undefined) return null
+  return (
+    <div class="row">
+      <Button onClick={more.run} isBusy={more.isBusy}>
+        Show more
+      </Button>
+      <ProblemNotice problem={more.problem} />
+    </div>
+  )
+}

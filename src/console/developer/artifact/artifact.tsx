@@ -1,0 +1,122 @@
+import { Link } from 'wouter-preact'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge, Empty, Loaded, Notice } from '../../components/feedback.tsx'
+import { Icon } from '../../components/icon.tsx'
+import { Card, Page } from '../../components/page.tsx'
+import { TabLinks } from '../../components/tabs.tsx'
+import { href, NODE_URL, useQueryParameter } from '../../location.ts'
+import type { PageProps } from '../../page-route.ts'
+import { type ArtifactId, artifactHref, browseCrumbs } from '../links.ts'
+import { Dependencies, Dependents } from './dependencies.tsx'
+import { Overview } from './overview.tsx'
+import { loadArtifact, type ShownArtifact } from './shown-artifact.ts'
+import { Versions } from './versions.tsx'
+
+/** The links to Javadoc and sources have tickets, which last for an hour. */
+const REFRESH_MS = 60_000
+
+/** The page of an artifact, and of each of its versions. */
+export function Artifact({ params }: PageProps<'group' | 'artifact' | 'version'>) {
+  const id = { groupId: params.group, artifactId: params.artifact }
+  const name = `${id.groupId}:${id.artifactId}`
+  const loading = useLoad(
+    (signal) => loadArtifact(name, params.version, signal),
+    [name, params.version],
+    { refreshMs: REFRESH_MS },
+  )
+  if (loading.problem?.status === 404) return <NotHere id={id} version={params.version} />
+  return <Loaded from={loading}>{(shown) => <Details shown={shown} />}</Loaded>
+}
+
+function Details({ shown }: { readonly shown: ShownArtifact }) {
+  const { artifact, version, pom, isOneVersion } = shown
+  const [chosen] = useQueryParameter('tab')
+  const tabs = [
+    { id: '', label: 'Overview', Content: Overview },
+    { id: 'versions', label: 'Versions', Content: Versions, count: artifact.total },
+    {
+      id: 'dependencies',
+      label: 'Dependencies',
+      Content: Dependencies,
+      count: pom.dependencies.length,
+    },
+    { id: 'used-by', label: 'Used by', Content: Dependents },
+  ]
+  const { id: current = '', Content = Overview } = tabs.find(({ id }) => id === chosen) ?? {}
+  const own = artifactHref(artifact, isOneVersion ? version.version : undefined)
+  const links = tabs.map(({ id, label, count }) => {
+    return { label, count, href: id === '' ? own : `${own}?tab=${id}`, isCurrent: id === current }
+  })
+  const crumbs = browseCrumbs(artifact.groupId.split('.'))
+  if (isOneVersion) crumbs.push({ label: artifact.artifactId, href: artifactHref(artifact) })
+  return (
+    <Page
+      title={isOneVersion ? `${artifact.artifactId} ${version.version}` : artifact.artifactId}
+      status={<Latest shown={shown} />}
+      crumbs={crumbs}
+      description={pom.description && <span class="clipped-lines">{pom.description}</span>}
+      actions={
+        <>
+          <ArchiveLink path={version.javadocPath} label="Javadoc" />
+          <ArchiveLink path={version.sourcesPath} label="Sources" />
+        </>
+      }
+    >
+      {version.blocked && (
+        <Notice tone="bad">
+          <strong>Blocked: builds cannot download this version.</strong> {version.blocked.reason}
+        </Notice>
+      )}
+      <TabLinks label="Parts of the artifact" tabs={links} />
+      <Content shown={shown} />
+    </Page>
+  )
+}
+
+function Latest({ shown: { artifact, version, isOneVersion } }: { readonly shown: ShownArtifact }) {
+  if (!isOneVersion) return <Badge tone="info">{artifact.latest}</Badge>
+  if (version.version === artifact.latest) return <Badge tone="good">latest</Badge>
+  return (
+    <Link href={artifactHref(artifact, artifact.latest)}>
+      <Badge tone="info">latest is {artifact.latest}</Badge>
+    </Link>
+  )
+}
+
+/** Opens a jar in a tab of its own, where the node serves it in a sandbox. */
+function ArchiveLink({
+  path,
+  label,
+}: {
+  readonly path: string | undefined
+  readonly label: string
+}) {
+  if (path === undefined) return null
+  return (
+    <a class="button" href={`${NODE_URL}/${path}`} target="_blank" rel="noreferrer">
+      {label} <Icon name="external" />
+    </a>
+  )
+}
+
+function NotHere({ id, version }: { readonly id: ArtifactId; readonly version: string }) {
+  const next =
+    version === '' ? (
+      <Link class="button" href={href`/search?q=${id.artifactId}`}>
+        Search for similar names
+      </Link>
+    ) : (
+      <Link class="button" href={`${artifactHref(id)}?tab=versions`}>
+        Show all versions
+      </Link>
+    )
+  return (
+    <Page title={`${id.artifactId} ${version}`.trim()} crumbs={browseCrumbs(id.groupId.split('.'))}>
+      <Card>
+        <Empty title={`This ${version === '' ? 'artifact' : 'version'} is not here`} action={next}>
+          It was never deployed or fetched, it was deleted, or you may not read it.
+        </Empty>
+      </Card>
+    </Page>
+  )
+}

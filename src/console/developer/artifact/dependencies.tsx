@@ -1,0 +1,118 @@
+/** What a version needs, and who needs it. */
+import { Link } from 'wouter-preact'
+import type { Dependency, Dependent, listDependents } from '../../../api-types/catalog.ts'
+import { callRepository } from '../../api/client.ts'
+import { usePages } from '../../api/use-pages.ts'
+import { Empty, Loaded, Notice } from '../../components/feedback.tsx'
+import { MoreButton } from '../../components/more-button.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { artifactHref } from '../links.ts'
+import { BlockedBadge, IndexingNotice } from '../marks.tsx'
+import type { ShownArtifact } from './shown-artifact.ts'
+
+type Props = { readonly shown: ShownArtifact }
+
+export function Dependencies({ shown: { pom, version } }: Props) {
+  const none = (
+    <Empty
+      title={pom.problem ? 'No dependencies are known' : `${version.version} has no dependencies`}
+    />
+  )
+  return (
+    <>
+      {pom.problem && <Notice tone="warning">{pom.problem}</Notice>}
+      <Card>
+        <Table
+          label="Dependencies"
+          columns={DEPENDENCY_COLUMNS}
+          rows={pom.dependencies}
+          keyOf={(it) => [it.groupId, it.artifactId, it.classifier, it.type].join(':')}
+          empty={none}
+        />
+      </Card>
+    </>
+  )
+}
+
+const DEPENDENCY_COLUMNS: readonly Column<Dependency>[] = [
+  { title: 'Artifact', cell: (it) => <Name artifact={it} isHere={it.isHere} /> },
+  { title: 'Version', cell: ({ version }) => version ?? <span class="faint">unknown</span> },
+  {
+    title: 'Scope',
+    cell: ({ scope, isOptional, classifier }) => (
+      <span class="faint">
+        {[scope, isOptional && 'optional', classifier].filter(Boolean).join(', ')}
+      </span>
+    ),
+  },
+]
+
+export function Dependents({ shown: { name, artifact, version, isOneVersion } }: Props) {
+  const input = { artifact: name, version: isOneVersion ? version.version : undefined }
+  const listing = usePages(
+    (after, signal) =>
+      callRepository<typeof listDependents>('dependents', { ...input, after }, signal),
+    [input],
+  )
+  const none = isOneVersion ? (
+    <Empty title="Nothing that was deployed here depends on this version">
+      <Link href={`${artifactHref(artifact)}?tab=used-by`}>Show the users of all versions</Link>
+    </Empty>
+  ) : (
+    <Empty title="Nothing that was deployed here depends on it" />
+  )
+  return (
+    <>
+      <IndexingNotice isIndexing={listing.value?.[0].isIndexing === true} />
+      <Loaded from={listing}>
+        {(pages) => (
+          <Card>
+            <Table
+              label="Used by"
+              columns={DEPENDENT_COLUMNS}
+              rows={pages.flatMap(({ dependents }) => dependents)}
+              keyOf={(it) => [it.repository, it.groupId, it.artifactId, it.scope].join(':')}
+              rowsMax={Infinity}
+              empty={none}
+            />
+          </Card>
+        )}
+      </Loaded>
+      <MoreButton more={listing.more} />
+    </>
+  )
+}
+
+const DEPENDENT_COLUMNS: readonly Column<Dependent>[] = [
+  { title: 'Artifact', cell: (it) => <Name artifact={it} isHere /> },
+  { title: 'Its version', cell: ({ version }) => version },
+  { title: 'Asks for', cell: ({ requires }) => requires ?? <span class="faint">unknown</span> },
+  { title: 'Scope', isOptional: true, cell: ({ scope }) => <span class="faint">{scope}</span> },
+]
+
+function Name({
+  artifact,
+  isHere,
+}: {
+  readonly artifact: Dependency | Dependent
+  readonly isHere: boolean
+}) {
+  const text = (
+    <>
+      <span class="faint">{artifact.groupId}:</span>
+      <wbr />
+      {artifact.artifactId}
+    </>
+  )
+  return (
+    <span class="row anywhere">
+      {isHere ? (
+        <Link href={artifactHref(artifact, artifact.version)}>{text}</Link>
+      ) : (
+        <span>{text}</span>
+      )}
+      <BlockedBadge blocked={artifact.blocked} />
+    </span>
+  )
+}

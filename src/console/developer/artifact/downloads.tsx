@@ -1,0 +1,59 @@
+import type { getUsage } from '../../../api-types/lifecycle.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Loaded } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { Plot } from '../../components/plot.tsx'
+import { showNumber } from '../../format.ts'
+
+const DAYS_SHOWN = 30
+const DAY_MS = 86_400_000
+
+/** `artifact` is `group:artifact`, or that with a version. */
+export function Downloads({ artifact }: { readonly artifact: string }) {
+  const usage = useLoad(
+    async (signal) => {
+      const { days } = await callRepository<typeof getUsage>('usage', { artifact }, signal)
+      // An artifact that is only a POM has no other downloads.
+      const hasFiles = days.some(({ downloads }) => downloads > 0)
+      const counts = new Map(days.map((it) => [it.day, hasFiles ? it.downloads : it.pomDownloads]))
+      const shown = lastDays()
+      return {
+        label: hasFiles ? 'Downloads' : 'Downloads of the POM',
+        // At the reader's midnight, so that each day keeps its date in all time zones.
+        timesMs: shown.map((day) => Date.parse(`${day}T00:00`)),
+        values: shown.map((day) => counts.get(day) ?? 0),
+      }
+    },
+    [artifact],
+  )
+  const total = usage.value?.values.reduce((sum, count) => sum + count, 0) ?? 0
+  const summary = `${showNumber(total)} in ${DAYS_SHOWN} days`
+  return (
+    <Card title="Downloads" actions={total > 0 && <span class="faint">{summary}</span>}>
+      <Loaded from={usage}>
+        {({ label, timesMs, values }) =>
+          total === 0 ? (
+            <p class="faint">None in the last {DAYS_SHOWN} days.</p>
+          ) : (
+            <Plot
+              label={`${label} by day: ${summary}`}
+              timesMs={timesMs}
+              series={[{ label, values }]}
+              isDaily
+              heightPx={120}
+            />
+          )
+        }
+      </Loaded>
+    </Card>
+  )
+}
+
+/** As the node counts them: in UTC, such as `2026-03-01`. Today is the last. */
+function lastDays(): string[] {
+  const firstMs = Date.now() - (DAYS_SHOWN - 1) * DAY_MS
+  return Array.from({ length: DAYS_SHOWN }, (_, at) =>
+    new Date(firstMs + at * DAY_MS).toISOString().slice(0, 10),
+  )
+}

@@ -1,0 +1,62 @@
+import type { VersionDetails, VersionFile } from '../../../api-types/catalog.ts'
+import { CopyButton } from '../../components/code.tsx'
+import { DownloadLink } from '../../components/download-link.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { showBytes, showNumber } from '../../format.ts'
+import { filePath } from '../links.ts'
+
+/** A release with signatures fits; earlier builds of a SNAPSHOT come on request. */
+const FILES_FIRST = 12
+
+export function Files({ version }: { readonly version: VersionDetails }) {
+  const { files, totalFiles, repositories } = version
+  const columns: readonly Column<VersionFile>[] = [
+    {
+      title: 'Name',
+      cell: ({ name, repository, path, blocked }) => (
+        <span class="anywhere">
+          {blocked ? (
+            name
+          ) : (
+            <DownloadLink path={filePath(repository, path)} fileName={name}>
+              {name}
+            </DownloadLink>
+          )}
+          {repositories.length > 1 && <span class="faint"> in {repository}</span>}
+        </span>
+      ),
+    },
+    { title: 'Size', kind: 'number', cell: ({ bytes }) => showBytes(bytes) },
+    {
+      title: 'SHA-1',
+      isOptional: true,
+      cell: ({ name, sha1 }) => <Checksum sum={sha1} label={`the SHA-1 of ${name}`} />,
+    },
+    {
+      title: 'SHA-256',
+      cell: ({ name, sha256 }) => <Checksum sum={sha256} label={`the SHA-256 of ${name}`} />,
+    },
+  ]
+  const cut = `The newest ${showNumber(files.length)} of ${showNumber(totalFiles)}`
+  return (
+    <Card title="Files" actions={totalFiles > files.length && <span class="faint">{cut}</span>}>
+      <Table
+        label="Files"
+        columns={columns}
+        rows={files}
+        keyOf={({ repository, name }) => `${repository}/${name}`}
+        rowsMax={FILES_FIRST}
+      />
+    </Card>
+  )
+}
+
+function Checksum({ sum, label }: { readonly sum: string; readonly label: string }) {
+  return (
+    <span class="checksum">
+      <code title={sum}>{sum.slice(0, 8)}</code>
+      <CopyButton text={sum} label={label} />
+    </span>
+  )
+}

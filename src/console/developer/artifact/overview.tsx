@@ -1,0 +1,117 @@
+import { Link } from 'wouter-preact'
+import type { Deployment } from '../../../api-types/catalog.ts'
+import { useSession } from '../../api/session.ts'
+import { Snippets } from '../../components/code.tsx'
+import { Badge } from '../../components/feedback.tsx'
+import { Card, Facts } from '../../components/page.tsx'
+import { Time } from '../../components/time.tsx'
+import { href } from '../../location.ts'
+import { artifactHref, coordinatesHref } from '../links.ts'
+import { BlockedBadge } from '../marks.tsx'
+import { dependencySnippets } from './dependency-snippets.ts'
+import { Downloads } from './downloads.tsx'
+import { Files } from './files.tsx'
+import type { ShownArtifact } from './shown-artifact.ts'
+import { VersionBadge } from './version-badge.tsx'
+import { originOf } from './versions.tsx'
+
+type Props = { readonly shown: ShownArtifact }
+
+export function Overview({ shown }: Props) {
+  const { artifact, version, isOneVersion } = shown
+  return (
+    <div class="split">
+      <div class="stack">
+        <Card>
+          <Snippets label="Build tool" snippets={dependencySnippets(version)} />
+        </Card>
+        <Files version={version} />
+        <Downloads artifact={isOneVersion ? `${shown.name}:${version.version}` : shown.name} />
+      </div>
+      <div class="stack">
+        <About shown={shown} />
+        <Deployments deployments={(isOneVersion ? version : artifact).deployments} />
+        <NewestVersions shown={shown} />
+        <VersionBadge artifact={artifact} />
+      </div>
+    </div>
+  )
+}
+
+function About({ shown: { version, pom } }: Props) {
+  const isFetched = version.upstream !== undefined
+  const licences = pom.licenses.map(({ name, url }) => (
+    <div key={name}>{url === undefined ? name : <Outside url={url} text={name} />}</div>
+  ))
+  return (
+    <Card title="About">
+      <Facts
+        facts={{
+          Name: pom.name === version.artifactId ? undefined : pom.name,
+          Licence: licences.length === 0 ? <span class="faint">none declared</span> : licences,
+          [isFetched ? 'Fetched' : 'Deployed']: <Time ms={version.timeMs} />,
+          [isFetched ? 'From' : 'By']: originOf(version),
+          Repository: version.repositories.join(', '),
+          Packaging: version.packaging,
+          Parent: pom.parent && <Link href={coordinatesHref(pom.parent)}>{pom.parent}</Link>,
+          Website: pom.url && <Outside url={pom.url} />,
+          Code: pom.scmUrl && <Outside url={pom.scmUrl} />,
+        }}
+      />
+    </Card>
+  )
+}
+
+/** A link from a POM. The node passes on only `http:` and `https:`. */
+function Outside({ url, text }: { readonly url: string; readonly text?: string }) {
+  return (
+    <a href={url} target="_blank" rel="noreferrer nofollow">
+      {text ?? url.replace(/^https:\/\//, '')}
+    </a>
+  )
+}
+
+function Deployments({ deployments }: { readonly deployments: readonly Deployment[] }) {
+  const { may } = useSession()
+  if (deployments.length === 0) return null
+  return (
+    <Card title="Runs in">
+      <ul class="pairs">
+        {deployments.map(({ kind, name, slice, version }) => (
+          <li key={`${kind} ${name} ${slice} ${version}`}>
+            <span>
+              {kind === 'blueprint' && may('administer') ? (
+                <Link href={href`/applications/${name}`}>{name}</Link>
+              ) : (
+                name
+              )}{' '}
+              <span class="faint">{kind === 'service' ? 'service' : slice !== name && slice}</span>
+            </span>
+            <Badge>{version}</Badge>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  )
+}
+
+function NewestVersions({ shown: { artifact } }: Props) {
+  const all = <Link href={`${artifactHref(artifact)}?tab=versions`}>All {artifact.total}</Link>
+  return (
+    <Card title="Versions" actions={artifact.total > artifact.versions.length && all}>
+      <ul class="pairs">
+        {artifact.versions.map(({ version, timeMs, blocked }) => (
+          <li key={version}>
+            <span>
+              <Link href={artifactHref(artifact, version)}>{version}</Link>{' '}
+              <BlockedBadge blocked={blocked} />
+            </span>
+            <span class="faint">
+              <Time ms={timeMs} />
+            </span>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  )
+}

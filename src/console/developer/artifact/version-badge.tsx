@@ -1,0 +1,44 @@
+import type { ArtifactDetails } from '../../../api-types/catalog.ts'
+import { request } from '../../api/client.ts'
+import { loadSession } from '../../api/session.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { CopyButton } from '../../components/code.tsx'
+import { Loaded } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { NODE_URL } from '../../location.ts'
+import { artifactHref } from '../links.ts'
+
+/** The image with the latest version, and the Markdown that shows it. */
+export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails }) {
+  const { badgePath, groupId, latest } = artifact
+  const badge = useLoad(
+    async (signal) => {
+      // An image cannot send the token itself.
+      const [response, anyone] = await Promise.all([
+        request(`/${badgePath}`, { signal }),
+        loadSession(null),
+      ])
+      const source = `data:image/svg+xml,${encodeURIComponent(await response.text())}`
+      return { source, isPublic: anyone.maySomewhere('read', { groupId }) }
+    },
+    [badgePath, latest],
+  )
+  const markdown = `[![Latest version](<${NODE_URL}/${badgePath}>)](<${NODE_URL}/console${artifactHref(artifact)}>)`
+  return (
+    <Card
+      title="Badge for a README"
+      actions={<CopyButton text={markdown} label="the badge as Markdown" />}
+    >
+      <Loaded from={badge}>
+        {({ source, isPublic }) => (
+          <>
+            <img class="version-badge" src={source} alt={`Latest version: ${latest}`} />
+            {!isPublic && (
+              <p class="faint small">Others see it only if anyone may read this group.</p>
+            )}
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}

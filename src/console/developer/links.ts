@@ -1,0 +1,34 @@
+/** The URLs of the developers' pages, which stay as they are: people share them. */
+import type { Crumb } from '../components/page.tsx'
+import { encodePath, href } from '../location.ts'
+
+export type ArtifactId = { readonly groupId: string; readonly artifactId: string }
+
+export function artifactHref({ groupId, artifactId }: ArtifactId, version?: string): string {
+  return href`/artifacts/${groupId}/${artifactId}` + (version ? href`/${version}` : '')
+}
+
+/** Of `group:artifact` or `group:artifact:version`. */
+export function coordinatesHref(coordinates: string): string {
+  const [groupId = '', artifactId = '', version] = coordinates.split(':')
+  return artifactHref({ groupId, artifactId }, version)
+}
+
+export function browseHref(path: string, repository = ''): string {
+  const query = repository === '' ? '' : href`?repository=${repository}`
+  return `/browse${path === '' ? '' : `/${encodePath(path)}`}${query}`
+}
+
+/** The top of the tree, and each directory on the way to the last of `segments`. */
+export function browseCrumbs(segments: readonly string[], repository = ''): Crumb[] {
+  const below = segments.map((label, at) => ({
+    label,
+    href: browseHref(segments.slice(0, at + 1).join('/'), repository),
+  }))
+  return [{ label: 'Browse', href: browseHref('', repository) }, ...below]
+}
+
+/** Where the node serves a file. */
+export function filePath(repository: string, path: string): string {
+  return `/repository/${encodeURIComponent(repository)}/${encodePath(path)}`
+}

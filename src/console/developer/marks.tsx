@@ -1,0 +1,17 @@
+/** What the pages of the catalog say beside an artifact or a list. */
+import type { SearchHit } from '../../api-types/catalog.ts'
+import { Badge, Notice } from '../components/feedback.tsx'
+
+export function BlockedBadge({ blocked }: Pick<SearchHit, 'blocked'>) {
+  if (blocked === undefined) return null
+  return (
+    <span title={blocked.reason}>
+      <Badge tone="bad">blocked</Badge>
+    </span>
+  )
+}
+
+export function IndexingNotice({ isIndexing }: { readonly isIndexing: boolean }) {
+  if (!isIndexing) return null
+  return <Notice>Stored artifacts are being indexed. Some may be missing here until then.</Notice>
+}

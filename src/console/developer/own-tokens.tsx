@@ -1,0 +1,230 @@
+import { useState } from 'preact/hooks'
+import type {
+  createOwnToken,
+  listOwnTokens,
+  Role,
+  revokeOwnToken,
+  Token,
+} from '../../api-types/tokens.ts'
+import { setupSnippets } from '../../base/build-setup.ts'
+import { describePermission } from '../../slice/principal.ts'
+import { call } from '../api/client.ts'
+import { useSession } from '../api/session.ts'
+import { useLoad } from '../api/use-load.ts'
+import { CodeBlock, Snippets } from '../components/code.tsx'
+import { Dialog, DialogButton } from '../components/dialog.tsx'
+import { Badge, Empty, Loaded } from '../components/feedback.tsx'
+import { Field, type FormValues, Select } from '../components/form.tsx'
+import { Card, Page } from '../components/page.tsx'
+import { type Column, Table } from '../components/table.tsx'
+import { Time } from '../components/time.tsx'
+import { toast } from '../components/toast.tsx'
+import { NODE_URL } from '../location.ts'
+import { BuildSetup } from './build-setup.tsx'
+
+export function OwnTokens() {
+  const { name, me } = useSession()
+  if (me.loginToken !== undefined) return <PersonalTokens current={me.loginToken} />
+  return (
+    <Page title="My tokens">
+      <Card>
+        <Empty title={`You are signed in with a token of ${name.replace(/^user:/, '')}`}>
+          Builds can use it too. Personal tokens need a sign-in by LDAP or OpenID Connect; other
+          tokens come from an administrator: <code>aether token create</code>.
+        </Empty>
+      </Card>
+      <Card title="Use it in your builds">
+        <BuildSetup />
+      </Card>
+      <Rights />
+    </Page>
+  )
+}
+
+/** `current` is the name of the token with which this browser is signed in. */
+function PersonalTokens({ current }: { readonly current: string }) {
+  const listed = useLoad(
+    (signal) => call<typeof listOwnTokens>('GET', '/me/tokens', { signal }),
+    [],
+  )
+  const [created, setCreated] = useState<string>()
+  const showCreated = (token: string) => {
+    setCreated(token)
+    listed.reload()
+  }
+  return (
+    <Page
+      title="My tokens"
+      description="Tokens for your builds. They never have more rights than you, and end when you leave."
+      actions={<NewToken onCreated={showCreated} />}
+    >
+      <Loaded from={listed}>
+        {({ tokens }) => (
+          <Card>
+            <Table
+              label="Tokens"
+              columns={columnsOf(current, listed.reload)}
+              rows={tokens}
+              keyOf={({ name }) => name}
+            />
+          </Card>
+        )}
+      </Loaded>
+      <Rights />
+      {created && <CreatedToken token={created} onClose={() => setCreated(undefined)} />}
+    </Page>
+  )
+}
+
+function columnsOf(current: string, onRevoked: () => void): readonly Column<Token>[] {
+  const revoke = async (name: string) => {
+    await call<typeof revokeOwnToken>('DELETE', '/me/tokens/{name}', { params: { name } })
+    toast(`Revoked ${name}`)
+    onRevoked()
+  }
+  return [
+    {
+      title: 'Name',
+      cell: ({ name }) => (
+        <span class="row">
+          {name} {name === current && <Badge tone="info">this browser</Badge>}
+        </span>
+      ),
+    },
+    { title: 'Rights', cell: rightsOf },
+    { title: 'Last used', isOptional: true, cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
+    { title: 'Expires', isOptional: true, cell: ({ expiresMs }) => <Time ms={expiresMs} /> },
+    {
+      title: 'Actions',
+      kind: 'actions',
+      cell: ({ name }) =>
+        name !== current && (
+          <DialogButton
+            text="Revoke"
+            label={`Revoke ${name}`}
+            kind="quiet"
+            title={`Revoke ${name}?`}
+            submit="Revoke"
+            isDangerous
+            onSubmit={() => revoke(name)}
+          >
+            <p>Whatever uses this token is refused from now on.</p>
+          </DialogButton>
+        ),
+    },
+  ]
+}
+
+function rightsOf({ isLogin, role, groupIds, repositories }: Token): string {
+  if (isLogin) return 'all of yours, from a sign-in'
+  const where = repositories && `in ${repositories.join(', ')}`
+  return [role, groupIds?.join(', '), where].filter(Boolean).join(' ')
+}
+
+const DAY_MS = 86_400_000
+
+function NewToken({ onCreated }: { readonly onCreated: (token: string) => void }) {
+  const { maySomewhere } = useSession()
+  const roles = [
+    { value: 'read', label: 'Read: resolve artifacts', isHeld: true },
+    { value: 'deploy', label: 'Deploy: resolve and publish', isHeld: maySomewhere('deploy') },
+    { value: 'admin', label: 'All that you may do', isHeld: maySomewhere('delete') },
+  ]
+  const create = async (values: FormValues) => {
+    const days = values.optional('days')
+    const body = {
+      name: values.text('name'),
+      role: values.text('role') as Role,
+      groupIds: values.list('groupIds'),
+      lifetimeMs: days === undefined ? undefined : Number(days) * DAY_MS,
+    }
+    onCreated((await call<typeof createOwnToken>('POST', '/me/tokens', { body })).token)
+  }
+  return (
+    <DialogButton
+      text="New token"
+      kind="primary"
+      icon="plus"
+      title="New token"
+      submit="Create"
+      onSubmit={create}
+    >
+      <Field
+        label="Name"
+        name="name"
+        placeholder="laptop"
+        pattern="[a-z0-9][a-z0-9_\-]*"
+        maxLength={63}
+        hint="Lowercase letters, digits, - and _"
+        required
+      />
+      <Select label="Role" name="role" options={roles.filter(({ isHeld }) => isHeld)} />
+      <Field
+        label="Only for these groups"
+        name="groupIds"
+        placeholder="com.acme.shop"
+        hint="Leave it empty for all of yours"
+      />
+      <Field
+        label="Days until it expires"
+        name="days"
+        type="number"
+        min={1}
+        hint="Leave it empty for as long as this server allows"
+      />
+    </DialogButton>
+  )
+}
+
+function CreatedToken({
+  token,
+  onClose,
+}: {
+  readonly token: string
+  readonly onClose: () => void
+}) {
+  const { settings, gradle } = setupSnippets({
+    baseUrl: NODE_URL,
+    mayRead: false,
+    mayDeploy: false,
+    token,
+  })
+  const snippets = [
+    {
+      label: 'settings.xml',
+      note: 'Save this as ~/.m2/settings.xml, or add its parts to the one that you have:',
+      text: `<settings>\n${settings.text.replace(/^/gm, '  ')}\n</settings>\n`,
+    },
+    {
+      label: 'build.gradle',
+      note: 'With the token in the variable AETHER_TOKEN:',
+      text: gradle.text,
+    },
+    {
+      label: 'Shell',
+      note: 'For Gradle and the aether command:',
+      text: `export AETHER_SERVER=${NODE_URL}\nexport AETHER_TOKEN=${token}`,
+    },
+  ]
+  return (
+    <Dialog title="Your new token" isWide onClose={onClose}>
+      <p>Copy it now: it is shown only once.</p>
+      <CodeBlock text={token} label="the token" />
+      <Snippets label="Files with the token" snippets={snippets} />
+    </Dialog>
+  )
+}
+
+function Rights() {
+  const rights = new Set(useSession().me.permissions.map(describePermission))
+  return (
+    <Card title="Your rights">
+      {rights.size === 0 && <p class="faint">None yet. Ask an administrator for a grant.</p>}
+      <div class="row">
+        {[...rights].map((right) => (
+          <Badge key={right}>{right}</Badge>
+        ))}
+      </div>
+    </Card>
+  )
+}

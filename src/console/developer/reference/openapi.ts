@@ -1,0 +1,105 @@
+/** Reads the node's OpenAPI document, and writes its schemas the way TypeScript would. */
+
+export type Schema = {
+  readonly $ref?: string
+  readonly type?: string | readonly string[]
+  readonly const?: unknown
+  readonly enum?: readonly unknown[]
+  readonly default?: unknown
+  readonly anyOf?: readonly Schema[]
+  readonly oneOf?: readonly Schema[]
+  readonly allOf?: readonly Schema[]
+  readonly items?: Schema
+  readonly properties?: Readonly<Record<string, Schema>>
+  readonly required?: readonly string[]
+  readonly additionalProperties?: Schema | boolean
+}
+
+/** By media type. */
+export type Content = Readonly<Record<string, { readonly schema?: Schema }>>
+
+export type Parameter = {
+  readonly name: string
+  readonly in: 'path' | 'query'
+  readonly required: boolean
+  readonly schema: Schema
+}
+
+type Declared = {
+  readonly operationId: string
+  readonly summary: string
+  readonly tags: readonly string[]
+  readonly 'x-aether-right': readonly string[]
+  readonly 'x-aether-audit'?: string
+  readonly parameters: readonly Parameter[]
+  readonly requestBody?: { readonly content: Content }
+  readonly responses: Readonly<
+    Record<string, { readonly description: string; readonly content?: Content }>
+  >
+}
+
+export type OpenApi = {
+  readonly info: { readonly version: string }
+  readonly paths: Readonly<Record<string, Readonly<Record<string, Declared>>>>
+}
+
+export type Operation = Declared & { readonly method: string; readonly path: string }
+
+export function operationsOf({ paths }: OpenApi): Operation[] {
+  return Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, it]) => ({ ...it, method: method.toUpperCase(), path })),
+  )
+}
+
+/** Such as `{ name: string, tags?: string[] }`, with a line for each field. */
+export function showSchema(
+  schema: Schema,
+  document: OpenApi,
+  within: readonly string[] = [],
+): string {
+  const { $ref, properties = {}, required = [], additionalProperties: values } = schema
+  if ($ref !== undefined) {
+    if (within.includes($ref)) return 'the same as above'
+    return showSchema(resolve($ref, document), document, [...within, $ref])
+  }
+  const show = (part: Schema) => showSchema(part, document, within)
+  if ('const' in schema) return JSON.stringify(schema.const)
+  if (schema.enum) return schema.enum.map((value) => JSON.stringify(value)).join(' | ')
+  const choices = schema.anyOf ?? schema.oneOf
+  if (choices) return choices.map(show).join(' | ')
+  if (schema.allOf) return schema.allOf.map(show).join(' & ')
+  if (schema.type === 'array') {
+    const item = show(schema.items ?? {})
+    return /^[^{]* \| |^\} \| /m.test(item.replace(/^ .*$/gm, '')) ? `(${item})[]` : `${item}[]`
+  }
+  if (schema.type !== 'object') return [schema.type ?? 'any'].flat().join(' | ')
+  const fields = Object.entries(properties).map(([name, field]) => {
+    const fallback = 'default' in field ? ` = ${JSON.stringify(field.default)}` : ''
+    return `${name}${required.includes(name) ? '' : '?'}: ${show(field)}${fallback}`
+  })
+  if (typeof values === 'object') fields.push(`[name]: ${show(values)}`)
+  return fields.length === 0 ? '{}' : `{\n${fields.join('\n').replace(/^/gm, '  ')}\n}`
+}
+
+function resolve($ref: string, document: OpenApi): Schema {
+  const step = (part: unknown, name: string) =>
+    (part as Record<string, unknown> | undefined)?.[name]
+  return $ref.split('/').slice(1).reduce<unknown>(step, document) ?? {}
+}
+
+/** The request for curl, with `<name>` where a value is needed. */
+export function curlOf(
+  { method, path, parameters, requestBody }: Operation,
+  baseUrl: string,
+): string {
+  const needed = parameters.filter((it) => it.in === 'query' && it.required)
+  const query = needed.map(({ name }) => `${name}=<${name}>`).join('&')
+  const url = `${baseUrl}${path.replace(/\{(\w+)\}/g, '<$1>')}${query && `?${query}`}`
+  const [mediaType] = Object.keys(requestBody?.content ?? {})
+  const lines = [
+    `curl ${method === 'GET' ? '' : `-X ${method} `}'${url}'`,
+    '-H "Authorization: Bearer $AETHER_TOKEN"',
+  ]
+  if (mediaType) lines.push(`-H 'Content-Type: ${mediaType}' --data-binary @request`)
+  return lines.join(' \\\n  ')
+}

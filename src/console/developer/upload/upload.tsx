@@ -1,0 +1,196 @@
+import { useState } from 'preact/hooks'
+import { useLocation } from 'wouter-preact'
+import { ApiError } from '../../api/api-error.ts'
+import { sendForm } from '../../api/send-form.ts'
+import { useSession } from '../../api/session.ts'
+import { useAction } from '../../api/use-action.ts'
+import { Button } from '../../components/button.tsx'
+import { ProblemNotice } from '../../components/feedback.tsx'
+import { Checkbox, Field, Form, type FormValues, Select } from '../../components/form.tsx'
+import { Card, Page } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { toast } from '../../components/toast.tsx'
+import { showBytes, showCount } from '../../format.ts'
+import { href } from '../../location.ts'
+import { artifactHref } from '../links.ts'
+import { useRepositories } from '../repositories.tsx'
+import { DropZone } from './drop-zone.tsx'
+import { readFileName } from './file-name.ts'
+import { type Guess, guessProject, isSameProject, type Project } from './project.ts'
+import { type Asset, isPom, uploadForm } from './upload-form.ts'
+
+/** A file with what the user has corrected of it. */
+type Chosen = { readonly file: File; readonly classifier?: string; readonly extension?: string }
+
+type Row = Asset & { readonly content: File }
+
+export function Upload() {
+  const [chosen, setChosen] = useState<readonly Chosen[]>([])
+  const [guess, setGuess] = useState<Guess>()
+  const [typed, setTyped] = useState<Partial<Project>>({})
+  const choose = useAction(async (next: readonly Chosen[]) => {
+    setGuess(await guessProject(next.map(({ file }) => file)))
+    setChosen(next)
+  })
+  const add = (files: File[]) => {
+    const kept = chosen.filter(({ file }) => files.every(({ name }) => name !== file.name))
+    void choose.run([...kept, ...files.map((file) => ({ file }))])
+  }
+  const correct = (file: File, change: Omit<Chosen, 'file'>) =>
+    setChosen(chosen.map((each) => (each.file === file ? { ...each, ...change } : each)))
+  const remove = (file: File) => choose.run(chosen.filter((each) => each.file !== file))
+
+  const project = { groupId: '', artifactId: '', version: '', ...guess?.project, ...typed }
+  const rows = chosen.map(({ file, ...corrected }): Row => {
+    const { classifier, extension } = readFileName(file.name, guess?.project.version)
+    return { content: file, classifier, extension, ...corrected }
+  })
+  return (
+    <Page
+      title="Upload"
+      description="Store the files of one version. The rules are those of mvn deploy."
+    >
+      <DropZone isSmall={rows.length > 0} onFiles={add} />
+      <ProblemNotice problem={choose.problem} />
+      {rows.length > 0 && (
+        <>
+          <Card>
+            <Table
+              label="Files"
+              columns={columnsOf(correct, remove)}
+              rows={rows}
+              keyOf={({ content }) => content.name}
+            />
+          </Card>
+          <Card>
+            <Target
+              project={project}
+              rows={rows}
+              embeddedPom={isSameProject(project, guess?.project) ? guess?.embeddedPom : undefined}
+              onChange={(change) => setTyped({ ...typed, ...change })}
+            />
+          </Card>
+        </>
+      )}
+    </Page>
+  )
+}
+
+function columnsOf(
+  correct: (file: File, change: Omit<Chosen, 'file'>) => void,
+  remove: (file: File) => void,
+): readonly Column<Row>[] {
+  const editable = (title: string, key: 'classifier' | 'extension'): Column<Row> => ({
+    title,
+    cell: (row) => (
+      <input
+        class="short"
+        aria-label={`${title} of ${row.content.name}`}
+        value={row[key]}
+        onInput={({ currentTarget }) => correct(row.content, { [key]: currentTarget.value.trim() })}
+      />
+    ),
+  })
+  return [
+    { title: 'File', cell: ({ content }) => <span class="anywhere">{content.name}</span> },
+    {
+      title: 'Size',
+      kind: 'number',
+      isOptional: true,
+      cell: ({ content }) => showBytes(content.size),
+    },
+    editable('Classifier', 'classifier'),
+    editable('Extension', 'extension'),
+    {
+      title: 'Actions',
+      kind: 'actions',
+      cell: ({ content }) => (
+        <Button
+          kind="quiet"
+          icon="close"
+          label={`Remove ${content.name}`}
+          onClick={() => remove(content)}
+        />
+      ),
+    },
+  ]
+}
+
+type TargetProps = {
+  readonly project: Project
+  readonly rows: readonly Row[]
+  readonly embeddedPom: Blob | undefined
+  readonly onChange: (change: Partial<Project>) => void
+}
+
+/** Where the files go, and the button that sends them. */
+function Target({ project, rows, embeddedPom, onChange }: TargetProps) {
+  const [, navigate] = useLocation()
+  const { maySomewhere } = useSession()
+  const repositories = useRepositories()
+  const [picked, pick] = useState<string>()
+  const [sentShare, setSentShare] = useState<number>()
+  const writable = (repositories.value ?? [])
+    .filter(({ name, type }) => type === 'hosted' && maySomewhere('deploy', { repository: name }))
+    .map(({ name }) => name)
+  const usual = project.version.endsWith('SNAPSHOT') ? 'snapshots' : 'releases'
+
+  const send = async (values: FormValues) => {
+    const addsPom = values.isChecked('pom')
+    const added =
+      addsPom && embeddedPom ? [{ content: embeddedPom, classifier: '', extension: 'pom' }] : []
+    const form = uploadForm(project, [...rows, ...added], addsPom && added.length === 0)
+    const repository = values.text('repository')
+    await sendForm(href`/service/rest/v1/components?repository=${repository}`, form, setSentShare)
+      .catch((cause: ApiError) => Promise.reject(withFileNames(cause, rows)))
+      .finally(() => setSentShare(undefined))
+    toast(`Stored ${showCount(rows.length, 'file')} in ${repository}`)
+    navigate(artifactHref(project, project.version))
+  }
+  const field = (label: string, key: keyof Project, placeholder: string) => (
+    <Field
+      label={label}
+      name={key}
+      placeholder={placeholder}
+      value={project[key]}
+      onInput={({ currentTarget }) => onChange({ [key]: currentTarget.value.trim() })}
+      required
+    />
+  )
+  return (
+    <Form submit="Upload" onSubmit={send}>
+      <div class="fields">
+        {field('Group', 'groupId', 'com.acme')}
+        {field('Artifact', 'artifactId', 'my-app')}
+        {field('Version', 'version', '1.0')}
+        <Select
+          label="Repository"
+          name="repository"
+          options={writable}
+          value={picked ?? usual}
+          onChange={pick}
+        />
+      </div>
+      {!rows.some(isPom) && (
+        <Checkbox
+          name="pom"
+          label={embeddedPom ? 'Add the POM that is in the jar' : 'Add a POM without dependencies'}
+          // Sources or Javadoc alone are added to a version that has its POM.
+          defaultChecked={rows.some(({ classifier }) => classifier === '')}
+        />
+      )}
+      <ProblemNotice problem={repositories.problem} onRetry={repositories.reload} />
+      {sentShare !== undefined && <progress aria-label="Sent" value={sentShare} />}
+    </Form>
+  )
+}
+
+/** The node calls files by their fields in the form, which the user has never seen. */
+function withFileNames({ problem }: ApiError, rows: readonly Row[]): ApiError {
+  const detail = problem.detail.replace(
+    /maven2\.(?:asset(\d+)|generate-pom)?/g,
+    (field, number) =>
+      rows[number - 1]?.content.name ?? (field === 'maven2.' ? '' : 'the added POM'),
+  )
+  return new ApiError({ ...problem, detail })
+}
