@@ -22,6 +22,8 @@ export type BatchRefusal = {
   readonly message: string
 }
 
+type BatchRules = { readonly requireKeys?: boolean; readonly bytesMax?: number | undefined }
+
 /**
  * Checks that `bytes` from a producer are exactly one batch, every record of which any consumer can
  * read. Corrects in place what a broker decides: the leader epoch, and the latest timestamp, which
@@ -29,9 +31,9 @@ export type BatchRefusal = {
  */
 export function validateBatch(
   bytes: Uint8Array,
-  { requireKeys = false }: { readonly requireKeys?: boolean } = {},
+  { requireKeys = false, bytesMax = BATCH_BYTES_MAX }: BatchRules = {},
 ): Result<BatchHeader, BatchRefusal> {
-  const refusal = refuseHeader(bytes)
+  const refusal = refuseHeader(bytes, bytesMax)
   if (refusal !== undefined) return err(refusal)
   let latestDeltaMs: number
   try {
@@ -53,9 +55,9 @@ export function validateBatch(
   return ok(batchHeader(bytes))
 }
 
-function refuseHeader(bytes: Uint8Array): BatchRefusal | undefined {
-  if (bytes.length > BATCH_BYTES_MAX) {
-    const message = `a batch may have ${BATCH_BYTES_MAX} bytes, and this one has ${bytes.length}`
+function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undefined {
+  if (bytes.length > bytesMax) {
+    const message = `the batch has ${bytes.length} bytes, and max.message.bytes is ${bytesMax}`
     return { kind: 'too-large', message }
   }
   if (bytes[FIELD_AT.magic] !== MAGIC) return invalid('only record batches of format 2 are stored')

@@ -1,0 +1,29 @@
+import type { Broker, Outcome, Refusal } from '../broker.ts'
+
+/**
+ * Refuses for one request what does not exist. A process that has been replaced without knowing
+ * must say "unavailable" instead, or consumers would start over; so it asks a majority, once.
+ */
+export class Absence {
+  readonly #broker: Broker
+  #confirmed: Promise<Outcome<void>> | undefined
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+  }
+
+  /** `refusal`, if this process is still the owner. */
+  async confirm(refusal: Refusal): Promise<Refusal> {
+    this.#confirmed ??= this.#broker.confirm()
+    const confirmed = await this.#confirmed
+    return confirmed.ok ? refusal : { kind: 'unavailable', detail: confirmed.error.detail }
+  }
+
+  ofTopic(name: string): Promise<Refusal> {
+    return this.confirm({ kind: 'unknown-topic', detail: `there is no topic ${name}` })
+  }
+
+  ofPartition(topic: string, index: number): Promise<Refusal> {
+    return this.confirm({ kind: 'unknown-topic', detail: `${topic} has no partition ${index}` })
+  }
+}

@@ -1,0 +1,187 @@
+/** One codec for all of Kafka's messages, driven by their definitions. */
+import { bytesOfHex, hex, utf8 } from '../../base/bytes.ts'
+import { MalformedError, type WireReader, type WireWriter } from '../records/index.ts'
+import type { Field, Fields } from './messages.ts'
+
+/** How one message is laid out. */
+export type Layout = { readonly version: number; readonly isFlexible: boolean }
+
+/**
+ * Of all arrays of one message together. A request for each partition of a blueprint is far below;
+ * one byte for each element would otherwise turn a large frame into gigabytes of objects.
+ */
+const ELEMENTS_MAX = 100_000
+
+/** Before flexible versions, the length of a text is an int16. */
+const TEXT_BYTES_MAX = 0x7fff
+
+const NO_UUID = '0'.repeat(32)
+const NO_BYTES = new Uint8Array()
+
+type Struct = Record<string, unknown>
+
+/** Throws a `MalformedError`. Bytes in the result are views of the reader's. */
+export function decodeMessage(reader: WireReader, fields: Fields, layout: Layout): Struct {
+  return new Decoder(reader, layout).struct(fields)
+}
+
+export function encodeMessage(
+  writer: WireWriter,
+  fields: Fields,
+  message: object,
+  layout: Layout,
+): void {
+  new Encoder(writer, layout).struct(fields, message as Struct)
+}
+
+/** None of the tagged fields of the served versions concerns a broker without replicas. */
+export function skipTaggedFields(reader: WireReader): void {
+  for (let count = reader.unsignedVarint(); count > 0; count--) {
+    reader.unsignedVarint()
+    reader.skip(reader.unsignedVarint())
+  }
+}
+
+class Decoder {
+  readonly #reader: WireReader
+  readonly #layout: Layout
+  #elementCount = 0
+
+  constructor(reader: WireReader, layout: Layout) {
+    this.#reader = reader
+    this.#layout = layout
+  }
+
+  struct(fields: Fields): Struct {
+    const struct: Struct = {}
+    for (const name in fields) {
+      const field = fields[name] as Field
+      const value = isPresent(field, this.#layout) ? this.#field(field) : defaultOf(field)
+      if (value === null && field.default !== null && !isNullable(field, this.#layout)) {
+        throw new MalformedError(`${name} is null`)
+      }
+      struct[name] = value
+    }
+    if (this.#layout.isFlexible) skipTaggedFields(this.#reader)
+    return struct
+  }
+
+  #field(field: Field): unknown {
+    if (!field.array) return this.#value(field)
+    const length = this.#length('int32')
+    if (length < 0) return null
+    this.#elementCount += length
+    if (this.#elementCount > ELEMENTS_MAX) {
+      throw new MalformedError(`it has more than ${ELEMENTS_MAX} elements`)
+    }
+    return Array.from({ length }, () => {
+      const element = this.#value(field)
+      if (element === null) throw new MalformedError('an element of an array is null')
+      return element
+    })
+  }
+
+  #value({ type, fields = {} }: Field): unknown {
+    const reader = this.#reader
+    switch (type) {
+      case undefined:
+        return this.struct(fields)
+      case 'bool':
+        return reader.int8() !== 0
+      case 'uuid':
+        return hex(reader.bytes(16))
+      case 'string': {
+        const length = this.#length('int16')
+        if (length > TEXT_BYTES_MAX) throw new MalformedError(`a text has ${length} bytes`)
+        return length < 0 ? null : reader.text(length)
+      }
+      case 'bytes':
+      case 'records': {
+        const length = this.#length('int32')
+        return length < 0 ? null : reader.bytes(length)
+      }
+      default:
+        return reader[type]()
+    }
+  }
+
+  #length(fixed: 'int16' | 'int32'): number {
+    return this.#layout.isFlexible ? this.#reader.unsignedVarint() - 1 : this.#reader[fixed]()
+  }
+}
+
+class Encoder {
+  readonly #writer: WireWriter
+  readonly #layout: Layout
+
+  constructor(writer: WireWriter, layout: Layout) {
+    this.#writer = writer
+    this.#layout = layout
+  }
+
+  struct(fields: Fields, struct: Struct): void {
+    for (const name in fields) {
+      const field = fields[name] as Field
+      if (!isPresent(field, this.#layout)) continue
+      const given = struct[name] === undefined ? defaultOf(field) : struct[name]
+      const value = given === null && !isNullable(field, this.#layout) ? emptyOf(field) : given
+      if (value === null) {
+        this.#length(-1, field.type === 'string' && !field.array ? 'int16' : 'int32')
+      } else if (field.array) {
+        this.#length((value as unknown[]).length, 'int32')
+        for (const element of value as unknown[]) this.#value(field, element)
+      } else {
+        this.#value(field, value)
+      }
+    }
+    if (this.#layout.isFlexible) this.#writer.unsignedVarint(0)
+  }
+
+  #value({ type, fields = {} }: Field, value: unknown): void {
+    const writer = this.#writer
+    if (type === undefined) this.struct(fields, value as Struct)
+    else if (type === 'uuid') writer.bytes(bytesOfHex(value as string))
+    else if (type === 'bool') writer.int8(Number(value))
+    else if (type === 'string')
+      this.#sized(utf8(value as string).subarray(0, TEXT_BYTES_MAX), 'int16')
+    else if (type === 'bytes' || type === 'records') this.#sized(value as Pieces, 'int32')
+    else writer[type](value as number)
+  }
+
+  #sized(value: Pieces, fixed: 'int16' | 'int32'): void {
+    const pieces = value instanceof Uint8Array ? [value] : value
+    this.#length(sizeOf(pieces), fixed)
+    for (const piece of pieces) this.#writer.bytes(piece)
+  }
+
+  #length(length: number, fixed: 'int16' | 'int32'): void {
+    if (this.#layout.isFlexible) this.#writer.unsignedVarint(length + 1)
+    else this.#writer[fixed](length)
+  }
+}
+
+type Pieces = Uint8Array | readonly Uint8Array[]
+
+export function sizeOf(pieces: readonly Uint8Array[]): number {
+  return pieces.reduce((sum, piece) => sum + piece.length, 0)
+}
+
+function isPresent({ from = 0, to = Infinity }: Field, { version }: Layout): boolean {
+  return version >= from && version <= to
+}
+
+function isNullable({ nullableFrom = Infinity }: Field, { version }: Layout): boolean {
+  return version >= nullableFrom
+}
+
+function defaultOf(field: Field): unknown {
+  return field.default === undefined ? emptyOf(field) : field.default
+}
+
+function emptyOf({ type, array }: Field): unknown {
+  if (array) return []
+  if (type === 'string') return ''
+  if (type === 'uuid') return NO_UUID
+  if (type === 'bytes' || type === 'records') return NO_BYTES
+  return type === 'bool' ? false : 0
+}

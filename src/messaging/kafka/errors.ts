@@ -1,0 +1,84 @@
+import type { Refusal, RefusalKind } from '../broker.ts'
+
+/** Kafka's error codes, as far as they are used. */
+export const ERROR = {
+  none: 0,
+  offsetOutOfRange: 1,
+  corruptMessage: 2,
+  unknownTopicOrPartition: 3,
+  leaderNotAvailable: 5,
+  notLeaderOrFollower: 6,
+  requestTimedOut: 7,
+  messageTooLarge: 10,
+  offsetMetadataTooLarge: 12,
+  coordinatorNotAvailable: 15,
+  invalidTopic: 17,
+  notEnoughReplicas: 19,
+  invalidRequiredAcks: 21,
+  illegalGeneration: 22,
+  inconsistentGroupProtocol: 23,
+  invalidGroupId: 24,
+  unknownMemberId: 25,
+  invalidSessionTimeout: 26,
+  rebalanceInProgress: 27,
+  invalidCommitOffsetSize: 28,
+  topicAuthorizationFailed: 29,
+  unsupportedSaslMechanism: 33,
+  illegalSaslState: 34,
+  unsupportedVersion: 35,
+  topicAlreadyExists: 36,
+  invalidPartitions: 37,
+  invalidReplicationFactor: 38,
+  invalidConfig: 40,
+  invalidRequest: 42,
+  policyViolation: 44,
+  outOfOrderSequenceNumber: 45,
+  invalidProducerEpoch: 47,
+  kafkaStorageError: 56,
+  saslAuthenticationFailed: 58,
+  nonEmptyGroup: 68,
+  groupIdNotFound: 69,
+  fetchSessionIdNotFound: 70,
+  memberIdRequired: 79,
+  groupMaxSizeReached: 81,
+  fencedInstanceId: 82,
+  invalidRecord: 87,
+  unknownTopicId: 100,
+} as const
+
+/** Clients try the first three again. Only a time-out leaves open whether something was written. */
+const CODES: Readonly<Record<RefusalKind, number>> = {
+  unavailable: ERROR.notLeaderOrFollower,
+  overloaded: ERROR.notEnoughReplicas,
+  'outcome-unknown': ERROR.requestTimedOut,
+  'unknown-topic': ERROR.unknownTopicOrPartition,
+  'topic-exists': ERROR.topicAlreadyExists,
+  'invalid-name': ERROR.invalidTopic,
+  'invalid-partitions': ERROR.invalidPartitions,
+  'invalid-config': ERROR.invalidConfig,
+  invalid: ERROR.invalidRequest,
+  'too-large': ERROR.messageTooLarge,
+  'quota-exceeded': ERROR.policyViolation,
+  forbidden: ERROR.topicAuthorizationFailed,
+  'offset-out-of-range': ERROR.offsetOutOfRange,
+  'out-of-order-sequence': ERROR.outOfOrderSequenceNumber,
+  'stale-producer-epoch': ERROR.invalidProducerEpoch,
+  corrupt: ERROR.kafkaStorageError,
+}
+
+export type Failure = { readonly errorCode: number; readonly errorMessage: string }
+
+export const SUCCESS = { errorCode: ERROR.none, errorMessage: null }
+
+/**
+ * Clients expect different codes for "try again" from each request, and give up on others: pass
+ * the request's as `transientCode`.
+ */
+export function failureOf(refusal: Refusal, transientCode?: number): Failure {
+  const errorCode = (isTransient(refusal) ? transientCode : undefined) ?? CODES[refusal.kind]
+  return { errorCode, errorMessage: refusal.detail }
+}
+
+export function isTransient({ kind }: Refusal): boolean {
+  return kind === 'unavailable' || kind === 'overloaded' || kind === 'outcome-unknown'
+}

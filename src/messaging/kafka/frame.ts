@@ -1,0 +1,132 @@
+/** Kafka's frames: a size of four bytes, a header, and a message. */
+import { concat } from '../../base/bytes.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { MalformedError, WireReader, WireWriter } from '../records/index.ts'
+import { decodeMessage, encodeMessage, type Layout, skipTaggedFields } from './codec.ts'
+import { DEFINITIONS } from './definitions.ts'
+import { ERROR } from './errors.ts'
+import { type ApiName, apiNameOf, definitionOf, type Request, type Response } from './messages.ts'
+import { describeUnsupported } from './unsupported.ts'
+
+export const SIZE_BYTES = 4
+
+export type RequestHeader = {
+  readonly name: ApiName
+  readonly version: number
+  readonly correlationId: number
+  readonly clientId: string
+}
+
+export type RequestFrame = {
+  [Name in ApiName]: RequestHeader & { readonly name: Name; readonly body: Request<Name> }
+}[ApiName]
+
+/** Cuts a stream of bytes into frames. It holds no more memory than what has arrived. */
+export class FrameSplitter {
+  readonly #frameBytesMax: number
+  #chunks: Uint8Array[] = []
+  #bufferedBytes = 0
+  /** Of the frame that is arriving, once its first four bytes are there. */
+  #frameBytes: number | undefined
+
+  constructor(frameBytesMax: number) {
+    this.#frameBytesMax = frameBytesMax
+  }
+
+  /** The frames that `chunk` completes, without their sizes. After a refusal the stream is lost. */
+  push(chunk: Uint8Array): Result<Uint8Array[], string> {
+    const frames: Uint8Array[] = []
+    for (let rest = chunk; ; ) {
+      const missing = (this.#frameBytes ?? SIZE_BYTES) - this.#bufferedBytes
+      if (rest.length < missing) {
+        if (rest.length > 0) this.#chunks.push(rest)
+        this.#bufferedBytes += rest.length
+        return ok(frames)
+      }
+      const last = rest.subarray(0, missing)
+      const whole = this.#chunks.length === 0 ? last : concat([...this.#chunks, last])
+      rest = rest.subarray(missing)
+      this.#chunks = []
+      this.#bufferedBytes = 0
+      if (this.#frameBytes === undefined) {
+        const size = frameSizeOf(whole, this.#frameBytesMax)
+        if (!size.ok) return size
+        this.#frameBytes = size.value
+      } else {
+        frames.push(whole)
+        this.#frameBytes = undefined
+      }
+    }
+  }
+}
+
+/** The size that the first four bytes of a frame announce. */
+export function frameSizeOf(bytes: Uint8Array, bytesMax: number): Result<number, string> {
+  const size = new WireReader(bytes).int32()
+  if (size >= 0 && size <= bytesMax) return ok(size)
+  return err(`a request may have ${bytesMax} bytes, and this one has ${size}`)
+}
+
+/** A refusal cannot be answered, since the layout of the answer is unknown. */
+export function decodeRequest(frame: Uint8Array): Result<RequestFrame, string> {
+  try {
+    const reader = new WireReader(frame)
+    const key = reader.int16()
+    const version = reader.int16()
+    const correlationId = reader.int32()
+    const name = apiNameOf(key)
+    if (name === undefined) return err(describeUnsupported(key))
+    const { min, max, request } = definitionOf(name)
+    if (name === 'ApiVersions' && version > max) {
+      const body = { clientSoftwareName: '', clientSoftwareVersion: '' }
+      return ok({ name, version, correlationId, clientId: '', body })
+    }
+    if (version < min || version > max) {
+      return err(`${name} is served in the versions ${min} to ${max}, not in ${version}`)
+    }
+    const clientId = reader.text(Math.max(0, reader.int16()))
+    const layout = layoutOf(name, version)
+    if (layout.isFlexible) skipTaggedFields(reader)
+    const body = decodeMessage(reader, request, layout)
+    return ok({ name, version, correlationId, clientId, body } as RequestFrame)
+  } catch (error) {
+    if (error instanceof MalformedError) return err(`a request is malformed: ${error.message}`)
+    throw error
+  }
+}
+
+/** The frame that answers `header`, in pieces. Records are not copied. */
+export function encodeResponse<Name extends ApiName>(
+  { name, version, correlationId }: RequestHeader & { readonly name: Name },
+  response: Response<Name>,
+): Uint8Array[] {
+  const layout = layoutOf(name, version)
+  const writer = new WireWriter().int32(0).int32(correlationId)
+  // A client reads the answer to ApiVersions before it knows whether the broker has flexible ones.
+  if (layout.isFlexible && name !== 'ApiVersions') writer.unsignedVarint(0)
+  encodeMessage(writer, definitionOf(name).response, response, layout)
+  const pieces = writer.parts()
+  const first = pieces[0] as Uint8Array
+  new DataView(first.buffer, first.byteOffset).setInt32(0, writer.sizeBytes - SIZE_BYTES)
+  return pieces
+}
+
+/** A version that is too new gets the list in the layout of version 0, and asks again. */
+export function answerApiVersions(header: RequestHeader): Uint8Array[] {
+  const isKnown = header.version <= DEFINITIONS.ApiVersions.max
+  return encodeResponse(
+    { ...header, name: 'ApiVersions', version: isKnown ? header.version : 0 },
+    { errorCode: isKnown ? ERROR.none : ERROR.unsupportedVersion, apiKeys: API_KEYS },
+  )
+}
+
+/** Older librdkafka stops compressing unless Produce is announced from 0 (KAFKA-18659). */
+const API_KEYS = Object.entries(DEFINITIONS).map(([name, { key, min, max }]) => ({
+  apiKey: key,
+  minVersion: name === 'Produce' ? 0 : min,
+  maxVersion: max,
+}))
+
+export function layoutOf(name: ApiName, version: number): Layout {
+  return { version, isFlexible: version >= (definitionOf(name).flexibleFrom ?? Infinity) }
+}

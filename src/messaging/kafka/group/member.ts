@@ -1,0 +1,107 @@
+/** A member of a consumer group, and what of a group outlives its coordinator. */
+import { compareBytes } from '../../../base/bytes.ts'
+import { WireReader, WireWriter } from '../../records/index.ts'
+import { decodeMessage, encodeMessage } from '../codec.ts'
+import type { Fields } from '../messages.ts'
+
+/** An assignment strategy that a member offers, with its subscription. */
+export type Protocol = { readonly name: string; readonly metadata: Uint8Array }
+
+export type Member = {
+  readonly memberId: string
+  /** Of a static member, which keeps its partitions while it restarts. */
+  readonly groupInstanceId: string | null
+  readonly clientId: string
+  readonly clientHost: string
+  readonly sessionTimeoutMs: number
+  readonly rebalanceTimeoutMs: number
+  /** The preferred one comes first. */
+  readonly protocols: readonly Protocol[]
+  readonly assignment: Uint8Array
+}
+
+/** A stable group. */
+export type Membership = {
+  readonly generationId: number
+  readonly protocolType: string
+  readonly protocolName: string
+  readonly leader: string
+  readonly members: readonly Member[]
+}
+
+/** The protocol that all members offer and most of them prefer. */
+export function electProtocol(members: readonly Member[]): string | undefined {
+  const shared = sharedProtocols(members)
+  const votes = members.map(({ protocols }) => protocols.find(({ name }) => shared.has(name))?.name)
+  const tallies = [...Map.groupBy(votes, (name) => name)]
+  return tallies.sort(([, a], [, b]) => b.length - a.length)[0]?.[0]
+}
+
+export function sharedProtocols(members: readonly Pick<Member, 'protocols'>[]): Set<string> {
+  let shared: Set<string> | undefined
+  for (const { protocols } of members) {
+    const names = protocols.map(({ name }) => name)
+    shared = new Set(names.filter((name) => shared?.has(name) ?? true))
+  }
+  return shared ?? new Set()
+}
+
+export function haveSameProtocols(a: Member, b: Member): boolean {
+  const isSame = ({ name, metadata }: Protocol, other?: Protocol) =>
+    name === other?.name && compareBytes(metadata, other.metadata) === 0
+  return (
+    a.protocols.length === b.protocols.length &&
+    a.protocols.every((protocol, index) => isSame(protocol, b.protocols[index]))
+  )
+}
+
+export function metadataOf(member: Member, protocolName: string): Uint8Array {
+  return member.protocols.find(({ name }) => name === protocolName)?.metadata ?? new Uint8Array()
+}
+
+/** About what a member takes in memory. */
+export function memberBytes(member: Member): number {
+  const texts = [member.memberId, member.groupInstanceId ?? '', member.clientId]
+  let size = MEMBER_OVERHEAD_BYTES + member.assignment.length
+  for (const text of texts) size += text.length
+  for (const { name, metadata } of member.protocols) {
+    size += PROTOCOL_OVERHEAD_BYTES + name.length + metadata.length
+  }
+  return size
+}
+
+export const MEMBER_OVERHEAD_BYTES = 512
+const PROTOCOL_OVERHEAD_BYTES = 256
+
+export function encodeMembership(membership: Membership): Uint8Array {
+  const writer = new WireWriter()
+  encodeMessage(writer, MEMBERSHIP_FIELDS, membership, LAYOUT)
+  return writer.whole()
+}
+
+export function decodeMembership(bytes: Uint8Array): Membership {
+  return decodeMessage(new WireReader(bytes), MEMBERSHIP_FIELDS, LAYOUT) as Membership
+}
+
+/** A later version can add tagged fields, which this one skips. */
+const LAYOUT = { version: 0, isFlexible: true }
+
+const MEMBERSHIP_FIELDS: Fields = {
+  generationId: { type: 'int32' },
+  protocolType: { type: 'string' },
+  protocolName: { type: 'string' },
+  leader: { type: 'string' },
+  members: {
+    array: true,
+    fields: {
+      memberId: { type: 'string' },
+      groupInstanceId: { type: 'string', nullableFrom: 0 },
+      clientId: { type: 'string' },
+      clientHost: { type: 'string' },
+      sessionTimeoutMs: { type: 'int32' },
+      rebalanceTimeoutMs: { type: 'int32' },
+      protocols: { array: true, fields: { name: { type: 'string' }, metadata: { type: 'bytes' } } },
+      assignment: { type: 'bytes' },
+    },
+  },
+}

@@ -1,0 +1,241 @@
+/** The requests of consumer groups, and of the tools that look after them. */
+import { randomUUID } from 'node:crypto'
+import type { Broker, Refusal } from '../../broker.ts'
+import { Absence } from '../absence.ts'
+import { answerEach, answerInTurn } from '../answers.ts'
+import { ERROR, failureOf } from '../errors.ts'
+import type { Request, Response } from '../messages.ts'
+import { Coordinator } from './coordinator.driver.ts'
+import type { Group, GroupReply, GroupRequest } from './group.ts'
+import { metadataOf } from './member.ts'
+
+/** Kafka's defaults for `group.min.session.timeout.ms` and its maximum. */
+const SESSION_TIMEOUT_MS = { min: 6_000, max: 1_800_000 }
+
+/** Kafka's default `offset.metadata.max.bytes`. */
+const METADATA_LENGTH_MAX = 4_096
+
+/** A group's id is part of a key of the map. */
+const GROUP_ID_LENGTH_MAX = 255
+
+/** So much of a client's id goes into the ids of its members. */
+const MEMBER_PREFIX_LENGTH_MAX = 200
+
+/** From this version on, LeaveGroup names several members, each with its own error. */
+const LEAVE_BATCHES_FROM = 3
+
+/** From this version on, OffsetFetch names several groups. */
+const FETCH_BATCHES_FROM = 8
+
+type Client = { readonly version: number; readonly clientId: string; readonly clientHost: string }
+
+export class GroupRequests {
+  readonly #broker: Broker
+  readonly #coordinator: Coordinator
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+    this.#coordinator = new Coordinator(broker)
+  }
+
+  async join(request: Request<'JoinGroup'>, client: Client): Promise<Response<'JoinGroup'>> {
+    const { sessionTimeoutMs, rebalanceTimeoutMs, groupInstanceId, protocolType } = request
+    const { version, clientId, clientHost } = client
+    if (sessionTimeoutMs < SESSION_TIMEOUT_MS.min || sessionTimeoutMs > SESSION_TIMEOUT_MS.max) {
+      return { errorCode: ERROR.invalidSessionTimeout, memberId: request.memberId }
+    }
+    const isNew = request.memberId === ''
+    const prefix = (groupInstanceId ?? clientId).slice(0, MEMBER_PREFIX_LENGTH_MAX).toWellFormed()
+    const member = {
+      memberId: isNew ? `${prefix}-${randomUUID()}` : request.memberId,
+      groupInstanceId,
+      clientId,
+      clientHost,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs: rebalanceTimeoutMs > 0 ? rebalanceTimeoutMs : sessionTimeoutMs,
+      // Copies, since a view would keep the whole frame in memory.
+      protocols: request.protocols.map(({ name, metadata }) => ({
+        name,
+        metadata: new Uint8Array(metadata),
+      })),
+      assignment: new Uint8Array(),
+    }
+    const join = { kind: 'join', member, isNew, protocolType, version } as const
+    return { memberId: request.memberId, ...(await this.#send(request.groupId, join)) }
+  }
+
+  sync(request: Request<'SyncGroup'>): Promise<Response<'SyncGroup'>> {
+    return this.#send(request.groupId, { kind: 'sync', request })
+  }
+
+  heartbeat(claim: Request<'Heartbeat'>): Promise<Response<'Heartbeat'>> {
+    return this.#send(claim.groupId, { kind: 'heartbeat', claim })
+  }
+
+  async leave(request: Request<'LeaveGroup'>, version: number): Promise<Response<'LeaveGroup'>> {
+    const { groupId, memberId } = request
+    if (version < LEAVE_BATCHES_FROM) {
+      const identity = { memberId, groupInstanceId: null }
+      return { errorCode: (await this.#send(groupId, { kind: 'leave', identity })).errorCode }
+    }
+    const members = await answerInTurn(request.members, async (identity) => ({
+      ...identity,
+      errorCode: (await this.#send(groupId, { kind: 'leave', identity })).errorCode,
+    }))
+    return { members }
+  }
+
+  async commitOffsets(request: Request<'OffsetCommit'>): Promise<Response<'OffsetCommit'>> {
+    const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request
+    const absence = new Absence(this.#broker)
+    const checked = await answerEach(request.topics, async ({ name, partitions }) => ({
+      name,
+      partitions: await answerEach(partitions, async (partition) => ({
+        ...partition,
+        errorCode: await this.#checkCommit(name, partition, absence),
+      })),
+    }))
+    const offsets = checked.flatMap(({ name, partitions }) =>
+      partitions
+        .filter(({ errorCode }) => errorCode === ERROR.none)
+        .map(({ partitionIndex, committedOffset, committedMetadata }) => ({
+          topic: name,
+          partition: partitionIndex,
+          offset: committedOffset,
+          metadata: committedMetadata || undefined,
+        })),
+    )
+    const claim = { memberId, groupInstanceId, generationId: generationIdOrMemberEpoch }
+    let { errorCode } = await this.#send(groupId, { kind: 'commit', claim })
+    if (errorCode === ERROR.none && offsets.length > 0) {
+      const committed = await this.#broker.commitOffsets(groupId, offsets)
+      if (!committed.ok) errorCode = commitCodeOf(committed.error)
+    }
+    const topics = checked.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map((each) => ({ ...each, errorCode: each.errorCode || errorCode })),
+    }))
+    return { topics }
+  }
+
+  async fetchOffsets(
+    request: Request<'OffsetFetch'>,
+    version: number,
+  ): Promise<Response<'OffsetFetch'>> {
+    if (version < FETCH_BATCHES_FROM) return this.#offsetsOf(request)
+    return { groups: await answerInTurn(request.groups, (group) => this.#offsetsOf(group)) }
+  }
+
+  async describe({ groups }: Request<'DescribeGroups'>): Promise<Response<'DescribeGroups'>> {
+    const described = await answerInTurn([...new Set(groups)], async (groupId) => {
+      const group = await this.#existing(groupId)
+      if (group === ERROR.groupIdNotFound) return { groupId, groupState: 'Dead' }
+      if (typeof group === 'number') return { groupId, errorCode: group }
+      const isStable = group.state === 'Stable'
+      const members = group.members.map((member) => ({
+        ...member,
+        memberMetadata: isStable ? metadataOf(member, group.protocolName) : new Uint8Array(),
+        memberAssignment: isStable ? member.assignment : new Uint8Array(),
+      }))
+      return {
+        ...summaryOf(groupId, group),
+        protocolData: isStable ? group.protocolName : '',
+        members,
+      }
+    })
+    return { groups: described }
+  }
+
+  async list({ statesFilter }: Request<'ListGroups'>): Promise<Response<'ListGroups'>> {
+    const confirmed = await this.#broker.confirm()
+    if (!confirmed.ok) return { errorCode: ERROR.coordinatorNotAvailable }
+    const running = this.#coordinator.groups()
+    const states = new Set(statesFilter.map((state) => state.toLowerCase()))
+    const groups = [...new Set([...running.keys(), ...this.#broker.groups()])]
+      .map((groupId) => summaryOf(groupId, running.get(groupId)))
+      .filter(({ groupState }) => states.size === 0 || states.has(groupState.toLowerCase()))
+    return { groups }
+  }
+
+  async delete({ groupsNames }: Request<'DeleteGroups'>): Promise<Response<'DeleteGroups'>> {
+    const results = await answerInTurn(groupsNames, async (groupId) => {
+      const group = await this.#existing(groupId)
+      if (typeof group === 'number') return { groupId, errorCode: group }
+      if (group.state !== 'Empty') return { groupId, errorCode: ERROR.nonEmptyGroup }
+      const deleted = await this.#broker.deleteGroup(groupId)
+      return { groupId, errorCode: deleted.ok ? ERROR.none : groupCodeOf(deleted.error) }
+    })
+    return { results }
+  }
+
+  async #send(groupId: string, request: GroupRequest): Promise<GroupReply> {
+    if (!isGroupId(groupId)) return { errorCode: ERROR.invalidGroupId }
+    return this.#coordinator.send(groupId, request)
+  }
+
+  /** The group if it has members or offsets, or else an error code. */
+  async #existing(groupId: string): Promise<Group | number> {
+    if (!isGroupId(groupId)) return ERROR.invalidGroupId
+    const found = await this.#coordinator.find(groupId)
+    if (!found.ok) return groupCodeOf(found.error)
+    if (found.value.state !== 'Empty' || this.#broker.groups().includes(groupId)) return found.value
+    return (await this.#broker.confirm()).ok ? ERROR.groupIdNotFound : ERROR.coordinatorNotAvailable
+  }
+
+  async #checkCommit(topic: string, wanted: WantedCommit, absence: Absence): Promise<number> {
+    const { partitionIndex, committedMetadata } = wanted
+    if (this.#broker.topic(topic)?.partitions[partitionIndex] === undefined) {
+      return groupCodeOf(await absence.ofPartition(topic, partitionIndex))
+    }
+    const isTooLarge = (committedMetadata?.length ?? 0) > METADATA_LENGTH_MAX
+    return isTooLarge ? ERROR.offsetMetadataTooLarge : ERROR.none
+  }
+
+  /** An error is in each partition too: version 1 has no other place for it. */
+  async #offsetsOf({ groupId, topics }: Request<'OffsetFetch'>['groups'][number]) {
+    const read = isGroupId(groupId) ? await this.#broker.committedOffsets(groupId) : undefined
+    const errorCode =
+      read === undefined ? ERROR.invalidGroupId : read.ok ? ERROR.none : groupCodeOf(read.error)
+    const committed = read?.ok ? read.value : []
+    const byPartition = new Map(committed.map((each) => [`${each.partition}/${each.topic}`, each]))
+    const wanted =
+      topics ??
+      Array.from(
+        Map.groupBy(committed, ({ topic }) => topic),
+        ([name, offsets]) => ({ name, partitionIndexes: offsets.map((each) => each.partition) }),
+      )
+    const answers = wanted.map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => {
+        const { offset = -1, metadata = '' } = byPartition.get(`${partitionIndex}/${name}`) ?? {}
+        return { partitionIndex, committedOffset: offset, metadata, errorCode }
+      }),
+    }))
+    return { groupId, errorCode, topics: answers }
+  }
+}
+
+type WantedCommit = Request<'OffsetCommit'>['topics'][number]['partitions'][number]
+
+/** Tools show the offsets only of groups whose type is `consumer`. */
+function summaryOf(groupId: string, group: Group | undefined) {
+  return {
+    groupId,
+    groupState: group?.state ?? 'Empty',
+    protocolType: group?.protocolType || 'consumer',
+  }
+}
+
+function isGroupId(text: string): boolean {
+  return text.length > 0 && text.length <= GROUP_ID_LENGTH_MAX
+}
+
+function groupCodeOf(refusal: Refusal): number {
+  if (refusal.kind === 'invalid-name') return ERROR.invalidGroupId
+  return failureOf(refusal, ERROR.coordinatorNotAvailable).errorCode
+}
+
+function commitCodeOf(refusal: Refusal): number {
+  const isTooMuch = refusal.kind === 'too-large' || refusal.kind === 'quota-exceeded'
+  return isTooMuch ? ERROR.invalidCommitOffsetSize : groupCodeOf(refusal)
+}

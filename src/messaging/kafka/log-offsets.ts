@@ -1,0 +1,64 @@
+/** The requests about the ends of a log. */
+import { err, ok } from '../../base/result.ts'
+import type { Broker, Outcome, Partition, TimedOffset } from '../broker.ts'
+import { Absence } from './absence.ts'
+import { answerInTurn } from './answers.ts'
+import { ERROR, failureOf } from './errors.ts'
+import type { Request, Response } from './messages.ts'
+
+const LATEST = -1
+const EARLIEST = -2
+
+export async function listOffsets(
+  broker: Broker,
+  request: Request<'ListOffsets'>,
+): Promise<Response<'ListOffsets'>> {
+  // The end that a replaced owner knows is out of date.
+  const confirmed = await broker.confirm()
+  const absence = new Absence(broker)
+  const find = async (name: string, index: number, timestampMs: number) => {
+    if (!confirmed.ok) return confirmed
+    const partition = broker.topic(name)?.partitions[index]
+    if (partition !== undefined) return offsetAt(partition, timestampMs)
+    return err(await absence.ofPartition(name, index))
+  }
+  const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
+    name,
+    partitions: await answerInTurn(partitions, async ({ partitionIndex, timestamp }) => {
+      const found = await find(name, partitionIndex, timestamp)
+      if (!found.ok) return { partitionIndex, ...failureOf(found.error, ERROR.notLeaderOrFollower) }
+      const { offset = -1, timestampMs = -1 } = found.value ?? {}
+      return { partitionIndex, offset, timestamp: timestampMs }
+    }),
+  }))
+  return { topics }
+}
+
+export async function deleteRecords(
+  broker: Broker,
+  request: Request<'DeleteRecords'>,
+): Promise<Response<'DeleteRecords'>> {
+  const absence = new Absence(broker)
+  const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
+    name,
+    partitions: await answerInTurn(partitions, async ({ partitionIndex, offset }) => {
+      const partition = broker.topic(name)?.partitions[partitionIndex]
+      const deleted = await partition?.deleteBefore(
+        offset === LATEST ? partition.endOffset : offset,
+      )
+      if (deleted?.ok) return { partitionIndex, lowWatermark: deleted.value }
+      const refusal = deleted?.error ?? (await absence.ofPartition(name, partitionIndex))
+      return { partitionIndex, lowWatermark: -1, ...failureOf(refusal, ERROR.notLeaderOrFollower) }
+    }),
+  }))
+  return { topics }
+}
+
+async function offsetAt(
+  partition: Partition,
+  timestampMs: number,
+): Promise<Outcome<TimedOffset | undefined>> {
+  if (timestampMs === LATEST) return ok({ offset: partition.endOffset, timestampMs: -1 })
+  if (timestampMs === EARLIEST) return ok({ offset: partition.startOffset, timestampMs: -1 })
+  return partition.offsetAt(timestampMs)
+}

@@ -1,0 +1,108 @@
+/** The beginning of a connection: ApiVersions, and SASL PLAIN with a blueprint and a token. */
+import type { Socket } from 'node:net'
+import { concat } from '../../base/bytes.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { Gateway, Login } from '../gateway.tcp.ts'
+import { ERROR, SUCCESS } from './errors.ts'
+import {
+  answerApiVersions,
+  decodeRequest,
+  encodeResponse,
+  frameSizeOf,
+  SIZE_BYTES,
+} from './frame.ts'
+
+/** A token is far smaller. */
+const FRAME_BYTES_MAX = 16 * 1024
+
+/** A client needs four: ApiVersions twice, the handshake and its password. */
+const REQUESTS_MAX = 8
+
+const MECHANISM = 'PLAIN'
+
+const NEEDS_SASL =
+  'the client has not logged in: set security.protocol=SASL_PLAINTEXT or SASL_SSL, and ' +
+  'sasl.mechanism=PLAIN with the blueprint as user and a token as password'
+
+/** `answer` tells the client of its success: send it when the connection can be served. */
+type Accepted = { readonly login: Login; readonly answer: Uint8Array }
+
+/** `reason` is for the log, and absent if the client has just gone. */
+type Rejected = { readonly reason?: string; readonly answer?: Uint8Array }
+
+/** Reads from the paused `socket` exactly the requests of a login. */
+export async function logIn(socket: Socket, gateway: Gateway): Promise<Result<Accepted, Rejected>> {
+  let hasMechanism = false
+  for (let count = 0; count < REQUESTS_MAX; count++) {
+    const frame = await readFrame(socket)
+    if (!frame.ok) return frame
+    const decoded = decodeRequest(frame.value)
+    if (!decoded.ok) return err({ reason: decoded.error })
+    const request = decoded.value
+    if (request.name === 'ApiVersions') {
+      socket.write(concat(answerApiVersions(request)))
+    } else if (request.name === 'SaslHandshake') {
+      hasMechanism = request.body.mechanism === MECHANISM
+      const errorCode = hasMechanism ? ERROR.none : ERROR.unsupportedSaslMechanism
+      const answer = concat(encodeResponse(request, { errorCode, mechanisms: [MECHANISM] }))
+      if (!hasMechanism) return err({ reason: `the only SASL mechanism is ${MECHANISM}`, answer })
+      socket.write(answer)
+      if (request.version === 0) return logInUnframed(socket, gateway)
+    } else if (request.name === 'SaslAuthenticate' && hasMechanism) {
+      const login = await checkPassword(request.body.authBytes, gateway)
+      if (login.ok)
+        return ok({ login: login.value, answer: concat(encodeResponse(request, SUCCESS)) })
+      const reason = login.error.detail
+      // Clients give up for good on a failed authentication, but connect again after a close.
+      if (login.error.kind !== 'forbidden') return err({ reason })
+      const failure = { errorCode: ERROR.saslAuthenticationFailed, errorMessage: reason }
+      return err({ reason, answer: concat(encodeResponse(request, failure)) })
+    } else {
+      break
+    }
+  }
+  return err({ reason: NEEDS_SASL })
+}
+
+/** After version 0 of the handshake the password comes without a header. Success is an empty frame. */
+async function logInUnframed(
+  socket: Socket,
+  gateway: Gateway,
+): Promise<Result<Accepted, Rejected>> {
+  const frame = await readFrame(socket)
+  if (!frame.ok) return frame
+  const login = await checkPassword(frame.value, gateway)
+  if (!login.ok) return err({ reason: login.error.detail })
+  return ok({ login: login.value, answer: new Uint8Array(SIZE_BYTES) })
+}
+
+/** RFC 4616: an identity to act as, which is ignored, the user and the password. */
+function checkPassword(message: Uint8Array, gateway: Gateway): ReturnType<Gateway['login']> {
+  const [, user = '', token = ''] = Buffer.from(message).toString().split('\0')
+  return gateway.login(user, token)
+}
+
+async function readFrame(socket: Socket): Promise<Result<Uint8Array, Rejected>> {
+  const prefix = await readBytes(socket, SIZE_BYTES)
+  if (prefix === undefined) return err({})
+  const size = frameSizeOf(prefix, FRAME_BYTES_MAX)
+  if (!size.ok) return err({ reason: `before the login, ${size.error}` })
+  const frame = await readBytes(socket, size.value)
+  return frame === undefined ? err({}) : ok(frame)
+}
+
+/** Undefined if the connection ends before. */
+function readBytes(socket: Socket, size: number): Promise<Uint8Array | undefined> {
+  return new Promise((resolve) => {
+    const attempt = () => {
+      const bytes: Buffer | null = size === 0 ? Buffer.alloc(0) : socket.read(size)
+      if (bytes === null && socket.readable) return
+      for (const event of EVENTS) socket.off(event, attempt)
+      resolve(bytes?.length === size ? bytes : undefined)
+    }
+    for (const event of EVENTS) socket.on(event, attempt)
+    attempt()
+  })
+}
+
+const EVENTS = ['readable', 'end', 'close']

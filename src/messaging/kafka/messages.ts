@@ -1,0 +1,86 @@
+/** The types of Kafka's requests and responses, derived from their definitions. */
+import { DEFINITIONS } from './definitions.ts'
+
+export type ApiName = keyof typeof DEFINITIONS
+
+/** Fields that the request's version lacks have their defaults. A UUID is 32 hex digits. */
+export type Request<Name extends ApiName> = Decoded<(typeof DEFINITIONS)[Name]['request']>
+
+/** Fields that are left out get their defaults, and those that the version lacks are ignored. */
+export type Response<Name extends ApiName> = Encodable<(typeof DEFINITIONS)[Name]['response']>
+
+export type Definition = {
+  readonly key: number
+  readonly min: number
+  readonly max: number
+  /** From this version on, lengths are varints and each structure ends with tagged fields. */
+  readonly flexibleFrom?: number
+  readonly request: Fields
+  readonly response: Fields
+}
+
+/** In the order in which they are sent. */
+export type Fields = Readonly<Record<string, Field>>
+
+/** It has either a `type` or `fields`. */
+export type Field = {
+  readonly type?: keyof Primitives
+  readonly fields?: Fields
+  readonly array?: true
+  /** The first and the last version that have the field. */
+  readonly from?: number
+  readonly to?: number
+  readonly nullableFrom?: number
+  readonly default?: number | boolean | null
+}
+
+const NAMES = new Map<number, ApiName>(
+  Object.entries(DEFINITIONS).map(([name, { key }]) => [key, name as ApiName]),
+)
+
+/** Undefined if that request is not served. */
+export function apiNameOf(key: number): ApiName | undefined {
+  return NAMES.get(key)
+}
+
+export function definitionOf(name: ApiName): Definition {
+  return DEFINITIONS[name]
+}
+
+type Primitives = {
+  bool: boolean
+  int8: number
+  int16: number
+  int32: number
+  int64: number
+  string: string
+  uuid: string
+  bytes: Uint8Array
+  records: Uint8Array
+}
+
+type Decoded<Struct> = {
+  readonly [Key in keyof Struct]: Wrapped<
+    Struct[Key],
+    Struct[Key] extends { fields: infer Inner } ? Decoded<Inner> : PrimitiveOf<Struct[Key]>
+  >
+}
+
+type Encodable<Struct> = {
+  readonly [Key in keyof Struct]?: Wrapped<
+    Struct[Key],
+    Struct[Key] extends { fields: infer Inner }
+      ? Encodable<Inner>
+      : Struct[Key] extends { type: 'records' }
+        ? readonly Uint8Array[]
+        : PrimitiveOf<Struct[Key]>
+  >
+}
+
+type PrimitiveOf<Of> = Of extends { type: infer Type extends keyof Primitives }
+  ? Primitives[Type]
+  : never
+
+type Wrapped<Of, Value> =
+  | (Of extends { array: true } ? readonly Value[] : Value)
+  | (Of extends { nullableFrom: number } ? null : never)

@@ -1,0 +1,114 @@
+import type { Broker } from '../broker.ts'
+import type { Endpoint } from './endpoint.ts'
+import { ERROR } from './errors.ts'
+import { fetchRecords } from './fetch.driver.ts'
+import { answerApiVersions, encodeResponse, type RequestFrame } from './frame.ts'
+import type { GroupRequests } from './group/requests.driver.ts'
+import { deleteRecords, listOffsets } from './log-offsets.ts'
+import type { Response } from './messages.ts'
+import { describeCluster, findCoordinator, metadata } from './metadata.ts'
+import { initProducerId, Producing } from './produce.ts'
+import {
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  describeConfigs,
+  incrementalAlterConfigs,
+} from './topic-admin.ts'
+
+/** What the node that a client has reached knows of it. */
+export type Origin = { readonly endpoint: Endpoint; readonly clientHost: string }
+
+/** The pieces of a frame, which are none with `acks=0`; or the reason to close the connection. */
+export type Answer = readonly Uint8Array[] | { readonly closeBecause: string }
+
+/** Answers the requests of one authenticated connection. */
+export class Session {
+  readonly #broker: Broker
+  readonly #groups: GroupRequests
+  readonly #origin: Origin
+  readonly #producing: Producing
+
+  constructor(broker: Broker, groups: GroupRequests, origin: Origin) {
+    this.#broker = broker
+    this.#groups = groups
+    this.#origin = origin
+    this.#producing = new Producing(broker)
+  }
+
+  /** `signal` ends a long poll. A Produce request has its place in the log when this returns. */
+  async answer(request: RequestFrame, signal: AbortSignal): Promise<Answer> {
+    const broker = this.#broker
+    const groups = this.#groups
+    const { endpoint, clientHost } = this.#origin
+    const { version, clientId } = request
+    switch (request.name) {
+      case 'Produce': {
+        const response = await this.#producing.produce(request.body)
+        return request.body.acks === 0
+          ? unacknowledged(response)
+          : encodeResponse(request, response)
+      }
+      case 'InitProducerId':
+        return encodeResponse(request, initProducerId(broker, request.body))
+      case 'Fetch':
+        return encodeResponse(request, await fetchRecords(broker, request.body, version, signal))
+      case 'ListOffsets':
+        return encodeResponse(request, await listOffsets(broker, request.body))
+      case 'DeleteRecords':
+        return encodeResponse(request, await deleteRecords(broker, request.body))
+
+      case 'ApiVersions':
+        return answerApiVersions(request)
+      case 'Metadata':
+        return encodeResponse(request, await metadata(broker, endpoint, request.body, version))
+      case 'DescribeCluster':
+        return encodeResponse(request, describeCluster(broker, endpoint))
+      case 'FindCoordinator':
+        return encodeResponse(request, findCoordinator(endpoint, request.body))
+      case 'SaslHandshake':
+      case 'SaslAuthenticate':
+        return encodeResponse(request, { errorCode: ERROR.illegalSaslState })
+
+      case 'JoinGroup': {
+        const client = { version, clientId, clientHost }
+        return encodeResponse(request, await groups.join(request.body, client))
+      }
+      case 'SyncGroup':
+        return encodeResponse(request, await groups.sync(request.body))
+      case 'Heartbeat':
+        return encodeResponse(request, await groups.heartbeat(request.body))
+      case 'LeaveGroup':
+        return encodeResponse(request, await groups.leave(request.body, version))
+      case 'OffsetCommit':
+        return encodeResponse(request, await groups.commitOffsets(request.body))
+      case 'OffsetFetch':
+        return encodeResponse(request, await groups.fetchOffsets(request.body, version))
+      case 'DescribeGroups':
+        return encodeResponse(request, await groups.describe(request.body))
+      case 'ListGroups':
+        return encodeResponse(request, await groups.list(request.body))
+      case 'DeleteGroups':
+        return encodeResponse(request, await groups.delete(request.body))
+
+      case 'CreateTopics':
+        return encodeResponse(request, await createTopics(broker, request.body))
+      case 'DeleteTopics':
+        return encodeResponse(request, await deleteTopics(broker, request.body))
+      case 'CreatePartitions':
+        return encodeResponse(request, await createPartitions(broker, request.body))
+      case 'DescribeConfigs':
+        return encodeResponse(request, await describeConfigs(broker, request.body))
+      case 'IncrementalAlterConfigs':
+        return encodeResponse(request, await incrementalAlterConfigs(broker, request.body))
+    }
+  }
+}
+
+/** With `acks=0`, a closed connection is the only way to tell the producer of an error. */
+function unacknowledged({ responses = [] }: Response<'Produce'>): Answer {
+  const failed = responses
+    .flatMap(({ partitionResponses = [] }) => partitionResponses)
+    .find(({ errorCode }) => errorCode)
+  return failed === undefined ? [] : { closeBecause: `with acks=0: ${failed.errorMessage}` }
+}
