@@ -1,0 +1,76 @@
+import { sortVersions } from '../model/version.ts'
+import { parseVersionRange } from '../model/version-range.ts'
+import type { Dependency } from './dependency.ts'
+import type { EffectivePom, EffectivePoms } from './effective-poms.ts'
+import { formatGav, type Gav, type PomSource } from './pom-source.ts'
+import { isAbsolutePath } from './profile-activation.ts'
+
+/** What a dependency tree needs of an artifact's POM (Maven's artifact descriptor). */
+export type Descriptor = {
+  readonly dependencies: readonly Dependency[]
+  readonly relocation: Gav | undefined
+  /** Why its dependencies are not known. */
+  readonly fault: string | undefined
+  /** Why Maven, with a warning, takes the artifact without dependencies. */
+  readonly warning: string | undefined
+}
+
+/** The descriptors and version lists of one resolution; each is read once. */
+export class Descriptors {
+  readonly #poms: EffectivePoms
+  readonly #source: PomSource
+  readonly #descriptors = new Map<string, Promise<Descriptor>>()
+  readonly #versions = new Map<string, Promise<readonly string[]>>()
+
+  constructor(poms: EffectivePoms, source: PomSource) {
+    this.#poms = poms
+    this.#source = source
+  }
+
+  of(gav: Gav): Promise<Descriptor> {
+    const name = formatGav(gav)
+    const known = this.#descriptors.get(name) ?? this.#poms.of(gav).then((it) => describe(name, it))
+    this.#descriptors.set(name, known)
+    return known
+  }
+
+  /** The versions that a dependency allows, ascending: its own, or the listed ones in its range. */
+  async versionsOf({ groupId, artifactId, version }: Gav): Promise<readonly string[]> {
+    const isWithin = parseVersionRange(version)
+    if (isWithin === undefined) return [version]
+    const exact = /^\[([^,*]+)\]$/.exec(version)?.[1]
+    if (exact !== undefined) return [exact.trim()]
+    const name = `${groupId}:${artifactId}`
+    const listed = this.#versions.get(name) ?? this.#list(groupId, artifactId)
+    this.#versions.set(name, listed)
+    return (await listed).filter(isWithin)
+  }
+
+  async #list(groupId: string, artifactId: string): Promise<readonly string[]> {
+    if (!IDENTIFIER.test(groupId) || !IDENTIFIER.test(artifactId)) return []
+    return sortVersions((await this.#source.versions?.(groupId, artifactId)) ?? [])
+  }
+}
+
+const IDENTIFIER = /^[\w.-]+$/
+
+function describe(name: string, pom: EffectivePom | undefined): Descriptor {
+  const none = { dependencies: [], relocation: undefined, fault: undefined, warning: undefined }
+  if (pom === undefined) return { ...none, warning: `${name} has no POM` }
+  const { dependencies, relocation, faults } = pom
+  if (faults.length > 0) return { ...none, fault: faults[0] }
+  const invalid = dependencies.find(isInvalid)
+  if (invalid !== undefined) {
+    const where = `${invalid.groupId}:${invalid.artifactId}`
+    return { ...none, warning: `the POM of ${name} is invalid at its dependency ${where}` }
+  }
+  const isMoved = relocation !== undefined && formatGav(relocation) !== name
+  return { ...none, dependencies, relocation: isMoved ? relocation : undefined }
+}
+
+/** What Maven's validator takes for an error even in a POM from a repository. */
+function isInvalid({ groupId, artifactId, version, scope, systemPath }: Dependency): boolean {
+  const hasValidPath = scope === 'system' ? isAbsolutePath(systemPath) : systemPath === ''
+  const hasValidName = IDENTIFIER.test(groupId) && IDENTIFIER.test(artifactId)
+  return version === '' || !hasValidName || !hasValidPath
+}
