@@ -163,6 +163,8 @@ export const Applied = z.extend(Revision, {
   superfluous: z.optional(Texts),
   /** The tables of the file as they were understood, with all defaults. */
   settings: z.optional(z.record(z.string(), z.unknown())),
+  /** By the name of each thin slice, the coordinates of its dependencies in their order. */
+  classPaths: z.optional(z.record(z.string(), Texts)),
   /** Warnings. */
   notes: z.optional(Texts),
 })

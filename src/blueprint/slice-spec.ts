@@ -20,6 +20,8 @@ export type SliceSpec = {
   readonly startTimeoutMs: number
   /** The version of Java to run it on; the newest if undefined. */
   readonly java?: number | undefined
+  /** `pom`: the jar runs with the dependencies that its POM declares. */
+  readonly classpath?: 'pom' | undefined
   /** A value `secret:<name>` is replaced by the secret of that name. */
   readonly env: Readonly<Record<string, string>>
   readonly args: readonly string[]

@@ -45,6 +45,9 @@ const Settings = z.strictObject({
   health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
   startTimeout: Duration.prefault(DEFAULT_START_TIMEOUT),
   java: z.int('must be the number of a Java version, such as 21').min(8).optional(),
+  classpath: z
+    .literal('pom', 'must be "pom", or left out for a jar that has all it needs')
+    .optional(),
   env: z.record(VariableName, Text).default({}),
   args: z.array(Text).default([]),
   files: z
@@ -101,6 +104,7 @@ export function sliceOf(key: string, settings: z.output<typeof Settings>): Slice
     ports: settings.ports.length > 0 ? [...new Set(settings.ports)] : undefined,
     healthPort,
     isWorker: !settings.port || undefined,
+    classpath: settings.classpath,
   }
 }
 

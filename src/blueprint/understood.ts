@@ -29,6 +29,7 @@ function settingsOf(slice: SliceSpec): object {
     health: healthPort === undefined ? health : `${healthPort}:${health}`,
     start_timeout: durationText(slice.startTimeoutMs),
     java: slice.java,
+    classpath: slice.classpath,
     port: !slice.isWorker,
     ports: slice.ports,
     singleton: slice.isSingleton,

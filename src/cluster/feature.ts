@@ -34,6 +34,8 @@ export const FEATURES = {
   'route-options': 5,
   /** Slices with `files`, `ports` or `port = false`, and the binary secrets for their files. */
   'program-settings': 5,
+  /** Slices whose class path comes from their POM. */
+  'class-paths': 5,
   /** `min_healthy_time`, and `healthyMs` in reports. Sent at once: older nodes just do not wait. */
   'healthy-time': 5,
   /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */

@@ -23,6 +23,13 @@ export function manifestOfExtracted(
   ]
 }
 
+/** The usual name of a jar, by which Tomcat and others decide whether to scan it. */
+export function fileNameOf(artifact: string): string {
+  const parts = artifact.split(':')
+  const classifier = parts.length === 5 ? parts[3] : undefined
+  return `${[parts[1], parts.at(-1), classifier].filter(Boolean).join('-')}.jar`
+}
+
 function encodePath(path: string): string {
   return encodeURI(path).replace(/[#?]/g, encodeURIComponent)
 }

@@ -1,5 +1,5 @@
 import { createWriteStream } from 'node:fs'
-import { access, chmod, mkdir, open, rename, rm } from 'node:fs/promises'
+import { access, chmod, copyFile, link, mkdir, open, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -8,9 +8,9 @@ import type { Entry, ZipFile } from 'yauzl'
 import { ZipFile as NewZipFile } from 'yazl'
 import { SingleFlight } from '../base/single-flight.ts'
 import { foldLine, MANIFEST_PATH, parseAttributes } from '../slice/index.ts'
-import { manifestOfExtracted, nameInExtracted } from './extracted.ts'
+import { fileNameOf, manifestOfExtracted, nameInExtracted } from './extracted.ts'
 import { readManifest, withJar } from './jar.disk.ts'
-import type { NestedClasses } from './program.ts'
+import type { ClassPath, NestedClasses } from './program.ts'
 
 /**
  * Unpacks a Spring Boot jar into `directory`, as its own tools do: the libraries as files, and the
@@ -23,6 +23,38 @@ export async function extractNested(
   directory: string,
 ): Promise<string> {
   await fill(directory, jar, (part, zip, entries) => extract(zip, entries, nested, part))
+  return join(directory, APPLICATION)
+}
+
+/**
+ * Links a thin jar and its libraries into `directory`, and returns a jar that has only a manifest
+ * with their class path. `java -jar` then honours attributes such as `Add-Opens`, which `-cp` would
+ * not. Rejects like `extractNested`.
+ */
+export async function linkClassPath(
+  jar: string,
+  mainClass: string,
+  { name, libraries }: ClassPath,
+  directory: string,
+): Promise<string> {
+  await fill(directory, jar, async (part, zip, entries) => {
+    const named = libraries.map(({ artifact, path }) => ({ name: fileNameOf(artifact), path }))
+    const paths: string[] = []
+    for (const [at, { name: file, path }] of [
+      { name: `${name}.jar`, path: jar },
+      ...named,
+    ].entries()) {
+      // Each has a folder of its own, so that no Class-Path in its manifest changes the order.
+      const folder = join(part, `${at}`)
+      await makeOpenDirectory(folder)
+      await link(path, join(folder, file)).catch(() => copyFile(path, join(folder, file)))
+      paths.push(`${at}/${file}`)
+    }
+    const attributes = parseAttributes(await readManifest(zip, entries))
+    const application = newJar(manifestOfExtracted(attributes, mainClass, paths))
+    application.end()
+    await write(join(part, APPLICATION), application.outputStream)
+  })
   return join(directory, APPLICATION)
 }
 
@@ -102,13 +134,7 @@ async function extract(
     await write(join(directory, LIBRARIES, name), contentOf(zip, entry))
   }
   const attributes = parseAttributes(await readManifest(zip, entries))
-  const lines = manifestOfExtracted(attributes, nested.mainClass, libraries)
-  // Manifest lines are folded by bytes.
-  const folded = [...lines, '', ''].map((line) => foldLine(Buffer.from(line).toString('latin1')))
-  const manifest = Buffer.from(folded.join('\r\n'), 'latin1')
-  const application = new NewZipFile()
-  application.on('error', (cause: Error) => (application.outputStream as Readable).destroy(cause))
-  application.addBuffer(manifest, MANIFEST_PATH)
+  const application = newJar(manifestOfExtracted(attributes, nested.mainClass, libraries))
   const folders = new Set<string>()
   for (const [path, entry] of entries) {
     const name = nameInExtracted(path, nested.classes, entries)
@@ -124,6 +150,16 @@ async function extract(
   }
   application.end()
   await write(join(directory, APPLICATION), application.outputStream)
+}
+
+/** A jar that has a manifest of these lines, and is open for more entries. */
+function newJar(lines: readonly string[]): NewZipFile {
+  // Manifest lines are folded by bytes.
+  const folded = [...lines, '', ''].map((line) => foldLine(Buffer.from(line).toString('latin1')))
+  const jar = new NewZipFile()
+  jar.on('error', (cause: Error) => (jar.outputStream as Readable).destroy(cause))
+  jar.addBuffer(Buffer.from(folded.join('\r\n'), 'latin1'), MANIFEST_PATH)
+  return jar
 }
 
 /** yauzl checks the length and leaves the checksum to its callers. */

@@ -11,14 +11,18 @@ import {
   type JarRefusal,
   type NestedClasses,
   type Program,
+  SLICE_HOST,
 } from './program.ts'
 
-/** Finds out what kind of program a jar is, without running it. */
-export async function inspectJar(path: string): Promise<Result<Program, JarRefusal>> {
+/** Finds out what kind of program a jar is, without running it. `isThin`: it gets a class path. */
+export async function inspectJar(
+  path: string,
+  { isThin = false } = {},
+): Promise<Result<Program, JarRefusal>> {
   const { size } = await stat(path)
   if (size === 0) return err({ detail: 'it is empty: build it again' })
   try {
-    return await withJar(path, inspect)
+    return await withJar(path, (zip, entries) => inspect(zip, entries, isThin))
   } catch (cause) {
     const reason = (cause as Error).message
     return err({ detail: `it is not a jar, or damaged (${reason}): build or upload it again` })
@@ -44,9 +48,13 @@ export async function withJar<T>(
 async function inspect(
   zip: ZipFile,
   entries: ReadonlyMap<string, Entry>,
+  isThin: boolean,
 ): Promise<Result<Program, JarRefusal>> {
   const text = await readManifest(zip, entries)
   const attributes = parseAttributes(text)
+  if (isThin && (attributes.has('slice-main') || attributes.has('start-class'))) {
+    return err({ detail: 'it contains all that it needs: leave out classpath = "pom"' })
+  }
   if (attributes.has('slice-main')) {
     const manifest = parseManifest(text)
     if (!manifest.ok) return manifest
@@ -55,9 +63,17 @@ async function inspect(
     if (entries.has(main)) return ok({ kind: 'module', main, artifact })
     return err({ detail: `Slice-Main names ${main}, which the jar lacks` })
   }
+  const sliceClass = attributes.get('slice-class')
+  if (sliceClass !== undefined) return inspectSlice(zip, entries, sliceClass)
   const mainClass = attributes.get('main-class')
   if (mainClass === undefined) return err({ detail: describeLibrary(entries.keys()) })
   const file = classFileOf(mainClass, entries)
+  if (isThin) {
+    // The main class may be in a dependency, as the launcher of Vert.x is.
+    const own = file ?? [...entries.keys()].find((name) => /^(?!META-INF).*\/.*\.class$/.test(name))
+    const javaLeast = Math.max(JAVA_LEAST, await javaOf(zip, own && entries.get(own)))
+    return ok({ kind: 'java', mainClass, javaLeast, isWar: false, usesPlay: false, isThin })
+  }
   if (file === undefined) return err({ detail: describeMissing(mainClass, attributes) })
   const nested = nestedIn(mainClass, attributes)
   const nestedFile = nested && classFileOf(nested.mainClass, entries, nested.classes)
@@ -73,6 +89,40 @@ async function inspect(
     usesPlay: entries.has('play/core/server/ProdServerStart.class'),
   })
 }
+
+/** A slice of the Java library. The library is its dependency, unless it was packed into it. */
+async function inspectSlice(
+  zip: ZipFile,
+  entries: ReadonlyMap<string, Entry>,
+  sliceClass: string,
+): Promise<Result<Program, JarRefusal>> {
+  const file = classFileOf(sliceClass, entries)
+  if (file === undefined)
+    return err({ detail: `Slice-Class names ${sliceClass}, which the jar lacks` })
+  return ok({
+    kind: 'java',
+    mainClass: SLICE_HOST,
+    javaLeast: Math.max(HOST_JAVA_LEAST, await javaOf(zip, entries.get(file))),
+    isWar: false,
+    usesPlay: false,
+    sliceClass,
+    isThin: true,
+    lacksHost: classFileOf(SLICE_HOST, entries) === undefined,
+  })
+}
+
+/** The POM that Maven has put into a jar; undefined when it has none, or those of several. */
+export function readEmbeddedPom(path: string): Promise<Uint8Array | undefined> {
+  return withJar(path, async (zip, entries) => {
+    const poms = [...entries.values()].filter(({ fileName }) => EMBEDDED_POM.test(fileName))
+    return poms.length === 1 ? readStart(zip, poms[0], POM_BYTES_MAX) : undefined
+  }).catch(() => undefined)
+}
+
+const EMBEDDED_POM = /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.xml$/
+
+/** As much as the repository reads of one. */
+const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
 /** The main section of the manifest; after it come digests, possibly many. */
 export async function readManifest(
@@ -90,8 +140,9 @@ export async function readManifest(
 function describeMissing(mainClass: string, attributes: ReadonlyMap<string, string>): string {
   const missing = `Main-Class names ${mainClass}, which the jar lacks`
   const others = attributes.get('class-path')?.split(' ', 1)[0]
-  if (others === undefined) return `${missing}: build it again`
-  return `${missing}: it needs files beside it, such as ${others}. Build one jar with everything in it; with Quarkus that is -Dquarkus.package.jar.type=uber-jar`
+  if (others === undefined)
+    return `${missing}: build it again, or set classpath = "pom" if a dependency has that class`
+  return `${missing}: it needs files beside it, such as ${others}. Set classpath = "pom" if those are the dependencies in its POM, or build one jar with everything in it; with Quarkus that is -Dquarkus.package.jar.type=uber-jar`
 }
 
 /** Only the plain launcher has a class path that can be derived from the jar. */
@@ -135,6 +186,7 @@ async function readStart(
 }
 
 const JAVA_LEAST = 8
+const HOST_JAVA_LEAST = 17
 const CLASS_HEAD_BYTES = 8
 
 /** The main section of a large application with its Class-Path has some ten kilobytes. */

@@ -4,13 +4,13 @@ import { dirname, extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { err, ok, type Result } from '../base/result.ts'
 import { SingleFlight } from '../base/single-flight.ts'
-import { extractAll, extractNested } from './extraction.disk.ts'
+import { extractAll, extractNested, linkClassPath } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
 import { jvmOptions, ownOptions, sharesClassesItself } from './jvm-options.ts'
 import { LISTENING } from './listening.ts'
 import type { HostedModule } from './module-host.driver.ts'
-import type { JarRefusal, Program } from './program.ts'
+import type { ClassPath, JarRefusal, Program } from './program.ts'
 import { shareClasses } from './shared-classes.process.ts'
 import {
   type InstanceIdentity,
@@ -21,6 +21,8 @@ import {
 export type LaunchOptions = {
   readonly jar: string
   readonly digest: string
+  /** For a thin jar. */
+  readonly classPath?: ClassPath | undefined
   /** The directory for unpacked jars, with a folder for each digest. */
   readonly directory: string
   /** The program's data directory, if it has one. */
@@ -51,10 +53,11 @@ export type PreparedLaunch = {
 export async function prepareLaunch(
   options: LaunchOptions,
 ): Promise<Result<PreparedLaunch, JarRefusal>> {
-  const { jar, digest, directory, data, env, platform, user, instance } = options
-  const program = await inspections.of(jar, () => inspectJar(jar))
+  const { jar, digest, directory, data, env, platform, user, instance, classPath } = options
+  const isThin = classPath !== undefined
+  const program = await inspections.of(`${jar} ${isThin}`, () => inspectJar(jar, { isThin }))
   if (!program.ok) return program
-  const home = join(directory, digest)
+  const home = join(directory, isThin ? `${digest}-${classPath.fingerprint}` : digest)
   const work = await makePrivateDirectory(join(home, `work-${user?.uid ?? 'node'}`), user)
   await chmod(home, 0o755)
   const cwd = data ?? (instance ? await makeWorkingDirectory(home, instance, user) : work)
@@ -113,12 +116,12 @@ async function startJava(
   paths: LaunchPaths,
 ): Promise<Result<Start, JarRefusal>> {
   const { memoryBytes, env, args, user } = options
-  const { javaLeast, usesPlay } = program
+  const { javaLeast, usesPlay, sliceClass } = program
   const { home, work } = paths
   const javas = await findJavas(process.env, user !== undefined)
   const java = chooseJava(javas, javaLeast, options.java)
   if (java === undefined) return err({ detail: describeMissing(javas, javaLeast, options.java) })
-  const jar = await jarToRun(program, options.jar, paths)
+  const jar = await jarToRun(program, options, paths)
   const own = ownOptions(env, java.version, new Map(Object.entries(options.files ?? {})))
   const hasPidFile = usesPlay && !own.some((option) => /^-D(play\.server\.)?pidfile\./.test(option))
   const ours = [...jvmOptions(memoryBytes, java.version, own), ...(hasPidFile ? NO_PID_FILE : [])]
@@ -127,7 +130,7 @@ async function startJava(
     : await shareClasses({ java, jar, home, work, user })
   return ok({
     command: java.path,
-    args: [...ours, ...sharing, '-jar', jar, ...args],
+    args: [...ours, ...sharing, '-jar', jar, ...(sliceClass ? [sliceClass] : []), ...args],
     // glibc gives each core several heaps, and keeps what was freed in each.
     env: { MALLOC_ARENA_MAX: '2' },
   })
@@ -138,7 +141,12 @@ type JavaProgram = Extract<Program, { kind: 'java' }>
 /** Play refuses to start beside the RUNNING_PID that a crash has left. */
 const NO_PID_FILE = ['-Dpidfile.path=/dev/null']
 
-async function jarToRun({ nested, isWar }: JavaProgram, jar: string, paths: LaunchPaths) {
+async function jarToRun(
+  { mainClass, nested, isWar }: JavaProgram,
+  { jar, classPath }: LaunchOptions,
+  paths: LaunchPaths,
+) {
+  if (classPath !== undefined) return linkClassPath(jar, mainClass, classPath, paths.files)
   // Unpacking only saves time.
   if (nested !== undefined) return extractNested(jar, nested, paths.files).catch(() => jar)
   if (!isWar) return jar

@@ -9,6 +9,12 @@ export type Program =
       readonly nested?: NestedClasses | undefined
       readonly isWar: boolean
       readonly usesPlay: boolean
+      /** The class that `mainClass`, the host of the Java library, runs as a slice. */
+      readonly sliceClass?: string | undefined
+      /** It needs the dependencies that its POM declares. */
+      readonly isThin?: boolean | undefined
+      /** The host of its `sliceClass` has to be among those. */
+      readonly lacksHost?: boolean | undefined
     }
   | {
       readonly kind: 'module'
@@ -17,6 +23,22 @@ export type Program =
       /** `groupId:artifactId:version` */
       readonly artifact: string
     }
+
+/** The Java library for slices, and its class that runs one. */
+export const SLICE_LIBRARY = 'dev.aether:aether-slice'
+export const SLICE_HOST = 'dev.aether.slice.SliceHost'
+
+/** A dependency of a thin jar: its coordinates in Maven's notation, and its file on this node. */
+export type Library = { readonly artifact: string; readonly path: string }
+
+/** What a thin jar runs with. */
+export type ClassPath = {
+  /** Of the slice. */
+  readonly name: string
+  /** Equal for equal libraries. */
+  readonly fingerprint: string
+  readonly libraries: readonly Library[]
+}
 
 /**
  * A Spring Boot jar has its libraries as jars inside, which its own loader opens: slowly, and
@@ -49,7 +71,7 @@ export function describeLibrary(names: Iterable<string>): string {
     return 'it is a war without a Main-Class, which needs a servlet container: make it executable, for instance with spring-boot-maven-plugin'
   }
   if (has(/\.class$/)) {
-    return 'it is a library: its manifest names no Main-Class. Build an executable jar with all that it needs, for instance with spring-boot-maven-plugin or maven-shade-plugin. If there is one with a classifier, name that: "groupId:artifactId:version:all"'
+    return 'it is a library: its manifest names no Main-Class. Name one with <mainClass> of maven-jar-plugin and set classpath = "pom", or build an executable jar with all that it needs, for instance with spring-boot-maven-plugin or maven-shade-plugin. If there is one with a classifier, name that: "groupId:artifactId:version:all"'
   }
   if (has(/\.(java|kt|scala|groovy)$/)) {
     return 'it has only sources: run the jar of the same name without -sources'

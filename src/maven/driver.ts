@@ -3,6 +3,7 @@ import * as z from 'zod/mini'
 import { assert } from '../base/assert.ts'
 import {
   type AuditRecorder,
+  type ClassPathQuery,
   defineMethod,
   defineSlice,
   type InlineContext,
@@ -78,6 +79,9 @@ export const slice = defineSlice({
     resolve: defineMethod(
       z.object({ repository: z.optional(z.string()), artifact: z.string() }),
       (input) => active(service).resolve(input.repository, input.artifact),
+    ),
+    classPath: defineMethod(z.custom<ClassPathQuery>(), (query) =>
+      active(service).classPath(query),
     ),
     artifacts: defineMethod(z.object({ repository: z.string(), groupId: z.string() }), (input) =>
       active(service).artifacts(input.repository, input.groupId),

@@ -1,6 +1,11 @@
 import type { Digest } from '../base/ids.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { createPrincipal, type Principal } from '../slice/index.ts'
+import {
+  type ClassPathQuery,
+  createPrincipal,
+  type Principal,
+  type ResolvedClassPath,
+} from '../slice/index.ts'
 import { findReadable, redact } from './access/readable.ts'
 import type { Deployer } from './deploy/deployer.ts'
 import type { Stored } from './deploy/upload.ts'
@@ -92,6 +97,12 @@ export class ArtifactService {
     const { sizeBytes, sums } = file.value.stored.record
     const bytes = pieces(this.#parts.store.blobs, source.value)
     return ok({ sizeBytes, sha256: sums.sha256, bytes })
+  }
+
+  /** Loads the resolver when it is first needed. */
+  async classPath(query: ClassPathQuery): Promise<Result<ResolvedClassPath, Refusal>> {
+    const { classPathOf } = await import('./dependencies/repository-class-path.ts')
+    return classPathOf(query, this.#parts)
   }
 
   /** The listed versions, ascending in Maven's order; empty when the artifact is unknown. */

@@ -1,4 +1,4 @@
-import { ok } from '../base/result.ts'
+import { err, ok } from '../base/result.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Artifacts } from '../platform/services/catalog.driver.ts'
 import { methodClient, type RepositoryMethods } from '../slice/index.ts'
@@ -13,6 +13,13 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
   const methods = repositoryMethods(slice)
   return {
     open: (artifact, repository) => methods.resolve({ repository, artifact }),
+    async classPath(query) {
+      const resolved = await methods.classPath(query)
+      if (resolved.ok || !resolved.error.detail.endsWith('has no method classPath')) return resolved
+      return err({
+        detail: `${slice.name} is too old for that: aether infra upgrade ${slice.name}`,
+      })
+    },
     async store(repository, artifact, content) {
       const stored = await methods.deploy({ repository, artifact, content, publisher: 'aether' })
       return stored.ok ? ok(undefined) : stored

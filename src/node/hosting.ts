@@ -8,7 +8,7 @@ import { localDisk } from '../storage/disk.ts'
 import { compareVersions } from './services/bundled.ts'
 
 type HostingParts = {
-  readonly cluster: Pick<Cluster, 'control' | 'isKnownByAll'>
+  readonly cluster: Pick<Cluster, 'control' | 'blobs' | 'isKnownByAll'>
   /** The data directory. */
   readonly data: string
   readonly newRequestId: () => RequestId
@@ -28,7 +28,7 @@ export function hostingFor(
   const isKnownByAll = () => cluster.isKnownByAll('min-version')
   return {
     freeSpace: () => localDisk.freeSpace(data),
-    artifactsInUse: () => artifactsInUse(control),
+    artifactsInUse: () => artifactsInUse(control, cluster.blobs),
     async requireVersion(version) {
       if (version !== undefined && !(await waitForFeature(isKnownByAll))) return err(OLDER_NODES)
       return setMinVersion({ control, newRequestId, compare: compareVersions }, service, version)

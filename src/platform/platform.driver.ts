@@ -17,7 +17,7 @@ import { Preparation } from './agent/preparation.driver.ts'
 import { RunnerConnection } from './agent/runner-connection.driver.ts'
 import { ownerOfSocket } from './agent/socket-owner.disk.ts'
 import { StatusReports } from './agent/status-reports.driver.ts'
-import { digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.ts'
+import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.ts'
 import { isSliceUser } from './agent/users.disk.ts'
 import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
 import { type AgedFigure, LoadMeter } from './autoscaler/load-meter.ts'
@@ -242,7 +242,10 @@ export class Platform {
     this.#agent.update()
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
     this.isKnown = true
-    const tidy = () => void this.jars.keep(digestsIn(this.state.records))
+    const tidy = () => {
+      const { records } = this.state
+      void this.jars.keep(digestsIn(records), classPathListsIn(records))
+    }
     this.#tidying = setInterval(tidy, TIDY_MS).unref()
   }
 

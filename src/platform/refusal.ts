@@ -26,6 +26,7 @@ const LACKS = {
   routes: 'knows no hosts in routes yet',
   'route-options': 'knows neither keep_prefix nor sticky yet',
   'program-settings': 'knows neither files nor ports nor port = false yet',
+  'class-paths': 'runs no thin jars yet',
   'service-descriptors': 'knows no descriptors of services yet',
 }
 

@@ -60,7 +60,13 @@ export {
 } from './principal.ts'
 export type { Problem } from './problem.ts'
 export type { Remote, RemoteAnswer, RemoteFailure, Remotes } from './remotes.ts'
-export type { RepositoryHost, RepositoryMethods, UpstreamReports } from './repository.ts'
+export type {
+  ClassPathQuery,
+  RepositoryHost,
+  RepositoryMethods,
+  ResolvedClassPath,
+  UpstreamReports,
+} from './repository.ts'
 export { boolean, integer } from './setting-types.ts'
 export {
   isSameName,

@@ -8,13 +8,33 @@ type Outcome<T> = Promise<Result<T, { readonly kind: string; readonly detail: st
 
 type Bytes = AsyncIterable<Uint8Array>
 
+type Opened = Outcome<{ readonly bytes: Bytes; readonly sha256: Digest }>
+
+export type ClassPathQuery = {
+  /** A jar of a hosted repository. */
+  readonly artifact: string
+  /** The POM inside the jar. It counts if the one beside the jar is missing or declares nothing. */
+  readonly embeddedPom: Uint8Array | undefined
+  /** For profiles: the version of Java, and the system as Node names it. */
+  readonly java: number
+  readonly platform: string
+  readonly arch: string
+  /** Dependencies come only from where it may read. */
+  readonly caller: Principal
+}
+
+export type ResolvedClassPath = {
+  /** In Maven's order. `open` fetches the jar from an upstream if it is not here. */
+  readonly jars: readonly { readonly artifact: string; open(): Opened }[]
+  readonly warnings: readonly string[]
+}
+
 /** The methods that the node calls. `artifact` is coordinates such as `g:a:v`. */
 export type RepositoryMethods = {
   /** Without a repository: from any hosted one. */
-  resolve(input: {
-    repository: string | undefined
-    artifact: string
-  }): Outcome<{ readonly bytes: Bytes; readonly sha256: Digest }>
+  resolve(input: { repository: string | undefined; artifact: string }): Opened
+  /** The runtime dependencies of a thin jar. Repositories of 0.2.0 lack this method. */
+  classPath(input: ClassPathQuery): Outcome<ResolvedClassPath>
   deploy(input: {
     repository: string
     artifact: string

@@ -76,7 +76,7 @@ it('knows a JavaScript slice by its manifest', async () => {
 })
 
 it.each<[string, readonly string[] | undefined, Files, string]>([
-  ['a library', [], [['com/example/Main.class', classFor(8)]], 'Build an executable jar'],
+  ['a library', [], [['com/example/Main.class', classFor(8)]], 'build an executable jar'],
   ['a sources jar', undefined, [['com/example/Main.java', '']], 'without -sources'],
   [
     'a javadoc jar',

@@ -1,12 +1,16 @@
 import { createHash } from 'node:crypto'
 import { createWriteStream } from 'node:fs'
-import { access, chmod, mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { access, chmod, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { concurrently } from '../../base/concurrently.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
+import type { Library } from '../../launch/program.ts'
+import { decodeClassPathList } from '../state/class-path-list.ts'
+import type { Jar } from '../state/records.ts'
 
 /**
  * The jars that this node runs, as files named by their digests; each comes from the blob store
@@ -31,19 +35,47 @@ export class JarFiles {
   /** The path of the jar, which is there when it resolves with ok. */
   async path(digest: Digest): Promise<Result<string, { readonly detail: string }>> {
     this.#neededMs.set(digest, performance.now())
-    const path = join(this.#directory, `${digest}.jar`)
+    const path = this.#pathOf(digest)
     if (await exists(path)) return ok(path)
     return this.#fetches.of(digest, () => this.#fetch(digest, path))
+  }
+
+  /** The files of the jars that a list names, in their order. */
+  async classPath(list: Digest): Promise<Result<readonly Library[], { readonly detail: string }>> {
+    const file = await this.path(list)
+    if (!file.ok) return file
+    const jars = await this.#listedIn(list)
+    if (jars === undefined) return err({ detail: 'the list of its dependencies cannot be read' })
+    let failure: { readonly detail: string } | undefined
+    await concurrently(jars, FETCHES_MAX, async ({ artifact, digest }) => {
+      const fetched = failure === undefined ? await this.path(digest) : undefined
+      if (fetched?.ok === false) failure = { detail: `${artifact}: ${fetched.error.detail}` }
+    })
+    if (failure !== undefined) return err(failure)
+    return ok(jars.map(({ artifact, digest }) => ({ artifact, path: this.#pathOf(digest) })))
+  }
+
+  /** Undefined when this node does not have the list. */
+  #listedIn(list: Digest): Promise<readonly Jar[] | undefined> {
+    return readFile(this.#pathOf(list))
+      .then(decodeClassPathList)
+      .catch(() => undefined)
+  }
+
+  #pathOf(digest: Digest): string {
+    return join(this.#directory, `${digest}.jar`)
   }
 
   /**
    * Removes all other jars and what was made of them, some time after they were needed last: a
    * version that is on its way out may still load classes, and one that is being applied is not in
-   * the records yet.
+   * the records yet. `lists` stay with the jars that they name.
    */
-  async keep(digests: ReadonlySet<Digest>): Promise<void> {
+  async keep(digests: ReadonlySet<Digest>, lists: readonly Digest[] = []): Promise<void> {
+    const listed = await Promise.all(lists.map((list) => this.#listedIn(list)))
+    const dependencies = listed.flatMap((jars = []) => jars.map(({ digest }) => digest))
     const now = performance.now()
-    for (const digest of digests) this.#neededMs.set(digest, now)
+    for (const digest of [...digests, ...lists, ...dependencies]) this.#neededMs.set(digest, now)
     for (const name of await readdir(this.#directory).catch(() => [])) {
       const digest = name.slice(0, DIGEST_LENGTH)
       if (now - (this.#neededMs.get(digest) ?? 0) < KEPT_MS) continue
@@ -90,6 +122,9 @@ export class JarFiles {
 }
 
 const DIGEST_LENGTH = 64
+
+/** Enough to hide the delay of other nodes; each holds up to a chunk in memory. */
+const FETCHES_MAX = 4
 
 /** Longer than a version takes to end, and than a blueprint takes to be applied. */
 const KEPT_MS = 10 * 60_000

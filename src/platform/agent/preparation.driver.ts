@@ -74,6 +74,9 @@ export class Preparation {
     this.#openDirectories()
     const jar = await this.#options.jars.path(slice.jar.digest)
     if (!jar.ok) return jar
+    const { dependencies } = slice
+    const libraries = dependencies && (await this.#options.jars.classPath(dependencies.list.digest))
+    if (libraries?.ok === false) return libraries
     const given = settingsOf(slice, secrets)
     if (!given.ok) return given
     const setup = service ? await this.#setUpService(slice.name, service) : this.#setUp(task)
@@ -86,6 +89,11 @@ export class Preparation {
     const launch = await prepareLaunch({
       jar: jar.value,
       digest: slice.jar.digest,
+      classPath: dependencies && {
+        name: slice.name,
+        fingerprint: dependencies.fingerprint,
+        libraries: libraries?.value ?? [],
+      },
       directory: join(directory, 'jars'),
       user,
       data,

@@ -116,6 +116,14 @@ export function digestsIn({ blueprints, services }: Records): ReadonlySet<Digest
   return new Set(jars.map(({ digest }) => digest))
 }
 
+/** The lists of the dependencies of those jars. */
+export function classPathListsIn({ blueprints }: Records): readonly Digest[] {
+  const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
+  return versions.flatMap(({ slices }) =>
+    slices.flatMap((it) => it.dependencies?.list.digest ?? []),
+  )
+}
+
 /** Where instances of services are listed; no blueprint can have this name. */
 export const SERVICE_OWNER = '(platform)'
 

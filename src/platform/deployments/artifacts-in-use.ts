@@ -1,6 +1,7 @@
-import type { ControlStore, Unavailable } from '../../base/port.ts'
+import type { BlobStore, ControlStore, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { jarsIn } from '../services/service-change.ts'
+import { readClassPathList } from '../state/class-path-list.ts'
 import {
   BLUEPRINTS,
   decodeBlueprintRecord,
@@ -16,6 +17,7 @@ import {
  */
 export async function artifactsInUse(
   control: ControlStore,
+  blobs: BlobStore,
 ): Promise<Result<readonly string[], Unavailable>> {
   const [blueprints, services] = await Promise.all([
     control.list(BLUEPRINTS),
@@ -27,7 +29,14 @@ export async function artifactsInUse(
   for (const { key, value } of blueprints.value) {
     const record = decodeBlueprintRecord(value)
     if (record === undefined) return err(unreadable(key))
-    jars.push(...versionsIn(record).flatMap(({ slices }) => slices.map(({ jar }) => jar)))
+    for (const { jar, dependencies } of versionsIn(record).flatMap(({ slices }) => slices)) {
+      const listed = dependencies
+        ? await readClassPathList(blobs, dependencies.list.digest)
+        : ok([])
+      if (!listed.ok)
+        return err({ kind: 'unavailable', reason: `${jar.artifact}: ${listed.error}` })
+      jars.push(jar, ...listed.value)
+    }
   }
   for (const { key, value } of services.value) {
     const record = decodeRecord<ServiceRecord>(value)

@@ -8,7 +8,7 @@ import {
   routeText,
   type SliceSpec,
 } from '../../blueprint/index.ts'
-import { readSettings } from '../../slice/index.ts'
+import { type Principal, readSettings } from '../../slice/index.ts'
 import { type ServiceDescriptor, schemaOfSettings } from '../../slice/service/index.ts'
 import { wantedOf } from '../scheduler/scheduler.ts'
 import type { DeployedSlice, Deployment, Records } from '../state/records.ts'
@@ -17,6 +17,8 @@ import type { DeployedSlice, Deployment, Records } from '../state/records.ts'
 export type Author = {
   readonly by: string
   readonly from: string
+  /** With whose rights the dependencies of thin jars are read. */
+  readonly reader: Principal
   /** The one blueprint that they may change, and only to other versions of its slices. */
   readonly releases?: string | undefined
 }

@@ -44,7 +44,7 @@ import {
 import type { Past, PlatformHistory } from './history.driver.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
-import { resolveSlice } from './slice-resolver.driver.ts'
+import { type ResolvedSlice, resolveSlice } from './slice-resolver.driver.ts'
 
 export type DeploymentsOptions = {
   readonly control: ControlStore
@@ -66,6 +66,12 @@ export type DeploymentsOptions = {
 }
 
 export type Applied = Deployment & DeploymentPlan
+
+type Checked = {
+  readonly deployment: Deployment
+  readonly resolved: readonly ResolvedSlice[]
+  readonly records: Records
+}
 
 /**
  * Applies, rolls back and deletes blueprints. Everything is checked before anything is written, and
@@ -95,7 +101,7 @@ export class Deployments {
       percent,
     }: { readonly isDryRun?: boolean; readonly percent?: number | undefined } = {},
   ): Promise<Result<Applied, PlatformRefusal>> {
-    const { isKnownByAll } = this.#options
+    const { isKnownByAll, jars } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
     if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(mixedCluster(feature))
     const { written: parsed, faults } = examineBlueprint(file)
@@ -106,10 +112,10 @@ export class Deployments {
     if (!admitted.ok) return faults.length > 0 ? invalid : admitted
     const checked = await this.#check(parsed, faults, author, { isDryRun, percent })
     if (!checked.ok) return checked
-    const { deployment, records } = checked.value
+    const { deployment, resolved, records } = checked.value
     const { slices } = deployment
-    const release = () => this.#kept.release(slices.map(({ jar }) => jar))
-    const plan = await planDeployment(admitted.value, deployment, records, this.#options.jars)
+    const release = () => this.#kept.release(slices)
+    const plan = await planDeployment(admitted.value, deployment, { records, resolved, jars })
     if (isDryRun) {
       await release()
       return ok({ ...deployment, ...plan })
@@ -137,6 +143,7 @@ export class Deployments {
     const features: PlatformFeature[] = [...routeFeaturesOf(blueprint)]
     if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
     if (blueprint.slices.some(({ autoscaling }) => autoscaling)) features.push('autoscaling')
+    if (blueprint.slices.some(({ classpath }) => classpath)) features.push('class-paths')
     if (blueprint.caches !== undefined) features.push('cache-settings')
     if (blueprint.services !== undefined) features.push('service-descriptors')
     const lacking = features.find((needed) => !isKnownByAll(needed))
@@ -154,10 +161,10 @@ export class Deployments {
   async #check(
     { blueprint, lineOf }: Written,
     fileFaults: readonly FaultAt[],
-    { by }: Author,
+    { by, reader }: Author,
     { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
-  ): Promise<Result<{ deployment: Deployment; records: Records }, PlatformRefusal>> {
-    const { services, statusReports, state, jars } = this.#options
+  ): Promise<Result<Checked, PlatformRefusal>> {
+    const { services, statusReports, state, jars, artifacts, isKnownByAll } = this.#options
     const required = await services.ensure(blueprint.requires, isDryRun || fileFaults.length > 0)
     if (!required.ok && !['invalid', 'not-found'].includes(required.error.kind)) return required
     await statusReports.ask()
@@ -174,9 +181,14 @@ export class Deployments {
       secrets,
       running,
       services: descriptors,
+      artifacts,
+      hosts: statusReports.hosts(),
+      reader,
+      isKnownByAll,
     }
-    const resolved = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
-    const slices = resolved.flatMap((slice) => (slice.ok ? slice.value : []))
+    const results = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
+    const resolved = results.flatMap((result) => (result.ok ? result.value : []))
+    const slices = resolved.map(({ slice }) => slice)
     const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
     const planned = withVersion(records.blueprints.get(blueprint.name)?.record, deployment, percent)
     const wanted = planned.ok
@@ -184,7 +196,7 @@ export class Deployments {
       : []
     const tooLarge = oversizeOf(deployment, wanted)
     const found = [
-      ...resolved.flatMap((slice) => (slice.ok ? [] : slice.error)),
+      ...results.flatMap((result) => (result.ok ? [] : result.error)),
       ...unknownSecrets(blueprint, records),
       ...invalidServiceSettings(blueprint, descriptors),
       ...takenRoutes(deployment, records),
@@ -193,8 +205,9 @@ export class Deployments {
     ]
     const located = found.map(({ path, detail }) => ({ line: lineOf(path), detail }))
     const faults = inOrder([...fileFaults, ...located])
-    if (faults.length === 0 && required.ok && planned.ok) return ok({ deployment, records })
-    await this.#kept.release(slices.map(({ jar }) => jar))
+    if (faults.length === 0 && required.ok && planned.ok)
+      return ok({ deployment, resolved, records })
+    await this.#kept.release(slices)
     if (!required.ok) return err({ ...required.error, ...(faults.length > 0 && { faults }) })
     if (!planned.ok && faults.length === 0) return planned
     const detail = fileFaults.length > 0 ? NOT_UNDERSTOOD : `${blueprint.name} cannot run as it is`
@@ -259,14 +272,14 @@ export class Deployments {
     }
     const { text, ...deployment } = past
     const slices: DeployedSlice[] = []
-    const release = () => this.#kept.release(slices.map(({ jar }) => jar))
+    const release = () => this.#kept.release(slices)
     for (const slice of deployment.slices) {
-      const jar = await this.#kept.keepAgain(slice.jar)
-      if (!jar.ok) {
+      const jars = await this.#kept.keepAgain(slice)
+      if (!jars.ok) {
         await release()
-        return err(unavailable(jar.error))
+        return err(unavailable(jars.error))
       }
-      slices.push({ ...slice, jar: jar.value })
+      slices.push({ ...slice, ...jars.value })
     }
     const again = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
     const written = await this.#commit(again, text, author)
@@ -376,7 +389,7 @@ export class Deployments {
   async #forget(versions: readonly Past[]): Promise<void> {
     for (const { name, revision, slices } of versions) {
       await this.#options.history.forget(name, revision)
-      await this.#kept.release(slices.map(({ jar }) => jar))
+      await this.#kept.release(slices)
     }
   }
 

@@ -1,8 +1,21 @@
+import { concurrently } from '../../base/concurrently.ts'
+import { sha256Hex } from '../../base/hash.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { parseSliceArtifact } from '../../blueprint/index.ts'
-import type { Artifacts } from '../services/catalog.driver.ts'
-import type { Jar } from '../state/records.ts'
+import type { ResolvedClassPath } from '../../slice/index.ts'
+import type { Artifacts, Opened } from '../services/catalog.driver.ts'
+import { encodeClassPathList, readClassPathList } from '../state/class-path-list.ts'
+import type { DeployedSlice, Jar, KeptClassPath } from '../state/records.ts'
+
+/** Enough to hide the delay of an upstream and of the disks, and few enough not to slow builds. */
+const JARS_AT_ONCE = 8
+
+/** A class path of which nothing is here would otherwise fill the screen. */
+const FAULTS_SHOWN = 5
+
+/** What is kept for a slice. */
+type Kept = Pick<DeployedSlice, 'jar' | 'dependencies'>
 
 /**
  * The jars of blueprints in the blob store. Each kept version has references of its own, so that
@@ -19,50 +32,109 @@ export class KeptJars {
 
   /**
    * Keeps the jar that the repository has for `artifact` now; refused with what speaks against it.
+   * `coordinates` are those of its file, in Maven's notation.
    */
-  async keep(artifact: string): Promise<Result<Jar, string>> {
-    const found = await this.#open(artifact)
+  async keep(artifact: string): Promise<Result<{ jar: Jar; coordinates: string }, string>> {
+    const { coordinates, found } = await this.#open(artifact)
     if (!found.ok) return err(found.error.detail)
     const stored = await this.#blobs.put(found.value.bytes, { digest: found.value.sha256 })
     if (!stored.ok) return err(`its jar cannot be kept: ${stored.error.kind}`)
     const { digest, sizeBytes, reference } = stored.value
-    return ok({ artifact, digest, reference, sizeBytes })
+    return ok({ jar: { artifact, digest, reference, sizeBytes }, coordinates })
   }
 
   /** The first file that exists of those that `artifact` may mean, or why the first does not. */
-  async #open(artifact: string): ReturnType<Artifacts['open']> {
+  async #open(artifact: string) {
     const [first = artifact, ...others] = parseSliceArtifact(artifact)?.candidates ?? []
     const found = await this.#artifacts.open(first)
     for (const other of found.ok ? [] : others) {
       const opened = await this.#artifacts.open(other)
-      if (opened.ok) return opened
+      if (opened.ok) return { coordinates: other, found: opened }
     }
-    return found
+    return { coordinates: first, found }
   }
 
-  /** The same jar under a further reference. */
-  async keepAgain(jar: Jar): Promise<Result<Jar, string>> {
-    const opened = await this.#blobs.get(jar.digest)
-    if (!opened.ok) return err(`the jar of ${jar.artifact} is ${opened.error.kind}`)
-    const reader = opened.value
+  /** Keeps all dependencies of a thin jar, or none. */
+  keepClassPath(jars: ResolvedClassPath['jars']): Promise<Result<KeptClassPath, string>> {
+    return this.#keepAll(jars, async ({ artifact, open }) => {
+      const opened = await open()
+      return opened.ok ? this.#keepDependency(artifact, opened.value) : err(opened.error.detail)
+    })
+  }
+
+  /** A blob only gets a further reference. The repository has small files in its records. */
+  async #keepDependency(artifact: string, { sha256, bytes }: Opened): Promise<Result<Jar, string>> {
+    const retained = await this.#blobs.retain(sha256)
+    const isMissing = !retained.ok && retained.error.kind === 'missing'
+    const stored = isMissing ? await this.#blobs.put(bytes, { digest: sha256 }) : retained
+    if (!stored.ok) return err(`${artifact} cannot be kept: ${stored.error.kind}`)
+    const { digest, sizeBytes, reference } = stored.value
+    return ok({ artifact, digest, reference, sizeBytes })
+  }
+
+  /** The same jars under further references. */
+  async keepAgain(slice: Kept): Promise<Result<Kept, string>> {
+    const jar = await this.#retain(slice.jar)
+    if (!jar.ok) return jar
+    if (slice.dependencies === undefined) return ok({ jar: jar.value })
+    const listed = await readClassPathList(this.#blobs, slice.dependencies.list.digest)
+    const kept = listed.ok ? await this.#keepAll(listed.value, (it) => this.#retain(it)) : listed
+    if (kept.ok) return ok({ jar: jar.value, dependencies: kept.value })
+    await this.#release([jar.value])
+    return kept
+  }
+
+  async #retain(jar: Jar): Promise<Result<Jar, string>> {
+    const retained = await this.#blobs.retain(jar.digest)
+    if (retained.ok) return ok({ ...jar, reference: retained.value.reference })
+    return err(`the jar of ${jar.artifact} cannot be kept: ${retained.error.kind}`)
+  }
+
+  /** Keeps each item with `keep`, and then their list. After a fault nothing stays. */
+  async #keepAll<Item>(
+    items: readonly Item[],
+    keep: (item: Item) => Promise<Result<Jar, string>>,
+  ): Promise<Result<KeptClassPath, string>> {
+    const results: Result<Jar, string>[] = []
+    let faultCount = 0
+    await concurrently(items.entries(), JARS_AT_ONCE, async ([at, item]) => {
+      if (faultCount >= FAULTS_SHOWN) return
+      const result = await keep(item).catch((cause: Error) => err(cause.message))
+      if (!result.ok) faultCount++
+      results[at] = result
+    })
+    const jars = results.flatMap((result) => (result.ok ? [result.value] : []))
+    const faults = results.flatMap((result) => (result.ok ? [] : [result.error]))
+    const kept =
+      faultCount > 0 ? err(faults.slice(0, FAULTS_SHOWN).join('; ')) : await this.#keepList(jars)
+    if (!kept.ok) await this.#release(jars)
+    return kept
+  }
+
+  async #keepList(jars: readonly Jar[]): Promise<Result<KeptClassPath, string>> {
     async function* bytes() {
-      for (;;) {
-        const piece = await reader.next()
-        if (!piece.ok) throw new Error(piece.error.kind)
-        if (piece.value === undefined) return
-        yield piece.value
-      }
+      yield encodeClassPathList(jars)
     }
-    try {
-      const stored = await this.#blobs.put(bytes(), { digest: jar.digest })
-      if (stored.ok) return ok({ ...jar, reference: stored.value.reference })
-      return err(`the jar of ${jar.artifact} cannot be kept: ${stored.error.kind}`)
-    } finally {
-      reader.close()
+    const stored = await this.#blobs.put(bytes())
+    if (!stored.ok) return err(`the list of its dependencies cannot be kept: ${stored.error.kind}`)
+    const { digest, reference } = stored.value
+    const fingerprint = sha256Hex(jars.map((jar) => `${jar.artifact} ${jar.digest}`).join('\n'))
+    return ok({ list: { digest, reference }, fingerprint: fingerprint.slice(0, 16) })
+  }
+
+  /** Releases the jars of slices. A list that cannot be read stays, with all that it names. */
+  async release(slices: readonly Kept[]): Promise<void> {
+    for (const { jar, dependencies } of slices) {
+      await this.#release([jar])
+      if (dependencies === undefined) continue
+      const listed = await readClassPathList(this.#blobs, dependencies.list.digest)
+      if (listed.ok) await this.#release([...listed.value, dependencies.list])
     }
   }
 
-  async release(jars: readonly Jar[]): Promise<void> {
-    for (const { digest, reference } of jars) await this.#blobs.release(digest, reference)
+  #release(blobs: readonly Pick<Jar, 'digest' | 'reference'>[]): Promise<void> {
+    return concurrently(blobs, JARS_AT_ONCE, async ({ digest, reference }) => {
+      await this.#blobs.release(digest, reference)
+    })
   }
 }

@@ -5,6 +5,7 @@ import type { JarFiles } from '../agent/jars.disk.ts'
 import { ownedRoutes, type RouteRecords, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Deployment } from '../state/records.ts'
 import { changesOf } from './changes.ts'
+import type { ResolvedSlice } from './slice-resolver.driver.ts'
 
 /** What a new version of a blueprint means. */
 export type DeploymentPlan = {
@@ -13,21 +14,34 @@ export type DeploymentPlan = {
   readonly superfluous: readonly string[]
   /** The blueprint as it was understood: the tables of its file, with all defaults. */
   readonly settings: Readonly<Record<string, object>>
+  /** By the name of each thin slice, the coordinates of its dependencies in their order. */
+  readonly classPaths: Readonly<Record<string, readonly string[]>> | undefined
   /** Warnings. */
   readonly notes: readonly string[]
+}
+
+type PlanParts = {
+  readonly records: RouteRecords
+  readonly resolved: readonly ResolvedSlice[]
+  readonly jars: JarFiles
 }
 
 export async function planDeployment(
   current: Deployment | undefined,
   next: Deployment,
-  records: RouteRecords,
-  jars: JarFiles,
+  { records, resolved, jars }: PlanParts,
 ): Promise<DeploymentPlan> {
+  const thin = resolved.flatMap(({ slice: { name }, classPath }) =>
+    classPath === undefined ? [] : { name, ...classPath },
+  )
+  const classPaths = Object.fromEntries(thin.map(({ name, artifacts }) => [name, artifacts]))
+  const warnings = thin.flatMap(({ name, warnings }) => warnings.map((it) => `${name}: ${it}`))
   return {
     changes: changesOf(current, next),
     superfluous: superfluousRoutes(next, ownedRoutes(records)),
     settings: tablesOf(next),
-    notes: await missingMethods(next, jars),
+    classPaths: thin.length > 0 ? classPaths : undefined,
+    notes: [...warnings, ...(await missingMethods(next, jars))],
   }
 }
 

@@ -1,19 +1,17 @@
 import { createHash } from 'node:crypto'
-import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Blueprint, Fault, SliceSpec } from '../../blueprint/index.ts'
 import { inspectJar } from '../../launch/jar.disk.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
-import type { DeployedSlice, Records } from '../state/records.ts'
+import type { DeployedSlice, Jar, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { secretOf } from './checks.ts'
-import type { KeptJars } from './kept-jars.driver.ts'
+import { type ClassPathParts, type PinnedClassPath, pinClassPath } from './class-path.driver.ts'
 
 /** What the slices of a blueprint are resolved against. */
-export type Resolution = {
+export type Resolution = ClassPathParts & {
   readonly blueprint: Blueprint
-  readonly kept: KeptJars
   readonly jars: JarFiles
   readonly secrets: Records['secrets']
   readonly running: readonly InstanceReport[]
@@ -21,28 +19,60 @@ export type Resolution = {
   readonly services: ReadonlyMap<string, ServiceDescriptor>
 }
 
-/** Resolves the slice's jar and keeps it from now on, or returns why it cannot run. */
+export type ResolvedSlice = {
+  readonly slice: DeployedSlice
+  readonly classPath: PinnedClassPath | undefined
+}
+
+/** Resolves the slice's jars and keeps them from now on, or returns why it cannot run. */
 export async function resolveSlice(
   slice: SliceSpec,
-  { blueprint, kept, jars, secrets, running, services }: Resolution,
-): Promise<Result<DeployedSlice, Fault>> {
+  resolution: Resolution,
+): Promise<Result<ResolvedSlice, Fault>> {
+  const { blueprint, kept, secrets, running, services } = resolution
   const path = ['slices', slice.artifact]
-  const jar = await kept.keep(slice.artifact)
-  if (!jar.ok) return err({ path, detail: jar.error })
-  const { digest } = jar.value
-  const file = await jars.path(digest)
-  const program = file.ok ? await inspectJar(file.value) : file
-  if (!program.ok) {
-    await kept.release([jar.value])
-    return err({ path, detail: program.error.detail })
+  const found = await kept.keep(slice.artifact)
+  if (!found.ok) return err({ path, detail: found.error })
+  const { jar } = found.value
+  const examined = await examine(slice, found.value, resolution)
+  if (!examined.ok) {
+    await kept.release([{ jar }])
+    return err({ path, detail: examined.error })
   }
-  const javaLeast = program.value.kind === 'java' ? program.value.javaLeast : undefined
-  const mayBeWorker = javaLeast !== undefined && !needsPort(slice, blueprint, running)
+  const { javaLeast, classPath } = examined.value
+  const dependencies = classPath?.kept
+  const isPortless = javaLeast !== undefined && !needsPort(slice, blueprint, running)
   const providers = [...services].flatMap(([name, { variables }]) =>
     Object.keys(variables).length > 0 ? name : [],
   )
-  const build = buildOf(slice, digest, secrets, providers)
-  return ok({ ...slice, jar: jar.value, javaLeast, build, mayBeWorker: mayBeWorker || undefined })
+  const build = buildOf(slice, jar.digest + (dependencies?.fingerprint ?? ''), secrets, providers)
+  const mayBeWorker = (isPortless && !examined.value.hasSliceClass) || undefined
+  return ok({ slice: { ...slice, jar, dependencies, javaLeast, build, mayBeWorker }, classPath })
+}
+
+type Examined = {
+  readonly javaLeast?: number
+  /** Its host listens for calls, so it is never a worker. */
+  readonly hasSliceClass?: boolean
+  readonly classPath?: PinnedClassPath
+}
+
+async function examine(
+  slice: SliceSpec,
+  { jar, coordinates }: { readonly jar: Jar; readonly coordinates: string },
+  resolution: Resolution,
+): Promise<Result<Examined, string>> {
+  const file = await resolution.jars.path(jar.digest)
+  if (!file.ok) return err(file.error.detail)
+  const inspected = await inspectJar(file.value, { isThin: slice.classpath === 'pom' })
+  if (!inspected.ok) return err(inspected.error.detail)
+  const program = inspected.value
+  if (program.kind !== 'java') return ok({})
+  const facts = { javaLeast: program.javaLeast, hasSliceClass: program.sliceClass !== undefined }
+  if (!program.isThin) return ok(facts)
+  const thin = { slice, coordinates, path: file.value, program }
+  const pinned = await pinClassPath(thin, resolution)
+  return pinned.ok ? ok({ ...facts, classPath: pinned.value }) : pinned
 }
 
 /** A version that hangs before it listens must not pass as a worker and replace one that does. */
@@ -63,11 +93,11 @@ function needsPort(
 
 /**
  * A digest of everything that an instance can notice, including changed secrets.
- * `providers` are the services that give it variables.
+ * `digest` stands for its jars; `providers` are the services that give it variables.
  */
 export function buildOf(
   { instances, autoscaling, isSingleton, isSticky, ...slice }: SliceSpec,
-  digest: Digest,
+  digest: string,
   secrets: Records['secrets'],
   providers: readonly string[],
 ): string {

@@ -2,7 +2,7 @@ import { utf8 } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { SERVICE_GROUP } from '../../slice/index.ts'
+import { type ClassPathQuery, type ResolvedClassPath, SERVICE_GROUP } from '../../slice/index.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
@@ -15,6 +15,8 @@ type Refusal = { readonly detail: string }
 export type Artifacts = {
   /** An artifact's main jar, from any hosted repository or from the one that is named. */
   open(artifact: string, repository?: string): Promise<Result<Opened, Refusal>>
+  /** The runtime dependencies of a thin jar, by its POM. */
+  classPath(query: ClassPathQuery): Promise<Result<ResolvedClassPath, Refusal>>
   /** Stores a jar, as an administrator would. */
   store(
     repository: string,

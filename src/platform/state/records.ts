@@ -30,9 +30,18 @@ export type Jar = {
   readonly sizeBytes: number
 }
 
+/** The dependencies of a thin jar. Each is kept like the jar, under a reference of its own. */
+export type KeptClassPath = {
+  /** The blob that lists them; see `class-path-list.ts`. */
+  readonly list: Pick<Jar, 'digest' | 'reference'>
+  /** Of their names and bytes in their order, so equal for equal class paths. */
+  readonly fingerprint: string
+}
+
 /** A slice as it runs. Instances of equal `build` are interchangeable. */
 export type DeployedSlice = SliceSpec & {
   readonly jar: Jar
+  readonly dependencies?: KeptClassPath | undefined
   /** A digest of everything that an instance can notice. */
   readonly build: string
   /** The least version of Java for its classes; undefined when it needs none. */

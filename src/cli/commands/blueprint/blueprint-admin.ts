@@ -48,6 +48,10 @@ type ApplyOptions = {
   readonly canary?: number | undefined
 }
 
+/** An apply that takes longer mostly waits for an upstream. */
+const QUICK_MS = 3_000
+const CHECKING = 'Checking the jars, and fetching the dependencies that are not here yet …\n'
+
 /** The same with the text of a blueprint. */
 export async function applyText(
   text: Uint8Array,
@@ -55,7 +59,10 @@ export async function applyText(
   session: Session,
 ): Outcome {
   const query = { 'dry-run': dryRun || undefined, canary }
+  const { stderr } = session.surroundings
+  const notice = setTimeout(() => stderr.isTTY && !session.json && stderr.write(CHECKING), QUICK_MS)
   const applied = await callApi(session.server, applyBlueprint, { query, body: text })
+  clearTimeout(notice)
   if (!applied.ok) return applied
   const { name, revision, slices, notes = [], changes = [], superfluous } = applied.value
   if (!session.json) {
@@ -69,7 +76,12 @@ export async function applyText(
       canary === undefined
         ? 'can be applied:'
         : `can get ${canary}% of the requests as a canary. Promoted, it changes:`
-    const lines = [`${name} ${how}`, ...changes.map(changeText), ...settingsText(applied.value)]
+    const lines = [
+      `${name} ${how}`,
+      ...changes.map(changeText),
+      ...classPathText(applied.value),
+      ...settingsText(applied.value),
+    ]
     return ok({ data: applied.value, text: [...lines, ...superfluousText(superfluous)].join('\n') })
   }
   if (!wait) {
@@ -78,6 +90,14 @@ export async function applyText(
   }
   const status = await untilHealthy(name, revision, session)
   return status.ok ? ok({ data: status.value, text: describe(status.value) }) : status
+}
+
+function classPathText({ classPaths = {} }: Applied): readonly string[] {
+  return Object.entries(classPaths).flatMap(([slice, artifacts]) => [
+    '',
+    plain(`The class path of ${slice}, after its own jar:`),
+    ...artifacts.map((artifact) => plain(`  ${artifact}`)),
+  ])
 }
 
 export async function list({ server }: Session): Outcome {

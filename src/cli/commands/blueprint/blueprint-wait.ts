@@ -88,7 +88,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
 }
 
 const THIN_JAR =
-  'The jar lacks a class, and the dependencies in its POM are not added to it: build one with everything in it, for instance with maven-shade-plugin.'
+  'The jar lacks a class. If a dependency in its POM has it, add --classpath pom to aether run, or classpath = "pom" to the slice in its blueprint.'
 
 function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
   const troubled = instances.filter(({ state }) => state !== 'healthy')

@@ -40,6 +40,7 @@ function defineRun(program: Command, run: Run): void {
     .option('--health <path>', 'path that answers with 2xx when the program is ready')
     .option('--route <route>', 'such as / or shop.example/; repeatable (default: /<name>/)', append)
     .option('--keep-prefix', 'pass on the whole path, to a program with its own context path')
+    .option('--classpath <pom>', 'for a thin jar: add the dependencies that its POM declares')
     .option('--no-port', 'for a worker that opens no port')
     .option('--start-timeout <duration>', 'how long it may take to start (default: 2m)')
     .option('--min-healthy-time <duration>', 'how long it has to stay healthy (default: 5s)')

@@ -13,6 +13,7 @@ export type RunFlags = {
   readonly name?: string
   readonly memory?: string
   readonly health?: string
+  readonly classpath?: string
   readonly route?: readonly string[]
   readonly keepPrefix?: boolean
   /** False with `--no-port`. */
@@ -62,7 +63,7 @@ export async function run(
   if (applied.ok) return applied
   // The line numbers refer to a generated file that the user has not seen.
   const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
-  const isElsewhere = !isFile && lines?.some((line) => line.includes('no repository has'))
+  const isElsewhere = !isFile && lines?.some((line) => line.includes('store it with'))
   const download = `Only what was deployed here runs. For a program of another server: aether resolve ${given} -o ${name}.jar && aether run ${name}.jar`
   return err({ ...applied.error, lines, ...(isElsewhere && { next: download }) })
 }
@@ -132,6 +133,7 @@ function blueprintText(
     instances: 1,
     memory: memory || undefined,
     health: health || undefined,
+    classpath: flags.classpath,
     start_timeout: secondsIfNumber(flags.startTimeout),
     port: port ? undefined : false,
     args: args.length > 0 ? args : undefined,
@@ -162,7 +164,8 @@ function secondsIfNumber(duration: string | undefined): string | undefined {
 }
 
 /** How a fault names its setting, such as `slices.run:shop:1-SNAPSHOT.memory`. */
-const SETTING_PATH = /^(?:blueprint|slices\.\S*?)\.(name|memory|health|env|\w+_time(?:out)?)\b/
+const SETTING_PATH =
+  /^(?:blueprint|slices\.\S*?)\.(name|memory|health|classpath|env|\w+_time(?:out)?)\b/
 
 function optionOf(_path: string, setting: string): string {
   return `--${setting.replaceAll('_', '-')}`

@@ -21,6 +21,12 @@ import { type Route, route } from '../route.ts'
 /** A blueprint names dozens of slices at most, and is control state, whose values have 64 KiB. */
 const BLUEPRINT_BYTES_MAX = 16 * 1_024
 
+/**
+ * Fetching the dependencies of a thin jar can take minutes. `102 Processing` keeps the command
+ * line waiting, which gives up after two minutes of silence.
+ */
+const PROCESSING_MS = 60_000
+
 /** An instance in one of these states is shown with the end of its log. */
 const TROUBLED: ReadonlySet<string> = new Set(['waiting', 'failed'])
 const EXCERPT_LINES = 10
@@ -76,12 +82,15 @@ function changeRoutes(platform: Platform): Route[] {
       const file = await readBytes(exchange, BLUEPRINT_BYTES_MAX)
       if (!file.ok) return file
       const { 'dry-run': isDryRun = false, canary: percent } = query
-      const applied = await deployments.apply(file.value, authorOf(exchange), { isDryRun, percent })
+      const interim = setInterval(() => exchange.response.writeProcessing(), PROCESSING_MS)
+      const applied = await deployments
+        .apply(file.value, authorOf(exchange), { isDryRun, percent })
+        .finally(() => clearInterval(interim))
       if (!applied.ok) return fromPlatform(applied)
-      const { changes, superfluous, settings } = applied.value
+      const { changes, superfluous, settings, classPaths } = applied.value
       const notes = [...applied.value.notes, ...platform.statusReports.notes()]
       if (isDryRun) exchange.response.statusCode = 200
-      return ok({ ...summaryOf(applied.value), changes, superfluous, settings, notes })
+      return ok({ ...summaryOf(applied.value), changes, superfluous, settings, classPaths, notes })
     }),
 
     route(deleteBlueprint, async ({ params, query, exchange }) =>
@@ -100,7 +109,7 @@ function changeRoutes(platform: Platform): Route[] {
 
 function authorOf({ principal, request }: Exchange): Author {
   const { name: by, releases } = principal
-  return { by, releases, from: request.socket.remoteAddress ?? '' }
+  return { by, releases, reader: principal, from: request.socket.remoteAddress ?? '' }
 }
 
 function summarized(result: Result<Revision, PlatformRefusal>): Result<Revision, ApiRefusal> {

@@ -1,0 +1,170 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import { Semaphore } from '../../base/semaphore.ts'
+import type { ClassPathQuery, ResolvedClassPath } from '../../slice/index.ts'
+import { parseMetadataHint } from '../metadata/metadata-hint.ts'
+import {
+  artifactPath,
+  type Coordinates,
+  formatCoordinates,
+  parseCoordinates,
+} from '../model/coordinates.ts'
+import { METADATA_FILE, parseLayout } from '../model/layout.ts'
+import { POM_BYTES_MAX } from '../model/pom.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import type { FoundFile } from '../read/found-file.ts'
+import type { Reader } from '../read/reader.ts'
+import { membersOf, type Repositories, type Repository } from '../repositories/repository.ts'
+import { bytesOf, pieces } from '../store/content.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { describeWay, resolveClassPath } from './class-path.ts'
+import { parseDeclaredPom } from './declared-pom.ts'
+import { formatGav, type Gav, type PomSource, type Withheld } from './pom-source.ts'
+import { systemPropertiesOf } from './profile-activation.ts'
+
+export type RepositoryParts = {
+  readonly repositories: Repositories
+  readonly reader: Reader
+  readonly store: ArtifactStore
+}
+
+/** Enough to hide the delay of an upstream, and few enough to leave it to the builds. */
+const READS_MAX = 8
+
+/** The class path of a jar of a hosted repository. Each `detail` is a clause. */
+export async function classPathOf(
+  query: ClassPathQuery,
+  parts: RepositoryParts,
+): Promise<Result<ResolvedClassPath, Refusal>> {
+  const project = parseCoordinates(query.artifact)
+  if (!project.ok) return err(refusal('invalid', project.error.detail))
+  const source = new RepositorySource(project.value, query, parts)
+  const system = systemPropertiesOf(query.java, query.platform, query.arch)
+  try {
+    const resolved = await resolveClassPath(project.value, source, system)
+    if (!resolved.ok) return err(refusal('invalid', resolved.error.detail))
+    const jars = resolved.value.jars.map(({ file, neededBy }) => ({
+      artifact: formatCoordinates(file),
+      open: () => source.open(file, describeWay(neededBy)),
+    }))
+    return ok({ jars, warnings: resolved.value.warnings })
+  } catch (cause) {
+    if (cause instanceof SourceFailure) return err(refusal('unavailable', cause.message))
+    throw cause
+  }
+}
+
+/** A repository or an upstream did not answer, so nothing can be said about the class path. */
+class SourceFailure extends Error {}
+
+/** Reads as a build of the caller would from `public`, and from the other hosted repositories. */
+class RepositorySource implements PomSource {
+  readonly #project: Gav
+  readonly #query: ClassPathQuery
+  readonly #parts: RepositoryParts
+  readonly #turns = new Semaphore(READS_MAX, Number.POSITIVE_INFINITY)
+
+  constructor(project: Gav, query: ClassPathQuery, parts: RepositoryParts) {
+    this.#project = project
+    this.#query = query
+    this.#parts = parts
+  }
+
+  async pom(gav: Gav): Promise<Uint8Array | Withheld | undefined> {
+    if (formatGav(gav) !== formatGav(this.#project)) {
+      return this.#turns.take(() => this.#read(gav, this.#repositoryFor(gav.groupId)))
+    }
+    const deployed = await this.#read(gav, this.#parts.repositories.allHosted())
+    return isEmptyPom(deployed) ? (this.#query.embeddedPom ?? deployed) : deployed
+  }
+
+  async versions(groupId: string, artifactId: string): Promise<readonly string[]> {
+    const layout = parseLayout(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)
+    if (layout.kind !== 'metadata') return []
+    const repository = this.#repositoryFor(groupId)
+    const read = await this.#parts.reader.metadata(repository, layout)
+    if (!read.ok && (read.error.kind === 'not-found' || isWithheld(read.error))) return []
+    const metadata = read.ok ? parseMetadataHint(read.value.bytes) : read
+    if (metadata.ok) return metadata.value.versions ?? []
+    const name = `${groupId}:${artifactId}`
+    throw new SourceFailure(`the versions of ${name} cannot be read: ${clauseOf(metadata.error)}`)
+  }
+
+  /** `way` says what needs the file. */
+  async open(file: Coordinates, way: string) {
+    const { reader, store } = this.#parts
+    const name = formatCoordinates(file)
+    const refuse = (why: Refusal) =>
+      err(
+        refusal(
+          why.kind,
+          why.kind === 'not-found'
+            ? `no repository has ${name}${way}. ${this.#hint()}`
+            : `${name}${way} is refused: ${clauseOf(why)}`,
+        ),
+      )
+    const found = await this.#find(file, this.#repositoryFor(file.groupId))
+    if (!found.ok) return refuse(found.error)
+    const source = await reader.source(found.value)
+    if (!source.ok) return refuse(source.error)
+    return ok({
+      sha256: found.value.stored.record.sums.sha256,
+      bytes: pieces(store.blobs, source.value),
+    })
+  }
+
+  #hint(): string {
+    if (!this.#query.caller.may('read')) return 'Only what this token may read counts'
+    const hasUpstream = this.#parts.repositories.proxies().length > 0
+    return hasUpstream ? 'Deploy it' : 'Deploy it, or add an upstream: aether repo add central'
+  }
+
+  async #read(gav: Gav, repository: Repository): Promise<Uint8Array | Withheld | undefined> {
+    const { reader, store } = this.#parts
+    const found = await this.#find({ ...gav, extension: 'pom' }, repository)
+    if (found.ok && found.value.stored.record.sizeBytes > POM_BYTES_MAX) {
+      return { reason: `its POM has more than ${POM_BYTES_MAX} bytes` }
+    }
+    const source = found.ok ? await reader.source(found.value) : found
+    const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+    if (bytes.ok) return bytes.value
+    if (bytes.error.kind === 'not-found') return undefined
+    if (isWithheld(bytes.error)) return { reason: clauseOf(bytes.error) }
+    throw new SourceFailure(`the POM of ${formatGav(gav)} cannot be read: ${clauseOf(bytes.error)}`)
+  }
+
+  async #find(file: Coordinates, repository: Repository): Promise<Result<FoundFile, Refusal>> {
+    const layout = parseLayout(artifactPath(file))
+    if (layout.kind !== 'artifact') return err(refusal('not-found', 'It names no file.'))
+    const found = await this.#parts.reader.file(repository, { ...layout, coordinates: file })
+    const isHidden =
+      !found.ok && found.error.namesOtherRepository && !this.#query.caller.may('read')
+    return isHidden ? err(refusal('not-found', 'No repository has it.')) : found
+  }
+
+  #repositoryFor(groupId: string): Repository {
+    const { repositories } = this.#parts
+    const usual = repositories.find('public')
+    const members = new Set([...(usual.ok ? membersOf(usual.value) : []), ...repositories.hosted()])
+    const readable = [...members].filter(({ name }) =>
+      this.#query.caller.may('read', { repository: name, groupId }),
+    )
+    return { type: 'group', name: 'public', members: readable }
+  }
+}
+
+/** Missing, or like the one that is made up for a jar that is deployed without its own. */
+function isEmptyPom(found: Uint8Array | Withheld | undefined): boolean {
+  if (found === undefined || 'reason' in found) return found === undefined
+  const pom = parseDeclaredPom(found)
+  if (!pom.ok) return false
+  const { parent, dependencies, profiles } = pom.value
+  return parent === undefined && dependencies.length + profiles.length === 0
+}
+
+function isWithheld({ kind }: Refusal): boolean {
+  return kind === 'blocked' || kind === 'withheld'
+}
+
+function clauseOf({ detail }: { readonly detail: string }): string {
+  return detail.replace(/\.$/, '')
+}

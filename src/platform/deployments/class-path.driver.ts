@@ -1,0 +1,60 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import type { Host, SliceSpec } from '../../blueprint/index.ts'
+import { readEmbeddedPom } from '../../launch/jar.disk.ts'
+import { type Program, SLICE_LIBRARY } from '../../launch/program.ts'
+import type { Principal } from '../../slice/index.ts'
+import { mixedCluster, type PlatformFeature } from '../refusal.ts'
+import type { Artifacts } from '../services/catalog.driver.ts'
+import type { KeptClassPath } from '../state/records.ts'
+import type { KeptJars } from './kept-jars.driver.ts'
+
+export type ClassPathParts = {
+  readonly kept: KeptJars
+  readonly artifacts: Artifacts
+  readonly hosts: readonly Host[]
+  /** Who applies the blueprint. Its slices get only dependencies that they may read. */
+  readonly reader: Principal
+  readonly isKnownByAll: (feature: PlatformFeature) => boolean
+}
+
+/** A thin jar of a blueprint, and the file in which this node has it. */
+type ThinJar = {
+  readonly slice: SliceSpec
+  /** In Maven's notation. */
+  readonly coordinates: string
+  readonly path: string
+  readonly program: Extract<Program, { kind: 'java' }>
+}
+
+export type PinnedClassPath = {
+  readonly kept: KeptClassPath
+  /** The coordinates of its jars, in their order. */
+  readonly artifacts: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+/** Resolves the dependencies of a thin jar and keeps them from now on, or says why not. */
+export async function pinClassPath(
+  { slice, coordinates, path, program }: ThinJar,
+  { kept, artifacts, hosts, reader, isKnownByAll }: ClassPathParts,
+): Promise<Result<PinnedClassPath, string>> {
+  if (!isKnownByAll('class-paths')) return err(mixedCluster('class-paths').detail)
+  const resolved = await artifacts.classPath({
+    artifact: coordinates,
+    embeddedPom: await readEmbeddedPom(path),
+    java: slice.java ?? Math.max(program.javaLeast, ...hosts.flatMap(({ javas }) => javas)),
+    platform: process.platform,
+    arch: process.arch,
+    caller: reader,
+  })
+  if (!resolved.ok) return err(`its class path cannot be resolved: ${resolved.error.detail}`)
+  const { jars, warnings } = resolved.value
+  const names = jars.map(({ artifact }) => artifact)
+  if (program.lacksHost && !names.some((name) => name.startsWith(`${SLICE_LIBRARY}:`))) {
+    return err(
+      `it has a Slice-Class, and its POM lacks the dependency ${SLICE_LIBRARY} in the scope compile`,
+    )
+  }
+  const classPath = await kept.keepClassPath(jars)
+  return classPath.ok ? ok({ kept: classPath.value, artifacts: names, warnings }) : classPath
+}

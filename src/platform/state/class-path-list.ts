@@ -1,0 +1,37 @@
+/** The blob that lists the jars of a class path: they are too many for the control state. */
+import { concat, utf8 } from '../../base/bytes.ts'
+import type { Digest } from '../../base/ids.ts'
+import type { BlobStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { decodeRecord, encodeRecord, type Jar } from './records.ts'
+
+export function encodeClassPathList(jars: readonly Jar[]): Uint8Array {
+  return utf8(encodeRecord({ jars }))
+}
+
+/** The jars in their order; undefined for what a newer Aether wrote in another form. */
+export function decodeClassPathList(bytes: Uint8Array): readonly Jar[] | undefined {
+  return decodeRecord<{ jars: readonly Jar[] }>(new TextDecoder('utf-8').decode(bytes))?.jars
+}
+
+export async function readClassPathList(
+  blobs: BlobStore,
+  digest: Digest,
+): Promise<Result<readonly Jar[], string>> {
+  const refuse = (why: string) => err(`the list of its dependencies is ${why}`)
+  const opened = await blobs.get(digest)
+  if (!opened.ok) return refuse(opened.error.kind)
+  const pieces: Uint8Array[] = []
+  try {
+    for (;;) {
+      const piece = await opened.value.next()
+      if (!piece.ok) return refuse(piece.error.kind)
+      if (piece.value === undefined) break
+      pieces.push(Uint8Array.from(piece.value))
+    }
+  } finally {
+    opened.value.close()
+  }
+  const jars = decodeClassPathList(concat(pieces))
+  return jars === undefined ? refuse('of a newer Aether') : ok(jars)
+}
