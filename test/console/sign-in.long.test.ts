@@ -14,7 +14,7 @@ test('asks for a token, refuses a wrong one, and asks again when it is revoked',
   const page = await openConsole(admin.url)
   await page.getByLabel('Token').fill('aether_wrong')
   await page.keyboard.press('Enter')
-  await see(page, 'Wrong credentials')
+  await see(page, 'This token is not known here')
   await checkPage(page, 'sign-in')
 
   await page.getByLabel('Token').fill(` ${token} `)

@@ -5,7 +5,7 @@
 import type { Endpoint, Infer, PathParams, Schema, Sent } from '../../api-types/endpoint.ts'
 import type { AdminSpec } from '../../slice/index.ts'
 import { encodePath, NODE_URL } from '../location.ts'
-import { ApiError, NO_ANSWER, refusalOf } from './api-error.ts'
+import { ApiError, NO_ANSWER, type Problem, problemOf, refusalOf } from './api-error.ts'
 import { storedToken, storeToken } from './stored-token.ts'
 
 export type RequestOptions = {
@@ -72,7 +72,18 @@ export function callRepository<Spec extends AdminSpec>(
   input: Sent<Spec, 'input'>,
   signal?: AbortSignal,
 ): Promise<Infer<Spec['output']>> {
-  return callService<Spec>('artifact-repo', name, input, signal)
+  return callService<Spec>('artifact-repo', name, input, signal).catch((cause: unknown) => {
+    // The refusals of a method have a kind, so without one there is no such method.
+    const { status, kind } = problemOf(cause)
+    throw status === 404 && kind === undefined ? new ApiError(OLD_REPOSITORY) : cause
+  })
+}
+
+const OLD_REPOSITORY: Problem = {
+  status: 501,
+  title: 'Not available',
+  detail: 'The version of the service artifact-repo that runs here is too old for this page.',
+  next: 'An administrator upgrades it: aether infra upgrade artifact-repo',
 }
 
 async function sendJson(path: string, value: unknown, options: RequestOptions): Promise<unknown> {

@@ -116,7 +116,7 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
 }
 
 function rightsOf({ isLogin, role, groupIds, repositories }: Token): string {
-  if (isLogin) return 'all of yours, from a sign-in'
+  if (isLogin) return 'all of yours'
   const where = repositories && `in ${repositories.join(', ')}`
   return [role, groupIds?.join(', '), where].filter(Boolean).join(' ')
 }

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { signInMethod, signInWithPassword } from '../../api-types/users.ts'
+import { problemOf } from '../api/api-error.ts'
 import { call } from '../api/client.ts'
 import { loadSession } from '../api/session.ts'
 import { storeToken } from '../api/stored-token.ts'
@@ -64,14 +65,20 @@ export function SignIn() {
   )
 }
 
+const UNKNOWN_TOKEN = 'This token is not known here. It may be incomplete, or revoked.'
+
 type FormProps = { readonly onToken: (token: string) => void }
 
 function TokenForm({ onToken }: FormProps) {
   const submit = async (values: FormValues) => {
     const token = values.text('token')
     // Other characters cannot be sent in a header.
-    if (!/^[\x21-\x7e]+$/.test(token)) throw new Error('This is no token: one begins with aether_.')
-    await loadSession(token)
+    if (!/^[\x21-\x7e]+$/.test(token)) throw new Error(UNKNOWN_TOKEN)
+    await loadSession(token).catch((cause: unknown) => {
+      // The node's own words explain how to send a token, which is not what went wrong here.
+      const { status, kind } = problemOf(cause)
+      throw status === 401 && kind === undefined ? new Error(UNKNOWN_TOKEN) : cause
+    })
     onToken(token)
   }
   return (
