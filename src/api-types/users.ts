@@ -89,6 +89,8 @@ export const whoAmI = endpoint({
     permissions: z.array(Permission),
     /** The name of the token, if it comes from a sign-in. */
     loginToken: z.optional(Word),
+    /** The one blueprint that the token of a release may update. */
+    releases: z.optional(z.string()),
   }),
 })
 

@@ -1,4 +1,89 @@
+import type { Session } from '../api/session.ts'
 import type { PageRoute } from '../page-route.ts'
 
+const isAdministrator = (session: Session) => session.may('administer')
+
+/** The token of a release may see and update its one application. */
+const mayRelease = (session: Session) =>
+  isAdministrator(session) || session.me.releases !== undefined
+
+const PLATFORM = 'Platform'
+const ADMINISTRATION = 'Administration'
+
 /** The pages of administrators, in the order of the navigation. */
-export const ADMIN_ROUTES: readonly PageRoute[] = []
+export const ADMIN_ROUTES: readonly PageRoute[] = [
+  {
+    path: '/cluster',
+    load: async () => (await import('./cluster/cluster-page.tsx')).ClusterPage,
+    isAllowed: (session) => session.may('read'),
+    link: { section: PLATFORM, label: 'Cluster', href: '/cluster', icon: 'server' },
+  },
+  {
+    path: '/applications',
+    load: async () => (await import('./applications/applications-page.tsx')).ApplicationsPage,
+    isAllowed: mayRelease,
+    link: { section: PLATFORM, label: 'Applications', href: '/applications', icon: 'grid' },
+  },
+  {
+    path: '/applications/:name/:tab?',
+    load: async () => (await import('./applications/application-page.tsx')).ApplicationPage,
+    isAllowed: mayRelease,
+  },
+  {
+    path: '/services',
+    load: async () => (await import('./services/services-page.tsx')).ServicesPage,
+    isAllowed: isAdministrator,
+    link: { section: PLATFORM, label: 'Services', href: '/services', icon: 'layers' },
+  },
+  {
+    path: '/services/:name',
+    load: async () => (await import('./services/service-page.tsx')).ServicePage,
+    isAllowed: isAdministrator,
+  },
+  {
+    path: '/repositories',
+    load: async () => (await import('./repositories/repositories-page.tsx')).RepositoriesPage,
+    isAllowed: isAdministrator,
+    link: {
+      section: ADMINISTRATION,
+      label: 'Repositories',
+      href: '/repositories',
+      icon: 'database',
+    },
+  },
+  {
+    path: '/repositories/:name',
+    load: async () => (await import('./repositories/repository-page.tsx')).RepositoryPage,
+    isAllowed: isAdministrator,
+  },
+  {
+    path: '/trash',
+    load: async () => (await import('./trash-page.tsx')).TrashPage,
+    isAllowed: (session) => session.maySomewhere('delete'),
+    link: { section: ADMINISTRATION, label: 'Trash', href: '/trash', icon: 'trash' },
+  },
+  {
+    path: '/blocks',
+    load: async () => (await import('./blocks-page.tsx')).BlocksPage,
+    isAllowed: (session) => session.maySomewhere('read'),
+    link: { section: ADMINISTRATION, label: 'Blocks', href: '/blocks', icon: 'block' },
+  },
+  {
+    path: '/access/:tab?',
+    load: async () => (await import('./access/access-page.tsx')).AccessPage,
+    isAllowed: isAdministrator,
+    link: { section: ADMINISTRATION, label: 'Access', href: '/access', icon: 'shield' },
+  },
+  {
+    path: '/audit/:tab?',
+    load: async () => (await import('./audit/audit-page.tsx')).AuditPage,
+    isAllowed: isAdministrator,
+    link: { section: ADMINISTRATION, label: 'Audit', href: '/audit', icon: 'list' },
+  },
+  {
+    path: '/backups',
+    load: async () => (await import('./backups-page.tsx')).BackupsPage,
+    isAllowed: isAdministrator,
+    link: { section: ADMINISTRATION, label: 'Backups', href: '/backups', icon: 'archive' },
+  },
+]

@@ -1,5 +1,5 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
-import type { Tolerance } from './strength.ts'
+import type { Tolerance } from '../../../api-types/cluster-strength.ts'
 
 type Member = ClusterStatus['members'][number]
 

@@ -1,5 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterStatus, restartMember } from '../../../api-types/cluster.ts'
+import {
+  memberUnreadiness,
+  type Tolerance,
+  unreadiness,
+  weakness,
+} from '../../../api-types/cluster-strength.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -12,7 +18,6 @@ import {
 } from '../infra/service-versions.ts'
 import { askStatus } from './admin.ts'
 import { MissingBefore } from './missing-before.ts'
-import { memberUnreadiness, type Tolerance, unreadiness, weakness } from './strength.ts'
 
 export type RollingRestartFlags = {
   /** How long to wait for anything, in seconds. */

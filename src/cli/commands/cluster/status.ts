@@ -1,8 +1,8 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
+import { weakness } from '../../../api-types/cluster-strength.ts'
 import { table } from '../../output/table.ts'
 import { describeCopies } from './copies.ts'
 import { describeMoves } from './moves.ts'
-import { weakness } from './strength.ts'
 
 /** The status for people: a summary, a table, and the next command. */
 export function formatStatus(status: ClusterStatus): string {

@@ -19,13 +19,13 @@ import { checkRole } from './checks.ts'
 /** What people do for themselves. */
 export function ownRoutes({ accounts, users, lastUse }: AccessControl): Route[] {
   return [
-    route(whoAmI, ({ principal: { name, permissions = [], login } }) => {
+    route(whoAmI, ({ principal: { name, permissions = [], login, releases } }) => {
       const shown = permissions.map(({ action, repository, groupId }) => ({
         action,
         repository,
         groupId,
       }))
-      return ok({ name, permissions: shown, loginToken: login?.token })
+      return ok({ name, permissions: shown, loginToken: login?.token, releases })
     }),
 
     route(listOwnTokens, async ({ principal: { login } }) => {

@@ -1,0 +1,68 @@
+import { useState } from 'preact/hooks'
+import type { checkAccess, ExplainedPermission, Grant } from '../../../api-types/grants.ts'
+import { describePermission } from '../../../slice/principal.ts'
+import { type Answer, call } from '../../api/client.ts'
+import { Notice } from '../../components/feedback.tsx'
+import { Form, type FormValues } from '../../components/form.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { GrantFields, grantOf } from './rights-fields.tsx'
+
+type Checked = Answer<typeof checkAccess> & { readonly question: Grant }
+
+/** Explains whether somebody may do something. */
+export function AccessCheck() {
+  const [checked, setChecked] = useState<Checked>()
+  const check = async (values: FormValues) => {
+    const question = grantOf(values)
+    setChecked(undefined)
+    setChecked({
+      question,
+      ...(await call<typeof checkAccess>('GET', '/access', { query: question })),
+    })
+  }
+  return (
+    <>
+      <Card title="May somebody do this, and why?">
+        <Form submit="Check" onSubmit={check}>
+          <GrantFields withGroups />
+        </Form>
+      </Card>
+      {checked && <Explanation checked={checked} />}
+    </>
+  )
+}
+
+function Explanation({ checked }: { readonly checked: Checked }) {
+  const { question, decisions, permissions, note } = checked
+  return (
+    <>
+      {decisions.map(({ repository, by }) => {
+        const what = describePermission({ ...question, repository })
+        return (
+          <Notice key={what} tone={by ? 'good' : 'warning'}>
+            <strong>
+              {question.subject} {by ? 'may' : 'may not'} {what}
+            </strong>
+            {by ? `, by ${by.source}.` : '.'}
+          </Notice>
+        )
+      })}
+      <Card title={`All that ${question.subject} may do`}>
+        {note && <p class="faint">{note}</p>}
+        <Table
+          label="Permissions"
+          columns={COLUMNS}
+          rows={permissions}
+          keyOf={(it) => `${describePermission(it)} ${it.source}`}
+          empty={<p>Nothing. Add a grant to change that.</p>}
+        />
+      </Card>
+    </>
+  )
+}
+
+const COLUMNS: readonly Column<ExplainedPermission>[] = [
+  { title: 'Permission', cell: describePermission },
+  { title: 'Source', cell: ({ source }) => source },
+]

@@ -1,0 +1,84 @@
+import type { addGrant, Grant, listGrants, removeGrant } from '../../../api-types/grants.ts'
+import { describePermission } from '../../../slice/principal.ts'
+import { call } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import type { FormValues } from '../../components/form.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { toast } from '../../components/toast.tsx'
+import { ConfirmButton } from '../components/confirm-button.tsx'
+import { GrantFields, grantOf } from './rights-fields.tsx'
+
+export function Grants() {
+  const listed = useLoad((signal) => call<typeof listGrants>('GET', '/grants', { signal }), [])
+  const add = async (values: FormValues) => {
+    const { grant, isNew } = await call<typeof addGrant>('POST', '/grants', {
+      body: grantOf(values),
+    })
+    toast(`${grant.subject} ${isNew ? 'may now' : 'already could'} ${describePermission(grant)}.`)
+    listed.reload()
+  }
+  const revoke = (query: Grant) =>
+    call<typeof removeGrant>('DELETE', '/grants', { query }).then(listed.reload)
+  const actions: Column<Grant> = {
+    title: 'Actions',
+    kind: 'actions',
+    cell: (grant) => (
+      <ConfirmButton
+        verb="Revoke"
+        subject={`the grant to ${grant.subject}`}
+        onConfirm={() => revoke(grant)}
+      >
+        {grant.subject} may no longer {describePermission(grant)}, unless something else allows it.
+      </ConfirmButton>
+    ),
+  }
+  const addButton = (
+    <DialogButton
+      text="Add grant"
+      kind="primary"
+      icon="plus"
+      title="Add a grant"
+      submit="Grant"
+      onSubmit={add}
+    >
+      <GrantFields />
+    </DialogButton>
+  )
+  return (
+    <Card title="Grants" actions={addButton}>
+      <Loaded from={listed}>
+        {({ grants }) => (
+          <Table
+            label="Grants"
+            columns={[...COLUMNS, actions]}
+            rows={grants}
+            keyOf={(grant) => `${grant.subject} ${describePermission(grant)}`}
+            empty={
+              <Empty title="No grant yet">
+                Add one to let a team or a person read or deploy their part of the artifacts.
+              </Empty>
+            }
+          />
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+const ALL = <span class="faint">all</span>
+
+const COLUMNS: readonly Column<Grant>[] = [
+  { title: 'Who', sortBy: ({ subject }) => subject, cell: ({ subject }) => subject },
+  {
+    title: 'Action',
+    sortBy: ({ action }) => action,
+    cell: ({ action }) => (
+      <Badge tone={action === 'administer' ? 'warning' : 'neutral'}>{action}</Badge>
+    ),
+  },
+  { title: 'Repository', sortBy: (it) => it.repository ?? '', cell: (it) => it.repository ?? ALL },
+  { title: 'Maven group', sortBy: (it) => it.groupId ?? '', cell: (it) => it.groupId ?? ALL },
+]

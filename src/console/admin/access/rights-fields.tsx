@@ -1,0 +1,107 @@
+/** The fields that describe a grant or a role, and what was entered into them. */
+import { useState } from 'preact/hooks'
+import type { Grant } from '../../../api-types/grants.ts'
+import type { listRepositories } from '../../../api-types/repositories.ts'
+import type { Role, ScopedRole } from '../../../api-types/tokens.ts'
+import { ACTIONS, type Action } from '../../../slice/principal.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge } from '../../components/feedback.tsx'
+import { Field, type FormValues, Select } from '../../components/form.tsx'
+
+/** A grant names no group repository, but a check may. */
+export function GrantFields({ withGroups = false }: { readonly withGroups?: boolean }) {
+  const listed = useLoad(
+    (signal) => callRepository<typeof listRepositories>('list-repositories', {}, signal),
+    [],
+  )
+  const repositories = (listed.value?.repositories ?? []).filter(
+    ({ type }) => withGroups || type !== 'group',
+  )
+  return (
+    <div class="fields">
+      <Field
+        name="subject"
+        label="Who"
+        required
+        placeholder="group:payments"
+        hint="user:, group:, token: or trust: with a name; authenticated; anonymous."
+      />
+      <Select name="action" label="Action" options={ACTIONS} hint="Each includes those above it." />
+      <Select
+        name="repository"
+        label="Repository"
+        options={[{ value: '', label: 'All' }, ...repositories.map(({ name }) => name)]}
+      />
+      <Field
+        name="groupId"
+        label="Maven group"
+        placeholder="com.acme"
+        hint="With all below it. Empty means all."
+      />
+    </div>
+  )
+}
+
+export function grantOf({ text, optional }: FormValues): Grant {
+  return {
+    subject: text('subject'),
+    action: text('action') as Action,
+    repository: optional('repository'),
+    groupId: optional('groupId'),
+  }
+}
+
+const ROLES = [
+  { value: 'read', label: 'read: resolve artifacts' },
+  { value: 'deploy', label: 'deploy: also upload them' },
+  { value: 'release', label: 'release: also update one application' },
+  { value: 'admin', label: 'admin: everything' },
+]
+
+export function RoleFields() {
+  const [role, setRole] = useState('read')
+  return (
+    <>
+      <Select name="role" label="Role" options={ROLES} value={role} onChange={setRole} />
+      {role === 'release' && <Field name="blueprint" label="Application" required />}
+      {role !== 'admin' && (
+        <>
+          <Field
+            name="repositories"
+            label="Repositories"
+            hint="Separated by commas. Empty means all."
+          />
+          <Field
+            name="groupIds"
+            label="Maven groups"
+            hint="With all below them. Empty means all."
+          />
+        </>
+      )}
+    </>
+  )
+}
+
+export function roleOf({ text, optional, list }: FormValues): ScopedRole {
+  return {
+    role: text('role') as Role,
+    blueprint: optional('blueprint'),
+    repositories: list('repositories'),
+    groupIds: list('groupIds'),
+  }
+}
+
+export function RoleSummary({
+  of: { role, blueprint, groupIds, repositories },
+}: {
+  readonly of: ScopedRole
+}) {
+  const what = [blueprint ?? [], groupIds ?? []].flat().join(', ')
+  return (
+    <>
+      <Badge tone={role === 'admin' ? 'warning' : 'neutral'}>{role}</Badge> {what}
+      {repositories && ` in ${repositories.join(', ')}`}
+    </>
+  )
+}

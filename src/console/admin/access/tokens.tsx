@@ -1,0 +1,110 @@
+import { useState } from 'preact/hooks'
+import type { createToken, listTokens, revokeToken, Token } from '../../../api-types/tokens.ts'
+import { type Answer, call } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Field, type FormValues, Select } from '../../components/form.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { ConfirmButton } from '../components/confirm-button.tsx'
+import { SecretDialog } from '../components/secret-dialog.tsx'
+import { RoleFields, RoleSummary, roleOf } from './rights-fields.tsx'
+
+const LIFETIMES = [
+  { value: '', label: 'Never' },
+  ...[1, 30, 90, 365].map((days) => ({
+    value: `${days * 86_400_000}`,
+    label: days === 1 ? 'In a day' : `In ${days} days`,
+  })),
+]
+
+/** The tokens of the cluster. Personal ones belong to their users. */
+export function Tokens() {
+  const session = useSession()
+  const listed = useLoad((signal) => call<typeof listTokens>('GET', '/tokens', { signal }), [])
+  const [created, setCreated] = useState<Answer<typeof createToken>>()
+  const create = async (values: FormValues) => {
+    const lifetimeMs = Number(values.text('lifetimeMs')) || undefined
+    const body = { name: values.text('name'), lifetimeMs, ...roleOf(values) }
+    setCreated(await call<typeof createToken>('POST', '/tokens', { body }))
+    listed.reload()
+  }
+  const revoke = (name: string) =>
+    call<typeof revokeToken>('DELETE', '/tokens/{name}', { params: { name } }).then(listed.reload)
+  const actions: Column<Token> = {
+    title: 'Actions',
+    kind: 'actions',
+    cell: ({ name }) => (
+      <ConfirmButton verb="Revoke" subject={`token ${name}`} onConfirm={() => revoke(name)}>
+        Whatever uses it is refused from now on, and its grants are removed.{' '}
+        {name === session.name && <strong>You are signed in with this token.</strong>}
+      </ConfirmButton>
+    ),
+  }
+  const createButton = (
+    <DialogButton
+      text="Create token"
+      kind="primary"
+      icon="plus"
+      title="Create a token"
+      submit="Create"
+      onSubmit={create}
+    >
+      <Field name="name" label="Name" required hint="Lowercase letters, digits, - and _." />
+      <RoleFields />
+      <Select name="lifetimeMs" label="Expires" options={LIFETIMES} />
+    </DialogButton>
+  )
+  return (
+    <Card title="Tokens" actions={createButton}>
+      {created && (
+        <SecretDialog
+          title={`Token ${created.name}`}
+          secret={created.token}
+          onClose={() => setCreated(undefined)}
+        />
+      )}
+      <Loaded from={listed}>
+        {({ tokens }) => (
+          <Table
+            label="Tokens"
+            columns={[...COLUMNS, actions]}
+            rows={tokens}
+            keyOf={({ name }) => name}
+            empty={
+              <Empty title="No token yet">
+                Create one for each build server or script, with the least role that it needs.
+              </Empty>
+            }
+          />
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+const COLUMNS: readonly Column<Token>[] = [
+  { title: 'Name', sortBy: ({ name }) => name, cell: ({ name }) => name },
+  { title: 'Role', sortBy: ({ role }) => role, cell: (token) => <RoleSummary of={token} /> },
+  {
+    title: 'Created',
+    isOptional: true,
+    sortBy: (it) => it.createdMs ?? 0,
+    cell: (it) => <Time ms={it.createdMs} />,
+  },
+  {
+    title: 'Last used',
+    isOptional: true,
+    sortBy: (it) => it.lastUsedMs ?? 0,
+    cell: (it) => <Time ms={it.lastUsedMs} />,
+  },
+  { title: 'Expires', isOptional: true, cell: expiryOf },
+]
+
+function expiryOf({ expiresMs }: Token) {
+  if (expiresMs === undefined) return <span class="faint">never</span>
+  return expiresMs < Date.now() ? <Badge tone="bad">expired</Badge> : <Time ms={expiresMs} />
+}

@@ -1,0 +1,159 @@
+import { useLocation } from 'wouter-preact'
+import type {
+  BlueprintStatus,
+  deleteBlueprint,
+  getBlueprint,
+} from '../../../api-types/blueprints.ts'
+import { call } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Loaded } from '../../components/feedback.tsx'
+import { Checkbox, type FormValues } from '../../components/form.tsx'
+import { Page } from '../../components/page.tsx'
+import { TabLinks } from '../../components/tabs.tsx'
+import { Time } from '../../components/time.tsx'
+import { toast } from '../../components/toast.tsx'
+import { href } from '../../location.ts'
+import type { PageProps } from '../../page-route.ts'
+import { StateBadge } from '../components/state-badge.tsx'
+import { LIVE } from '../refresh.ts'
+import { loadPanels, PanelCard } from '../services/panel-card.tsx'
+import { ApplyButton } from './apply-button.tsx'
+import { History, loadHistory } from './history.tsx'
+import { Logs } from './logs.tsx'
+import { Overview } from './overview.tsx'
+import { RollBackButton } from './rollout-buttons.tsx'
+
+export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 'tab'>) {
+  const isAdministrator = useSession().may('administer')
+  const loading = useLoad(
+    (signal) =>
+      call<typeof getBlueprint>('GET', '/blueprints/{name}', { params: { name }, signal }),
+    [name],
+    LIVE,
+  )
+  // A blueprint that was deleted meanwhile has no last state worth showing.
+  const status = loading.problem?.status === 404 ? undefined : loading.value
+  const loadText = async (signal: AbortSignal) => {
+    // The token of a release may not read the history.
+    const versions = isAdministrator ? await loadHistory(name, signal) : []
+    const latest = status?.canary?.revision ?? status?.revision
+    return versions.find(({ revision }) => revision === latest)?.text ?? ''
+  }
+  const actions = status && (
+    <>
+      {isAdministrator && <DeleteButton name={name} />}
+      {status.revision > 1 && status.canary === undefined && (
+        <RollBackButton name={name} onChange={loading.reload} />
+      )}
+      <ApplyButton text="Update" loadText={loadText} offersCanary onApplied={loading.reload} />
+    </>
+  )
+  return (
+    <Page
+      title={name}
+      crumbs={isAdministrator ? [{ label: 'Applications', href: '/applications' }] : []}
+      status={status && <StateBadge state={status.state} />}
+      description={
+        status && (
+          <>
+            Revision {status.revision}, applied <Time ms={status.appliedMs} /> by {status.by}
+          </>
+        )
+      }
+      actions={
+        actions ??
+        (loading.problem?.status === 404 && (
+          <ApplyButton text="Apply blueprint" onApplied={loading.reload} />
+        ))
+      }
+    >
+      <Loaded from={{ ...loading, value: status }}>
+        {(found) => <Sections status={found} tab={tab} onChange={loading.reload} />}
+      </Loaded>
+    </Page>
+  )
+}
+
+type SectionsProps = {
+  readonly status: BlueprintStatus
+  readonly tab: string
+  readonly onChange: () => void
+}
+
+/** The tabs of an application: its own, and one for each table in the panels of its services. */
+function Sections({ status, tab, onChange }: SectionsProps) {
+  const { name, requires, waitingFor } = status
+  const isAdministrator = useSession().may('administer')
+  const services = requires
+    .map(({ service }) => service)
+    .filter((it) => isAdministrator && !waitingFor.includes(it))
+  const panels = useLoad(
+    async (signal) => (await Promise.all(services.map((it) => loadPanels(it, signal)))).flat(),
+    services,
+  )
+  const overview = {
+    id: '',
+    label: 'Overview',
+    content: <Overview status={status} onChange={onChange} />,
+  }
+  const history = {
+    id: 'history',
+    label: 'History',
+    content: <History status={status} onChange={onChange} />,
+  }
+  const sections = [
+    overview,
+    { id: 'logs', label: 'Logs', content: <Logs status={status} /> },
+    ...(isAdministrator ? [history] : []),
+    ...(panels.value ?? [])
+      .filter(({ panel }) => panel.rows !== undefined)
+      .map((it) => {
+        const id = `${it.service}.${it.panel.title.toLowerCase()}`
+        return {
+          id,
+          label: it.panel.title,
+          content: <PanelCard key={id} {...it} blueprint={name} />,
+        }
+      }),
+  ]
+  const current = sections.find(({ id }) => id === tab) ?? (panels.isPending ? undefined : overview)
+  const tabs = sections.map(({ id, label }) => {
+    return {
+      label,
+      href: id === '' ? href`/applications/${name}` : href`/applications/${name}/${id}`,
+      isCurrent: id === current?.id,
+    }
+  })
+  return (
+    <>
+      <TabLinks label="Application" tabs={tabs} />
+      {current?.content}
+    </>
+  )
+}
+
+function DeleteButton({ name }: { readonly name: string }) {
+  const [, navigate] = useLocation()
+  const remove = async ({ isChecked }: FormValues) => {
+    const query = { data: `${isChecked('data')}` }
+    await call<typeof deleteBlueprint>('DELETE', '/blueprints/{name}', { params: { name }, query })
+    toast(`Deleted ${name}. Its instances are stopping.`)
+    navigate('/applications')
+  }
+  return (
+    <DialogButton
+      text="Delete"
+      title={`Delete ${name}?`}
+      submit="Delete"
+      isDangerous
+      onSubmit={remove}
+    >
+      <p>
+        All its instances stop, and its routes no longer answer. Its jars stay in the repository.
+      </p>
+      <Checkbox name="data" label="Also delete all its data, for good" />
+    </DialogButton>
+  )
+}

@@ -1,0 +1,111 @@
+import { Link, Redirect } from 'wouter-preact'
+import type { listBlueprints, SliceSummary } from '../../../api-types/blueprints.ts'
+import { type Answer, call } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Card, Page } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { showNumber } from '../../format.ts'
+import { href } from '../../location.ts'
+import { StateBadge } from '../components/state-badge.tsx'
+import { LIVE } from '../refresh.ts'
+import { ApplyButton } from './apply-button.tsx'
+import { RoutesCard } from './routes-card.tsx'
+import { SecretsCard } from './secrets-card.tsx'
+
+type Summary = Answer<typeof listBlueprints>['blueprints'][number]
+
+export function ApplicationsPage() {
+  const { may, me } = useSession()
+  if (may('administer')) return <AllApplications />
+  return <Redirect replace href={href`/applications/${me.releases ?? ''}`} />
+}
+
+function AllApplications() {
+  const listed = useLoad(
+    (signal) => call<typeof listBlueprints>('GET', '/blueprints', { signal }),
+    [],
+    LIVE,
+  )
+  return (
+    <Page
+      title="Applications"
+      description="What runs on the nodes, as its blueprints describe it."
+      actions={<ApplyButton text="Apply blueprint" />}
+    >
+      <Loaded from={listed}>
+        {({ blueprints }) => (
+          <>
+            <Card>
+              <Table
+                label="Applications"
+                columns={COLUMNS}
+                rows={blueprints}
+                keyOf={({ name }) => name}
+                empty={NONE}
+              />
+            </Card>
+            {blueprints.length > 0 && <RoutesCard />}
+            <SecretsCard />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+const NONE = (
+  <Empty title="Nothing runs yet">
+    Apply a blueprint that names a jar in a repository, or start one from your machine:{' '}
+    <code>aether run app.jar</code>
+  </Empty>
+)
+
+function sum(
+  { slices }: Summary,
+  field: keyof SliceSummary & ('healthy' | 'wanted' | 'requests' | 'failures'),
+): number {
+  return slices.reduce((total, slice) => total + slice[field], 0)
+}
+
+const COLUMNS: readonly Column<Summary>[] = [
+  {
+    title: 'Name',
+    sortBy: ({ name }) => name,
+    cell: ({ name }) => <Link href={href`/applications/${name}`}>{name}</Link>,
+  },
+  {
+    title: 'State',
+    sortBy: ({ state }) => state,
+    cell: ({ state, canary }) => (
+      <div class="row">
+        <StateBadge state={state} />
+        {canary && <Badge tone="info">canary {canary.percent}%</Badge>}
+      </div>
+    ),
+  },
+  {
+    title: 'Slices',
+    isOptional: true,
+    cell: ({ slices }) => slices.map(({ name, artifact }) => <div key={name}>{artifact}</div>),
+  },
+  {
+    title: 'Healthy',
+    kind: 'number',
+    cell: (it) => `${sum(it, 'healthy')} of ${sum(it, 'wanted')}`,
+  },
+  {
+    title: 'Requests',
+    kind: 'number',
+    isOptional: true,
+    cell: (it) => showNumber(sum(it, 'requests')),
+  },
+  {
+    title: 'Failures',
+    kind: 'number',
+    isOptional: true,
+    cell: (it) => showNumber(sum(it, 'failures')),
+  },
+  { title: 'Revision', kind: 'number', isOptional: true, cell: ({ revision }) => revision },
+]

@@ -1,0 +1,140 @@
+import { useState } from 'preact/hooks'
+import { useLocation } from 'wouter-preact'
+import type { Applied, SliceChange } from '../../../api-types/blueprints.ts'
+import { queryOf, request } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Button } from '../../components/button.tsx'
+import { Dialog } from '../../components/dialog.tsx'
+import { Badge, Loaded, Notice, type Tone } from '../../components/feedback.tsx'
+import { Field, Form, type FormValues, TextArea } from '../../components/form.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { toast } from '../../components/toast.tsx'
+import { href } from '../../location.ts'
+
+const EXAMPLE = `[blueprint]
+name = "shop"
+requires = ["http-routing"]
+
+[slices."com.acme:shop:1.0"]
+instances = 2
+
+[routing]
+"/shop/*" = "shop"
+`
+
+type ApplyProps = {
+  readonly text: string
+  /** The blueprint to begin with; without one, an example. */
+  readonly loadText?: (signal: AbortSignal) => Promise<string>
+  /** Only beside a version that runs. */
+  readonly offersCanary?: boolean
+  readonly onApplied?: () => void
+}
+
+/** Opens an editor for a blueprint, which is applied after a dry run has shown what changes. */
+export function ApplyButton(props: ApplyProps) {
+  const [isOpen, setOpen] = useState(false)
+  return (
+    <>
+      <Button kind="primary" onClick={() => setOpen(true)}>
+        {props.text}
+      </Button>
+      {isOpen && <ApplyDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
+  const { loadText = async () => EXAMPLE, offersCanary, onApplied, onClose } = props
+  const initial = useLoad(loadText, [])
+  const [checked, setChecked] = useState<{ readonly input: string; readonly plan: Applied }>()
+  const [, navigate] = useLocation()
+  const submit = async ({ exact, optional }: FormValues) => {
+    const [text, canary] = [exact('blueprint'), optional('canary')]
+    // What was typed while the dry run was under way has not been checked.
+    const input = `${canary} ${text}`
+    if (checked?.input !== input)
+      return setChecked({ input, plan: await apply(text, canary, true) })
+    const { name, revision } = await apply(text, canary, false)
+    toast(`Applied revision ${revision} of ${name}.`)
+    onClose()
+    onApplied?.()
+    navigate(href`/applications/${name}`)
+  }
+  const isRemoving = checked?.plan.changes?.some(({ kind }) => kind === 'removed')
+  return (
+    <Dialog title="Apply a blueprint" isWide onClose={onClose}>
+      <Loaded from={initial}>
+        {(text) => (
+          <div onInput={() => setChecked(undefined)}>
+            <Form
+              submit={checked ? 'Apply' : 'Check'}
+              isDangerous={isRemoving}
+              onSubmit={submit}
+              onCancel={onClose}
+            >
+              <TextArea name="blueprint" label="Blueprint" rows={13} required defaultValue={text} />
+              {offersCanary && (
+                <Field
+                  name="canary"
+                  label="Canary"
+                  type="number"
+                  min={1}
+                  max={100}
+                  hint="The percentage of requests for the new version, beside the current one. Empty replaces the current one."
+                />
+              )}
+              {checked && <Plan plan={checked.plan} />}
+            </Form>
+          </div>
+        )}
+      </Loaded>
+    </Dialog>
+  )
+}
+
+async function apply(
+  body: string,
+  canary: string | undefined,
+  isDryRun: boolean,
+): Promise<Applied> {
+  const path = `/api/v1/blueprints${queryOf({ canary, 'dry-run': isDryRun })}`
+  const headers = { 'Content-Type': 'application/toml' }
+  return (await request(path, { method: 'POST', headers, body })).json()
+}
+
+function Plan({ plan: { name, changes = [], notes = [] } }: { readonly plan: Applied }) {
+  return (
+    <>
+      <Notice tone="good">
+        <strong>{name}</strong> can be applied.
+      </Notice>
+      {notes.map((note) => (
+        <Notice key={note} tone="warning">
+          {note}
+        </Notice>
+      ))}
+      <Table label="Changes" columns={COLUMNS} rows={changes} keyOf={({ slice }) => slice} />
+    </>
+  )
+}
+
+const TONES: Readonly<Record<SliceChange['kind'], Tone>> = {
+  new: 'good',
+  replaced: 'info',
+  scaled: 'info',
+  unchanged: 'neutral',
+  removed: 'bad',
+}
+
+const COLUMNS: readonly Column<SliceChange>[] = [
+  { title: 'Slice', cell: ({ slice }) => slice },
+  { title: 'Change', cell: ({ kind }) => <Badge tone={TONES[kind]}>{kind}</Badge> },
+  {
+    title: 'Artifact',
+    cell: ({ from, to }) => (
+      <span class="breakable">{[...new Set([from, to])].filter(Boolean).join(' → ')}</span>
+    ),
+  },
+  { title: 'Instances', kind: 'number', cell: ({ instances }) => instances },
+]

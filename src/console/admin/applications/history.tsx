@@ -1,0 +1,102 @@
+import { useState } from 'preact/hooks'
+import type { BlueprintStatus, getBlueprintHistory } from '../../../api-types/blueprints.ts'
+import { type Answer, call } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Button } from '../../components/button.tsx'
+import { CodeBlock } from '../../components/code.tsx'
+import { Dialog } from '../../components/dialog.tsx'
+import { Badge, Loaded } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { RollBackButton } from './rollout-buttons.tsx'
+
+type Version = Answer<typeof getBlueprintHistory>['versions'][number]
+
+/** The revisions that are kept, newest first. */
+export async function loadHistory(name: string, signal: AbortSignal): Promise<Version[]> {
+  const { versions } = await call<typeof getBlueprintHistory>('GET', '/blueprints/{name}/history', {
+    params: { name },
+    signal,
+  })
+  return versions.toSorted((a, b) => b.revision - a.revision)
+}
+
+type HistoryProps = { readonly status: BlueprintStatus; readonly onChange: () => void }
+
+export function History({ status, onChange }: HistoryProps) {
+  const { name, revision: current, canary, state } = status
+  const history = useLoad(
+    (signal) => loadHistory(name, signal),
+    [name, current, canary?.revision, state],
+    { keepsPrevious: true },
+  )
+  const [shown, setShown] = useState<Version>()
+  const columns: readonly Column<Version>[] = [
+    {
+      title: 'Revision',
+      cell: ({ revision, hasFailed }) => (
+        <div class="row">
+          {revision}
+          {revision === current && <Badge tone="good">current</Badge>}
+          {revision === canary?.revision && <Badge tone="info">canary</Badge>}
+          {hasFailed && <Badge tone="bad">failed</Badge>}
+        </div>
+      ),
+    },
+    {
+      title: 'Slices',
+      cell: ({ slices }) =>
+        slices.map((it) => (
+          <div key={it.name} class="breakable">
+            {it.instances} × {it.artifact}
+          </div>
+        )),
+    },
+    { title: 'Applied', isOptional: true, cell: ({ appliedMs }) => <Time ms={appliedMs} /> },
+    { title: 'By', isOptional: true, cell: ({ by }) => by },
+    {
+      title: 'Actions',
+      kind: 'actions',
+      cell: (version) => (
+        <>
+          {version.revision < current && (
+            <RollBackButton name={name} revision={version.revision} onChange={onChange} />
+          )}
+          <Button
+            kind="quiet"
+            label={`Show revision ${version.revision}`}
+            onClick={() => setShown(version)}
+          >
+            Show
+          </Button>
+        </>
+      ),
+    },
+  ]
+  return (
+    <>
+      <Card>
+        <Loaded from={history}>
+          {(versions) => (
+            <Table
+              label="Revisions"
+              columns={columns}
+              rows={versions}
+              keyOf={(it) => `${it.revision}`}
+            />
+          )}
+        </Loaded>
+      </Card>
+      {shown && (
+        <Dialog
+          title={`Revision ${shown.revision} of ${name}`}
+          isWide
+          onClose={() => setShown(undefined)}
+        >
+          <CodeBlock text={shown.text} label="the blueprint" />
+        </Dialog>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,103 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
+import { Button } from '../../components/button.tsx'
+import { Empty, ProblemNotice, Spinner } from '../../components/feedback.tsx'
+import { Field, Select } from '../../components/form.tsx'
+import { Card } from '../../components/page.tsx'
+import { useScrollFocus } from '../../components/scroll-focus.ts'
+import { showDateTime, showNumber } from '../../format.ts'
+import { useQueryParameter } from '../../location.ts'
+import { LINES_MAX, type NumberedLine, useLog } from './use-log.ts'
+
+/** The output of an application's instances on all nodes, as it is written. */
+export function Logs({ status: { name, instances } }: { readonly status: BlueprintStatus }) {
+  const [instance, setInstance] = useQueryParameter('instance')
+  const [filter, setFilter] = useState('')
+  const [isFollowing, setFollowing] = useState(true)
+  const { lines, problem } = useLog(name, instance, isFollowing)
+  // An instance that has ended has left its log.
+  const ids = new Set([...instances.map(({ id }) => id), instance].filter(Boolean))
+  const wanted = filter.toLowerCase()
+  const shown = lines?.filter(({ text }) => text.toLowerCase().includes(wanted))
+  const choose = (id: string) => {
+    setInstance(id)
+    setFollowing(true)
+  }
+  return (
+    <Card>
+      <div class="filter-bar">
+        <Select
+          name="instance"
+          label="Instance"
+          options={[{ value: '', label: 'All' }, ...ids]}
+          value={instance}
+          onChange={choose}
+        />
+        <Field
+          name="filter"
+          label="Filter"
+          type="search"
+          onInput={(event) => setFilter(event.currentTarget.value)}
+        />
+        <Button onClick={() => setFollowing(!isFollowing)}>
+          {isFollowing ? 'Pause' : 'Follow'}
+        </Button>
+      </div>
+      <ProblemNotice problem={problem} />
+      {shown === undefined && problem === undefined && <Spinner />}
+      {shown?.length === 0 && (
+        <Empty title={filter === '' ? 'No output yet' : 'No line matches'}>
+          New lines appear here as they are written.
+        </Empty>
+      )}
+      {shown !== undefined && shown.length > 0 && <Lines lines={shown} blueprint={name} />}
+      {lines?.length === LINES_MAX && (
+        <p class="faint small">
+          The last {showNumber(LINES_MAX)} lines. For more:{' '}
+          <code>aether logs {name} --lines 10000</code>
+        </p>
+      )}
+    </Card>
+  )
+}
+
+/** Within this distance of the end, the view moves on with new lines. */
+const END_PX = 24
+
+/** Programs colour their output even without a terminal. */
+const COLOR_CODE = /\p{Cc}\[[\d;]*m/gu
+
+function Lines({
+  lines,
+  blueprint,
+}: {
+  readonly lines: readonly NumberedLine[]
+  readonly blueprint: string
+}) {
+  const box = useScrollFocus<HTMLDivElement>()
+  const isAtEnd = useRef(true)
+  useLayoutEffect(() => {
+    if (isAtEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight })
+  })
+  return (
+    <div
+      ref={box}
+      class="log mono"
+      role="log"
+      aria-label="Output"
+      aria-live="off"
+      onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
+        isAtEnd.current = scrollHeight - scrollTop - clientHeight < END_PX
+      }}
+    >
+      {lines.map(({ number, timeMs, instance, stream, text }) => (
+        <div key={number} class={stream}>
+          <span class="faint">
+            {showDateTime(timeMs).slice(11)} {instance.slice(blueprint.length + 1)}{' '}
+          </span>
+          <span>{text.replace(COLOR_CODE, '')}</span>
+        </div>
+      ))}
+    </div>
+  )
+}

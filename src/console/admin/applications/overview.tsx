@@ -1,0 +1,214 @@
+import { Link } from 'wouter-preact'
+import type { BlueprintStatus, Instance, SliceSummary } from '../../../api-types/blueprints.ts'
+import { CodeBlock } from '../../components/code.tsx'
+import { Badge, Empty, Notice } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { showBytes, showDuration, showNumber } from '../../format.ts'
+import { href } from '../../location.ts'
+import { StateBadge } from '../components/state-badge.tsx'
+import { CanaryButtons } from './rollout-buttons.tsx'
+import { NO_ROUTE, showRoute, showTarget } from './routes-card.tsx'
+
+type OverviewProps = { readonly status: BlueprintStatus; readonly onChange: () => void }
+
+export function Overview({ status, onChange }: OverviewProps) {
+  const { name, slices, canary, instances, routes, urls, scalingDecisions = [] } = status
+  const isAutoscaled = slices.some(({ autoscaling }) => autoscaling !== undefined)
+  return (
+    <>
+      <Trouble status={status} />
+      {canary && (
+        <Card
+          title={`Canary: revision ${canary.revision} gets ${canary.percent}% of the requests`}
+          actions={<CanaryButtons name={name} onChange={onChange} />}
+        >
+          <Table
+            label="Slices of the canary"
+            columns={SLICES}
+            rows={canary.slices}
+            keyOf={(it) => it.name}
+          />
+        </Card>
+      )}
+      <Card title="Slices">
+        <Table label="Slices" columns={SLICES} rows={slices} keyOf={(it) => it.name} />
+      </Card>
+      <Card title="Instances">
+        <Table
+          label="Instances"
+          columns={INSTANCES}
+          rows={instances}
+          keyOf={({ id }) => id}
+          empty={
+            <Empty title="No instance runs">They appear here as soon as a node starts them.</Empty>
+          }
+        />
+      </Card>
+      {(isAutoscaled || scalingDecisions.length > 0) && (
+        <Card title="Autoscaling">
+          <Table
+            label="Decisions of the autoscaler"
+            columns={DECISIONS}
+            rows={scalingDecisions.toReversed()}
+            keyOf={({ atMs, slice }) => `${atMs} ${slice}`}
+            rowsMax={5}
+            empty={
+              <Empty title="No decision yet">
+                Each change of the number of instances will be listed here with its reason.
+              </Empty>
+            }
+          />
+        </Card>
+      )}
+      <Card title="Routes">
+        {urls.length > 0 && (
+          <p class="row">
+            <span class="faint">On this node:</span>
+            {urls.map((url) => (
+              <a key={url} class="breakable" href={url} target="_blank" rel="noreferrer">
+                {url}
+              </a>
+            ))}
+          </p>
+        )}
+        <Table label="Routes" columns={ROUTES} rows={routes} keyOf={showRoute} empty={NO_ROUTE} />
+      </Card>
+    </>
+  )
+}
+
+function Trouble({ status }: { readonly status: BlueprintStatus }) {
+  const { failure, waitingFor, failedServices = [] } = status
+  return (
+    <>
+      {failure && (
+        <Notice tone="bad">
+          <div class="stack tight">
+            <p>
+              <strong>
+                Revision {failure.revision} has failed in {failure.instance ?? failure.slice}:
+              </strong>{' '}
+              {failure.reason}
+            </p>
+            {failure.log.length > 0 && <CodeBlock text={failure.log.join('\n')} label="the log" />}
+          </div>
+        </Notice>
+      )}
+      {failedServices.length > 0 && (
+        <Notice tone="bad">
+          Services that it requires do not start: {failedServices.join(', ')}.
+        </Notice>
+      )}
+      {waitingFor.length > failedServices.length && (
+        <Notice>Waiting for {waitingFor.join(', ')} to start.</Notice>
+      )}
+    </>
+  )
+}
+
+const SLICES: readonly Column<SliceSummary>[] = [
+  { title: 'Slice', isOptional: true, cell: ({ name }) => name },
+  { title: 'Artifact', cell: ({ artifact }) => <ArtifactLink artifact={artifact} /> },
+  {
+    title: 'Healthy',
+    cell: ({ healthy, wanted, autoscaling }) => (
+      <div class="row">
+        <span class="nowrap">
+          {healthy} of {wanted}
+        </span>
+        {autoscaling && (
+          <Badge tone="info">
+            scales {autoscaling.min} to {autoscaling.max}
+          </Badge>
+        )}
+      </div>
+    ),
+  },
+  { title: 'Requests', kind: 'number', isOptional: true, cell: (it) => showNumber(it.requests) },
+  { title: 'Failures', kind: 'number', cell: (it) => showNumber(it.failures) },
+]
+
+function ArtifactLink({ artifact }: { readonly artifact: string }) {
+  const [groupId = '', artifactId = '', version = ''] = artifact.split(':')
+  return (
+    <Link class="breakable" href={href`/artifacts/${groupId}/${artifactId}/${version}`}>
+      {artifact}
+    </Link>
+  )
+}
+
+const INSTANCES: readonly Column<Instance>[] = [
+  {
+    title: 'Instance',
+    sortBy: ({ id }) => id,
+    cell: ({ id, blueprint, isCanary }) => (
+      <div class="row">
+        <Link href={href`/applications/${blueprint}/logs?instance=${id}`} title="Show its log">
+          {id}
+        </Link>
+        {isCanary && <Badge tone="info">canary</Badge>}
+      </div>
+    ),
+  },
+  {
+    title: 'State',
+    sortBy: ({ state }) => state,
+    cell: ({ state, reason }) => (
+      <>
+        <StateBadge state={state} />
+        {reason && <div class="faint small">{reason}</div>}
+      </>
+    ),
+  },
+  { title: 'Node', sortBy: ({ node }) => node, cell: ({ node }) => node },
+  { title: 'Version', isOptional: true, cell: ({ artifact }) => artifact.split(':')[2] },
+  { title: 'Started', isOptional: true, cell: (it) => <Time ms={it.startedMs || undefined} /> },
+  {
+    title: 'Restarts',
+    kind: 'number',
+    isOptional: true,
+    sortBy: (it) => it.restarts,
+    cell: (it) => it.restarts,
+  },
+  {
+    title: 'Memory',
+    kind: 'number',
+    isOptional: true,
+    sortBy: (it) => it.memoryBytes,
+    cell: (it) => showBytes(it.memoryBytes),
+  },
+  {
+    title: 'CPU time',
+    kind: 'number',
+    isOptional: true,
+    sortBy: (it) => it.cpuMs,
+    cell: (it) => showDuration(it.cpuMs),
+  },
+  {
+    title: 'Requests',
+    kind: 'number',
+    isOptional: true,
+    cell: (it) => showNumber(it.requests ?? 0),
+  },
+]
+
+const DECISIONS: readonly Column<NonNullable<BlueprintStatus['scalingDecisions']>[number]>[] = [
+  { title: 'When', cell: ({ atMs }) => <Time ms={atMs} /> },
+  { title: 'Slice', isOptional: true, cell: ({ slice }) => slice },
+  {
+    title: 'Instances',
+    cell: ({ from, to }) => (
+      <span class="nowrap">
+        {from} → {to}
+      </span>
+    ),
+  },
+  { title: 'Reason', cell: ({ reason }) => reason },
+]
+
+const ROUTES: readonly Column<BlueprintStatus['routes'][number]>[] = [
+  { title: 'Route', cell: (route) => <code>{showRoute(route)}</code> },
+  { title: 'Slice', cell: showTarget },
+]

@@ -1,0 +1,66 @@
+import type { promoteCanary, rollBackBlueprint } from '../../../api-types/blueprints.ts'
+import { call } from '../../api/client.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { toast } from '../../components/toast.tsx'
+import { ConfirmButton } from '../components/confirm-button.tsx'
+
+type RolloutProps = { readonly name: string; readonly onChange: () => void }
+
+function rollBack(name: string, revision?: number) {
+  return call<typeof rollBackBlueprint>('POST', '/blueprints/{name}/rollback', {
+    params: { name },
+    body: { revision },
+  })
+}
+
+/** Without a revision, to the last other one that was healthy. */
+export function RollBackButton({
+  name,
+  revision,
+  onChange,
+}: RolloutProps & { readonly revision?: number }) {
+  const confirm = async () => {
+    const { slices } = await rollBack(name, revision)
+    toast(`Rolling back to ${slices.map(({ artifact }) => artifact).join(', ')}.`)
+    onChange()
+  }
+  return (
+    <ConfirmButton
+      verb="Roll back"
+      subject={revision === undefined ? name : `to revision ${revision}`}
+      kind={revision === undefined ? 'plain' : 'quiet'}
+      onConfirm={confirm}
+    >
+      {revision === undefined ? 'The last other version that was healthy' : `Revision ${revision}`}{' '}
+      is applied as a new revision, and replaces the instances step by step.
+    </ConfirmButton>
+  )
+}
+
+export function CanaryButtons({ name, onChange }: RolloutProps) {
+  const promote = () =>
+    call<typeof promoteCanary>('POST', '/blueprints/{name}/promote', { params: { name } }).then(
+      onChange,
+    )
+  return (
+    <>
+      <DialogButton
+        text="End canary"
+        title={`End the canary of ${name}?`}
+        submit="End canary"
+        isDangerous
+        onSubmit={() => rollBack(name).then(onChange)}
+      >
+        <p>Its instances stop, and the current version gets all requests again.</p>
+      </DialogButton>
+      <DialogButton
+        text="Promote"
+        title={`Promote the canary of ${name}?`}
+        submit="Promote"
+        onSubmit={promote}
+      >
+        <p>It replaces the current version step by step, and gets all requests.</p>
+      </DialogButton>
+    </>
+  )
+}

@@ -1,0 +1,80 @@
+import { Link } from 'wouter-preact'
+import type { ListedRoute, listRoutes } from '../../../api-types/routes.ts'
+import { call } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { href } from '../../location.ts'
+import { REGULARLY } from '../refresh.ts'
+
+/** The routes of all applications. */
+export function RoutesCard() {
+  const listed = useLoad(
+    (signal) => call<typeof listRoutes>('GET', '/routes', { signal }),
+    [],
+    REGULARLY,
+  )
+  return (
+    <Card title="Routes">
+      <Loaded from={listed}>
+        {({ routes }) => (
+          <Table
+            label="Routes"
+            columns={COLUMNS}
+            rows={routes}
+            keyOf={(it) => `${showRoute(it)} ${it.blueprint} ${it.slice} ${it.source}`}
+            rowsMax={20}
+            empty={NO_ROUTE}
+          />
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+export const NO_ROUTE = (
+  <Empty title="No route">
+    To send requests to a slice, require <code>http-routing</code> and add a <code>[routing]</code>{' '}
+    table to the blueprint.
+  </Empty>
+)
+
+/** As a blueprint has it: `GET:shop.example.com/orders/{id}`. */
+export function showRoute({
+  method,
+  host = '',
+  path,
+}: Pick<ListedRoute, 'method' | 'host' | 'path'>): string {
+  return `${method === undefined ? '' : `${method}:`}${host}${path}`
+}
+
+export function showTarget({ slice, call }: Pick<ListedRoute, 'slice' | 'call'>): string {
+  return call === undefined ? slice : `${slice}.${call.method}`
+}
+
+const COLUMNS: readonly Column<ListedRoute>[] = [
+  {
+    title: 'Route',
+    sortBy: showRoute,
+    cell: (route) => (
+      <>
+        <code>{showRoute(route)}</code> {route.isSuperseded && <Badge>superseded</Badge>}
+      </>
+    ),
+  },
+  {
+    title: 'Application',
+    sortBy: ({ blueprint }) => blueprint,
+    cell: ({ blueprint }) => <Link href={href`/applications/${blueprint}`}>{blueprint}</Link>,
+  },
+  { title: 'Slice', isOptional: true, cell: showTarget },
+  {
+    title: 'Instances',
+    kind: 'number',
+    cell: ({ instances, canary }) => {
+      const count = instances.length + (canary?.instances.length ?? 0)
+      return count === 0 ? <Badge tone="bad">none</Badge> : count
+    },
+  },
+]

@@ -1,0 +1,70 @@
+import type { deleteSecret, listSecrets } from '../../../api-types/secrets.ts'
+import { type Answer, call, request } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Empty, Loaded } from '../../components/feedback.tsx'
+import { Field, type FormValues } from '../../components/form.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { href } from '../../location.ts'
+import { ConfirmButton } from '../components/confirm-button.tsx'
+
+type Secret = Answer<typeof deleteSecret>
+
+/** The names of the secrets. No route gives out a value. */
+export function SecretsCard() {
+  const listed = useLoad((signal) => call<typeof listSecrets>('GET', '/secrets', { signal }), [])
+  const set = ({ text, exact }: FormValues) =>
+    request(href`/api/v1/secrets/${text('name')}`, { method: 'PUT', body: exact('value') }).then(
+      listed.reload,
+    )
+  const remove = (name: string) =>
+    call<typeof deleteSecret>('DELETE', '/secrets/{name}', { params: { name } }).then(listed.reload)
+  const columns: readonly Column<Secret>[] = [
+    { title: 'Name', cell: ({ name }) => <code>{name}</code> },
+    { title: 'Changed', cell: ({ changedMs }) => <Time ms={changedMs} /> },
+    {
+      title: 'Actions',
+      kind: 'actions',
+      cell: ({ name }) => (
+        <ConfirmButton verb="Delete" subject={`secret ${name}`} onConfirm={() => remove(name)}>
+          Its value cannot be restored.
+        </ConfirmButton>
+      ),
+    },
+  ]
+  const setButton = (
+    <DialogButton text="Set secret" title="Set a secret" submit="Set" onSubmit={set}>
+      <Field name="name" label="Name" required hint="A secret of this name is replaced." />
+      <Field
+        name="value"
+        label="Value"
+        type="password"
+        autocomplete="new-password"
+        required
+        hint="Instances get it when their blueprint is next applied."
+      />
+    </DialogButton>
+  )
+  return (
+    <Card title="Secrets" actions={setButton}>
+      <Loaded from={listed}>
+        {({ secrets }) => (
+          <Table
+            label="Secrets"
+            columns={columns}
+            rows={secrets}
+            keyOf={({ name }) => name}
+            rowsMax={20}
+            empty={
+              <Empty title="No secret">
+                Set one, and a blueprint can use it as <code>"secret:name"</code>.
+              </Empty>
+            }
+          />
+        )}
+      </Loaded>
+    </Card>
+  )
+}

@@ -1,0 +1,113 @@
+import { useState } from 'preact/hooks'
+import type { AuditEntry, listAudit } from '../../../api-types/audit.ts'
+import type { Sent } from '../../../api-types/endpoint.ts'
+import { type Answer, call } from '../../api/client.ts'
+import { useAction } from '../../api/use-action.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Button } from '../../components/button.tsx'
+import { Badge, Empty, Loaded, ProblemNotice } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { showDateTime } from '../../format.ts'
+import { useQueryParameter } from '../../location.ts'
+import { type Filter, FilterBar } from '../components/filter-bar.tsx'
+
+type Query = Sent<typeof listAudit, 'query'>
+
+const FILTERS: readonly Filter[] = [
+  { name: 'subject', label: 'What', placeholder: 'Any part of it' },
+  { name: 'by', label: 'Who' },
+  { name: 'action', label: 'Action', placeholder: 'deploy' },
+  { name: 'since', label: 'From', type: 'date' },
+  { name: 'until', label: 'To', type: 'date' },
+]
+
+const ENTRIES_AT_ONCE = 50
+
+export function AuditLog() {
+  const query = {
+    subject: useQueryParameter('subject')[0] || undefined,
+    by: useQueryParameter('by')[0] || undefined,
+    action: useQueryParameter('action')[0] || undefined,
+    // A time without a zone is read as the browser's.
+    sinceMs: Date.parse(`${useQueryParameter('since')[0]}T00:00:00`) || undefined,
+    untilMs: Date.parse(`${useQueryParameter('until')[0]}T23:59:59.999`) || undefined,
+  }
+  const first = useLoad((signal) => loadPage(query, signal), [query])
+  return (
+    <>
+      <FilterBar filters={FILTERS} />
+      <Loaded from={first}>{(page) => <Entries first={page} query={query} />}</Loaded>
+    </>
+  )
+}
+
+function loadPage(query: Query, signal?: AbortSignal) {
+  return call<typeof listAudit>('GET', '/audit', {
+    query: { ...query, count: `${ENTRIES_AT_ONCE}` },
+    signal,
+  })
+}
+
+function Entries({
+  first,
+  query,
+}: {
+  readonly first: Answer<typeof listAudit>
+  readonly query: Query
+}) {
+  const [{ entries, next }, setLoaded] = useState(first)
+  const older = useAction(async () => {
+    const page = await loadPage({ ...query, after: next })
+    setLoaded({ entries: [...entries, ...page.entries], next: page.next })
+  })
+  const isFiltered = Object.values(query).some((value) => value !== undefined)
+  const empty = isFiltered ? (
+    <Empty title="No entry matches">
+      {next === undefined
+        ? 'Change or clear the filter.'
+        : 'Older entries have not been searched yet.'}
+    </Empty>
+  ) : (
+    <Empty title="Nothing was changed yet">
+      Deploys, deletes and all changes by administrators will be listed here.
+    </Empty>
+  )
+  return (
+    <>
+      <Card>
+        <Table
+          label="Audit log"
+          columns={COLUMNS}
+          rows={entries.map((entry, index) => ({ ...entry, index }))}
+          keyOf={({ index }) => `${index}`}
+          rowsMax={Number.POSITIVE_INFINITY}
+          empty={empty}
+        />
+      </Card>
+      <ProblemNotice problem={older.problem} />
+      {next !== undefined && (
+        <div>
+          <Button isBusy={older.isBusy} onClick={older.run}>
+            Show older entries
+          </Button>
+        </div>
+      )}
+    </>
+  )
+}
+
+const COLUMNS: readonly Column<AuditEntry>[] = [
+  { title: 'Time', cell: ({ timeMs }) => <span class="timestamp">{showDateTime(timeMs)}</span> },
+  { title: 'Who', cell: ({ by }) => by },
+  { title: 'Action', cell: ({ action }) => <Badge>{action}</Badge> },
+  {
+    title: 'What',
+    cell: ({ subject, detail }) => (
+      <div class="breakable">
+        {subject} {detail && <span class="faint small">{detail}</span>}
+      </div>
+    ),
+  },
+  { title: 'Address', isOptional: true, cell: ({ from }) => <span class="faint">{from}</span> },
+]

@@ -1,0 +1,19 @@
+import { Page } from '../../components/page.tsx'
+import { TabLinks } from '../../components/tabs.tsx'
+import type { PageProps } from '../../page-route.ts'
+import { AuditLog } from './audit-log.tsx'
+import { Webhooks } from './webhooks.tsx'
+
+export function AuditPage({ params: { tab } }: PageProps<'tab'>) {
+  const isLog = tab !== 'webhooks'
+  const tabs = [
+    { label: 'Log', href: '/audit', isCurrent: isLog },
+    { label: 'Webhooks', href: '/audit/webhooks', isCurrent: !isLog },
+  ]
+  return (
+    <Page title="Audit" description="Who changed what, and who is told about deploys and deletes.">
+      <TabLinks label="Audit" tabs={tabs} />
+      {isLog ? <AuditLog /> : <Webhooks />}
+    </Page>
+  )
+}

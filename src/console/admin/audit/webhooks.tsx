@@ -1,0 +1,136 @@
+import { useState } from 'preact/hooks'
+import type {
+  addWebhook,
+  listWebhooks,
+  removeWebhook,
+  testWebhook,
+  WebhookStatus,
+} from '../../../api-types/webhooks.ts'
+import { type Answer, call } from '../../api/client.ts'
+import { useAction } from '../../api/use-action.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Button } from '../../components/button.tsx'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Badge, Empty, Loaded, ProblemNotice } from '../../components/feedback.tsx'
+import { Checkbox, Field, type FormValues } from '../../components/form.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { toast } from '../../components/toast.tsx'
+import { showNumber } from '../../format.ts'
+import { ConfirmButton } from '../components/confirm-button.tsx'
+import { SecretDialog } from '../components/secret-dialog.tsx'
+import { REGULARLY } from '../refresh.ts'
+
+export function Webhooks() {
+  const listed = useLoad(
+    (signal) => call<typeof listWebhooks>('GET', '/webhooks', { signal }),
+    [],
+    REGULARLY,
+  )
+  const [added, setAdded] = useState<Answer<typeof addWebhook>>()
+  const add = async ({ text, optional, isChecked }: FormValues) => {
+    const events = (['deploy', 'delete'] as const).filter(isChecked)
+    const scope = { events, repository: optional('repository'), groupId: optional('groupId') }
+    const body = { name: text('name'), url: text('url'), ...scope }
+    setAdded(await call<typeof addWebhook>('POST', '/webhooks', { body }))
+    listed.reload()
+  }
+  const ping = useAction(async (name: string) => {
+    const { delivered, error } = await call<typeof testWebhook>('POST', '/webhooks/{name}/test', {
+      params: { name },
+    })
+    if (!delivered) throw new Error(`The ping to ${name} was not delivered: ${error}`)
+    toast(`The ping to ${name} was delivered.`)
+  })
+  const remove = (name: string) =>
+    call<typeof removeWebhook>('DELETE', '/webhooks/{name}', { params: { name } }).then(
+      listed.reload,
+    )
+  const actions: Column<WebhookStatus> = {
+    title: 'Actions',
+    kind: 'actions',
+    cell: ({ name }) => (
+      <>
+        <Button
+          kind="quiet"
+          label={`Ping ${name}`}
+          isBusy={ping.isBusy}
+          onClick={() => ping.run(name)}
+        >
+          Ping
+        </Button>
+        <ConfirmButton verb="Remove" subject={`webhook ${name}`} onConfirm={() => remove(name)}>
+          The messages that wait for it are dropped.
+        </ConfirmButton>
+      </>
+    ),
+  }
+  const addButton = (
+    <DialogButton
+      text="Add webhook"
+      kind="primary"
+      icon="plus"
+      title="Add a webhook"
+      submit="Add"
+      onSubmit={add}
+    >
+      <Field name="name" label="Name" required hint="Lowercase letters, digits, - and _." />
+      <Field name="url" label="URL" type="url" required />
+      <Field name="repository" label="Repository" hint="Empty means all." />
+      <Field name="groupId" label="Maven group" hint="With all below it. Empty means all." />
+      <Checkbox name="deploy" label="Send deploys" defaultChecked />
+      <Checkbox name="delete" label="Send deletes" defaultChecked />
+    </DialogButton>
+  )
+  return (
+    <Card title="Webhooks" actions={addButton}>
+      {added && (
+        <SecretDialog
+          title={`Signing secret of ${added.name}`}
+          secret={added.secret}
+          onClose={() => setAdded(undefined)}
+        />
+      )}
+      <ProblemNotice problem={ping.problem} />
+      <Loaded from={listed}>
+        {({ webhooks }) => (
+          <Table
+            label="Webhooks"
+            columns={[...COLUMNS, actions]}
+            rows={webhooks}
+            keyOf={({ name }) => name}
+            empty={
+              <Empty title="No webhook yet">
+                Add one to have another system told about each deploy or delete.
+              </Empty>
+            }
+          />
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+const COLUMNS: readonly Column<WebhookStatus>[] = [
+  { title: 'Name', cell: ({ name }) => name },
+  { title: 'Server', isOptional: true, cell: ({ origin }) => origin },
+  {
+    title: 'Events',
+    isOptional: true,
+    cell: ({ events, groupId, repository }) =>
+      [events.join(', '), groupId && `of ${groupId}`, repository && `in ${repository}`]
+        .filter(Boolean)
+        .join(' '),
+  },
+  { title: 'Waiting', kind: 'number', isOptional: true, cell: (it) => showNumber(it.pending) },
+  {
+    title: 'Last attempt',
+    cell: ({ lastAttempt }) => (
+      <>
+        <Time ms={lastAttempt?.timeMs} /> {lastAttempt?.error && <Badge tone="bad">failed</Badge>}
+        <div class="faint small breakable">{lastAttempt?.error}</div>
+      </>
+    ),
+  },
+]

@@ -1,0 +1,124 @@
+import type { BackupStatus, getBackupStatus } from '../../api-types/backup-status.ts'
+import { call } from '../api/client.ts'
+import { useLoad } from '../api/use-load.ts'
+import { CodeBlock } from '../components/code.tsx'
+import { Badge, Empty, Loaded, Notice } from '../components/feedback.tsx'
+import { Card, Facts, Page } from '../components/page.tsx'
+import { type Column, Table } from '../components/table.tsx'
+import { Time } from '../components/time.tsx'
+import { showBytes, showCount, showDateTime, showDuration } from '../format.ts'
+import { NODE_URL } from '../location.ts'
+import { SilentNodes } from './components/silent-nodes.tsx'
+
+type Schedule = BackupStatus['schedules'][number]
+
+/** Each refresh has the nodes read their backup directories. */
+const REFRESH_MS = 30_000
+
+const SCHEDULE_EXAMPLE = `[backup]
+directory = "/mnt/backup"
+key_file = "/etc/aether/backup.key"
+every = "1d"
+keep = 7`
+
+export function BackupsPage() {
+  const status = useLoad(
+    (signal) => call<typeof getBackupStatus>('GET', '/backup', { signal }),
+    [],
+    { refreshMs: REFRESH_MS },
+  )
+  const { value } = status
+  return (
+    <Page
+      title="Backups"
+      status={value && <Health status={value} />}
+      description={
+        value?.lastMs !== undefined && (
+          <>
+            The last complete backup began <Time ms={value.lastMs} />.
+          </>
+        )
+      }
+    >
+      <Loaded from={status}>
+        {({ schedules, silent }) => (
+          <>
+            <SilentNodes nodes={silent} />
+            {schedules.map((schedule) => (
+              <ScheduleCard key={schedule.node} schedule={schedule} />
+            ))}
+            {schedules.length === 0 && (
+              <Card title="No node takes backups by itself">
+                <p>
+                  Add this to the <code>aether.toml</code> of a node, and restart it:
+                </p>
+                <CodeBlock text={SCHEDULE_EXAMPLE} label="the schedule" />
+              </Card>
+            )}
+            <Card title="Back up and restore by command">
+              <p>
+                The command line writes and reads the backup on the machine where it runs. A restore
+                needs an empty node or cluster, and the key of the backup.
+              </p>
+              <CodeBlock
+                label="the commands"
+                text={[
+                  `aether backup create /mnt/backup --server ${NODE_URL}`,
+                  'aether backup verify /mnt/backup',
+                  'aether backup restore /mnt/backup --server <empty node>',
+                ].join('\n')}
+              />
+            </Card>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Health({ status: { lastMs, schedules } }: { readonly status: BackupStatus }) {
+  if (schedules.some(({ failure }) => failure !== undefined))
+    return <Badge tone="bad">failing</Badge>
+  if (lastMs === undefined) return <Badge tone="warning">no backup yet</Badge>
+  if (schedules.length === 0) return null
+  const isLate = schedules.some(({ everyMs }) => Date.now() - lastMs > 2 * everyMs)
+  return isLate ? <Badge tone="warning">overdue</Badge> : <Badge tone="good">on schedule</Badge>
+}
+
+function ScheduleCard({ schedule }: { readonly schedule: Schedule }) {
+  const { node, directory, everyMs, keep, backups, failure } = schedule
+  return (
+    <Card title={`Schedule of ${node}`}>
+      {failure !== undefined && (
+        <Notice tone="bad">
+          <strong>The latest backup has failed:</strong> {failure}
+        </Notice>
+      )}
+      <Facts
+        facts={{
+          Destination: <code class="breakable">{directory}</code>,
+          Every: showDuration(everyMs),
+          Keeps: showCount(keep, 'backup'),
+        }}
+      />
+      <Table
+        label={`Backups of ${node}`}
+        columns={COLUMNS}
+        rows={backups}
+        keyOf={({ id }) => id}
+        empty={
+          failure === undefined && (
+            <Empty title="No backup yet">The first one begins when the node is ready.</Empty>
+          )
+        }
+      />
+    </Card>
+  )
+}
+
+const COLUMNS: readonly Column<Schedule['backups'][number]>[] = [
+  { title: 'Backup', cell: ({ id }) => <code class="breakable">{id}</code> },
+  { title: 'Taken', isOptional: true, cell: ({ createdMs }) => showDateTime(createdMs) },
+  { title: 'Age', cell: ({ createdMs }) => <Time ms={createdMs} /> },
+  { title: 'Size', kind: 'number', cell: ({ sizeBytes }) => showBytes(sizeBytes) },
+]

@@ -1,0 +1,103 @@
+import type { Infer } from '../../api-types/endpoint.ts'
+import type { addBlock, listBlocks, removeBlock } from '../../api-types/lifecycle.ts'
+import { callRepository } from '../api/client.ts'
+import { useSession } from '../api/session.ts'
+import { useLoad } from '../api/use-load.ts'
+import { DialogButton } from '../components/dialog.tsx'
+import { Empty, Loaded } from '../components/feedback.tsx'
+import { Field, type FormValues } from '../components/form.tsx'
+import { Card, Page } from '../components/page.tsx'
+import { type Column, Table } from '../components/table.tsx'
+import { Time } from '../components/time.tsx'
+import { ConfirmButton } from './components/confirm-button.tsx'
+
+type Block = Infer<typeof addBlock.output>
+
+export function BlocksPage() {
+  const mayChange = useSession().may('administer')
+  const listed = useLoad((signal) => callRepository<typeof listBlocks>('blocks', {}, signal), [])
+  const add = ({ text }: FormValues) =>
+    callRepository<typeof addBlock>('block', {
+      target: text('target'),
+      reason: text('reason'),
+    }).then(listed.reload)
+  const lift = (target: string) =>
+    callRepository<typeof removeBlock>('unblock', { target }).then(listed.reload)
+  const actions: Column<Block> = {
+    title: 'Actions',
+    kind: 'actions',
+    cell: ({ target }) => (
+      <ConfirmButton verb="Unblock" subject={target} onConfirm={() => lift(target)}>
+        Builds get it again at once.
+      </ConfirmButton>
+    ),
+  }
+  const addButton = (
+    <DialogButton
+      text="Add block"
+      kind="primary"
+      icon="plus"
+      title="Add a block"
+      submit="Block"
+      isDangerous
+      onSubmit={add}
+    >
+      <Field
+        name="target"
+        label="What to block"
+        required
+        placeholder="org.example:library:[2.0,2.17.1)"
+        hint="An artifact, with a version or a range of them, or the checksum of a file."
+      />
+      <Field
+        name="reason"
+        label="Reason"
+        required
+        maxLength={300}
+        hint="Builds that need it fail at once, and show this text."
+      />
+    </DialogButton>
+  )
+  return (
+    <Page
+      title="Blocks"
+      description="Versions and files that no build gets, from any repository."
+      actions={mayChange && addButton}
+    >
+      <Loaded from={listed}>
+        {({ blocks }) => (
+          <Card>
+            <Table
+              label="Blocks"
+              columns={mayChange ? [...COLUMNS, actions] : COLUMNS}
+              rows={blocks.toReversed()}
+              keyOf={({ target }) => target}
+              empty={
+                <Empty title="Nothing is blocked">
+                  {mayChange ? 'Add a block' : 'Ask an administrator for a block'} to keep a
+                  vulnerable or broken version from all builds.
+                </Empty>
+              }
+            />
+          </Card>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+const COLUMNS: readonly Column<Block>[] = [
+  {
+    title: 'Blocked',
+    sortBy: (it) => it.target,
+    cell: ({ target }) => <code class="breakable">{target}</code>,
+  },
+  { title: 'Reason', cell: ({ reason }) => reason },
+  { title: 'By', isOptional: true, cell: ({ by }) => by },
+  {
+    title: 'Added',
+    isOptional: true,
+    sortBy: (it) => it.timeMs,
+    cell: (it) => <Time ms={it.timeMs} />,
+  },
+]

@@ -1,0 +1,125 @@
+import type { ClusterStatus, getCluster } from '../../../api-types/cluster.ts'
+import { weakness } from '../../../api-types/cluster-strength.ts'
+import { call } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge, Loaded, Notice } from '../../components/feedback.tsx'
+import { Card, Page } from '../../components/page.tsx'
+import { showBytes, showCount, showNumber } from '../../format.ts'
+import { type Figure, Figures } from '../components/figures.tsx'
+import { LIVE } from '../refresh.ts'
+import { MovesCard } from './moves-card.tsx'
+import { NodesCard, WaitingNodes } from './nodes-card.tsx'
+import { RequestPlots } from './request-plots.tsx'
+
+export function ClusterPage() {
+  const cluster = useLoad(
+    (signal) => call<typeof getCluster>('GET', '/cluster', { signal }),
+    [],
+    LIVE,
+  )
+  const { value } = cluster
+  return (
+    <Page
+      title="Cluster"
+      status={value && cluster.problem === undefined && <Health status={value} />}
+      description={value && `${value.cluster}, as node ${value.self} sees it`}
+    >
+      <Loaded from={cluster}>
+        {(status) => (
+          <>
+            <Trouble status={status} />
+            <WaitingNodes status={status} onChange={cluster.reload} />
+            <Card>
+              <Figures figures={figuresOf(status)} />
+            </Card>
+            <RequestPlots />
+            <MovesCard status={status} />
+            <NodesCard status={status} onChange={cluster.reload} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Health({ status }: { readonly status: ClusterStatus }) {
+  if (!status.hasQuorum) return <Badge tone="bad">no quorum</Badge>
+  if (weakness(status) !== undefined) return <Badge tone="warning">degraded</Badge>
+  return <Badge tone="good">healthy</Badge>
+}
+
+function Trouble({ status }: { readonly status: ClusterStatus }) {
+  const { hasQuorum, members, partitions, copies } = status
+  if (!hasQuorum) {
+    const missing = members.filter(({ role, isConnected }) => role === 'voter' && !isConnected)
+    return (
+      <Notice tone="bad">
+        <strong>No quorum.</strong> This node does not reach a majority of the voters, so nothing
+        can be changed. {missing.length > 0 && `Start ${missing.map(({ id }) => id).join(' or ')}.`}
+      </Notice>
+    )
+  }
+  if (partitions?.lost !== undefined) {
+    return (
+      <Notice tone="bad">
+        <strong>{showCount(partitions.lost, 'partition')} lost.</strong> To go on without their
+        data: <code>aether cluster accept-loss</code>
+      </Notice>
+    )
+  }
+  if (copies?.damagedRecords || copies?.chunks.some((each) => each.copies === 0)) {
+    return (
+      <Notice tone="bad">
+        <strong>Some files have no good copy on the nodes that are up.</strong>{' '}
+        <code>aether verify</code> names them.
+      </Notice>
+    )
+  }
+  const reason = weakness(status)
+  if (reason === undefined) return null
+  return (
+    <Notice tone="warning">
+      <strong>Not at full strength:</strong> {reason}.
+    </Notice>
+  )
+}
+
+function figuresOf(status: ClusterStatus): Figure[] {
+  const { members, partitions, hasQuorum } = status
+  const up = members.filter(({ state }) => state === 'up')
+  const voters = members.filter(({ role }) => role === 'voter')
+  const disks = up.flatMap(({ vitals }) => (vitals?.diskTotalBytes ? vitals.diskFreeBytes : []))
+  const held = members.reduce((sum, { heldBytes = 0 }) => sum + heldBytes, 0)
+  const spare = Math.max(
+    0,
+    voters.filter(({ state }) => state === 'up').length - Math.floor(voters.length / 2) - 1,
+  )
+  const wanted = Math.min(partitions?.replicas ?? members.length, members.length)
+  return [
+    {
+      label: 'Nodes up',
+      value: `${up.length} of ${members.length}`,
+      note: spare === 0 ? 'none may fail' : `${showCount(spare, 'voter')} may fail`,
+    },
+    {
+      label: 'Copies',
+      value: showNumber(wanted),
+      note: hasQuorum ? missingCopies(status) : 'unknown without a quorum',
+    },
+    { label: 'Stored', value: showBytes(held), note: 'with all copies' },
+    {
+      label: 'Disk free',
+      value: disks.length === 0 ? '–' : showBytes(Math.min(...disks)),
+      note: members.length > 1 ? 'on the fullest node' : 'on this node',
+    },
+  ]
+}
+
+function missingCopies({ partitions, copies }: ClusterStatus): string {
+  const chunks = copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
+  const lacking = [
+    partitions?.underReplicated ? showCount(partitions.underReplicated, 'partition') : [],
+    chunks > 0 ? showCount(chunks, 'chunk') : [],
+  ].flat()
+  return lacking.length === 0 ? 'of all data' : `but fewer of ${lacking.join(' and ')}`
+}

@@ -1,0 +1,48 @@
+import type { getRequestHistory, RequestHistories } from '../../../api-types/request-history.ts'
+import { call } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Loaded } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { Plot, type Series } from '../../components/plot.tsx'
+import { showDuration, showNumber } from '../../format.ts'
+import { SilentNodes } from '../components/silent-nodes.tsx'
+import { REGULARLY } from '../refresh.ts'
+import { type Measure, timesOf, valuesOf } from './request-series.ts'
+
+/** The last hour of requests to the nodes, with a line for each. */
+export function RequestPlots() {
+  const history = useLoad(
+    (signal) => call<typeof getRequestHistory>('GET', '/cluster/requests', { signal }),
+    [],
+    REGULARLY,
+  )
+  return <Loaded from={history}>{(histories) => <Plots histories={histories} />}</Loaded>
+}
+
+function Plots({ histories }: { readonly histories: RequestHistories }) {
+  const timesMs = timesOf(histories)
+  const nodes = histories.nodes.toSorted((a, b) => a.node.localeCompare(b.node))
+  const byNode = (measure: Measure): Series[] =>
+    nodes.map((each) => ({ label: each.node, values: valuesOf(histories, each, measure) }))
+  const plots = [
+    { title: 'Requests per second', series: byNode('requests'), show: showRate },
+    { title: 'Errors (5xx) per second', series: byNode('errors'), show: showRate },
+    { title: 'Latency, 95th percentile', series: byNode('p95Ms'), show: showDuration },
+  ]
+  return (
+    <>
+      <div class="columns">
+        {plots.map(({ title, series, show }) => (
+          <Card key={title} title={title}>
+            <Plot label={`${title}, by node`} timesMs={timesMs} series={series} show={show} />
+          </Card>
+        ))}
+      </div>
+      <SilentNodes nodes={histories.silent} />
+    </>
+  )
+}
+
+function showRate(perSecond: number): string {
+  return showNumber(perSecond < 10 ? perSecond : Math.round(perSecond))
+}

@@ -1,0 +1,5 @@
+/** Names the nodes whose figures are missing from an answer. */
+export function SilentNodes({ nodes }: { readonly nodes: readonly string[] }) {
+  if (nodes.length === 0) return null
+  return <p class="faint small">Without {nodes.join(', ')}, which did not answer.</p>
+}

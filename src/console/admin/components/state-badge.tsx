@@ -1,0 +1,28 @@
+import { Badge, type Tone } from '../../components/feedback.tsx'
+
+const TONES: Readonly<Record<string, Tone>> = {
+  active: 'good',
+  healthy: 'good',
+  ok: 'good',
+  up: 'good',
+  changing: 'info',
+  draining: 'info',
+  starting: 'info',
+  degraded: 'warning',
+  'not ready': 'warning',
+  resting: 'warning',
+  suspected: 'warning',
+  unhealthy: 'warning',
+  waiting: 'warning',
+  blocked: 'bad',
+  down: 'bad',
+  'disk full': 'bad',
+  failed: 'bad',
+  lost: 'bad',
+}
+
+/** The state of a node, application, instance, service or upstream, in the command line's word. */
+export function StateBadge({ state }: { readonly state: string }) {
+  const word = state.toLowerCase()
+  return <Badge tone={TONES[word] ?? 'neutral'}>{word}</Badge>
+}

@@ -1,0 +1,136 @@
+import { useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
+import type { Infer } from '../../../api-types/endpoint.ts'
+import type { cleanUp } from '../../../api-types/lifecycle.ts'
+import type { changeRepository, Repository } from '../../../api-types/repositories.ts'
+import { callRepository } from '../../api/client.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Notice } from '../../components/feedback.tsx'
+import { Form, type FormValues } from '../../components/form.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { toast } from '../../components/toast.tsx'
+import { showBytes, showCount, showNumber } from '../../format.ts'
+import { href } from '../../location.ts'
+import { SettingFields } from './setting-fields.tsx'
+import { CLEANUP_RULES, changesOf } from './settings.ts'
+
+type Report = Infer<typeof cleanUp.output>
+
+/** What a clean-up has taken, or would take with these changes of the rules. */
+type Outcome = { readonly report: Report; readonly changes: Record<string, unknown> }
+
+type CleanupProps = { readonly repository: Repository; readonly onChange: () => void }
+
+/** The rules of a hosted repository. They are saved and run only after their preview. */
+export function CleanupCard({ repository, onChange }: CleanupProps) {
+  const { name, isDeclared } = repository
+  const [outcome, setOutcome] = useState<Outcome>()
+  const preview = async (values: FormValues) => {
+    const changes = changesOf(CLEANUP_RULES, repository, values.text)
+    const input = { repository: name, dryRun: true, settings: changes }
+    setOutcome({ report: await callRepository<typeof cleanUp>('clean-up', input), changes })
+  }
+  const save = async ({ report, changes: settings }: Outcome) => {
+    await callRepository<typeof changeRepository>('change-repository', { name, settings })
+    toast('Saved the rules.')
+    setOutcome({ report, changes: {} })
+    onChange()
+  }
+  const run = async () => {
+    const report = await callRepository<typeof cleanUp>('clean-up', { repository: name })
+    setOutcome({ report, changes: {} })
+    onChange()
+  }
+  const nextStep = ({ report, changes }: Outcome) => {
+    if (Object.keys(changes).length > 0) {
+      return (
+        !isDeclared && (
+          <DialogButton
+            key="save"
+            text="Save rules"
+            title={`Save the rules of ${name}?`}
+            submit="Save"
+            isDangerous={report.versions > 0}
+            onSubmit={() => save({ report, changes })}
+          >
+            <p>
+              The nodes apply them once a day, for the first time within ten minutes. Today they
+              take {amountOf(report)}.
+            </p>
+          </DialogButton>
+        )
+      )
+    }
+    return (
+      report.versions > 0 && (
+        <DialogButton
+          key="run"
+          text="Clean up now"
+          title={`Clean up ${name}?`}
+          submit="Clean up"
+          isDangerous
+          onSubmit={run}
+        >
+          <p>This moves {amountOf(report)} to the trash, where they stay for 14 days.</p>
+        </DialogButton>
+      )
+    )
+  }
+  return (
+    <>
+      <Card title="Clean-up">
+        <p class="faint">
+          A version goes to the trash when at least one rule is set and none keeps it. The newest
+          version of each artifact always stays, and so does what an application runs.
+        </p>
+        <div onInput={() => setOutcome(undefined)}>
+          <Form submit="Preview" onSubmit={preview}>
+            <SettingFields settings={CLEANUP_RULES} repository={repository} />
+          </Form>
+        </div>
+      </Card>
+      {outcome?.report.dryRun && (
+        <Card title="Preview" actions={nextStep(outcome)}>
+          <p role="status">
+            These rules would move <strong>{amountOf(outcome.report)}</strong> to the trash, and
+            keep {showNumber(outcome.report.keptVersions)}.
+          </p>
+          <Table
+            label="Versions that would go"
+            columns={COLUMNS}
+            rows={outcome.report.listed}
+            keyOf={({ artifact }) => artifact}
+            rowsMax={20}
+          />
+        </Card>
+      )}
+      {outcome?.report.dryRun === false && <Done report={outcome.report} />}
+    </>
+  )
+}
+
+function Done({ report }: { readonly report: Report }) {
+  const { deletion, keptVersions } = report
+  return (
+    <Notice tone="good">
+      <p>
+        Moved {amountOf(report)} to the trash, and kept {showNumber(keptVersions)}.{' '}
+        {deletion && <Link href={href`/trash?deletion=${deletion}`}>See or undo it.</Link>}
+      </p>
+    </Notice>
+  )
+}
+
+const COLUMNS: readonly Column<Report['listed'][number]>[] = [
+  {
+    title: 'Version',
+    sortBy: (it) => it.artifact,
+    cell: ({ artifact }) => <span class="breakable">{artifact}</span>,
+  },
+  { title: 'Size', kind: 'number', sortBy: (it) => it.bytes, cell: (it) => showBytes(it.bytes) },
+]
+
+function amountOf({ versions, bytes }: Report): string {
+  return `${showCount(versions, 'version')} (${showBytes(bytes)})`
+}

@@ -1,0 +1,161 @@
+import { Link } from 'wouter-preact'
+import type { Repository, setOffline, UpstreamSummary } from '../../../api-types/repositories.ts'
+import { callRepository } from '../../api/client.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Card, Page } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { showBytes, showNumber } from '../../format.ts'
+import { href } from '../../location.ts'
+import { SilentNodes } from '../components/silent-nodes.tsx'
+import { StateBadge } from '../components/state-badge.tsx'
+import { UsageBar } from '../components/usage-bar.tsx'
+import { AddRepositoryButton } from './repository-forms.tsx'
+import { CLEANUP_RULES, textOf } from './settings.ts'
+import { showHitRatio } from './upstream-card.tsx'
+import { useRepositories } from './use-repositories.ts'
+
+export function RepositoriesPage() {
+  const listed = useRepositories()
+  return (
+    <Page
+      title="Repositories"
+      description="Builds deploy to hosted repositories, and resolve from a group of them and of upstreams."
+      actions={<AddRepositoryButton />}
+    >
+      <Loaded from={listed}>
+        {({ repositories, upstreams, silent }) => (
+          <>
+            <Card title="Hosted">
+              <Table
+                label="Hosted repositories"
+                columns={HOSTED}
+                rows={repositories.filter(({ type }) => type === 'hosted')}
+                keyOf={nameOf}
+              />
+            </Card>
+            <Card
+              title="Upstreams"
+              actions={
+                upstreams.length > 0 && (
+                  <OfflineButton upstreams={upstreams} onChange={listed.reload} />
+                )
+              }
+            >
+              <SilentNodes nodes={silent} />
+              <Table
+                label="Upstreams"
+                columns={UPSTREAMS}
+                rows={upstreams}
+                keyOf={nameOf}
+                empty={NO_UPSTREAM}
+              />
+            </Card>
+            <Card title="Groups">
+              <Table
+                label="Groups"
+                columns={GROUPS}
+                rows={repositories.filter(({ type }) => type === 'group')}
+                keyOf={nameOf}
+              />
+            </Card>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+type Named = { readonly name: string }
+
+const nameOf = ({ name }: Named) => name
+
+const NAME: Column<Named> = {
+  title: 'Name',
+  sortBy: nameOf,
+  cell: ({ name }) => <Link href={href`/repositories/${name}`}>{name}</Link>,
+}
+
+const HOSTED: readonly Column<Repository>[] = [
+  NAME,
+  {
+    title: 'Versions',
+    cell: ({ versions, adminOnly }) => (
+      <div class="row">
+        {versions} {adminOnly && <Badge>administrators only</Badge>}
+      </div>
+    ),
+  },
+  { title: 'Clean-up', isOptional: true, cell: cleanupOf },
+  {
+    title: 'Size',
+    kind: 'number',
+    sortBy: ({ usedBytes = 0 }) => usedBytes,
+    cell: ({ usedBytes, quota }) =>
+      usedBytes === undefined ? '–' : <UsageBar usedBytes={usedBytes} bytesMax={quota} />,
+  },
+]
+
+const UPSTREAMS: readonly Column<UpstreamSummary>[] = [
+  NAME,
+  { title: 'State', cell: ({ state }) => <StateBadge state={state} /> },
+  { title: 'URL', isOptional: true, cell: ({ url }) => <span class="breakable">{url}</span> },
+  { title: 'Hit ratio', kind: 'number', isOptional: true, cell: showHitRatio },
+  { title: 'Files', kind: 'number', isOptional: true, cell: (it) => showNumber(it.stored.files) },
+  { title: 'Size', kind: 'number', cell: ({ stored }) => showBytes(stored.bytes) },
+]
+
+const GROUPS: readonly Column<Repository>[] = [
+  NAME,
+  { title: 'Members, in the order in which they are asked', cell: (it) => it.members?.join(', ') },
+]
+
+const NO_UPSTREAM = (
+  <Empty title="No upstream yet">
+    Add a proxy repository, and builds need only this server. For Maven Central:{' '}
+    <code>aether repo add central</code>
+  </Empty>
+)
+
+function cleanupOf(repository: Repository) {
+  if (CLEANUP_RULES.every((rule) => textOf(rule, repository) === '')) {
+    return <span class="faint">keeps everything</span>
+  }
+  const { keepVersions, keepAge, keepUsed, dropReleasedSnapshots } = repository
+  const kept = [
+    keepVersions && `the newest ${keepVersions}`,
+    keepAge && `deployed within ${keepAge}`,
+    keepUsed && `downloaded within ${keepUsed}`,
+  ].filter(Boolean)
+  const rules = [
+    kept.length > 0 && `keeps ${kept.join(', ')}`,
+    dropReleasedSnapshots && 'drops released SNAPSHOTs',
+  ]
+  return rules.filter(Boolean).join('; ')
+}
+
+type OfflineProps = {
+  readonly upstreams: readonly UpstreamSummary[]
+  readonly onChange: () => void
+}
+
+function OfflineButton({ upstreams, onChange }: OfflineProps) {
+  const offline = upstreams.some(({ state }) => state !== 'offline')
+  const text = offline ? 'Take all offline' : 'Bring all online'
+  const change = () => callRepository<typeof setOffline>('set-offline', { offline }).then(onChange)
+  return (
+    <DialogButton
+      text={text}
+      title={`${text}?`}
+      submit={text}
+      isDangerous={offline}
+      onSubmit={change}
+    >
+      <p>
+        {offline
+          ? 'What was fetched before is served, and no upstream is asked. Builds that need anything else fail.'
+          : 'The upstreams are asked again, except those that are offline by their own settings.'}
+      </p>
+    </DialogButton>
+  )
+}

@@ -1,0 +1,108 @@
+import { Link, useLocation } from 'wouter-preact'
+import type { Repository, removeRepository } from '../../../api-types/repositories.ts'
+import { callRepository } from '../../api/client.ts'
+import { CopyButton } from '../../components/code.tsx'
+import { Badge, Empty, Loaded, Notice } from '../../components/feedback.tsx'
+import { Card, Facts, Page } from '../../components/page.tsx'
+import { toast } from '../../components/toast.tsx'
+import { href, NODE_URL } from '../../location.ts'
+import type { PageProps } from '../../page-route.ts'
+import { ConfirmButton } from '../components/confirm-button.tsx'
+import { StateBadge } from '../components/state-badge.tsx'
+import { UsageBar } from '../components/usage-bar.tsx'
+import { CleanupCard } from './cleanup-card.tsx'
+import { EditRepositoryButton } from './repository-forms.tsx'
+import { SETTINGS, textOf } from './settings.ts'
+import { UpstreamCard } from './upstream-card.tsx'
+import { useRepositories } from './use-repositories.ts'
+
+export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
+  const listed = useRepositories()
+  const repository = listed.value?.repositories.find((it) => it.name === name)
+  const upstream = listed.value?.upstreams.find((it) => it.name === name)
+  const actions = repository && !repository.isDeclared && (
+    <>
+      {repository.isAdded && <RemoveButton repository={repository} />}
+      <EditRepositoryButton repository={repository} onChange={listed.reload} />
+    </>
+  )
+  return (
+    <Page
+      title={name}
+      crumbs={[{ label: 'Repositories', href: '/repositories' }]}
+      status={
+        <>
+          {repository && <Badge>{repository.type}</Badge>}
+          {upstream && <StateBadge state={upstream.state} />}
+        </>
+      }
+      actions={actions}
+    >
+      <Loaded from={listed}>
+        {() =>
+          repository === undefined ? (
+            <Empty title={`There is no repository ${name}`}>
+              <Link href="/repositories">See all repositories.</Link>
+            </Empty>
+          ) : (
+            <>
+              {repository.isDeclared && (
+                <Notice>It is declared in the nodes’ aether.toml, and is changed there.</Notice>
+              )}
+              {upstream && <UpstreamCard upstream={upstream} />}
+              <Card title="Settings">
+                <Facts facts={factsOf(repository)} />
+              </Card>
+              {repository.type === 'hosted' && (
+                <CleanupCard key={name} repository={repository} onChange={listed.reload} />
+              )}
+            </>
+          )
+        }
+      </Loaded>
+    </Page>
+  )
+}
+
+function factsOf(repository: Repository) {
+  const { name, type, usedBytes, quota } = repository
+  const url = NODE_URL + href`/repository/${name}`
+  const settings = SETTINGS[type].map((setting) => {
+    const text = textOf(setting, repository)
+    const shown = setting.kind === 'switch' ? 'yes' : text
+    return [setting.label.replace(/:.*/, ''), text === '' ? undefined : shown]
+  })
+  return {
+    'Address for builds': (
+      <>
+        <code class="breakable">{url}</code> <CopyButton text={url} label="the address" />
+      </>
+    ),
+    Size:
+      type !== 'hosted' || usedBytes === undefined ? undefined : (
+        <UsageBar usedBytes={usedBytes} bytesMax={quota} />
+      ),
+    ...Object.fromEntries(settings),
+    Quota: undefined,
+  }
+}
+
+const CONSEQUENCES = {
+  hosted: 'Only an empty repository can be removed. Builds can no longer deploy to it.',
+  proxy: 'Its files are no longer served. They are served again if you add it again.',
+  group: 'Builds that resolve from it will fail. Its members stay.',
+}
+
+function RemoveButton({ repository: { name, type } }: { readonly repository: Repository }) {
+  const [, navigate] = useLocation()
+  const remove = async () => {
+    await callRepository<typeof removeRepository>('remove-repository', { name })
+    toast(`Removed ${name}.`)
+    navigate('/repositories')
+  }
+  return (
+    <ConfirmButton verb="Remove" subject={`repository ${name}`} kind="plain" onConfirm={remove}>
+      {CONSEQUENCES[type]}
+    </ConfirmButton>
+  )
+}

@@ -1,0 +1,72 @@
+import type { UpstreamSummary } from '../../../api-types/repositories.ts'
+import { Notice } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { showBytes, showCount, showDuration, showNumber } from '../../format.ts'
+import { Figures } from '../components/figures.tsx'
+
+/** How the other server of a proxy repository answers, since the nodes were started. */
+export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary }) {
+  const { state, on, waitMs, advice, stored, hits, misses, requests, errors } = upstream
+  const outcomes = Object.entries(requests).filter(([, count]) => count > 0)
+  return (
+    <>
+      {(state === 'blocked' || state === 'resting') && (
+        <Notice tone={state === 'blocked' ? 'bad' : 'warning'}>
+          <strong>
+            {state === 'blocked'
+              ? 'The upstream keeps failing'
+              : 'The upstream has asked for a back-off'}
+            {on && ` on ${on.join(', ')}`}.
+          </strong>{' '}
+          {waitMs !== undefined && `It is asked again in ${showDuration(waitMs)}. `}
+          {advice}
+        </Notice>
+      )}
+      <Card>
+        <Figures
+          figures={[
+            {
+              label: 'Stored',
+              value: showBytes(stored.bytes),
+              note: showCount(stored.files, 'file'),
+            },
+            {
+              label: 'Hit ratio',
+              value: showHitRatio(upstream),
+              note: `${showCount(hits, 'hit')}, ${showCount(misses, 'miss', 'misses')}`,
+            },
+            {
+              label: 'Requests to the upstream',
+              value: showNumber(outcomes.reduce((sum, [, count]) => sum + count, 0)),
+              note: outcomes
+                .map(([outcome, count]) => `${showNumber(count)} ${outcome}`)
+                .join(', '),
+            },
+          ]}
+        />
+      </Card>
+      {errors.length > 0 && (
+        <Card title="Latest errors">
+          <Table
+            label="Latest errors"
+            columns={ERRORS}
+            rows={errors}
+            keyOf={(it) => `${it.timeMs} ${it.node} ${it.reason}`}
+          />
+        </Card>
+      )}
+    </>
+  )
+}
+
+const ERRORS: readonly Column<UpstreamSummary['errors'][number]>[] = [
+  { title: 'When', cell: ({ timeMs }) => <Time ms={timeMs} /> },
+  { title: 'Node', isOptional: true, cell: ({ node }) => node },
+  { title: 'Reason', cell: ({ reason }) => <span class="breakable">{reason}</span> },
+]
+
+export function showHitRatio({ hitRatio }: UpstreamSummary): string {
+  return hitRatio === undefined ? '–' : `${Math.round(hitRatio * 100)}%`
+}

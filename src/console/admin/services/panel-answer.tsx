@@ -1,0 +1,74 @@
+import type { ComponentChildren } from 'preact'
+import type { PanelField, PanelView } from '../../../slice/service/index.ts'
+import { Empty } from '../../components/feedback.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { showBytes, showDuration, showNumber } from '../../format.ts'
+import { Figures } from '../components/figures.tsx'
+import { belongsTo, rowsAt, textOf, valueAt } from './panel-values.ts'
+
+type AnswerProps = {
+  readonly label: string
+  readonly view: PanelView
+  readonly answer: unknown
+  /** Shows only the rows of this blueprint, and no figures. */
+  readonly blueprint?: string | undefined
+  readonly actionsOf?: ((row: unknown) => ComponentChildren) | undefined
+}
+
+type Row = { readonly key: string; readonly value: unknown }
+
+/** The answer of an admin method as figures and a table. */
+export function PanelAnswer({ label, view, answer, blueprint, actionsOf }: AnswerProps) {
+  const { figures = [], columns = [], empty = 'Nothing yet.' } = view
+  const all = view.rows === undefined ? [] : rowsAt(answer, view.rows)
+  const values = all.filter((row) => blueprint === undefined || belongsTo(row, blueprint))
+  const rows = values.map((value, index) => ({ key: `${index}`, value }))
+  const shown = columns.map((column): Column<Row> => {
+    const isNumber =
+      column.format !== 'time' &&
+      values.some((row) => typeof valueAt(row, column.field) === 'number')
+    return {
+      title: column.label,
+      ...(isNumber && { kind: 'number' }),
+      cell: ({ value }) => show(value, column),
+      sortBy: ({ value }) => {
+        const found = valueAt(value, column.field)
+        return typeof found === 'number' ? found : textOf(found)
+      },
+    }
+  })
+  if (actionsOf)
+    shown.push({ title: 'Actions', kind: 'actions', cell: (it) => actionsOf(it.value) })
+  return (
+    <>
+      {figures.length > 0 && blueprint === undefined && (
+        <Figures figures={figures.map((it) => ({ label: it.label, value: show(answer, it) }))} />
+      )}
+      {view.rows !== undefined && (
+        <Table
+          label={label}
+          columns={shown}
+          rows={rows}
+          keyOf={({ key }) => key}
+          empty={<Empty title={`No ${label.toLowerCase()}`}>{empty}</Empty>}
+        />
+      )}
+    </>
+  )
+}
+
+function show(source: unknown, { field, format }: PanelField): ComponentChildren {
+  const value = valueAt(source, field)
+  if (value === undefined || value === null) return <span class="faint">–</span>
+  if (typeof value === 'boolean') return value ? 'yes' : 'no'
+  if (format === 'code') return <code>{textOf(value)}</code>
+  if (format === 'time') {
+    const ms = new Date(typeof value === 'number' ? value : textOf(value)).getTime()
+    if (!Number.isNaN(ms)) return <Time ms={ms} />
+  }
+  if (typeof value !== 'number' || format === 'text') return textOf(value)
+  if (format === 'bytes') return showBytes(value)
+  if (format === 'duration') return showDuration(value)
+  return format === 'percent' ? `${showNumber(value * 100)}%` : showNumber(value)
+}

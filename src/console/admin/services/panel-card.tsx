@@ -1,0 +1,79 @@
+import { useState } from 'preact/hooks'
+import type { listAdminMethods } from '../../../api-types/admin.ts'
+import type { AdminMethodInfo, AdminSpec } from '../../../slice/index.ts'
+import type { Panel, PanelAction } from '../../../slice/service/index.ts'
+import { call, callService } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Button, type ButtonProps } from '../../components/button.tsx'
+import { Loaded } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { REGULARLY } from '../refresh.ts'
+import { ActionDialog, type ChosenAction } from './action-dialog.tsx'
+import { PanelAnswer } from './panel-answer.tsx'
+
+/** A panel, with what is needed to call its methods. */
+export type ServicePanel = {
+  readonly service: string
+  readonly panel: Panel
+  readonly methods: readonly AdminMethodInfo[]
+}
+
+export async function loadPanels(service: string, signal: AbortSignal): Promise<ServicePanel[]> {
+  const options = { params: { name: service }, signal }
+  const { methods, panels = [] } = await call<typeof listAdminMethods>(
+    'GET',
+    '/services/{name}/methods',
+    options,
+  )
+  return panels.map((panel) => ({ service, panel: panel as Panel, methods }))
+}
+
+type PanelProps = ServicePanel & {
+  /** Shows only what belongs to this blueprint. */
+  readonly blueprint?: string
+}
+
+export function PanelCard({ service, panel, methods, blueprint }: PanelProps) {
+  const { title, description, actions, rowActions } = panel
+  const loading = useLoad(
+    (signal) => callService<AdminSpec>(service, panel.method, {}, signal),
+    [service, panel.method],
+    REGULARLY,
+  )
+  const [chosen, setChosen] = useState<ChosenAction>()
+  const buttons = (offered: readonly PanelAction[], kind: ButtonProps['kind'], row?: unknown) =>
+    offered.map((action) => {
+      const method = methods.find(({ name }) => name === action.method)
+      return (
+        method && (
+          <Button key={action.label} kind={kind} onClick={() => setChosen({ action, method, row })}>
+            {action.label}
+          </Button>
+        )
+      )
+    })
+  return (
+    <Card title={title} actions={actions && blueprint === undefined && buttons(actions, 'plain')}>
+      {description && <p class="faint">{description}</p>}
+      {chosen && (
+        <ActionDialog
+          {...chosen}
+          service={service}
+          onChange={loading.reload}
+          onClose={() => setChosen(undefined)}
+        />
+      )}
+      <Loaded from={loading}>
+        {(answer) => (
+          <PanelAnswer
+            label={title}
+            view={panel}
+            answer={answer}
+            blueprint={blueprint}
+            actionsOf={rowActions && ((row) => buttons(rowActions, 'quiet', row))}
+          />
+        )}
+      </Loaded>
+    </Card>
+  )
+}

@@ -1,0 +1,85 @@
+import { Link } from 'wouter-preact'
+import type { Service } from '../../../api-types/services.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Card, Page } from '../../components/page.tsx'
+import type { PageProps } from '../../page-route.ts'
+import { StateBadge } from '../components/state-badge.tsx'
+import { loadPanels, PanelCard } from './panel-card.tsx'
+import { ServiceChange, UpgradeButton, useServices } from './service-state.tsx'
+
+export function ServicePage({ params: { name } }: PageProps<'name'>) {
+  const listed = useServices()
+  const service = listed.value?.services.find((it) => it.name === name)
+  return (
+    <Page
+      title={name}
+      crumbs={[{ label: 'Services', href: '/services' }]}
+      description={service?.description}
+      status={
+        service && (
+          <>
+            <Badge>{service.version}</Badge>
+            <StateBadge state={service.state} />
+          </>
+        )
+      }
+      actions={service && <UpgradeButton service={service} onChange={listed.reload} />}
+    >
+      <Loaded from={listed}>
+        {() =>
+          service === undefined ? (
+            <Empty title={`The service ${name} is not installed`}>
+              <Link href="/services">See all services.</Link>
+            </Empty>
+          ) : (
+            <>
+              <ServiceChange service={service} />
+              {service.state === 'AVAILABLE' ? (
+                <NotRunning name={name} />
+              ) : (
+                <Panels service={service} />
+              )}
+            </>
+          )
+        }
+      </Loaded>
+    </Page>
+  )
+}
+
+function NotRunning({ name }: { readonly name: string }) {
+  return (
+    <Card>
+      <Empty title="It does not run">
+        It starts when a <Link href="/applications">blueprint</Link> has{' '}
+        <code>requires = ["{name}"]</code>.
+      </Empty>
+    </Card>
+  )
+}
+
+function Panels({ service: { name, version, isInside } }: { readonly service: Service }) {
+  const panels = useLoad((signal) => loadPanels(name, signal), [name, version])
+  const none = isInside ? (
+    <Empty title="It runs inside the nodes">
+      Manage it under <Link href="/repositories">Repositories</Link>.
+    </Empty>
+  ) : (
+    <Empty title="It has no panels">
+      A service declares them in its <code>service.toml</code>. Its admin methods:{' '}
+      <code>aether admin {name}</code>
+    </Empty>
+  )
+  return (
+    <Loaded from={panels}>
+      {(all) =>
+        all.length === 0 ? (
+          <Card>{none}</Card>
+        ) : (
+          all.map((it) => <PanelCard key={it.panel.title} {...it} />)
+        )
+      }
+    </Loaded>
+  )
+}

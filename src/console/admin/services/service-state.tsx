@@ -1,0 +1,63 @@
+import type { listServices, Service, upgradeService } from '../../../api-types/services.ts'
+import { call } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Notice } from '../../components/feedback.tsx'
+import { REGULARLY } from '../refresh.ts'
+
+export function useServices() {
+  return useLoad(
+    (signal) => call<typeof listServices>('GET', '/services', { signal }),
+    [],
+    REGULARLY,
+  )
+}
+
+/** A change of the version that is under way or has failed. */
+export function ServiceChange({ service: { name, next, failure } }: { readonly service: Service }) {
+  return (
+    <>
+      {failure && (
+        <Notice tone="bad">
+          <strong>
+            {name} {failure.version} has failed on {failure.node}:
+          </strong>{' '}
+          {failure.reason}
+        </Notice>
+      )}
+      {next && (
+        <Notice>
+          {name} is changing to {next.version}
+          {next.nodes.length > 0 && `, so far on ${next.nodes.join(', ')}`}.
+        </Notice>
+      )}
+    </>
+  )
+}
+
+type UpgradeProps = { readonly service: Service; readonly onChange: () => void }
+
+/** Nothing without a newer version. A service inside the nodes changes when they restart. */
+export function UpgradeButton({
+  service: { name, newer, next, isInside },
+  onChange,
+}: UpgradeProps) {
+  if (newer === undefined || next !== undefined || isInside) return null
+  const upgrade = () =>
+    call<typeof upgradeService>('PUT', '/services/{name}', {
+      params: { name },
+      body: { version: newer },
+    }).then(onChange)
+  return (
+    <DialogButton
+      text={`Upgrade to ${newer}`}
+      title={`Upgrade ${name} to ${newer}?`}
+      submit="Upgrade"
+      onSubmit={upgrade}
+    >
+      <p>
+        One node after the other changes to the new version. If it fails on one, the change stops.
+      </p>
+    </DialogButton>
+  )
+}

@@ -1,0 +1,188 @@
+import { useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
+import type { Infer } from '../../api-types/endpoint.ts'
+import type { listTrash, purgeTrash, restoreFromTrash } from '../../api-types/lifecycle.ts'
+import { callRepository } from '../api/client.ts'
+import { useSession } from '../api/session.ts'
+import { useAction } from '../api/use-action.ts'
+import { useLoad } from '../api/use-load.ts'
+import { Button } from '../components/button.tsx'
+import { DialogButton } from '../components/dialog.tsx'
+import { Badge, Empty, Loaded, Notice, ProblemNotice } from '../components/feedback.tsx'
+import { Card, Page } from '../components/page.tsx'
+import { type Column, Table } from '../components/table.tsx'
+import { Time } from '../components/time.tsx'
+import { toast } from '../components/toast.tsx'
+import { showBytes, showCount, showNumber } from '../format.ts'
+import { href, useQueryParameter } from '../location.ts'
+import { ConfirmButton } from './components/confirm-button.tsx'
+import { FilterBar } from './components/filter-bar.tsx'
+
+type Trash = Infer<typeof listTrash.output>
+type Item = Trash['items'][number]
+type Filter = Infer<typeof restoreFromTrash.input>
+
+/** The newest ones. Older ones are found with the filter. */
+const ITEMS_MAX = 1_000
+
+export function TrashPage() {
+  const [target] = useQueryParameter('target')
+  const [deletion] = useQueryParameter('deletion')
+  const filter = { target: target || undefined, deletion: deletion || undefined }
+  const isFiltered = target !== '' || deletion !== ''
+  const trash = useLoad(
+    (signal) => callRepository<typeof listTrash>('trash', { ...filter, limit: ITEMS_MAX }, signal),
+    [filter],
+  )
+  const [skipped, setSkipped] = useState<Infer<typeof restoreFromTrash.output>['skipped']>([])
+  const restore = useAction(async (what: Filter) => {
+    const restored = await callRepository<typeof restoreFromTrash>('restore', what)
+    setSkipped(restored.skipped)
+    toast(`Restored ${showCount(restored.items, 'item')}.`)
+    trash.reload()
+  })
+  const purge = async (what: Infer<typeof purgeTrash.input>) => {
+    const { items, bytes } = await callRepository<typeof purgeTrash>('purge', what)
+    toast(`Purged ${showCount(items, 'item')} (${showBytes(bytes)}).`)
+    trash.reload()
+  }
+  const total = trash.value?.total
+  const actions = total !== undefined && total.items > 0 && (
+    <>
+      {deletion !== '' && (
+        <Button isBusy={restore.isBusy} onClick={() => restore.run(filter)}>
+          Restore all of these
+        </Button>
+      )}
+      <DialogButton
+        text={isFiltered ? 'Purge all of these' : 'Empty the trash'}
+        title={`Purge ${showCount(total.items, 'item')}?`}
+        submit="Purge"
+        isDangerous
+        onSubmit={() => purge(isFiltered ? filter : { all: true })}
+      >
+        <p>Those that you may delete are deleted for good. This cannot be undone.</p>
+      </DialogButton>
+    </>
+  )
+  return (
+    <Page
+      title="Trash"
+      description="What was deleted or cleaned up can be restored for 14 days."
+      actions={actions}
+    >
+      <FilterBar
+        filters={[
+          { name: 'target', label: 'Group, artifact or version', placeholder: 'com.acme:app' },
+          { name: 'deletion', label: 'Deletion' },
+        ]}
+      />
+      <ProblemNotice problem={restore.problem} />
+      {skipped.length > 0 && (
+        <Notice tone="warning">
+          <strong>These stay in the trash:</strong>
+          {skipped.map(({ name, repository, reason }) => (
+            <p key={`${repository} ${name}`}>
+              {name}: {reason}
+            </p>
+          ))}
+        </Notice>
+      )}
+      <Loaded from={trash}>
+        {(found) => (
+          <Items trash={found} isFiltered={isFiltered} onRestore={restore.run} onPurge={purge} />
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+type ItemsProps = {
+  readonly trash: Trash
+  readonly isFiltered: boolean
+  readonly onRestore: (what: Filter) => unknown
+  readonly onPurge: (what: Filter) => Promise<unknown>
+}
+
+function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: ItemsProps) {
+  const { may, maySomewhere } = useSession()
+  const actionsOf = ({ name, repository, deletion }: Item) => {
+    // Only the node can tell the groupId of a path.
+    const mayDelete = name.includes(':')
+      ? may('delete', { repository, groupId: name.split(':')[0] })
+      : maySomewhere('delete', { repository })
+    const what = { target: name, repository, deletion }
+    return (
+      mayDelete && (
+        <>
+          <Button kind="quiet" label={`Restore ${name}`} onClick={() => onRestore(what)}>
+            Restore
+          </Button>
+          <ConfirmButton verb="Purge" subject={name} onConfirm={() => onPurge(what)}>
+            It is deleted for good. This cannot be undone.
+          </ConfirmButton>
+        </>
+      )
+    )
+  }
+  const empty = isFiltered ? (
+    <Empty title="Nothing in the trash matches">Change or clear the filter.</Empty>
+  ) : (
+    <Empty title="The trash is empty">
+      Versions come here when they are deleted, or when a clean-up takes them.
+    </Empty>
+  )
+  return (
+    <Card>
+      {items.length > 0 && (
+        <p class="faint">
+          {showCount(total.items, 'item')}, {showBytes(total.bytes)}.
+          {items.length < total.items && ` The latest ${showNumber(items.length)} are listed.`}
+        </p>
+      )}
+      <Table
+        label="Trash"
+        columns={[...COLUMNS, { title: 'Actions', kind: 'actions', cell: actionsOf }]}
+        rows={items}
+        keyOf={({ deletion, repository, name }) => `${deletion} ${repository} ${name}`}
+        empty={empty}
+      />
+    </Card>
+  )
+}
+
+const COLUMNS: readonly Column<Item>[] = [
+  {
+    title: 'What',
+    sortBy: (it) => it.name,
+    cell: ({ name }) => <span class="breakable">{name}</span>,
+  },
+  { title: 'Repository', isOptional: true, cell: ({ repository }) => repository },
+  {
+    title: 'Size',
+    kind: 'number',
+    isOptional: true,
+    sortBy: (it) => it.bytes,
+    cell: (it) => showBytes(it.bytes),
+  },
+  {
+    title: 'Deleted',
+    isOptional: true,
+    sortBy: ({ deletedMs }) => deletedMs,
+    cell: ({ deletion, deletedMs }) => (
+      <Link href={href`/trash?deletion=${deletion}`}>
+        <Time ms={deletedMs} />
+      </Link>
+    ),
+  },
+  {
+    title: 'By',
+    isOptional: true,
+    cell: ({ by, cause }) => (
+      <>
+        {by} {cause === 'clean-up' && <Badge>clean-up</Badge>}
+      </>
+    ),
+  },
+  { title: 'Expires', isOptional: true, cell: ({ expiresMs }) => <Time ms={expiresMs} /> },
+]
