@@ -41,6 +41,7 @@ const SERVICES: readonly Service[] = [
   { name: 'artifact-repo', entry: 'src/maven/driver.ts', isolation: 'inline' },
   { name: 'http-routing', entry: 'src/routing/driver.ts', isolation: 'process' },
   { name: 'caching', entry: 'src/cache/driver.ts', isolation: 'process' },
+  { name: 'messaging', entry: 'src/messaging/driver.ts', isolation: 'process' },
   { name: 'files', entry: 'src/files/driver.ts', isolation: 'process' },
 ]
 

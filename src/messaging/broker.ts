@@ -39,6 +39,10 @@ export interface Broker {
   committedOffsets(group: string): Promise<Outcome<readonly CommittedOffset[]>>
   /** Durable on a majority when it resolves. Later calls win. */
   commitOffsets(group: string, offsets: readonly CommittedOffset[]): Promise<Outcome<void>>
+  /** What the coordinator of a Kafka group has saved last, for its successor. */
+  groupMembership(group: string): Promise<Outcome<Uint8Array | undefined>>
+  /** At most 190 KB; undefined deletes it. Later calls win. */
+  saveGroupMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>>
   deleteGroup(group: string): Promise<Outcome<void>>
 
   /** An id for an idempotent producer, whose epoch begins at 0. A safe integer. */
@@ -62,12 +66,12 @@ export interface Partition {
   readonly endOffset: number
   readonly sizeBytes: number
   /**
-   * Appends whole batches, whose checksums the caller has verified, and gives the offset of the
+   * Appends one batch from `encodeBatch` or `validateBatch`, and gives the offset of its
    * first record. Calls take effect in their order, and share writes: do not wait for one before
    * making the next. A repeated batch of an idempotent producer gets its first offset again. The
    * bytes are not modified, and must stay as they are until the call resolves.
    */
-  append(batches: Uint8Array): Promise<Outcome<number>>
+  append(batch: Uint8Array): Promise<Outcome<number>>
   /**
    * Whole batches from the one that holds `offset` on, as pieces to be sent one after the other:
    * at most `maxBytes`, but always the first batch. Empty at `endOffset`. Never modify them.
@@ -79,6 +83,12 @@ export interface Partition {
   offsetAt(timestampMs: number): Promise<Outcome<TimedOffset | undefined>>
   /** Deletes the records before `offset`, and gives the new `startOffset`. */
   deleteBefore(offset: number): Promise<Outcome<number>>
+}
+
+export type Login = {
+  readonly blueprint: string
+  /** Whether the token was revoked since. Cheap. */
+  isRevoked(): boolean
 }
 
 export type TimedOffset = { readonly offset: number; readonly timestampMs: number }
@@ -122,7 +132,6 @@ export type RefusalKind =
   | 'invalid-name'
   | 'invalid-partitions'
   | 'invalid-config'
-  /** Malformed batches or requests, and transactional batches. */
   | 'invalid'
   | 'too-large'
   /** The blueprint's quota of bytes, partitions or offsets, or a full disk. */

@@ -1,7 +1,7 @@
 /** What the listener and the Kafka protocol give each other. */
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { Broker, Outcome } from './broker.ts'
+import type { Broker, Login, Outcome } from './broker.ts'
 
 /** How a connection is authenticated, and reaches the process that owns its blueprint's topics. */
 export type Gateway = {
@@ -15,15 +15,9 @@ export type Gateway = {
    * `KafkaProtocol.acceptForwarded`, which gets `note`: pipe the client's bytes both ways.
    */
   route(blueprint: string, note: string): Promise<Outcome<Route>>
-  /** The nodes whose processes are up, with the `host:port` at which other nodes reach them. */
-  peers(): readonly { readonly node: string; readonly address: string }[]
 }
 
-export type Login = {
-  readonly blueprint: string
-  /** Whether the token was revoked since. Cheap. */
-  isRevoked(): boolean
-}
+export type { Login }
 
 export type Route =
   | { readonly kind: 'local'; readonly broker: Broker }

@@ -1,0 +1,173 @@
+/** Receiving and acknowledging: the same for queues, subscriptions and consumer groups. */
+import * as z from 'zod/mini'
+import { ok } from '../../base/result.ts'
+import type { Outcome } from '../broker.ts'
+import { failureOf, withoutFailure } from '../consumers/dead-letter.ts'
+import { type Consumable, DEFAULT_POLICY } from '../consumers/delivery.ts'
+import { replyToOf } from '../consumers/replies.ts'
+import type { SubscriptionId } from '../consumers/subscriptions.ts'
+import { refuse } from '../refusal.ts'
+import { messageOf } from './message.ts'
+import {
+  between,
+  MESSAGES_MAX,
+  missing,
+  operation,
+  Position,
+  type Target,
+  WAIT_MS_MAX,
+} from './operation.ts'
+
+/** Work that takes longer extends its time. */
+const HOURS_12_MS = 12 * 3_600_000
+
+/** It is stored with the dead letter. */
+const ERROR_LENGTH_MAX = 2_000
+
+const Receipts = z.array(z.string()).check(z.maxLength(MESSAGES_MAX))
+const AckTimeout = between(100, HOURS_12_MS, DEFAULT_POLICY.ackTimeoutMs)
+
+export const receive = operation(
+  {
+    max: between(1, MESSAGES_MAX, 16),
+    waitMs: between(0, WAIT_MS_MAX, 0),
+    ackTimeoutMs: AckTimeout,
+    maxAttempts: between(1, 1_000_000, DEFAULT_POLICY.maxAttempts),
+    backoffMs: between(0, HOURS_12_MS, DEFAULT_POLICY.backoffMs),
+    delivery: z.optional(z.enum(['at-least-once', 'at-most-once'])),
+    temporary: z.optional(z.boolean()),
+    from: z._default(Position, 'earliest'),
+  },
+  async (target, { max, waitMs, delivery, temporary, from, ...policy }) => {
+    const { broker, caller, kind } = target
+    const isAtMostOnce = delivery === 'at-most-once'
+    if (isAtMostOnce && kind === 'stream') {
+      return refuse('invalid', 'A consumer group delivers at least once.')
+    }
+    const source = await (kind === 'stream'
+      ? joinGroup(target, from)
+      : subscribe(target, temporary))
+    if (!source.ok) return source
+    const { blueprint } = broker
+    const got = await source.value.receive({ max, waitMs, policy, isAtMostOnce, blueprint, caller })
+    if (!got.ok) return got
+    const messages = got.value.map(({ record, partition, receipt, attempt }) => {
+      const replyTo = kind === 'queue' ? replyToOf(record) : undefined
+      return { ...messageOf(record, partition), receipt, attempt, replyTo }
+    })
+    return ok({ messages })
+  },
+)
+
+export const ack = operation({ receipts: Receipts }, (target, { receipts }) =>
+  withSource(target, (source) => source.ack(receipts)),
+)
+
+export const nack = operation(
+  { receipts: Receipts, error: z._default(z.string(), 'A consumer has refused it.') },
+  (target, { receipts, error }) =>
+    withSource(target, (source) => source.nack(receipts, error.slice(0, ERROR_LENGTH_MAX))),
+)
+
+export const extend = operation(
+  { receipts: Receipts, ackTimeoutMs: AckTimeout },
+  (target, { receipts, ackTimeoutMs }) =>
+    withSource(target, async (source) => ok(source.extend(receipts, ackTimeoutMs))),
+)
+
+export const createSubscription = operation(
+  { temporary: z.optional(z.boolean()) },
+  async (target, { temporary }) => done(await subscribe(target, temporary)),
+)
+
+export const deleteSubscription = operation({}, async (target) => {
+  const found = subscriptionOf(target)
+  if (!found.ok) return found
+  const { subscriptions, id } = found.value
+  const meant = subscriptions.find(id)
+  return done(await subscriptions.deleteAll(({ subscription }) => subscription === meant))
+})
+
+/** On a topic without the name of a subscription, these two mean all of the blueprint's. */
+export const deadLetters = operation(
+  { max: between(1, MESSAGES_MAX, 100) },
+  async (target, { max }) => {
+    const all = await subscriptionsOf(target)
+    if (!all.ok) return all
+    const messages: object[] = []
+    for (const { name, subscription } of all.value) {
+      if (messages.length >= max) break
+      const read = await subscription.deadLetters(max - messages.length)
+      if (!read.ok) return read
+      for (const record of read.value) {
+        messages.push({ ...messageOf(withoutFailure(record), 0), ...failureOf(record), subscription: name })
+      }
+    }
+    return ok({ messages })
+  },
+)
+
+export const redrive = operation({}, async (target) => {
+  const all = await subscriptionsOf(target)
+  if (!all.ok) return all
+  let count = 0
+  for (const { subscription } of all.value) {
+    const redriven = await subscription.redrive()
+    if (!redriven.ok) return redriven
+    count += redriven.value
+  }
+  return ok({ count })
+})
+
+export function done(outcome: Outcome<unknown>): Outcome<object> {
+  return outcome.ok ? ok({}) : outcome
+}
+
+async function joinGroup(
+  { broker, name, consumer }: Target,
+  from: z.output<typeof Position>,
+): Promise<Outcome<Consumable>> {
+  const topic = await broker.ensureTopic(name)
+  if (!topic.ok) return topic
+  const group = broker.streamGroup(topic.value, consumer)
+  const begun = await group.begin(from)
+  return begun.ok ? ok(group) : begun
+}
+
+async function subscribe(target: Target, isTemporary = false): Promise<Outcome<Consumable>> {
+  const found = subscriptionOf(target)
+  if (!found.ok) return found
+  const id = { ...found.value.id, isTemporary: isTemporary && target.kind === 'topic' }
+  return found.value.subscriptions.ensure(id, target.broker.blueprint)
+}
+
+function subscriptionOf({ broker, kind, name, consumer }: Target) {
+  const place = broker.place(kind, name)
+  if (!place.ok) return place
+  const { namespace, name: source } = place.value
+  const isForeign = namespace !== broker.namespace && kind === 'topic'
+  const id: SubscriptionId = {
+    source,
+    name: isForeign ? `${broker.blueprint}/${consumer}` : consumer,
+  }
+  return ok({ subscriptions: namespace.subscriptions, id })
+}
+
+async function subscriptionsOf(target: Target) {
+  const found = subscriptionOf(target)
+  if (!found.ok) return found
+  const { subscriptions, id } = found.value
+  const isMeant = (name: string) => (target.consumer ? name === id.name : name.startsWith(id.name))
+  const all = subscriptions.all().filter((it) => it.source === id.source && isMeant(it.name))
+  const confirmed = all.length === 0 ? await target.broker.confirm() : undefined
+  return confirmed?.ok === false ? confirmed : ok(all)
+}
+
+async function withSource(target: Target, use: (source: Consumable) => Promise<Outcome<void>>) {
+  const { broker, kind, name, consumer } = target
+  const topic = kind === 'stream' ? broker.topic(name) : undefined
+  const found = subscriptionOf(target)
+  const subscription = found.ok ? found.value.subscriptions.find(found.value.id) : undefined
+  const source = topic === undefined ? subscription : broker.streamGroup(topic, consumer)
+  return source === undefined ? missing(target) : done(await use(source))
+}

@@ -1,0 +1,102 @@
+/** Looking at a queue, topic or stream, and deleting it. */
+import * as z from 'zod/mini'
+import { ok } from '../../base/result.ts'
+import type { Outcome, Partition } from '../broker.ts'
+import { longPoll } from '../consumers/long-poll.ts'
+import { RecordReader } from '../consumers/record-reader.ts'
+import { done } from './consuming.ts'
+import { messageOf } from './message.ts'
+import { between, MESSAGES_MAX, missing, operation } from './operation.ts'
+import { detailsOf } from './statistics.ts'
+
+/** Short enough for a command that is interrupted. */
+const FOLLOW_WAIT_MS = 5_000
+
+/** Bounds an answer over many partitions. */
+const TAIL_BYTES = 4 * 1_024 ** 2
+
+type Message = ReturnType<typeof messageOf>
+
+export const stats = operation({}, async (target) => {
+  const { broker, kind, name } = target
+  const found = detailsOf(broker).find((it) => it.kind === kind && it.name === name)
+  return found === undefined ? missing(target) : ok(found)
+})
+
+export const tail = operation(
+  { count: between(0, MESSAGES_MAX, 10), from: z.optional(z.array(z.int())) },
+  async (target, { count, from }) => {
+    const { broker, kind, name, caller } = target
+    const place = broker.place(kind, name)
+    if (!place.ok) return place
+    const logs = place.value.namespace.topic(place.value.name)?.logs
+    if (logs === undefined) return missing(target)
+    if (from === undefined) return lastOf(logs, count)
+    const next = logs.map((_, index) => from[index] ?? 0)
+    const messages = await longPoll(broker.stores.timers, {
+      caller,
+      waitMs: FOLLOW_WAIT_MS,
+      watch: (wake) => logs.map((log) => log.onAppend(wake)),
+      attempt: () => readOn(logs, next),
+    })
+    return messages.ok ? ok({ messages: messages.value, next }) : messages
+  },
+)
+
+export const deleteDestination = operation({}, async ({ broker, kind, name }) => {
+  const place = broker.ownPlace(kind, name)
+  if (!place.ok) return place
+  const { namespace, name: stored } = place.value
+  const unsubscribed = await namespace.subscriptions.deleteAll(({ source }) => source === stored)
+  return done(unsubscribed.ok ? await namespace.delete(stored) : unsubscribed)
+})
+
+async function lastOf(logs: readonly Partition[], count: number) {
+  const next = logs.map(({ endOffset }) => endOffset)
+  let last: Message[] = []
+  for (const [partition, log] of logs.entries()) {
+    const endOffset = next[partition] ?? 0
+    const reader = new RecordReader(log)
+    for (let offset = Math.max(log.startOffset, endOffset - count); offset < endOffset; ) {
+      const read = await reader.read(offset, endOffset - offset)
+      if (!read.ok) return read
+      offset = (read.value.at(-1)?.offset ?? endOffset) + 1
+      const messages = read.value.map((record) => messageOf(record, partition))
+      last = newest([...last, ...messages], count)
+    }
+  }
+  return ok({ messages: last, next })
+}
+
+/** Moves `next` behind the messages that it gives. */
+async function readOn(logs: readonly Partition[], next: number[]): Promise<Outcome<Message[]>> {
+  const messages: Message[] = []
+  let sizeBytes = 0
+  for (const [partition, log] of logs.entries()) {
+    if (sizeBytes > TAIL_BYTES) break
+    const from = Math.min(Math.max(next[partition] ?? 0, log.startOffset), log.endOffset)
+    const read = await new RecordReader(log).read(from, MESSAGES_MAX)
+    if (!read.ok) return read
+    for (const record of read.value) {
+      messages.push(messageOf(record, partition))
+      next[partition] = record.offset + 1
+      sizeBytes += record.value?.length ?? 0
+    }
+  }
+  return ok(messages.sort(byTime))
+}
+
+function newest(messages: readonly Message[], count: number): Message[] {
+  const last = messages.toSorted(byTime).slice(-count)
+  let sizeBytes = 0
+  const tooOld = last.findLastIndex(({ value }) => {
+    const isFull = sizeBytes > TAIL_BYTES
+    sizeBytes += value?.length ?? 0
+    return isFull
+  })
+  return last.slice(tooOld + 1)
+}
+
+function byTime(a: Message, b: Message): number {
+  return a.timestampMs - b.timestampMs
+}

@@ -1,0 +1,72 @@
+/** Messages as JSON. */
+import * as z from 'zod/mini'
+import type { StoredMessage } from '../../api-types/messaging.ts'
+import { text, utf8 } from '../../base/bytes.ts'
+import type { NewRecord, StoredRecord } from '../records/index.ts'
+
+/** The service's own headers begin with it. */
+const RESERVED = 'aether-'
+
+const HeaderName = z
+  .string()
+  .check(z.refine((name) => !name.startsWith(RESERVED), `must not begin with ${RESERVED}`))
+
+export const SentMessage = z
+  .strictObject({
+    value: z.nullable(z.string({ error: 'must be text, such as your JSON in a string' })),
+    key: z.nullish(z.string()),
+    headers: z.optional(z.record(HeaderName, z.string())),
+    encoding: z.optional(z.literal('base64')),
+    partition: z.optional(z.int().check(z.gte(0))),
+  })
+  .check(
+    z.refine(({ encoding, value, key, headers = {} }) => {
+      return encoding === undefined || [value, key, ...Object.values(headers)].every(isBase64)
+    }, 'its value, key and header values must be base64'),
+  )
+
+export type SentMessage = z.output<typeof SentMessage>
+
+export function recordOf(message: SentMessage, timestampMs: number): NewRecord {
+  const { key = null, value, headers = {}, encoding } = message
+  const bytesOf = (field: string | null) => {
+    if (field === null) return null
+    return encoding === undefined ? utf8(field) : Uint8Array.fromBase64(field)
+  }
+  return {
+    timestampMs,
+    key: bytesOf(key),
+    value: bytesOf(value),
+    headers: Object.entries(headers).map(([key, value]) => ({ key, value: bytesOf(value) })),
+  }
+}
+
+export function messageOf(record: StoredRecord, partition: number): z.output<typeof StoredMessage> {
+  return { partition, offset: record.offset, timestampMs: record.timestampMs, ...contentOf(record) }
+}
+
+/** As text if all of it is UTF-8. Of headers with the same name the last one counts. */
+export function contentOf(record: NewRecord) {
+  try {
+    return contentAs(record, text)
+  } catch {
+    return { ...contentAs(record, (bytes) => bytes.toBase64()), encoding: 'base64' as const }
+  }
+}
+
+function contentAs({ key, value, headers }: NewRecord, show: (bytes: Uint8Array) => string) {
+  return {
+    key: key === null ? undefined : show(key),
+    value: value && show(value),
+    headers: Object.fromEntries(headers.map((it) => [it.key, it.value ? show(it.value) : ''])),
+  }
+}
+
+function isBase64(field: string | null | undefined): boolean {
+  try {
+    Uint8Array.fromBase64(field ?? '')
+    return true
+  } catch {
+    return false
+  }
+}

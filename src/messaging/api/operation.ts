@@ -1,0 +1,62 @@
+/** An operation of the HTTP interface: JSON in and out, in the process that owns the blueprint. */
+import * as z from 'zod/mini'
+import type { Result } from '../../base/result.ts'
+import { describeIssues } from '../../slice/index.ts'
+import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
+import type { RefusalKind } from '../broker.ts'
+import type { Caller } from '../consumers/long-poll.ts'
+import { refuse } from '../refusal.ts'
+
+/** `timeout` and `failed` are answers to a request: nobody has replied, or with an error. */
+export type ApiRefusal = {
+  readonly kind: RefusalKind | 'timeout' | 'failed' | 'unauthorized' | 'unknown-operation'
+  readonly detail: string
+}
+
+export type Answer<T = object> = Result<T, ApiRefusal>
+
+/** What the path of a request names. */
+export type Target = {
+  readonly broker: BlueprintBroker
+  readonly kind: Kind
+  readonly name: string
+  /** A subscription or group; empty if the path has none. */
+  readonly consumer: string
+  readonly caller: Caller
+}
+
+export type Operation = (target: Target, body: unknown) => Promise<Answer>
+
+export function operation<Shape extends z.core.$ZodLooseShape>(
+  shape: Shape,
+  run: (target: Target, input: z.output<z.ZodMiniObject<Shape>>) => Promise<Answer>,
+): Operation {
+  const schema = z.strictObject(shape)
+  return async (target, body) => {
+    const input = z.safeParse(schema, body)
+    if (!input.success) return refuse('invalid', describeIssues(input.error))
+    return run(target, input.data as z.output<z.ZodMiniObject<Shape>>)
+  }
+}
+
+/** In one request or answer. */
+export const MESSAGES_MAX = 1_000
+
+/** Below the idle time-outs of proxies and HTTP clients. */
+export const WAIT_MS_MAX = 30_000
+
+export function between(min: number, max: number, fallback: number) {
+  const error = `must be a whole number from ${min} to ${max}`
+  return z._default(z.int({ error }).check(z.gte(min, error), z.lte(max, error)), fallback)
+}
+
+export const Position = z.union(
+  [z.int().check(z.gte(0)), z.enum(['earliest', 'latest']), z.object({ timestampMs: z.number() })],
+  { error: 'must be an offset, "earliest", "latest" or {"timestampMs": …}' },
+)
+
+/** Says that something does not exist, once it is certain that this process would know. */
+export async function missing({ broker, kind, name }: Target): Promise<Answer<never>> {
+  const confirmed = await broker.confirm()
+  return confirmed.ok ? refuse('unknown-topic', `There is no ${kind} '${name}'.`) : confirmed
+}

@@ -1,0 +1,38 @@
+import type { Reply } from '../peers.http.ts'
+import type { Answer, ApiRefusal } from './operation.ts'
+
+/** Nothing has happened, so the request can be repeated. */
+export const TRY_AGAIN = 503
+
+const STATUS: Readonly<Record<ApiRefusal['kind'], number>> = {
+  invalid: 400,
+  'invalid-name': 400,
+  'invalid-partitions': 400,
+  'invalid-config': 400,
+  unauthorized: 401,
+  forbidden: 403,
+  'unknown-topic': 404,
+  'unknown-operation': 404,
+  'topic-exists': 409,
+  'out-of-order-sequence': 409,
+  'stale-producer-epoch': 409,
+  'too-large': 413,
+  'offset-out-of-range': 416,
+  corrupt: 500,
+  failed: 502,
+  unavailable: TRY_AGAIN,
+  overloaded: TRY_AGAIN,
+  'outcome-unknown': 504,
+  timeout: 504,
+  'quota-exceeded': 507,
+}
+
+export function replyOf(answer: Answer): Reply {
+  if (answer.ok) return { status: 200, body: JSON.stringify(answer.value) }
+  return { status: STATUS[answer.error.kind], body: JSON.stringify(answer.error) }
+}
+
+export function answerOf<T>({ status, body }: Reply): Answer<T> {
+  const json = JSON.parse(typeof body === 'string' ? body : new TextDecoder().decode(body))
+  return status === 200 ? { ok: true, value: json } : { ok: false, error: json }
+}

@@ -1,0 +1,67 @@
+/** The paths of the HTTP interface. docs/messaging.md describes each. */
+import { err, ok } from '../../base/result.ts'
+import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
+import type { Caller } from '../consumers/long-poll.ts'
+import { refuse } from '../refusal.ts'
+import * as consuming from './consuming.ts'
+import { deleteDestination, stats, tail } from './inspection.ts'
+import type { Answer, Operation } from './operation.ts'
+import { reply, request, send } from './producing.ts'
+import { detailsOf } from './statistics.ts'
+import * as streams from './streams.ts'
+
+const { receive, ack, nack, extend, deadLetters, redrive } = consuming
+const COMMON = { stats, tail, delete: deleteDestination }
+const CONSUMER = { receive, ack, nack, extend }
+const DEAD_LETTERS = { 'dead-letters': deadLetters, redrive }
+
+const OPERATIONS: Readonly<Record<string, Readonly<Record<string, Operation>>>> = {
+  queues: { send, request, reply, ...CONSUMER, ...DEAD_LETTERS, ...COMMON },
+  topics: { publish: send, ...DEAD_LETTERS, ...COMMON },
+  'topics/subscriptions': {
+    create: consuming.createSubscription,
+    ...CONSUMER,
+    ...DEAD_LETTERS,
+    delete: consuming.deleteSubscription,
+  },
+  streams: {
+    create: streams.create,
+    describe: streams.describe,
+    append: send,
+    read: streams.read,
+    ...COMMON,
+  },
+  'streams/groups': { ...CONSUMER, seek: streams.seek, delete: streams.deleteGroup },
+}
+
+const PATH = /^\/v1\/(queue|topic|stream)s\/([^/]+)(?:\/(subscriptions|groups)\/([^/]+))?\/([^/]+)$/
+
+const CONSUMER_NAME = /^[\w.-]{1,200}$/
+
+export const LIST_PATH = '/v1/list'
+
+export async function runOperation(
+  broker: BlueprintBroker,
+  path: string,
+  body: unknown,
+  caller: Caller,
+): Promise<Answer> {
+  if (path === LIST_PATH) {
+    const summaries = detailsOf(broker).map(({ offsets, consumers, config, ...summary }) => summary)
+    return ok({ destinations: summaries })
+  }
+  const [, kind, name = '', below, consumer = '', verb = ''] = PATH.exec(path) ?? []
+  const operations = OPERATIONS[below === undefined ? `${kind}s` : `${kind}s/${below}`]
+  const run = operations && Object.hasOwn(operations, verb) ? operations[verb] : undefined
+  if (run === undefined) {
+    const detail = operations
+      ? `There is no operation '${verb}' here; there are ${Object.keys(operations).join(', ')}.`
+      : 'A path is /v1/queues/<name>/<operation>, or the same below /v1/topics or /v1/streams.'
+    return err({ kind: 'unknown-operation', detail })
+  }
+  if (below !== undefined && !CONSUMER_NAME.test(consumer)) {
+    const rule = 'up to 200 letters, digits, dots, dashes and underscores'
+    return refuse('invalid-name', `The names of ${below} have ${rule}.`)
+  }
+  return run({ broker, kind: kind as Kind, name, consumer, caller }, body)
+}

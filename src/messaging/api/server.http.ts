@@ -1,0 +1,149 @@
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { Duplex } from 'node:stream'
+import type { Log } from 'aether/slice'
+import { err, ok } from '../../base/result.ts'
+import type { Outcome } from '../broker.ts'
+import type { Brokers } from '../brokers.ts'
+import type { KafkaProtocol } from '../gateway.tcp.ts'
+import type { Logins } from '../logins.ts'
+import { NOTE_HEADER, type Peers, type Reply } from '../peers.http.ts'
+import { refuse } from '../refusal.ts'
+import type { Router } from '../router.driver.ts'
+import type { Answer } from './operation.ts'
+import { replyOf, TRY_AGAIN } from './reply.http.ts'
+
+/** The largest batch, with room for escapes or base64. */
+const BODY_BYTES_MAX = 8 * 1_024 ** 2
+
+/** Of all requests that are being read or answered. Parsed, they take several times as much. */
+const BODIES_BYTES_MAX = 48 * 1_024 ** 2
+
+/** Longer than clients keep an idle connection, so that it is not closed under a request. */
+const KEEP_ALIVE_MS = 1_260_000
+
+export type ApiParts = {
+  readonly router: Router
+  readonly brokers: Brokers
+  readonly logins: Logins
+  readonly peers: Peers
+  readonly kafka: KafkaProtocol
+  readonly log: Log
+}
+
+/** The HTTP interface, for clients and for the processes of other nodes. It is given its sockets. */
+export class ApiServer {
+  readonly #parts: ApiParts
+  readonly #server: Server
+  #bodiesBytes = 0
+
+  constructor(parts: ApiParts) {
+    this.#parts = parts
+    this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
+      this.#serve(request, response).catch((cause) => {
+        if (!request.errored) parts.log.error({ cause: `${cause?.stack}` }, 'a request has failed')
+        response.destroy()
+      })
+    })
+    this.#server.on('upgrade', (request, socket) => void this.#upgrade(request, socket))
+    // Starts the checks of time-outs, as listening would.
+    this.#server.emit('listening')
+  }
+
+  accept(socket: Duplex): void {
+    this.#server.emit('connection', socket)
+    socket.resume()
+  }
+
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { router, peers } = this.#parts
+    const ofPeer = peers.blueprintOf(request)
+    const blueprint = ofPeer === undefined ? this.#authorize(request) : ok(ofPeer)
+    if (!blueprint.ok) return send(response, replyOf(blueprint))
+    const gone = new AbortController()
+    let heldBytes = 0
+    response.once('close', () => {
+      this.#bodiesBytes -= heldBytes
+      heldBytes = 0
+      if (!response.writableEnded) gone.abort()
+    })
+    const body = await readBody(request, (sizeBytes) => {
+      if (heldBytes + sizeBytes > BODY_BYTES_MAX) return TOO_LARGE
+      if (this.#bodiesBytes + sizeBytes > BODIES_BYTES_MAX) return OVERLOADED
+      heldBytes += sizeBytes
+      this.#bodiesBytes += sizeBytes
+      return ok(undefined)
+    })
+    if (!body.ok) return send(response, replyOf(body))
+    const call = { blueprint: blueprint.value, path: request.url ?? '', body: body.value }
+    const replying = ofPeer ? router.callHere(call, gone.signal) : router.call(call, gone.signal)
+    send(response, await replying)
+  }
+
+  /** The blueprint for which a client asks. */
+  #authorize({ method, url = '', headers }: IncomingMessage): Answer<string> {
+    const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? []
+    const isBasic = scheme.toLowerCase() === 'basic'
+    if (!isBasic && scheme.toLowerCase() !== 'bearer') return NO_TOKEN
+    const pair = isBasic ? Buffer.from(given, 'base64').toString() : `:${given}`
+    const colon = pair.indexOf(':')
+    const login = this.#parts.logins.login(pair.slice(0, colon), pair.slice(colon + 1))
+    if (!login.ok) {
+      return login.error.kind === 'forbidden'
+        ? err({ ...login.error, kind: 'unauthorized' })
+        : login
+    }
+    return method === 'POST' && url.startsWith('/v1/') ? ok(login.value.blueprint) : NO_OPERATION
+  }
+
+  async #upgrade(request: IncomingMessage, socket: Duplex): Promise<void> {
+    const { peers, brokers, kafka } = this.#parts
+    socket.on('error', () => {})
+    const blueprint = peers.blueprintOf(request)
+    const broker = blueprint === undefined ? undefined : await brokers.get(blueprint)
+    if (!broker?.ok || broker.value.isClosed || socket.destroyed) {
+      socket.end('HTTP/1.1 421 Misdirected Request\r\nconnection: close\r\n\r\n')
+      return
+    }
+    socket.write(
+      'HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: kafka\r\n\r\n',
+    )
+    const note = decodeURIComponent(`${request.headers[NOTE_HEADER]}`)
+    kafka.acceptForwarded(socket.pause(), broker.value, note)
+  }
+}
+
+/** After a refusal the rest is discarded, so that the client gets to read the answer. */
+function readBody(request: IncomingMessage, admit: (sizeBytes: number) => Outcome<void>) {
+  return new Promise<Outcome<Uint8Array>>((resolve, reject) => {
+    const chunks: Buffer[] = []
+    const take = (chunk: Buffer) => {
+      const admitted = admit(chunk.length)
+      chunks.push(chunk)
+      if (admitted.ok) return
+      chunks.length = 0
+      request.off('data', take).resume()
+      resolve(admitted)
+    }
+    request.on('data', take).on('error', reject)
+    request.on('end', () => resolve(ok(Buffer.concat(chunks))))
+  })
+}
+
+function send(response: ServerResponse, { status, body }: Reply): void {
+  response.setHeader('content-type', 'application/json')
+  if (status === 401) response.setHeader('www-authenticate', 'Bearer')
+  if (status === TRY_AGAIN) response.setHeader('retry-after', '1')
+  response.statusCode = status
+  response.end(body)
+}
+
+const NO_TOKEN: Answer<never> = err({
+  kind: 'unauthorized',
+  detail: 'Send "Authorization: Bearer $MESSAGING_TOKEN", or Basic with a blueprint and a token.',
+})
+const NO_OPERATION: Answer<never> = err({
+  kind: 'unknown-operation',
+  detail: 'Every operation is a POST to a path below /v1, such as /v1/queues/jobs/send.',
+})
+const TOO_LARGE = refuse('too-large', 'A request has at most 8 MB: send fewer messages in one.')
+const OVERLOADED = refuse('overloaded', 'Too many requests are under way: try again.')

@@ -1,0 +1,90 @@
+/** Depth, lag and dead letters, for administrators and the autoscaler. */
+import type * as z from 'zod/mini'
+import type { ConsumerSummary, DestinationDetails } from '../../api-types/messaging.ts'
+import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
+import type { Partition } from '../broker.ts'
+import type { Namespace } from '../namespace.ts'
+import type { StoredTopic } from '../stored-topic.ts'
+
+export type Details = z.output<typeof DestinationDetails>
+type Consumer = z.output<typeof ConsumerSummary>
+
+/** The blueprint's own queues, topics and streams, by name. */
+export function detailsOf({ namespace, neighbours }: BlueprintBroker): Details[] {
+  const groups = groupsByTopic(neighbours())
+  const subscribed = Map.groupBy(namespace.subscriptions.all(), ({ source }) => source)
+  const all = namespace.topics().flatMap((topic) => {
+    const { name, id } = topic.record
+    if (name.startsWith('dead:')) return []
+    const subscriptions = (subscribed.get(name) ?? []).map(({ name, subscription }): Consumer => {
+      return { name, blueprint: subscription.consumer, ...subscription.counts }
+    })
+    const readers = [...(groups.get(id)?.values() ?? [])].map(({ offsets, ...group }): Consumer => {
+      return { ...group, lag: lagOf(topic.logs, offsets), inFlight: 0, deadLetters: 0 }
+    })
+    return detailsOfTopic(namespace.blueprint, topic, [...subscriptions, ...readers])
+  })
+  return all.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
+}
+
+/** What the consumers of each blueprint have left to do, in all and by name. */
+export function lagsOf(all: readonly Details[], blueprints: readonly string[]) {
+  const lags = new Map(blueprints.map((blueprint) => [blueprint, new Map([['', 0]])]))
+  for (const { name: destination, consumers } of all) {
+    for (const { name, blueprint, lag } of consumers) {
+      const ofBlueprint = lags.get(blueprint)
+      const ownName = name.startsWith(`${blueprint}/`) ? name.slice(blueprint.length + 1) : name
+      for (const key of ['', ownName || destination]) {
+        ofBlueprint?.set(key, (ofBlueprint.get(key) ?? 0) + lag)
+      }
+    }
+  }
+  return [...lags].flatMap(([blueprint, byName]) =>
+    [...byName].map(([name, lag]) => ({ blueprint, name, lag })),
+  )
+}
+
+function detailsOfTopic(blueprint: string, topic: StoredTopic, consumers: Consumer[]): Details {
+  const [name = '', kind = 'stream'] = topic.record.name.split(':').reverse()
+  const lag = consumers.reduce((most, consumer) => Math.max(most, consumer.lag), 0)
+  const kept = topic.logs.reduce((sum, log) => sum + log.endOffset - log.startOffset, 0)
+  return {
+    blueprint,
+    kind: kind as Kind,
+    name,
+    partitions: topic.logs.length,
+    depth: kind === 'queue' ? lag : kept,
+    sizeBytes: topic.sizeBytes,
+    lag,
+    deadLetters: consumers.reduce((sum, { deadLetters }) => sum + deadLetters, 0),
+    offsets: topic.logs.map(({ startOffset, endOffset, sizeBytes }) => {
+      return { startOffset, endOffset, sizeBytes }
+    }),
+    consumers,
+    config: Object.fromEntries(topic.config().map(({ name, value }) => [name, value])),
+  }
+}
+
+type Group = { readonly name: string; readonly blueprint: string; readonly offsets: number[] }
+
+function groupsByTopic(namespaces: readonly Namespace[]): Map<string, Map<string, Group>> {
+  const byTopic = new Map<string, Map<string, Group>>()
+  for (const { blueprint, offsets } of namespaces) {
+    for (const name of offsets.groups()) {
+      for (const { topicId, partition, offset } of offsets.of(name)) {
+        const groups = byTopic.get(topicId) ?? new Map<string, Group>()
+        const key = `${blueprint}/${name}`
+        const group: Group = groups.get(key) ?? { name, blueprint, offsets: [] }
+        group.offsets[partition] = offset
+        byTopic.set(topicId, groups.set(key, group))
+      }
+    }
+  }
+  return byTopic
+}
+
+function lagOf(logs: readonly Partition[], offsets: readonly number[]): number {
+  return logs.reduce((sum, { startOffset, endOffset }, index) => {
+    return sum + Math.max(0, endOffset - Math.max(startOffset, offsets[index] ?? 0))
+  }, 0)
+}

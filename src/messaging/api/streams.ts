@@ -1,0 +1,91 @@
+/** What only streams have: partitions, settings, and reading from any position. */
+import * as z from 'zod/mini'
+import { ok } from '../../base/result.ts'
+import type { Topic } from '../broker.ts'
+import { longPoll } from '../consumers/long-poll.ts'
+import { RecordReader } from '../consumers/record-reader.ts'
+import { offsetOf } from '../consumers/stream-group.ts'
+import { refuse } from '../refusal.ts'
+import { done } from './consuming.ts'
+import { messageOf } from './message.ts'
+import { between, MESSAGES_MAX, missing, operation, Position, WAIT_MS_MAX } from './operation.ts'
+
+const Index = z.int().check(z.gte(0))
+
+/** A stream that exists stays as it is. */
+export const create = operation(
+  { partitions: z.optional(z.int()), config: z.optional(z.record(z.string(), z.string())) },
+  async (target, options) => {
+    const created = await target.broker.createTopic(target.name, options)
+    if (!created.ok && created.error.kind !== 'topic-exists') return created
+    const topic = target.broker.topic(target.name)
+    return topic === undefined ? missing(target) : ok(descriptionOf(topic))
+  },
+)
+
+export const describe = operation({}, async (target) => {
+  const topic = target.broker.topic(target.name)
+  return topic === undefined ? missing(target) : ok(descriptionOf(topic))
+})
+
+export const read = operation(
+  {
+    partition: z._default(Index, 0),
+    from: z._default(Position, 'earliest'),
+    max: between(1, MESSAGES_MAX, 100),
+    waitMs: between(0, WAIT_MS_MAX, 0),
+  },
+  async ({ broker, name, caller }, { partition, from, max, waitMs }) => {
+    const topic = await broker.ensureTopic(name)
+    if (!topic.ok) return topic
+    const log = topic.value.partitions[partition]
+    if (log === undefined) return noPartition(topic.value, partition)
+    const offset = await offsetOf(log, from)
+    if (!offset.ok) return offset
+    const records = await longPoll(broker.stores.timers, {
+      caller,
+      waitMs,
+      watch: (wake) => [log.onAppend(wake)],
+      attempt: () => new RecordReader(log).read(offset.value, max),
+    })
+    if (!records.ok) return records
+    return ok({
+      messages: records.value.map((record) => messageOf(record, partition)),
+      nextOffset: (records.value.at(-1)?.offset ?? offset.value - 1) + 1,
+      endOffset: log.endOffset,
+    })
+  },
+)
+
+export const seek = operation(
+  { to: Position, partition: z.optional(Index) },
+  async ({ broker, name, consumer }, { to, partition }) => {
+    const topic = await broker.ensureTopic(name)
+    if (!topic.ok) return topic
+    const all = [...topic.value.partitions.keys()]
+    if (partition !== undefined && partition >= all.length)
+      return noPartition(topic.value, partition)
+    const group = broker.streamGroup(topic.value, consumer)
+    return done(await group.seek(to, partition === undefined ? all : [partition]))
+  },
+)
+
+/** Forgets the group's offsets in this stream. */
+export const deleteGroup = operation({}, async (target) => {
+  const { broker, name, consumer } = target
+  const id = broker.topic(name)?.id
+  if (id === undefined) return missing(target)
+  const { offsets } = broker.namespace
+  return done(await offsets.delete(({ group, topicId }) => group === consumer && topicId === id))
+})
+
+function descriptionOf({ partitions }: Topic) {
+  return {
+    partitions: partitions.map(({ startOffset, endOffset }) => ({ startOffset, endOffset })),
+  }
+}
+
+function noPartition({ name, partitions }: Topic, index: number) {
+  const last = partitions.length - 1
+  return refuse('invalid', `'${name}' has no partition ${index}: the last is ${last}.`)
+}

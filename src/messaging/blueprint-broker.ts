@@ -1,0 +1,214 @@
+import { ok } from '../base/result.ts'
+import type {
+  Broker,
+  CommittedOffset,
+  ConfigChanges,
+  Outcome,
+  Topic,
+  TopicOptions,
+} from './broker.ts'
+import { StreamGroup } from './consumers/stream-group.ts'
+import { Listeners } from './listeners.ts'
+import type { Stores } from './log/stores.ts'
+import type { Namespace } from './namespace.ts'
+import type { OffsetRecord } from './offsets.ts'
+import { NOT_OWNER, refuse } from './refusal.ts'
+import type { StoredTopic } from './stored-topic.ts'
+
+export type Kind = 'stream' | 'queue' | 'topic'
+
+/** A name in the namespace of the blueprint that owns it. */
+export type Place = { readonly namespace: Namespace; readonly name: string }
+
+/** Kafka's rule for the names of topics. */
+const NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
+
+/** Far longer than a consumer waits between two requests. */
+const GROUP_IDLE_MS = 120_000
+
+/** The view that one blueprint has of its own namespace and of what others share with it. */
+export class BlueprintBroker implements Broker {
+  readonly blueprint: string
+  readonly namespace: Namespace
+  readonly stores: Stores
+  /** All namespaces of this process. Groups in any of them may read a shared stream. */
+  readonly neighbours: () => readonly Namespace[]
+  readonly #streamGroups = new Map<string, StreamGroup>()
+  /** By `<owner>.<name>`. */
+  readonly #shared: ReadonlyMap<string, Place>
+  readonly #namespaces: readonly Namespace[]
+  readonly #closed = new Listeners()
+  readonly #unsubscribe: readonly (() => void)[]
+  #isClosed = false
+
+  constructor(
+    stores: Stores,
+    namespace: Namespace,
+    shared: readonly Place[],
+    neighbours: () => readonly Namespace[],
+  ) {
+    this.neighbours = neighbours
+    this.stores = stores
+    this.blueprint = namespace.blueprint
+    this.namespace = namespace
+    this.#shared = new Map(shared.map((it) => [`${it.namespace.blueprint}.${it.name}`, it]))
+    this.#namespaces = [...new Set([namespace, ...shared.map((it) => it.namespace)])]
+    this.#unsubscribe = this.#namespaces.map((it) => it.onClose(() => this.close()))
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  close(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    for (const unsubscribe of this.#unsubscribe) unsubscribe()
+    this.#closed.notify()
+  }
+
+  onClose(listener: () => void): () => void {
+    return this.#closed.add(listener)
+  }
+
+  async confirm(): Promise<Outcome<void>> {
+    const all = await Promise.all(this.#namespaces.map((it) => it.confirm()))
+    return all.find((it) => !it.ok) ?? (this.#isClosed ? NOT_OWNER : ok(undefined))
+  }
+
+  /** Also notices a takeover that the feed has not told of. Call it every second. */
+  async maintain(): Promise<void> {
+    const idleSinceMs = this.stores.timers.nowMs() - GROUP_IDLE_MS
+    for (const [key, group] of this.#streamGroups) {
+      if (group.isIdle(idleSinceMs)) this.#streamGroups.delete(key)
+    }
+    if ((await this.namespace.confirm()).ok) await this.namespace.maintain()
+  }
+
+  /** A consumer group of the HTTP interface. */
+  streamGroup(topic: Topic, name: string): StreamGroup {
+    const key = `${topic.id} ${name}`
+    const group =
+      this.#streamGroups.get(key) ??
+      new StreamGroup(this.stores, this.namespace.offsets, topic, name)
+    this.#streamGroups.set(key, group)
+    return group
+  }
+
+  /** Where a stream, queue or topic of this name is, or would be created. */
+  place(kind: Kind, name: string): Outcome<Place> {
+    if (!NAME.test(name)) {
+      const rule = 'it has up to 249 letters, digits, dots, dashes and underscores'
+      return refuse('invalid-name', `'${name.slice(0, 300)}' is no name for a ${kind}: ${rule}.`)
+    }
+    const place = this.#shared.get(name) ?? { namespace: this.namespace, name }
+    return ok(kind === 'stream' ? place : { ...place, name: `${kind}:${place.name}` })
+  }
+
+  /** The same, for what only the owner of a topic may do. */
+  ownPlace(kind: Kind, name: string): Outcome<Place> {
+    const owner = this.#shared.get(name)?.namespace.blueprint
+    if (owner === undefined) return this.place(kind, name)
+    return refuse('forbidden', `Only the blueprint '${owner}' can change or delete '${name}'.`)
+  }
+
+  topics(): Topic[] {
+    const own = this.namespace.topics().map(({ record }) => record.name)
+    return [...new Set([...own, ...this.#shared.keys()])].flatMap((name) => this.topic(name) ?? [])
+  }
+
+  topic(name: string): Topic | undefined {
+    if (name.includes(':')) return undefined
+    const shared = this.#shared.get(name)
+    const stored = shared ? shared.namespace.topic(shared.name) : this.namespace.topic(name)
+    return stored && topicOf(name, stored)
+  }
+
+  topicById(id: string): Topic | undefined {
+    const own = this.namespace.topics().find(({ record }) => record.id === id)
+    const names = own === undefined ? [...this.#shared.keys()] : [own.record.name]
+    return names.map((name) => this.topic(name)).find((topic) => topic?.id === id)
+  }
+
+  async ensureTopic(name: string): Promise<Outcome<Topic>> {
+    const place = this.place('stream', name)
+    const stored = place.ok ? await place.value.namespace.ensure(place.value.name) : place
+    return stored.ok ? ok(topicOf(name, stored.value)) : stored
+  }
+
+  async createTopic(name: string, options: TopicOptions = {}): Promise<Outcome<Topic | undefined>> {
+    const isSharedAndThere = this.#shared.has(name) && this.topic(name) !== undefined
+    if (isSharedAndThere) return refuse('topic-exists', `'${name}' exists already.`)
+    const created = await this.#asOwner(name, () => this.namespace.create(name, options))
+    return created.ok ? ok(this.topic(name)) : created
+  }
+
+  deleteTopic(name: string): Promise<Outcome<void>> {
+    return this.#asOwner(name, () => this.namespace.delete(name))
+  }
+
+  addPartitions(name: string, count: number, validateOnly?: boolean): Promise<Outcome<void>> {
+    return this.#asOwner(name, () => this.namespace.addPartitions(name, count, validateOnly))
+  }
+
+  alterConfig(name: string, changes: ConfigChanges, validateOnly?: boolean) {
+    return this.#asOwner(name, () => this.namespace.alterConfig(name, changes, validateOnly))
+  }
+
+  groups(): string[] {
+    return this.namespace.offsets.groups()
+  }
+
+  async committedOffsets(group: string): Promise<Outcome<CommittedOffset[]>> {
+    const confirmed = await this.confirm()
+    if (!confirmed.ok) return confirmed
+    const names = new Map(this.topics().map(({ id, name }) => [id, name]))
+    const records = this.namespace.offsets.of(group)
+    return ok(
+      records.flatMap(({ topicId, partition, offset, metadata }) => {
+        const topic = names.get(topicId)
+        return topic === undefined ? [] : { topic, partition, offset, metadata }
+      }),
+    )
+  }
+
+  async commitOffsets(group: string, offsets: readonly CommittedOffset[]): Promise<Outcome<void>> {
+    const records: OffsetRecord[] = []
+    for (const { topic: name, partition, offset, metadata } of offsets) {
+      const topic = this.topic(name)
+      if (topic?.partitions[partition] === undefined) {
+        const confirmed = await this.confirm()
+        const detail = `There is no partition ${partition} of '${name}'.`
+        return confirmed.ok ? refuse('unknown-topic', detail) : confirmed
+      }
+      records.push({ group, topicId: topic.id, partition, offset, metadata })
+    }
+    return this.namespace.offsets.commit(records)
+  }
+
+  async groupMembership(group: string): Promise<Outcome<Uint8Array | undefined>> {
+    return this.#isClosed ? NOT_OWNER : ok(this.namespace.offsets.membership(group))
+  }
+
+  saveGroupMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>> {
+    return this.namespace.offsets.saveMembership(group, bytes)
+  }
+
+  deleteGroup(group: string): Promise<Outcome<void>> {
+    return this.namespace.offsets.deleteGroups(group)
+  }
+
+  /** 52 random bits: no two of the producers that a log remembers get the same. */
+  newProducerId(): number {
+    return Number.parseInt(this.stores.newId().slice(0, 13), 16)
+  }
+
+  async #asOwner(name: string, change: () => Promise<Outcome<void>>): Promise<Outcome<void>> {
+    const place = this.ownPlace('stream', name)
+    return place.ok ? change() : place
+  }
+}
+
+function topicOf(name: string, stored: StoredTopic): Topic {
+  return { name, id: stored.record.id, partitions: stored.logs, config: () => stored.config() }
+}

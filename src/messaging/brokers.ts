@@ -1,0 +1,130 @@
+import { ok } from '../base/result.ts'
+import { BlueprintBroker, type Place } from './blueprint-broker.ts'
+import type { Outcome } from './broker.ts'
+import type { Stores } from './log/stores.ts'
+import { Namespace } from './namespace.ts'
+import { NOT_OWNER } from './refusal.ts'
+import type { Share } from './shares.ts'
+import type { BlueprintSettings } from './topic-config.ts'
+
+/** The blueprints that this process owns. */
+export type Assignment = {
+  readonly settings: ReadonlyMap<string, BlueprintSettings>
+  readonly shares: readonly Share[]
+}
+
+/** For a deleted blueprint, which is opened only to be purged. */
+const NO_SETTINGS: BlueprintSettings = {
+  quota: 0,
+  retention: -1,
+  retentionBytes: -1,
+  partitions: 1,
+}
+
+type Opening = { readonly namespace: Namespace; readonly opened: Promise<Outcome<void>> }
+
+/** Opens and closes the namespaces and brokers of this process as its assignment changes. */
+export class Brokers {
+  readonly #stores: Stores
+  readonly #namespaces = new Map<string, Opening>()
+  readonly #brokers = new Map<string, BlueprintBroker>()
+  readonly #purging = new Set<string>()
+  /** The background work that is under way, by its name. */
+  readonly #running = new Set<string>()
+  #assignment: Assignment = { settings: new Map(), shares: [] }
+
+  constructor(stores: Stores) {
+    this.#stores = stores
+  }
+
+  assign(assignment: Assignment): void {
+    const before = this.#assignment
+    this.#assignment = assignment
+    for (const [blueprint, { namespace }] of this.#namespaces) {
+      const settings = assignment.settings.get(blueprint)
+      if (settings !== undefined) namespace.settings = settings
+      else if (!this.#purging.has(blueprint)) namespace.close('this process is not their owner')
+    }
+    for (const [blueprint, broker] of this.#brokers) {
+      const [old, now] = [before, assignment].map((it) => JSON.stringify(sharedWith(blueprint, it)))
+      if (old !== now || !assignment.settings.has(blueprint)) broker.close()
+    }
+  }
+
+  /** The brokers that are open. */
+  all(): BlueprintBroker[] {
+    return [...this.#brokers.values()]
+  }
+
+  async get(blueprint: string): Promise<Outcome<BlueprintBroker>> {
+    const known = this.#brokers.get(blueprint)
+    if (known !== undefined) return ok(known)
+    const assignment = this.#assignment
+    if (!assignment.settings.has(blueprint)) return NOT_OWNER
+    const own = this.#open(blueprint)
+    const shared = sharedWith(blueprint, assignment).map(({ owner, name }) => {
+      return { name, ...this.#open(owner) }
+    })
+    const outcomes = await Promise.all([own, ...shared].map(({ opened }) => opened))
+    for (const outcome of outcomes) if (!outcome.ok) return outcome
+    if ([own, ...shared].some(({ namespace }) => namespace.isClosed)) return NOT_OWNER
+    if (assignment !== this.#assignment || this.#brokers.has(blueprint)) return this.get(blueprint)
+    return ok(this.#add(own.namespace, shared))
+  }
+
+  /** Deletes all that a blueprint has stored. Only its owner may call this. */
+  async purge(blueprint: string): Promise<Outcome<void>> {
+    this.#purging.add(blueprint)
+    const { namespace, opened } = this.#open(blueprint)
+    const outcome = await opened
+    const purged = outcome.ok ? await namespace.purge() : outcome
+    this.#purging.delete(blueprint)
+    namespace.close('they were purged')
+    return purged
+  }
+
+  /** Begins the background work that is not under way. Call it every second. */
+  maintain(): void {
+    for (const blueprint of this.#assignment.settings.keys()) {
+      this.#inBackground(`maintain ${blueprint}`, async () => {
+        const broker = await this.get(blueprint)
+        if (broker.ok) await broker.value.maintain()
+      })
+    }
+    // One at a time, since a compaction takes memory.
+    this.#inBackground('clean', async () => {
+      for (const { namespace } of this.all()) await namespace.clean()
+    })
+  }
+
+  #inBackground(name: string, work: () => Promise<void>): void {
+    if (this.#running.has(name)) return
+    this.#running.add(name)
+    work()
+      .catch((cause) => this.#stores.logger.error({ name, cause: `${cause}` }, 'a task has failed'))
+      .finally(() => this.#running.delete(name))
+  }
+
+  #open(blueprint: string): Opening {
+    const known = this.#namespaces.get(blueprint)
+    if (known !== undefined) return known
+    const settings = this.#assignment.settings.get(blueprint) ?? NO_SETTINGS
+    const namespace = new Namespace(this.#stores, blueprint, settings)
+    namespace.onClose(() => this.#namespaces.delete(blueprint))
+    const opening = { namespace, opened: namespace.open() }
+    this.#namespaces.set(blueprint, opening)
+    return opening
+  }
+
+  #add(namespace: Namespace, shared: readonly Place[]): BlueprintBroker {
+    const neighbours = () => [...this.#namespaces.values()].map((it) => it.namespace)
+    const broker = new BlueprintBroker(this.#stores, namespace, shared, neighbours)
+    broker.onClose(() => this.#brokers.delete(namespace.blueprint))
+    this.#brokers.set(namespace.blueprint, broker)
+    return broker
+  }
+}
+
+function sharedWith(blueprint: string, { shares }: Assignment): Share[] {
+  return shares.filter(({ user }) => user === blueprint)
+}

@@ -1,0 +1,75 @@
+import type { MapOperation } from 'aether/slice'
+import { ok } from '../base/result.ts'
+import type { Outcome } from './broker.ts'
+import {
+  decodeJson,
+  deletion,
+  encodeJson,
+  FencedKey,
+  HEAD,
+  OPERATIONS_MAX,
+} from './log/fenced-key.ts'
+import type { Stores, Term } from './log/stores.ts'
+import { Mutex } from './mutex.ts'
+
+/** With one more value of 256 KiB, still below the map's limit for a write. */
+const WRITE_BYTES = 3 * 1_024 ** 2
+
+/** A value of undefined deletes the key. */
+export type Change = readonly [key: string, value: unknown]
+
+/** The JSON records of one blueprint: its topics, committed offsets and subscriptions. */
+export class Catalog {
+  readonly #key: FencedKey
+  readonly #writes = new Mutex()
+  #next: { changes: Map<string, unknown>; written: Promise<Outcome<void>> } | undefined
+
+  constructor(stores: Stores, term: Term, blueprint: string) {
+    this.#key = new FencedKey(stores, term, `catalog/${blueprint}`)
+  }
+
+  /** Fences the owner before. The result gives the records whose keys have a prefix. */
+  async claim(): Promise<Outcome<<T>(prefix: string) => T[]>> {
+    const claimed = await this.#key.claim({})
+    const all = claimed.ok ? await this.#key.scan('') : claimed
+    if (!all.ok) return all
+    return ok(<T>(prefix: string) =>
+      all.value
+        .filter(({ sortKey }) => sortKey !== HEAD && sortKey.startsWith(prefix))
+        .map(({ value }) => decodeJson<T>(value)),
+    )
+  }
+
+  confirm(): Promise<Outcome<void>> {
+    return this.#key.confirm()
+  }
+
+  /**
+   * Changes take effect in the order of the calls, and concurrent ones share writes. Of several
+   * changes, a failure may leave the first ones written.
+   */
+  write(changes: readonly Change[]): Promise<Outcome<void>> {
+    this.#next ??= { changes: new Map(), written: this.#writes.run(() => this.#flush()) }
+    for (const [key, value] of changes) this.#next.changes.set(key, value)
+    return this.#next.written
+  }
+
+  async #flush(): Promise<Outcome<void>> {
+    const changes = this.#next?.changes ?? []
+    this.#next = undefined
+    let operations: MapOperation[] = []
+    let sizeBytes = 0
+    for (const [sortKey, record] of changes) {
+      if (operations.length === OPERATIONS_MAX || sizeBytes > WRITE_BYTES) {
+        const written = await this.#key.write(operations)
+        if (!written.ok) return written
+        operations = []
+        sizeBytes = 0
+      }
+      const value = record === undefined ? undefined : encodeJson(record)
+      operations.push(value === undefined ? deletion(sortKey) : { kind: 'put', sortKey, value })
+      sizeBytes += value?.length ?? 0
+    }
+    return operations.length === 0 ? ok(undefined) : this.#key.write(operations)
+  }
+}

@@ -1,0 +1,51 @@
+/** What queues, subscriptions and consumer groups have in common. */
+import type { Outcome } from '../broker.ts'
+import type { StoredRecord } from '../records/index.ts'
+import type { Caller } from './long-poll.ts'
+
+/** A message that keeps failing is still tried a few times an hour. */
+const BACKOFF_MS_MAX = 300_000
+
+export type Delivery = {
+  readonly record: StoredRecord
+  readonly partition: number
+  /** Names this delivery in `ack`, `nack` and `extend`. */
+  readonly receipt: string
+  /** From 1. */
+  readonly attempt: number
+}
+
+export type RetryPolicy = {
+  readonly ackTimeoutMs: number
+  readonly maxAttempts: number
+  /** Before the second attempt. It doubles with each further one. */
+  readonly backoffMs: number
+}
+
+export const DEFAULT_POLICY: RetryPolicy = {
+  ackTimeoutMs: 30_000,
+  maxAttempts: 5,
+  backoffMs: 1_000,
+}
+
+export type Receive = {
+  readonly max: number
+  readonly waitMs: number
+  readonly policy: RetryPolicy
+  readonly isAtMostOnce: boolean
+  readonly blueprint: string
+  readonly caller: Caller
+}
+
+/** Receipts that are outdated or malformed are ignored: their messages come again. */
+export interface Consumable {
+  receive(request: Receive): Promise<Outcome<readonly Delivery[]>>
+  ack(receipts: readonly string[]): Promise<Outcome<void>>
+  nack(receipts: readonly string[], error: string): Promise<Outcome<void>>
+  extend(receipts: readonly string[], ackTimeoutMs: number): void
+}
+
+export function backoffMsAfter(attempts: number, { backoffMs }: RetryPolicy): number {
+  const doubled = backoffMs * 2 ** Math.min(attempts - 1, 30)
+  return Math.min(doubled, Math.max(backoffMs, BACKOFF_MS_MAX))
+}

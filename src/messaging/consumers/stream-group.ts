@@ -1,0 +1,200 @@
+/**
+ * A consumer group over HTTP. It has no members: a consumer leases one partition with each
+ * `receive`, so the order within a partition holds, and nothing is ever rebalanced.
+ */
+import type { MonotonicClock } from '../../base/clock.ts'
+import { ok } from '../../base/result.ts'
+import type { Outcome, Partition, Topic } from '../broker.ts'
+import { Listeners } from '../listeners.ts'
+import type { Stores } from '../log/stores.ts'
+import { Mutex } from '../mutex.ts'
+import type { Offsets } from '../offsets.ts'
+import {
+  backoffMsAfter,
+  type Consumable,
+  type Delivery,
+  type Receive,
+  type RetryPolicy,
+} from './delivery.ts'
+import { longPoll } from './long-poll.ts'
+import { RecordReader } from './record-reader.ts'
+
+export type Position = number | 'earliest' | 'latest' | { readonly timestampMs: number }
+
+type Lease = {
+  /** Undefined during the back-off after a failure. */
+  id: string | undefined
+  dueMs: number
+  readonly endOffset: number
+  /** The first offset that is not acknowledged, and how often it was delivered. */
+  offset: number
+  attempt: number
+  readonly policy: RetryPolicy
+}
+
+export class StreamGroup implements Consumable {
+  /** When a consumer has asked last. */
+  usedMs: number
+  readonly #timers: MonotonicClock
+  readonly #newId: () => string
+  readonly #offsets: Offsets
+  readonly #topic: Topic
+  readonly #group: string
+  readonly #leases = new Map<number, Lease>()
+  readonly #readers = new Map<number, RecordReader>()
+  readonly #turns = new Mutex()
+  readonly #released = new Listeners()
+  #lastPartition = -1
+
+  constructor(stores: Stores, offsets: Offsets, topic: Topic, group: string) {
+    this.#timers = stores.timers
+    this.#newId = stores.newId
+    this.#offsets = offsets
+    this.#topic = topic
+    this.#group = group
+    this.usedMs = stores.timers.nowMs()
+  }
+
+  /** Gives a group without offsets its first ones. */
+  begin(from: Position): Promise<Outcome<void>> {
+    return this.#turns.run(async () => {
+      const indexes = [...this.#topic.partitions.keys()]
+      const isNew = indexes.every((index) => this.#committed(index) === undefined)
+      return isNew ? this.#seek(from, indexes) : ok(undefined)
+    })
+  }
+
+  /** Moves the group. What its consumers still acknowledge is ignored. */
+  seek(to: Position, indexes: readonly number[]): Promise<Outcome<void>> {
+    return this.#turns.run(() => this.#seek(to, indexes))
+  }
+
+  receive(request: Receive): Promise<Outcome<readonly Delivery[]>> {
+    return longPoll(this.#timers, {
+      caller: request.caller,
+      waitMs: request.waitMs,
+      watch: (wake) => [
+        ...this.#topic.partitions.map((log) => log.onAppend(wake)),
+        this.#released.add(wake),
+      ],
+      attempt: () => this.#turns.run(() => this.#take(request)),
+      dueMs: () => {
+        const dues = [...this.#leases.values()].map(({ dueMs }) => dueMs)
+        return Math.min(...dues.filter((dueMs) => dueMs > this.#timers.nowMs()))
+      },
+    })
+  }
+
+  /** Commits up to the last of these messages in each partition. */
+  async ack(receipts: readonly string[]): Promise<Outcome<void>> {
+    const moved = new Map<number, Lease>()
+    for (const { partition, offset, lease } of this.#leased(receipts)) {
+      if (offset >= lease.offset) lease.attempt = 1
+      lease.offset = Math.max(lease.offset, offset + 1)
+      moved.set(partition, lease)
+    }
+    const committed = await this.#commit([...moved].map(([index, { offset }]) => [index, offset]))
+    for (const [partition, lease] of moved) {
+      const isDone = lease.offset >= lease.endOffset && this.#leases.get(partition) === lease
+      if (isDone) this.#leases.delete(partition)
+    }
+    this.#released.notify()
+    return committed
+  }
+
+  /** What is not acknowledged of their partitions comes again after the back-off. */
+  async nack(receipts: readonly string[]): Promise<Outcome<void>> {
+    for (const { lease } of this.#leased(receipts)) {
+      lease.id = undefined
+      lease.dueMs = this.#timers.nowMs() + backoffMsAfter(lease.attempt, lease.policy)
+    }
+    this.#released.notify()
+    return ok(undefined)
+  }
+
+  extend(receipts: readonly string[], ackTimeoutMs: number): void {
+    this.usedMs = this.#timers.nowMs()
+    for (const { lease } of this.#leased(receipts)) lease.dueMs = this.usedMs + ackTimeoutMs
+  }
+
+  /** Whether forgetting it loses nothing. */
+  isIdle(sinceMs: number): boolean {
+    return this.usedMs < sinceMs && [...this.#leases.values()].every((it) => it.dueMs < sinceMs)
+  }
+
+  async #take({ max, policy, caller }: Receive): Promise<Outcome<readonly Delivery[]>> {
+    const { partitions } = this.#topic
+    this.usedMs = this.#timers.nowMs()
+    for (let step = 1; step <= partitions.length && !caller.isGone; step++) {
+      const partition = (this.#lastPartition + step) % partitions.length
+      const log = partitions[partition]
+      const before = this.#leases.get(partition)
+      if (log === undefined || (before !== undefined && before.dueMs > this.usedMs)) continue
+      const committed = Math.min(this.#committed(partition) ?? 0, log.endOffset)
+      const reader = this.#readers.get(partition) ?? new RecordReader(log)
+      this.#readers.set(partition, reader)
+      const read = await reader.read(Math.max(committed, log.startOffset), max)
+      if (!read.ok) return read
+      const [first] = read.value
+      if (first === undefined) continue
+      const id = this.#newId().slice(0, 12)
+      const attempt = before === undefined ? 1 : before.attempt + 1
+      const endOffset = (read.value.at(-1) ?? first).offset + 1
+      const dueMs = this.#timers.nowMs() + policy.ackTimeoutMs
+      this.#leases.set(partition, { id, dueMs, endOffset, offset: first.offset, attempt, policy })
+      this.#lastPartition = partition
+      return ok(
+        read.value.map((record) => {
+          const receipt = `${partition}.${record.offset}.${id}`
+          return { record, partition, receipt, attempt: record === first ? attempt : 1 }
+        }),
+      )
+    }
+    return ok([])
+  }
+
+  async #seek(to: Position, indexes: readonly number[]): Promise<Outcome<void>> {
+    const offsets: [number, number][] = []
+    for (const [index, log] of this.#topic.partitions.entries()) {
+      if (!indexes.includes(index)) continue
+      const offset = await offsetOf(log, to)
+      if (!offset.ok) return offset
+      offsets.push([index, Math.min(offset.value, log.endOffset)])
+    }
+    for (const index of indexes) this.#leases.delete(index)
+    const committed = await this.#commit(offsets)
+    this.#released.notify()
+    return committed
+  }
+
+  #leased(receipts: readonly string[]) {
+    return receipts.flatMap((receipt) => {
+      const [, index, offset, id] = /^(\d+)\.(\d+)\.(\w+)$/.exec(receipt) ?? []
+      const partition = Number(index)
+      const lease = this.#leases.get(partition)
+      const isCurrent = lease !== undefined && lease.id === id && Number(offset) < lease.endOffset
+      return isCurrent ? { partition, offset: Number(offset), lease } : []
+    })
+  }
+
+  #committed(partition: number): number | undefined {
+    return this.#offsets.get(this.#group, this.#topic.id, partition)
+  }
+
+  #commit(offsets: readonly (readonly [number, number])[]): Promise<Outcome<void>> {
+    const of = { group: this.#group, topicId: this.#topic.id }
+    return this.#offsets.commit(
+      offsets.map(([partition, offset]) => ({ ...of, partition, offset })),
+    )
+  }
+}
+
+/** The end of the log for a time after its last record. */
+export async function offsetOf(log: Partition, position: Position): Promise<Outcome<number>> {
+  if (position === 'earliest') return ok(log.startOffset)
+  if (position === 'latest') return ok(log.endOffset)
+  if (typeof position === 'number') return ok(position)
+  const { endOffset } = log
+  const found = await log.offsetAt(position.timestampMs)
+  return found.ok ? ok(found.value?.offset ?? endOffset) : found
+}

@@ -1,0 +1,174 @@
+import { ok } from '../../base/result.ts'
+import type { Outcome, Partition, TopicOptions } from '../broker.ts'
+import type { Catalog } from '../catalog.ts'
+import type { Stores } from '../log/stores.ts'
+import { NOT_OWNER, refuse } from '../refusal.ts'
+import type { StoredTopic } from '../stored-topic.ts'
+import { DEFAULT_POLICY } from './delivery.ts'
+import { Replies } from './replies.ts'
+import { type Progress, Subscription } from './subscription.ts'
+
+const SUBSCRIPTION_PREFIX = 'subscription/'
+
+/** One for each instance of a large blueprint on each of its topics. */
+const SUBSCRIPTIONS_MAX = 5_000
+
+/** Twice the longest wait of a consumer. */
+const TEMPORARY_MS = 60_000
+
+/** A queue keeps a message until it is acknowledged; the quota bounds it. */
+const QUEUE: TopicOptions = {
+  partitions: 1,
+  config: { 'retention.ms': '-1', 'retention.bytes': '-1' },
+}
+
+/** What subscriptions need of their namespace. */
+type Topics = {
+  readonly isClosed: boolean
+  topics(): readonly StoredTopic[]
+  topic(name: string): StoredTopic | undefined
+  ensure(name: string, options: TopicOptions): Promise<Outcome<StoredTopic>>
+  delete(name: string): Promise<Outcome<void>>
+}
+
+export type SubscriptionId = {
+  /** `queue:<name>` or `topic:<name>`. */
+  readonly source: string
+  /** Empty for a queue. Those of another blueprint are called `<blueprint>/<name>`. */
+  readonly name: string
+  readonly isTemporary?: boolean | undefined
+}
+
+export type Subscribed = SubscriptionId & { readonly subscription: Subscription }
+
+/** The queues and the subscriptions to the topics of one blueprint. */
+export class Subscriptions {
+  readonly replies = new Replies()
+  readonly #stores: Stores
+  readonly #catalog: Catalog
+  readonly #topics: Topics
+  readonly #all = new Map<string, Subscribed>()
+
+  constructor(stores: Stores, catalog: Catalog, topics: Topics) {
+    this.#stores = stores
+    this.#catalog = catalog
+    this.#topics = topics
+  }
+
+  restore(recordsIn: <T>(prefix: string) => T[]): void {
+    for (const { id, progress } of recordsIn<SubscriptionRecord>(SUBSCRIPTION_PREFIX)) {
+      const log = this.#topics.topic(id.source)?.logs[0]
+      if (log !== undefined) this.#add(id, log, progress)
+    }
+  }
+
+  all(): Subscribed[] {
+    return [...this.#all.values()]
+  }
+
+  find(id: SubscriptionId): Subscription | undefined {
+    return this.#all.get(keyOf(id))?.subscription
+  }
+
+  /** The log of a queue or topic, which is created if there is none. */
+  async logOf(source: string, blueprint: string): Promise<Outcome<Partition>> {
+    const log = await this.#ensureLog(source)
+    if (!log.ok || !isQueue(source)) return log
+    const subscribed = await this.ensure({ source, name: '' }, blueprint)
+    return subscribed.ok ? log : subscribed
+  }
+
+  /** A new subscription to a topic gets what is published from now on. */
+  async ensure(id: SubscriptionId, consumer: string): Promise<Outcome<Subscription>> {
+    const log = await this.#ensureLog(id.source)
+    if (!log.ok) return log
+    const known = this.find(id)
+    if (known !== undefined) return ok(known)
+    if (this.#all.size >= SUBSCRIPTIONS_MAX) {
+      return refuse('quota-exceeded', `A blueprint has at most ${SUBSCRIPTIONS_MAX} subscriptions.`)
+    }
+    const next = isQueue(id.source) ? log.value.startOffset : log.value.endOffset
+    const progress = { next, deadNext: 0, redriveEnd: 0, unacked: [], policy: DEFAULT_POLICY }
+    const subscription = this.#add(id, log.value, { ...progress, consumer })
+    const saved = await subscription.save()
+    if (!saved.ok) this.#all.delete(keyOf(id))
+    return saved.ok ? ok(subscription) : saved
+  }
+
+  /** Deletes subscriptions with their dead letters. */
+  async deleteAll(isMeant: (subscribed: Subscribed) => boolean): Promise<Outcome<void>> {
+    for (const subscribed of this.all().filter(isMeant)) {
+      const deadName = deadNameOf(subscribed)
+      const deleted = this.#topics.topic(deadName) && (await this.#topics.delete(deadName))
+      if (deleted?.ok === false) return deleted
+      this.#all.delete(keyOf(subscribed))
+      const written = await this.#catalog.write([[keyOf(subscribed), undefined]])
+      if (!written.ok) return written
+    }
+    return ok(undefined)
+  }
+
+  /** Handles time-outs, and deletes the messages that no subscription needs any more. */
+  async maintain(): Promise<void> {
+    const nowMs = this.#stores.timers.nowMs()
+    await this.deleteAll((it) => !!it.isTemporary && nowMs - it.subscription.usedMs > TEMPORARY_MS)
+    for (const { subscription } of this.all()) await subscription.expire()
+    const floors = new Map<string, number>()
+    for (const subscribed of this.all()) {
+      const { log, dead } = subscribed.subscription.floors
+      floors.set(subscribed.source, Math.min(log, floors.get(subscribed.source) ?? log))
+      floors.set(deadNameOf(subscribed), dead)
+    }
+    const trims = this.#topics.topics().flatMap(({ record: { name }, logs: [log] }) => {
+      const offset = floors.get(name) ?? (name.startsWith('topic:') ? log?.endOffset : 0) ?? 0
+      return log !== undefined && offset > log.startOffset ? { log, offset } : []
+    })
+    await Promise.all(trims.map(({ log, offset }) => log.deleteBefore(offset)))
+  }
+
+  #ensureLog(source: string): Promise<Outcome<Partition>> {
+    return this.#onlyLog(source, isQueue(source) ? QUEUE : { partitions: 1 })
+  }
+
+  async #onlyLog(name: string, options: TopicOptions): Promise<Outcome<Partition>> {
+    const topic = await this.#topics.ensure(name, options)
+    if (!topic.ok) return topic
+    const [log] = topic.value.logs
+    return log === undefined ? NOT_OWNER : ok(log)
+  }
+
+  #add(id: SubscriptionId, log: Partition, progress: Progress): Subscription {
+    const key = keyOf(id)
+    const isClosed = () => this.#topics.isClosed || this.find(id) !== subscription
+    const subscription: Subscription = new Subscription(
+      {
+        log,
+        timers: this.#stores.timers,
+        replies: this.replies,
+        deadLog: () => this.#topics.topic(deadNameOf(id))?.logs[0],
+        createDeadLog: async () =>
+          isClosed() ? NOT_OWNER : this.#onlyLog(deadNameOf(id), { partitions: 1 }),
+        save: async (progress) =>
+          isClosed() ? NOT_OWNER : this.#catalog.write([[key, { id, progress }]]),
+        isClosed,
+      },
+      progress,
+    )
+    this.#all.set(key, { ...id, subscription })
+    return subscription
+  }
+}
+
+type SubscriptionRecord = { readonly id: SubscriptionId; readonly progress: Progress }
+
+function keyOf({ source, name }: SubscriptionId): string {
+  return `${SUBSCRIPTION_PREFIX}${source}:${name}`
+}
+
+export function deadNameOf({ source, name }: SubscriptionId): string {
+  return `dead:${source}:${name}`
+}
+
+function isQueue(source: string): boolean {
+  return source.startsWith('queue:')
+}

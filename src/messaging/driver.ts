@@ -1,0 +1,155 @@
+/** The process of the service `messaging`. */
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ServiceView, Slice, SliceContext } from 'aether/slice'
+import { utf8 } from '../base/bytes.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
+import { adminMethods } from './api/admin-methods.ts'
+import { answerOf } from './api/reply.http.ts'
+import { ApiServer } from './api/server.http.ts'
+import { Brokers } from './brokers.ts'
+import type { Gateway } from './gateway.tcp.ts'
+import { KafkaServer } from './kafka/server.tcp.ts'
+import { Listener } from './listener.tcp.ts'
+import { reportLoad } from './load-report.ts'
+import { BlockCache } from './log/block-cache.ts'
+import type { Stores } from './log/stores.ts'
+import { TailBudget } from './log/tail-budget.ts'
+import { Logins } from './logins.ts'
+import { Ownership } from './ownership.ts'
+import { Peers, TLS_FEATURE } from './peers.http.ts'
+import { NOT_OWNER } from './refusal.ts'
+import { Router } from './router.driver.ts'
+
+const MAINTAIN_MS = 1_000
+const NODE_CHECK_MS = 100
+
+/** The autoscaler takes figures older than five seconds for stale. */
+const LOAD_MS = 2_000
+
+/** For the writes that are under way to be answered. */
+const STOP_MS = 300
+
+class Messaging {
+  readonly router: Router
+  blueprints: readonly string[] = []
+  readonly #context: SliceContext
+  readonly #boot = newId()
+  readonly #brokers: Brokers
+  readonly #peers = new Peers(this.#boot)
+  readonly #logins: Logins
+  readonly #listener: Listener
+  readonly #warned = new Set<string>()
+  #reported = ''
+  #isStopped = false
+
+  constructor(context: SliceContext) {
+    const { feed, log, configuration } = context
+    this.#context = context
+    const brokers = new Brokers(storesOf(context))
+    const logins = new Logins(feed)
+    const router = new Router(brokers, this.#peers, feed)
+    const gateway: Gateway = {
+      login: (user, token) => logins.login(user, token),
+      route: (blueprint, note) => router.route(blueprint, note),
+    }
+    const advertise = configuration['advertise'] as string | undefined
+    const kafka = new KafkaServer({ gateway, log, advertise })
+    const api = new ApiServer({ router, brokers, logins, peers: this.#peers, kafka, log })
+    this.#listener = new Listener({
+      kafka: (socket) => kafka.accept(socket),
+      http: (socket) => api.accept(socket),
+      unsupported: (protocol) =>
+        this.#warnOnce({ protocol }, 'a client speaks a protocol other than Kafka and HTTP'),
+    })
+    this.router = router
+    this.#brokers = brokers
+    this.#logins = logins
+  }
+
+  async start(): Promise<void> {
+    const { feed, environment } = this.#context
+    await this.#listener.listen(environment.listeners['api']?.bind ?? [])
+    await feed.watch((view) => this.#use(view))
+    systemClock.every(MAINTAIN_MS, () => this.#brokers.maintain())
+    systemClock.every(NODE_CHECK_MS, () => this.router.checkNode())
+    systemClock.every(LOAD_MS, () => reportLoad(this.#context, this.#brokers.all()))
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#listener.stopListening()
+    this.router.use(undefined)
+    await sleep(STOP_MS)
+    this.#listener.closeConnections()
+  }
+
+  #use(view: ServiceView): void {
+    if (this.#isStopped) return
+    const { feed, environment } = this.#context
+    const ownership = new Ownership(view, this.#boot)
+    this.blueprints = Object.keys(view.blueprints).sort()
+    this.#logins.use(this.blueprints)
+    this.#peers.use(view)
+    this.#listener.useTls(view.tls)
+    this.router.use(ownership)
+    this.#brokers.maintain()
+    for (const share of ownership.malformedShares) {
+      this.#warnOnce(share, 'an entry of share is ignored: write it as "<name>:<blueprint>"')
+    }
+    const status = {
+      boot: this.#boot,
+      address: environment.listeners['api']?.address,
+      // All data is in the cluster's stores, so rows can move at any time.
+      settled: view.placement?.epoch,
+      features: view.tls?.cluster === undefined ? [] : [TLS_FEATURE],
+    }
+    if (JSON.stringify(status) !== this.#reported) feed.report({ status })
+    this.#reported = JSON.stringify(status)
+  }
+
+  #warnOnce(fields: object, message: string): void {
+    const key = JSON.stringify(fields)
+    if (!this.#warned.has(key)) this.#context.log.warn(fields, message)
+    this.#warned.add(key)
+  }
+}
+
+let messaging: Messaging | undefined
+
+export const slice: Slice = {
+  admin: adminMethods({
+    blueprints: () => messaging?.blueprints ?? [],
+    async call(blueprint, path, input) {
+      if (messaging === undefined) return NOT_OWNER
+      const call = { blueprint, path, body: utf8(JSON.stringify(input)) }
+      return answerOf(await messaging.router.call(call, new AbortController().signal))
+    },
+  }),
+
+  async start(context) {
+    const starting = new Messaging(context)
+    await starting.start()
+    messaging = starting
+  },
+
+  stop: () => messaging?.stop(),
+}
+
+function storesOf({ map, blobs, clock, log, newRequestId }: SliceContext): Stores {
+  return {
+    space: map.space('logs'),
+    blobs,
+    blocks: new BlockCache(blobs),
+    tails: new TailBudget(),
+    clock,
+    timers: systemClock,
+    logger: log,
+    newRequestId,
+    newId,
+  }
+}
+
+function newId(): string {
+  return randomBytes(16).toString('hex')
+}

@@ -1,0 +1,42 @@
+import type { BlobStore, Digest } from 'aether/slice'
+import type { Outcome } from '../broker.ts'
+import { type Block, readBlock } from './segment.ts'
+
+/** Two blocks each for a dozen consumers that are behind. */
+const CACHE_BYTES_MAX = 24 * 1_024 ** 2
+
+type Cached = { readonly sizeBytes: number; readonly read: Promise<Outcome<Uint8Array>> }
+
+/** The blocks that were read last. Concurrent readers of a block share one read. */
+export class BlockCache {
+  readonly #blobs: BlobStore
+  readonly #cached = new Map<string, Cached>()
+  #sizeBytes = 0
+
+  constructor(blobs: BlobStore) {
+    this.#blobs = blobs
+  }
+
+  async get(digest: Digest, block: Block): Promise<Outcome<Uint8Array>> {
+    const key = `${digest} ${block.start}`
+    const cached = this.#cached.get(key) ?? {
+      sizeBytes: block.end - block.start,
+      read: readBlock(this.#blobs, digest, block),
+    }
+    this.#forget(key)
+    this.#cached.set(key, cached)
+    this.#sizeBytes += cached.sizeBytes
+    for (const oldest of this.#cached.keys()) {
+      if (this.#sizeBytes <= CACHE_BYTES_MAX) break
+      this.#forget(oldest)
+    }
+    const read = await cached.read
+    if (!read.ok) this.#forget(key)
+    return read
+  }
+
+  #forget(key: string): void {
+    this.#sizeBytes -= this.#cached.get(key)?.sizeBytes ?? 0
+    this.#cached.delete(key)
+  }
+}

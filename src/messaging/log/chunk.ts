@@ -1,0 +1,76 @@
+/**
+ * A chunk is the batches of one write to a log's tail. It is stored in consecutive slots, which are
+ * entries of the map: the time of the write, the size of the batches, and the batches.
+ */
+import type { MapOperation } from 'aether/slice'
+import { concat } from '../../base/bytes.ts'
+import { setBaseOffset } from '../records/index.ts'
+import { batchesOf } from './batches.ts'
+import { numberedKey } from './fenced-key.ts'
+
+export const SLOT_PREFIX = 't/'
+
+/** The largest value of the map. */
+const SLOT_BYTES = 256 * 1_024
+
+const SIZE_AT = 8
+const PREFIX_BYTES = 12
+
+export type Chunk = {
+  readonly batches: Uint8Array
+  readonly sizeBytes: number
+  readonly endOffset: number
+  readonly maxTimestampMs: number
+  readonly storedMs: number
+  /** The slot after its last one. */
+  readonly endSlot: number
+}
+
+export type ChunkPlace = { readonly offset: number; readonly slot: number; readonly nowMs: number }
+
+/** Copies the batches into a chunk and numbers them. `operations` store it. */
+export function newChunk(parts: readonly Uint8Array[], { offset, slot, nowMs }: ChunkPlace) {
+  const stored = concat([new Uint8Array(PREFIX_BYTES), ...parts])
+  const view = viewOf(stored)
+  view.setFloat64(0, nowMs)
+  view.setUint32(SIZE_AT, stored.length - PREFIX_BYTES)
+  let nextOffset = offset
+  for (const [batch, { baseOffset, lastOffset }] of batchesOf(stored.subarray(PREFIX_BYTES))) {
+    setBaseOffset(batch, nextOffset)
+    nextOffset += lastOffset - baseOffset + 1
+  }
+  const operations: MapOperation[] = []
+  for (let at = 0; at < stored.length; at += SLOT_BYTES) {
+    const sortKey = numberedKey(SLOT_PREFIX, slot + operations.length)
+    const value = stored.subarray(at, at + SLOT_BYTES)
+    operations.push({ kind: 'put', sortKey, value, condition: 'absent' })
+  }
+  return { chunk: chunkOf(stored, slot + operations.length), operations }
+}
+
+/** The chunks in the values of the slots from `firstSlot` on. */
+export function chunksOf(values: readonly Uint8Array[], firstSlot: number): Chunk[] {
+  const chunks: Chunk[] = []
+  for (let at = 0, first = values[0]; first !== undefined; first = values[at]) {
+    const slots = Math.ceil((PREFIX_BYTES + viewOf(first).getUint32(SIZE_AT)) / SLOT_BYTES)
+    chunks.push(chunkOf(concat(values.slice(at, at + slots)), firstSlot + at + slots))
+    at += slots
+  }
+  return chunks
+}
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+}
+
+function chunkOf(stored: Uint8Array, endSlot: number): Chunk {
+  const batches = stored.subarray(PREFIX_BYTES)
+  let endOffset = 0
+  let maxTimestampMs = -1
+  for (const [, header] of batchesOf(batches)) {
+    endOffset = header.lastOffset + 1
+    maxTimestampMs = Math.max(maxTimestampMs, header.maxTimestampMs)
+  }
+  const storedMs = viewOf(stored).getFloat64(0)
+  return { batches, sizeBytes: batches.length, endOffset, maxTimestampMs, storedMs, endSlot }
+}

@@ -1,0 +1,161 @@
+/** Compaction keeps the last record of each key. It rewrites segments, and never the tail. */
+import { hash } from 'node:crypto'
+import { ok } from '../../base/result.ts'
+import type { Outcome } from '../broker.ts'
+import { batchHeader, decodeRecords, filterBatch, type StoredRecord } from '../records/index.ts'
+import { batchesOf } from './batches.ts'
+import { OPERATIONS_MAX } from './fenced-key.ts'
+import type { Log } from './log.ts'
+import { sizeOf } from './log-state.ts'
+import { readBlock, SEGMENT_BYTES, type Segment, storeSegment } from './segment.ts'
+import type { Stores } from './stores.ts'
+
+/** Their offsets take some 25 MB. A log with more new keys takes several passes. */
+const KEYS_MAX = 250_000
+
+export type CompactionSettings = {
+  /** How long the tail may stay unsealed, and so uncompacted. */
+  readonly segmentMs: number
+  /** Younger records are left as they are. */
+  readonly compactionLagMs: number
+  /** How much of the log has to be new for a pass. */
+  readonly dirtyRatio: number
+  /** How long consumers have to see a tombstone. */
+  readonly tombstoneMs: number
+}
+
+/** Makes one pass over the log, if one is due. */
+export async function compact(
+  stores: Stores,
+  log: Log,
+  settings: CompactionSettings,
+): Promise<Outcome<void>> {
+  const nowMs = stores.clock.nowMs()
+  if (nowMs - (log.state.tail[0]?.storedMs ?? nowMs) >= settings.segmentMs) await log.seal()
+  const all = log.state.segments
+  const young = all.findIndex(({ storedMs }) => nowMs - storedMs < settings.compactionLagMs)
+  const segments = young < 0 ? all : all.slice(0, young)
+  const pass = new Pass(stores, log, nowMs - settings.tombstoneMs)
+  const dirtyBytes = sizeOf(segments.filter(isDirty))
+  const isDue =
+    (dirtyBytes > 0 && dirtyBytes >= settings.dirtyRatio * sizeOf(segments)) ||
+    segments.some((segment) => pass.dropsTombstones(segment))
+  return isDue ? pass.run(segments) : ok(undefined)
+}
+
+class Pass {
+  readonly #stores: Stores
+  readonly #log: Log
+  readonly #tombstonesBeforeMs: number
+  /** By the digest of each key, the offset of its last record before `#endOffset`. */
+  readonly #latest = new Map<string, number>()
+  #endOffset = 0
+
+  constructor(stores: Stores, log: Log, tombstonesBeforeMs: number) {
+    this.#stores = stores
+    this.#log = log
+    this.#tombstonesBeforeMs = tombstonesBeforeMs
+  }
+
+  dropsTombstones(segment: Segment): boolean {
+    const { hasTombstones = false, atMs = 0 } = segment.compacted ?? {}
+    return hasTombstones && !isDirty(segment) && atMs <= this.#tombstonesBeforeMs
+  }
+
+  /** Oldest first, so that a tombstone never goes before the records that it deletes. */
+  async run(segments: readonly Segment[]): Promise<Outcome<void>> {
+    const covered: Segment[] = []
+    for (const segment of segments) {
+      if (this.#latest.size >= KEYS_MAX) break
+      const indexed = await this.#index(segment)
+      if (!indexed.ok) return indexed
+      covered.push(segment)
+    }
+    for (const group of groupsOf(covered)) {
+      const rewritten = await this.#rewrite(group)
+      if (!rewritten.ok) return rewritten
+    }
+    return ok(undefined)
+  }
+
+  async #index(segment: Segment): Promise<Outcome<void>> {
+    const cleanOffset = segment.compacted?.endOffset ?? 0
+    for (const block of segment.blocks.filter(({ endOffset }) => endOffset > cleanOffset)) {
+      const bytes = await readBlock(this.#stores.blobs, segment.digest, block)
+      if (!bytes.ok) return bytes
+      for (const [batch, header] of batchesOf(bytes.value)) {
+        if (header.baseOffset < cleanOffset) continue
+        if (this.#latest.size >= KEYS_MAX) return ok(undefined)
+        for (const { key, offset } of decodeRecords(batch)) {
+          if (key !== null) this.#latest.set(digestOf(key), offset)
+        }
+        this.#endOffset = header.lastOffset + 1
+      }
+    }
+    this.#endOffset = segment.endOffset
+    return ok(undefined)
+  }
+
+  async #rewrite(group: readonly Segment[]): Promise<Outcome<void>> {
+    const { blobs, clock } = this.#stores
+    const pieces: Uint8Array[] = []
+    const compacted = { endOffset: 0, atMs: 0, hasTombstones: false }
+    let facts = { endOffset: 0, storedMs: 0, compacted }
+    for (const segment of group) {
+      const { digest, blocks, endOffset, storedMs } = segment
+      const keep = (record: StoredRecord) => {
+        // Consumers reach the end of the log only through its last record.
+        const isLast = record.offset === this.#log.endOffset - 1
+        if (isLast || record.key === null) return true
+        if ((this.#latest.get(digestOf(record.key)) ?? 0) > record.offset) return false
+        if (record.value !== null) return true
+        if (this.dropsTombstones(segment)) return false
+        compacted.hasTombstones = true
+        return true
+      }
+      for (const block of blocks) {
+        const bytes = await readBlock(blobs, digest, block)
+        if (!bytes.ok) return bytes
+        for (const [batch] of batchesOf(bytes.value)) {
+          const kept = filterBatch(batch, keep)
+          if (batchHeader(kept).recordCount > 0) pieces.push(kept)
+        }
+      }
+      const cleanMs = isDirty(segment) ? clock.nowMs() : (segment.compacted?.atMs ?? 0)
+      compacted.atMs = Math.max(compacted.atMs, cleanMs)
+      compacted.endOffset = Math.min(endOffset, this.#endOffset)
+      facts = { endOffset, storedMs, compacted }
+    }
+    if (pieces.length === 0) return this.#log.replace(group, undefined)
+    if (this.#isUnchanged(group, pieces)) return ok(undefined)
+    const stored = await storeSegment(blobs, pieces, facts)
+    return stored.ok ? this.#log.replace(group, stored.value) : stored
+  }
+
+  #isUnchanged([only, ...others]: readonly Segment[], pieces: readonly Uint8Array[]): boolean {
+    if (only === undefined || others.length > 0) return false
+    const sizeBytes = pieces.reduce((sum, { length }) => sum + length, 0)
+    return !isDirty(only) && !this.dropsTombstones(only) && sizeBytes === only.sizeBytes
+  }
+}
+
+/** Neighbours that fit into one segment, and whose entries one write can replace. */
+function groupsOf(segments: readonly Segment[]): Segment[][] {
+  const groups: Segment[][] = []
+  for (const segment of segments) {
+    const last = groups.at(-1)
+    const fits = last !== undefined && sizeOf(last) + segment.sizeBytes <= SEGMENT_BYTES
+    if (fits && last.length < OPERATIONS_MAX - 1) last.push(segment)
+    else groups.push([segment])
+  }
+  return groups
+}
+
+function isDirty({ compacted, endOffset }: Segment): boolean {
+  return (compacted?.endOffset ?? 0) < endOffset
+}
+
+/** Keys may be long. Kafka's cleaner takes their MD5 too. */
+function digestOf(key: Uint8Array): string {
+  return hash('md5', key, 'hex')
+}

@@ -1,0 +1,102 @@
+import { ok } from '../../base/result.ts'
+import type { Outcome, TimedOffset } from '../broker.ts'
+import { decodeRecords } from '../records/index.ts'
+import { refuse } from '../refusal.ts'
+import { batchesFrom, batchesOf } from './batches.ts'
+import type { BlockCache } from './block-cache.ts'
+import { indexAfter, type LogState } from './log-state.ts'
+
+/** Finds batches in the segments and the tail of a log. */
+export class LogReader {
+  readonly #state: LogState
+  readonly #blocks: BlockCache
+
+  constructor(state: LogState, blocks: BlockCache) {
+    this.#state = state
+    this.#blocks = blocks
+  }
+
+  /** As `Partition.read`. Of a segment it gives one block at most. */
+  async read(offset: number, maxBytes: number): Promise<Outcome<readonly Uint8Array[]>> {
+    const { segments, startOffset, endOffset } = this.#state
+    if (offset < startOffset || offset > endOffset) return outOfRange(offset, this.#state)
+    const at = indexAfter(segments, offset)
+    const segment = segments[at]
+    if (segment === undefined) return ok(this.#readTail(offset, maxBytes))
+    const blockAt = indexAfter(segment.blocks, offset)
+    const block = segment.blocks[blockAt]
+    // Compaction has removed the rest of the segment.
+    if (block === undefined) return this.read(segment.endOffset, maxBytes)
+    const reading = this.#blocks.get(segment.digest, block)
+    if (maxBytes >= block.end - block.start) this.#readAhead(block.endOffset)
+    const bytes = await reading
+    if (bytes.ok) return ok([batchesFrom(bytes.value, offset, maxBytes)])
+    const isReplaced = !this.#state.segments.includes(segment)
+    return isReplaced ? this.read(offset, maxBytes) : bytes
+  }
+
+  /** As `Partition.offsetAt`. Only the batch that has the record is unpacked. */
+  async offsetAt(timestampMs: number): Promise<Outcome<TimedOffset | undefined>> {
+    const { segments, tail, startOffset } = this.#state
+    const mayHave = (part: { endOffset: number; maxTimestampMs: number }) =>
+      part.endOffset > startOffset && part.maxTimestampMs >= timestampMs
+    for (const { digest, blocks } of segments) {
+      for (const block of blocks.filter(mayHave)) {
+        const bytes = await this.#blocks.get(digest, block)
+        if (!bytes.ok) return this.#state.segments === segments ? bytes : this.offsetAt(timestampMs)
+        const found = firstAt(bytes.value, timestampMs, startOffset)
+        if (found !== undefined) return ok(found)
+      }
+    }
+    for (const { batches } of tail.filter(mayHave)) {
+      const found = firstAt(batches, timestampMs, startOffset)
+      if (found !== undefined) return ok(found)
+    }
+    return ok(undefined)
+  }
+
+  #readTail(offset: number, maxBytes: number): Uint8Array[] {
+    const { tail } = this.#state
+    const pieces: Uint8Array[] = []
+    let room = maxBytes
+    for (let at = indexAfter(tail, offset), chunk = tail[at]; chunk; chunk = tail[++at]) {
+      const piece = batchesFrom(chunk.batches, offset, room)
+      if (piece.length > room && pieces.length > 0) break
+      pieces.push(piece)
+      room -= piece.length
+      const isCut = endOf(piece) < endOf(chunk.batches)
+      if (isCut || room <= 0) break
+    }
+    return pieces
+  }
+
+  #readAhead(offset: number): void {
+    const { segments } = this.#state
+    const segment = segments[indexAfter(segments, offset)]
+    const block = segment?.blocks[indexAfter(segment.blocks, offset)]
+    if (segment && block) void this.#blocks.get(segment.digest, block)
+  }
+}
+
+function firstAt(bytes: Uint8Array, timestampMs: number, startOffset: number) {
+  for (const [batch, header] of batchesOf(bytes)) {
+    if (header.maxTimestampMs < timestampMs) continue
+    const found = decodeRecords(batch).find(
+      (record) => record.offset >= startOffset && record.timestampMs >= timestampMs,
+    )
+    if (found !== undefined) return { offset: found.offset, timestampMs: found.timestampMs }
+  }
+  return undefined
+}
+
+function endOf(bytes: Uint8Array): number {
+  return bytes.byteOffset + bytes.length
+}
+
+export function outOfRange(
+  offset: number,
+  { startOffset, endOffset }: { readonly startOffset: number; readonly endOffset: number },
+): Outcome<never> {
+  const range = `from ${startOffset} to ${endOffset}`
+  return refuse('offset-out-of-range', `The offset ${offset} is outside the log: it goes ${range}.`)
+}

@@ -1,0 +1,128 @@
+import { ok } from '../../base/result.ts'
+import type { Outcome } from '../broker.ts'
+import { ProducerTable } from '../records/index.ts'
+import { batchesOf } from './batches.ts'
+import { type Chunk, chunksOf, SLOT_PREFIX } from './chunk.ts'
+import { decodeJson, type FencedKey, numberedKey } from './fenced-key.ts'
+import { SEGMENT_PREFIX, type Segment } from './segment.ts'
+
+/** The entry `head` of a log. Appends do not change it. */
+export type Head = {
+  readonly startOffset: number
+  /** The first slot of the tail. */
+  readonly firstSlot: number
+  /** The end of the log when this was written, up to which `producers` has all batches. */
+  readonly endOffset: number
+  /** A `ProducerTable` in base64. */
+  readonly producers: string
+}
+
+const EMPTY_HEAD: Head = { startOffset: 0, firstSlot: 0, endOffset: 0, producers: '' }
+
+/** What is committed of a log. */
+export class LogState {
+  endOffset: number
+  tailBytes = 0
+  sealedBytes = 0
+  /** Also has the batches of the write that is under way. */
+  producers = new ProducerTable()
+  #head: Head
+  #segments: readonly Segment[] = []
+  #tail: Chunk[] = []
+
+  private constructor(head: Head) {
+    this.#head = head
+    this.endOffset = head.endOffset
+  }
+
+  /** Fences the owner before, and reads what it has left. */
+  static async claim(key: FencedKey): Promise<Outcome<LogState>> {
+    const head = await key.claim(EMPTY_HEAD)
+    if (!head.ok) return head
+    const { firstSlot } = head.value
+    const lastSealed = firstSlot === 0 ? undefined : numberedKey(SLOT_PREFIX, firstSlot - 1)
+    const [segments, slots] = await Promise.all([
+      key.scan(SEGMENT_PREFIX),
+      key.scan(SLOT_PREFIX, lastSealed),
+    ])
+    if (!segments.ok) return segments
+    if (!slots.ok) return slots
+    const state = new LogState(head.value)
+    state.segments = segments.value.map(({ value }) => decodeJson<Segment>(value))
+    const values = slots.value.map(({ value }) => value)
+    for (const chunk of chunksOf(values, firstSlot)) state.add(chunk)
+    state.restoreProducers()
+    return ok(state)
+  }
+
+  get startOffset(): number {
+    return this.#head.startOffset
+  }
+
+  get firstSlot(): number {
+    return this.#head.firstSlot
+  }
+
+  get tail(): readonly Chunk[] {
+    return this.#tail
+  }
+
+  get nextSlot(): number {
+    return this.#tail.at(-1)?.endSlot ?? this.firstSlot
+  }
+
+  get segments(): readonly Segment[] {
+    return this.#segments
+  }
+
+  set segments(segments: readonly Segment[]) {
+    this.#segments = segments
+    this.sealedBytes = sizeOf(segments)
+  }
+
+  /** Makes `producers` that of the committed batches. */
+  restoreProducers(): void {
+    this.producers = ProducerTable.decode(Uint8Array.fromBase64(this.#head.producers))
+    for (const { batches } of this.#tail) {
+      for (const [, header] of batchesOf(batches)) {
+        if (header.baseOffset >= this.#head.endOffset) this.producers.record(header)
+      }
+    }
+  }
+
+  add(chunk: Chunk): void {
+    this.#tail.push(chunk)
+    this.tailBytes += chunk.sizeBytes
+    this.endOffset = Math.max(this.endOffset, chunk.endOffset)
+  }
+
+  /** The head of this log without its records before `startOffset` and its tail before another. */
+  headWithout(startOffset: number, tailOffset: number): Head {
+    const lastDropped = this.#tail[indexAfter(this.#tail, tailOffset) - 1]
+    const firstSlot = lastDropped?.endSlot ?? this.firstSlot
+    const producers = this.producers.encode().toBase64()
+    return { startOffset, firstSlot, endOffset: this.endOffset, producers }
+  }
+
+  adopt(head: Head): void {
+    this.#head = head
+    this.#tail = this.#tail.filter(({ endSlot }) => endSlot > head.firstSlot)
+    this.tailBytes = sizeOf(this.#tail)
+  }
+}
+
+/** The index of the first of the ascending parts that ends after `offset`, or their number. */
+export function indexAfter(parts: readonly { readonly endOffset: number }[], offset: number) {
+  let low = 0
+  let high = parts.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((parts[middle]?.endOffset ?? 0) > offset) high = middle
+    else low = middle + 1
+  }
+  return low
+}
+
+export function sizeOf(parts: readonly { readonly sizeBytes: number }[]): number {
+  return parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+}

@@ -1,0 +1,327 @@
+/**
+ * The log under queues, topics and streams. Appends go to its tail, which is entries of the map and
+ * is kept in memory too. A full tail is sealed into a segment, which is a blob.
+ */
+import type { MapOperation } from 'aether/slice'
+import { ok } from '../../base/result.ts'
+import type { Outcome, Partition } from '../broker.ts'
+import { Listeners } from '../listeners.ts'
+import { Mutex } from '../mutex.ts'
+import { type BatchHeader, batchHeader } from '../records/index.ts'
+import { NOT_OWNER, refuse } from '../refusal.ts'
+import { newChunk, SLOT_PREFIX } from './chunk.ts'
+import { deleteEntries, deletion, FencedKey, numberedKey, OPERATIONS_MAX } from './fenced-key.ts'
+import { LogReader, outOfRange } from './log-reader.ts'
+import { type Head, indexAfter, LogState } from './log-state.ts'
+import {
+  releaseSegments,
+  SEGMENT_BYTES,
+  type Segment,
+  segmentEntry,
+  segmentKey,
+  storeSegment,
+} from './segment.ts'
+import type { Stores, Term } from './stores.ts'
+
+/** A takeover reads them in four pages. */
+const TAIL_SLOTS_MAX = 4_000
+
+/** Appends share a write up to this size. Larger ones would hold up the writes of builds. */
+const GROUP_BYTES = 1_024 ** 2
+
+/** What a log needs of its topic. */
+export type LogOwner = Term & {
+  readonly batchBytesMax: number
+  /** Counts the bytes against the quota. */
+  admit(sizeBytes: number): Outcome<void>
+  confirm(): Promise<Outcome<void>>
+}
+
+type Append = {
+  readonly batch: Uint8Array
+  readonly header: BatchHeader
+  readonly resolve: (outcome: Outcome<number>) => void
+}
+
+export class Log implements Partition {
+  readonly state: LogState
+  readonly #stores: Stores
+  readonly #owner: LogOwner
+  readonly #name: string
+  readonly #key: FencedKey
+  readonly #reader: LogReader
+  readonly #writes = new Mutex()
+  readonly #appended = new Listeners()
+  readonly #waiting: Append[] = []
+  /** By idempotent producer, the sequence of a batch that was refused and will come again. */
+  readonly #postponed = new Map<number, number>()
+  #isDraining = false
+  #sealing: Promise<Outcome<void>> | undefined
+  #isClosed = false
+
+  private constructor(stores: Stores, owner: LogOwner, name: string, claimed: Claimed) {
+    this.#stores = stores
+    this.#owner = owner
+    this.#name = name
+    this.#key = claimed.key
+    this.state = claimed.state
+    this.#reader = new LogReader(this.state, stores.blocks)
+    stores.tails.logs.add(this)
+    stores.tails.tailBytes += this.tailBytes
+  }
+
+  /** Takes over the log in the partition key `name`, or creates it. */
+  static async open(stores: Stores, owner: LogOwner, name: string): Promise<Outcome<Log>> {
+    const key = new FencedKey(stores, owner, name)
+    const state = await LogState.claim(key)
+    if (!state.ok) return state
+    if (owner.isClosed) return NOT_OWNER
+    const log = new Log(stores, owner, name, { key, state: state.value })
+    if (log.state.firstSlot > 0) void log.#deleteLeftoverSlots()
+    return ok(log)
+  }
+
+  get startOffset(): number {
+    return this.state.startOffset
+  }
+
+  get endOffset(): number {
+    return this.state.endOffset
+  }
+
+  get tailBytes(): number {
+    return this.state.tailBytes
+  }
+
+  get sizeBytes(): number {
+    return this.state.sealedBytes + this.state.tailBytes
+  }
+
+  append(batch: Uint8Array): Promise<Outcome<number>> {
+    const header = batchHeader(batch)
+    const admitted = this.#admit(header)
+    if (!admitted.ok) return Promise.resolve(admitted)
+    this.#stores.tails.waitingBytes += batch.length
+    return new Promise((resolve) => {
+      this.#waiting.push({ batch, header, resolve })
+      if (!this.#isDraining) void this.#drain()
+    })
+  }
+
+  async read(offset: number, maxBytes: number): Promise<Outcome<readonly Uint8Array[]>> {
+    if (offset > this.endOffset) {
+      // The client may have read on at a later owner, and would start over if it were refused.
+      const confirmed = await this.#owner.confirm()
+      if (!confirmed.ok) return confirmed
+    }
+    return this.#isClosed ? NOT_OWNER : this.#reader.read(offset, maxBytes)
+  }
+
+  onAppend(listener: () => void): () => void {
+    return this.#appended.add(listener)
+  }
+
+  async offsetAt(timestampMs: number): ReturnType<Partition['offsetAt']> {
+    return this.#isClosed ? NOT_OWNER : this.#reader.offsetAt(timestampMs)
+  }
+
+  async deleteBefore(offset: number): Promise<Outcome<number>> {
+    if (offset > this.endOffset) return outOfRange(offset, this)
+    for (;;) {
+      const isDone = await this.#writes.run(() => this.#deleteSome(offset))
+      if (!isDone.ok) return isDone
+      if (isDone.value) return ok(this.startOffset)
+    }
+  }
+
+  /** Moves the tail into a segment. Joins the seal that is under way, if there is one. */
+  seal(): Promise<Outcome<void>> {
+    this.#sealing ??= this.#seal().finally(() => {
+      this.#sealing = undefined
+    })
+    return this.#sealing
+  }
+
+  /** For compaction: `segment`, or nothing, takes the place of consecutive segments. */
+  replace(old: readonly Segment[], segment: Segment | undefined): Promise<Outcome<void>> {
+    const added = segment === undefined ? [] : [segment]
+    return this.#writes.run(async () => {
+      const { segments } = this.state
+      const isThere = old.every((it) => segments.includes(it))
+      const gone = old.filter(({ endOffset }) => endOffset !== segment?.endOffset)
+      const operations = [...gone.map(segmentKey).map(deletion), ...added.map(segmentEntry)]
+      const written = isThere ? await this.#write(operations) : DELETED_MEANWHILE
+      if (!written.ok) return this.#abandon(added, written)
+      const kept = segments.filter((it) => !old.includes(it))
+      this.state.segments = [...kept, ...added].sort((a, b) => a.endOffset - b.endOffset)
+      await releaseSegments(this.#stores.blobs, old)
+      return written
+    })
+  }
+
+  /** Refuses what waits. Resolves when the write that is under way has ended. */
+  close(): Promise<void> {
+    if (!this.#isClosed) {
+      this.#isClosed = true
+      this.#stores.tails.logs.delete(this)
+      this.#stores.tails.tailBytes -= this.tailBytes
+      this.#appended.notify()
+    }
+    return this.#writes.run(async () => {})
+  }
+
+  #admit({ sizeBytes, producerId, baseSequence }: BatchHeader): Outcome<void> {
+    if (this.#isClosed) return NOT_OWNER
+    const { batchBytesMax } = this.#owner
+    if (sizeBytes > batchBytesMax) {
+      const sizes = `${sizeBytes} bytes, and may take ${batchBytesMax}`
+      return refuse('too-large', `A batch of messages takes ${sizes} (max.message.bytes).`)
+    }
+    // The log takes any sequence of a producer that is new to it, so the order is kept here.
+    if (baseSequence > (this.#postponed.get(producerId) ?? baseSequence)) return OVERLOADED
+    this.#postponed.delete(producerId)
+    const { tails } = this.#stores
+    if (tails.hasRoomFor(sizeBytes) && !tails.isExhausted) return this.#owner.admit(sizeBytes)
+    if (producerId >= 0) this.#postponed.set(producerId, baseSequence)
+    void tails.relieve()
+    return OVERLOADED
+  }
+
+  /** Group commit: what arrives during one write forms the next. */
+  async #drain(): Promise<void> {
+    this.#isDraining = true
+    while (this.#waiting.length > 0) {
+      await this.#writes.run(() => this.#commit())
+      const { tailBytes, nextSlot, firstSlot } = this.state
+      const fullness = Math.max(tailBytes / SEGMENT_BYTES, (nextSlot - firstSlot) / TAIL_SLOTS_MAX)
+      const sealed = fullness >= 1 ? this.seal() : undefined
+      if (fullness >= 2) await sealed
+      await this.#stores.tails.relieve()
+    }
+    this.#isDraining = false
+  }
+
+  async #commit(): Promise<void> {
+    const group = this.#takeGroup()
+    const { producers } = this.state
+    const parts: Uint8Array[] = []
+    let nextOffset = this.endOffset
+    const outcomes = group.map(({ batch, header }): Outcome<number> => {
+      const verdict = producers.check(header)
+      if (verdict.kind === 'duplicate') return ok(verdict.baseOffset)
+      if (verdict.kind !== 'new') return verdict.kind === 'stale-epoch' ? STALE : OUT_OF_ORDER
+      const baseOffset = nextOffset
+      nextOffset += header.recordCount
+      producers.record({ ...header, baseOffset, lastOffset: nextOffset - 1 })
+      parts.push(batch)
+      return ok(baseOffset)
+    })
+    const written = parts.length === 0 ? ok(undefined) : await this.#writeChunk(parts)
+    if (!written.ok && !this.#isClosed) this.state.restoreProducers()
+    for (const [at, { batch, resolve }] of group.entries()) {
+      this.#stores.tails.waitingBytes -= batch.length
+      resolve(written.ok ? (outcomes[at] ?? NOT_OWNER) : written)
+    }
+  }
+
+  #takeGroup(): Append[] {
+    let sizeBytes = 0
+    const end = this.#waiting.findIndex(({ batch }, at) => {
+      sizeBytes += batch.length
+      return at > 0 && sizeBytes > GROUP_BYTES
+    })
+    return this.#waiting.splice(0, end < 0 ? this.#waiting.length : end)
+  }
+
+  async #writeChunk(parts: readonly Uint8Array[]): Promise<Outcome<void>> {
+    const nowMs = this.#stores.clock.nowMs()
+    const place = { offset: this.endOffset, slot: this.state.nextSlot, nowMs }
+    const { chunk, operations } = newChunk(parts, place)
+    const written = await this.#write(operations)
+    if (!written.ok) return written
+    this.#changeTail(() => this.state.add(chunk))
+    this.#appended.notify()
+    return written
+  }
+
+  async #seal(): Promise<Outcome<void>> {
+    const last = this.state.tail.at(-1)
+    if (last === undefined || this.#isClosed) return ok(undefined)
+    const { endOffset, storedMs } = last
+    const pieces = this.state.tail.map(({ batches }) => batches)
+    const stored = await storeSegment(this.#stores.blobs, pieces, { endOffset, storedMs })
+    if (!stored.ok) {
+      this.#stores.logger.warn({ log: this.#name, ...stored.error }, 'a tail was not sealed')
+      return stored
+    }
+    const segment = stored.value
+    return this.#writes.run(async () => {
+      if (endOffset <= this.startOffset) return this.#abandon([segment], DELETED_MEANWHILE)
+      const head = this.state.headWithout(this.startOffset, endOffset)
+      const written = await this.#write([segmentEntry(segment)], head)
+      if (!written.ok) return this.#abandon([segment], written)
+      this.#adopt(head, [...this.state.segments, segment])
+      return written
+    })
+  }
+
+  /** As many segments as one write can delete. Gives whether those were all. */
+  async #deleteSome(offset: number): Promise<Outcome<boolean>> {
+    const { segments, startOffset } = this.state
+    const count = indexAfter(segments, offset)
+    if (offset <= startOffset && count === 0) return ok(true)
+    const deleted = segments.slice(0, Math.min(count, OPERATIONS_MAX))
+    const head = this.state.headWithout(Math.max(offset, startOffset), offset)
+    const written = await this.#write(deleted.map(segmentKey).map(deletion), head)
+    if (!written.ok) return written
+    this.#adopt(head, segments.slice(deleted.length))
+    void releaseSegments(this.#stores.blobs, deleted)
+    return ok(deleted.length === count)
+  }
+
+  #adopt(head: Head, segments: readonly Segment[]): void {
+    const { firstSlot } = this.state
+    this.state.segments = segments
+    this.#changeTail(() => this.state.adopt(head))
+    void this.#deleteSlots(firstSlot, head.firstSlot)
+  }
+
+  #changeTail(change: () => void): void {
+    const bytesBefore = this.tailBytes
+    change()
+    if (!this.#isClosed) this.#stores.tails.tailBytes += this.tailBytes - bytesBefore
+  }
+
+  async #write(operations: readonly MapOperation[], head?: Head): Promise<Outcome<void>> {
+    return this.#isClosed ? NOT_OWNER : this.#key.write(operations, head)
+  }
+
+  /** Releases segments whose entries were certainly not written. */
+  async #abandon(segments: readonly Segment[], refused: Outcome<never>): Promise<Outcome<void>> {
+    const mayBeWritten = !refused.ok && refused.error.kind === 'outcome-unknown'
+    if (!mayBeWritten) await releaseSegments(this.#stores.blobs, segments)
+    return refused
+  }
+
+  /** If this fails, the next owner finds them. */
+  async #deleteSlots(first: number, end: number): Promise<void> {
+    const slots = Array.from({ length: end - first }, (_, at) => first + at)
+    const sortKeys = slots.map((slot) => numberedKey(SLOT_PREFIX, slot))
+    await deleteEntries(this.#stores, this.#name, sortKeys)
+  }
+
+  async #deleteLeftoverSlots(): Promise<void> {
+    const { firstSlot } = this.state
+    const page = await this.#stores.space.scan(this.#name, SLOT_PREFIX, { limit: 1 })
+    const oldest = page.ok ? page.value.entries[0]?.sortKey.slice(SLOT_PREFIX.length) : undefined
+    const first = oldest === undefined ? firstSlot : Number.parseInt(oldest, 16)
+    if (first < firstSlot) await this.#deleteSlots(first, firstSlot)
+  }
+}
+
+type Claimed = { readonly key: FencedKey; readonly state: LogState }
+
+const STALE = refuse('stale-producer-epoch', 'The producer has written with a later epoch.')
+const OUT_OF_ORDER = refuse('out-of-order-sequence', "The batch is not the producer's next one.")
+const OVERLOADED = refuse('overloaded', 'Messages arrive faster than they are stored: slow down.')
+const DELETED_MEANWHILE = refuse('unavailable', 'The records were deleted meanwhile.')

@@ -1,0 +1,117 @@
+/** A segment is sealed batches in a blob. It is read in blocks, which begin and end with a batch. */
+import type { BlobReference, BlobStore, Digest, MapOperation } from 'aether/slice'
+import { ok } from '../../base/result.ts'
+import type { Outcome } from '../broker.ts'
+import { refuse } from '../refusal.ts'
+import { batchesOf } from './batches.ts'
+import { encodeJson, numberedKey } from './fenced-key.ts'
+
+export const SEGMENT_PREFIX = 's/'
+
+/** A takeover reads the tail from the map; retention deletes whole segments. */
+export const SEGMENT_BYTES = 8 * 1_024 ** 2
+
+/** What Kafka's consumers fetch of a partition at a time. */
+const BLOCK_BYTES = 1_024 ** 2
+
+export type Segment = {
+  readonly digest: Digest
+  readonly reference: BlobReference
+  readonly sizeBytes: number
+  readonly endOffset: number
+  /** When its last batch was appended. */
+  readonly storedMs: number
+  readonly blocks: readonly Block[]
+  readonly compacted?: Compacted | undefined
+}
+
+export type Block = {
+  readonly start: number
+  readonly end: number
+  readonly endOffset: number
+  readonly maxTimestampMs: number
+}
+
+/** What the last compaction has left. */
+export type Compacted = {
+  /** Before this offset no key occurs twice in the log. */
+  readonly endOffset: number
+  /** Since when that is so. */
+  readonly atMs: number
+  readonly hasTombstones: boolean
+}
+
+export type SegmentFacts = Pick<Segment, 'endOffset' | 'storedMs' | 'compacted'>
+
+/** Puts the batches into a blob. The caller records the segment, or releases it. */
+export async function storeSegment(
+  blobs: BlobStore,
+  pieces: readonly Uint8Array[],
+  facts: SegmentFacts,
+): Promise<Outcome<Segment>> {
+  const stored = await blobs.put(
+    (async function* () {
+      yield* pieces
+    })(),
+  )
+  if (!stored.ok) return refuse('unavailable', `A segment was not stored: ${stored.error.kind}.`)
+  const { digest, reference, sizeBytes } = stored.value
+  return ok({ digest, reference, sizeBytes, blocks: blocksOf(pieces), ...facts })
+}
+
+export async function readBlock(
+  blobs: BlobStore,
+  digest: Digest,
+  { start, end }: Block,
+): Promise<Outcome<Uint8Array>> {
+  const opened = await blobs.get(digest, { start, end })
+  if (!opened.ok) return unreadable(digest, opened.error.kind)
+  const bytes = new Uint8Array(end - start)
+  try {
+    for (let at = 0; at < bytes.length; ) {
+      const piece = await opened.value.next()
+      if (!piece.ok) return unreadable(digest, piece.error.kind)
+      if (piece.value === undefined) return unreadable(digest, 'corrupt')
+      bytes.set(piece.value, at)
+      at += piece.value.length
+    }
+    return ok(bytes)
+  } finally {
+    opened.value.close()
+  }
+}
+
+/** The store repeats a release that fails. */
+export async function releaseSegments(blobs: BlobStore, all: readonly Segment[]): Promise<void> {
+  for (const { digest, reference } of all) await blobs.release(digest, reference)
+}
+
+export function segmentKey({ endOffset }: Segment): string {
+  return numberedKey(SEGMENT_PREFIX, endOffset)
+}
+
+export function segmentEntry(segment: Segment): MapOperation {
+  return { kind: 'put', sortKey: segmentKey(segment), value: encodeJson(segment) }
+}
+
+function blocksOf(pieces: readonly Uint8Array[]): Block[] {
+  const blocks: Block[] = []
+  let block = { start: 0, end: 0, endOffset: 0, maxTimestampMs: -1 }
+  for (const piece of pieces) {
+    for (const [, { sizeBytes, lastOffset, maxTimestampMs }] of batchesOf(piece)) {
+      if (block.end > block.start && block.end + sizeBytes - block.start > BLOCK_BYTES) {
+        blocks.push(block)
+        block = { start: block.end, end: block.end, endOffset: 0, maxTimestampMs: -1 }
+      }
+      block.end += sizeBytes
+      block.endOffset = lastOffset + 1
+      block.maxTimestampMs = Math.max(block.maxTimestampMs, maxTimestampMs)
+    }
+  }
+  return [...blocks, block]
+}
+
+function unreadable(digest: Digest, kind: 'missing' | 'corrupt' | 'unavailable'): Outcome<never> {
+  if (kind === 'unavailable') return refuse(kind, 'No node that has the segment answers.')
+  return refuse('corrupt', `The segment ${digest} is ${kind}: run aether verify.`)
+}

@@ -1,0 +1,25 @@
+import type { BlobStore, Log, MapSpace, RequestId } from 'aether/slice'
+import type { Clock, MonotonicClock } from '../../base/clock.ts'
+import type { BlockCache } from './block-cache.ts'
+import type { TailBudget } from './tail-budget.ts'
+
+/** What all logs of a process share. */
+export type Stores = {
+  readonly space: MapSpace
+  readonly blobs: BlobStore
+  readonly blocks: BlockCache
+  readonly tails: TailBudget
+  readonly clock: Clock
+  readonly timers: MonotonicClock
+  readonly logger: Log
+  newRequestId(): RequestId
+  /** 32 random hex digits. */
+  newId(): string
+}
+
+/** The time for which this process owns a blueprint's topics. */
+export type Term = {
+  readonly isClosed: boolean
+  /** Ends it. What is in memory may be wrong by now; the next term reads it again. */
+  close(reason: string): void
+}

@@ -1,0 +1,250 @@
+import { concurrently } from '../base/concurrently.ts'
+import { showBytes } from '../base/quantity.ts'
+import { ok } from '../base/result.ts'
+import { SingleFlight } from '../base/single-flight.ts'
+import type { ConfigChanges, Outcome, TopicOptions } from './broker.ts'
+import { Catalog } from './catalog.ts'
+import { Subscriptions } from './consumers/subscriptions.ts'
+import { Listeners } from './listeners.ts'
+import { deleteLog } from './log/log-deletion.ts'
+import { sizeOf } from './log/log-state.ts'
+import type { Stores } from './log/stores.ts'
+import { Mutex } from './mutex.ts'
+import { Offsets } from './offsets.ts'
+import { NOT_OWNER, refuse } from './refusal.ts'
+import { logNamesOf, StoredTopic, type TopicOwner, type TopicRecord } from './stored-topic.ts'
+import { type BlueprintSettings, changeConfig } from './topic-config.ts'
+
+const TOPIC_PREFIX = 'topic/'
+
+/** Of all topics of a blueprint together. A takeover opens each within a few seconds. */
+const PARTITIONS_MAX = 1_000
+
+/** Topics that are opened at a time. Most have one partition. */
+const OPENING_MAX = 16
+
+/** All that one blueprint has stored, for one term of this process as its owner. */
+export class Namespace implements TopicOwner {
+  readonly blueprint: string
+  readonly offsets: Offsets
+  readonly subscriptions: Subscriptions
+  settings: BlueprintSettings
+  readonly #stores: Stores
+  readonly #catalog: Catalog
+  readonly #topics = new Map<string, StoredTopic>()
+  readonly #deleted = new Set<TopicRecord>()
+  readonly #changes = new Mutex()
+  readonly #flights = new SingleFlight<Outcome<void>>()
+  readonly #closed = new Listeners()
+  #isClosed = false
+  /** As last counted, and what was admitted since. */
+  #usedBytes = 0
+
+  constructor(stores: Stores, blueprint: string, settings: BlueprintSettings) {
+    this.#stores = stores
+    this.blueprint = blueprint
+    this.settings = settings
+    this.#catalog = new Catalog(stores, this, blueprint)
+    this.offsets = new Offsets(this.#catalog)
+    this.subscriptions = new Subscriptions(stores, this.#catalog, this)
+  }
+
+  /** Takes over from the owner before. A failure closes it. */
+  async open(): Promise<Outcome<void>> {
+    const claimed = await this.#catalog.claim()
+    if (!claimed.ok) {
+      this.close(claimed.error.detail)
+      return claimed
+    }
+    const recordsIn = claimed.value
+    await concurrently(recordsIn<TopicRecord>(TOPIC_PREFIX), OPENING_MAX, async (record) => {
+      if (record.isDeleted) this.#deleted.add(record)
+      else await this.#openTopic(record)
+    })
+    if (this.#isClosed) return NOT_OWNER
+    this.offsets.restore(recordsIn)
+    this.subscriptions.restore(recordsIn)
+    this.#usedBytes = this.sizeBytes
+    return ok(undefined)
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  get sizeBytes(): number {
+    return sizeOf(this.topics())
+  }
+
+  close(reason: string): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#stores.logger.info({ blueprint: this.blueprint, reason }, 'its topics were closed here')
+    for (const topic of this.#topics.values()) void topic.closeLogs()
+    this.#closed.notify()
+  }
+
+  onClose(listener: () => void): () => void {
+    return this.#closed.add(listener)
+  }
+
+  confirm(): Promise<Outcome<void>> {
+    return this.#flights.of('confirm', () => this.#catalog.confirm())
+  }
+
+  admit(sizeBytes: number): Outcome<void> {
+    const { quota } = this.settings
+    if (this.#usedBytes + sizeBytes > quota) {
+      const full = `The messages of '${this.blueprint}' fill its quota of ${showBytes(quota)}`
+      const next = 'delete some, or raise quota in [services.messaging] of the blueprint'
+      return refuse('quota-exceeded', `${full}: ${next}.`)
+    }
+    this.#usedBytes += sizeBytes
+    return ok(undefined)
+  }
+
+  topics(): StoredTopic[] {
+    return [...this.#topics.values()]
+  }
+
+  topic(name: string): StoredTopic | undefined {
+    return this.#topics.get(name)
+  }
+
+  async ensure(name: string, options: TopicOptions = {}): Promise<Outcome<StoredTopic>> {
+    const created = this.#topics.has(name) ? undefined : await this.create(name, options)
+    const topic = this.#topics.get(name)
+    if (topic !== undefined) return ok(topic)
+    return created?.ok === false ? created : NOT_OWNER
+  }
+
+  create(name: string, options: TopicOptions): Promise<Outcome<void>> {
+    return this.#changes.run(async () => {
+      if (this.#topics.has(name)) return refuse('topic-exists', `'${name}' exists already.`)
+      const { partitions = this.settings.partitions, validateOnly } = options
+      const config = changeConfig({}, options.config ?? {})
+      if (!config.ok) return config
+      const allowed = this.#allowPartitions(partitions, 0)
+      if (!allowed.ok || validateOnly) return allowed
+      const record = { name, id: this.#stores.newId(), partitions, config: config.value }
+      const written = await this.#save(record)
+      return written.ok ? this.#openTopic(record) : written
+    })
+  }
+
+  addPartitions(name: string, partitions: number, validateOnly = false): Promise<Outcome<void>> {
+    return this.#change(name, validateOnly, (record) => {
+      const allowed = this.#allowPartitions(partitions, record.partitions)
+      return allowed.ok ? ok({ ...record, partitions }) : allowed
+    })
+  }
+
+  alterConfig(name: string, changes: ConfigChanges, validateOnly = false): Promise<Outcome<void>> {
+    return this.#change(name, validateOnly, (record) => {
+      const config = changeConfig(record.config, changes)
+      return config.ok ? ok({ ...record, config: config.value }) : config
+    })
+  }
+
+  /** The topic is gone at once; `sweep` frees its space. */
+  delete(name: string): Promise<Outcome<void>> {
+    return this.#changes.run(async () => {
+      const topic = this.#topics.get(name)
+      if (topic === undefined) return this.#unknown(name)
+      const record = { ...topic.record, isDeleted: true as const }
+      const written = await this.#save(record)
+      if (!written.ok) return written
+      this.#topics.delete(name)
+      await topic.closeLogs()
+      this.#deleted.add(record)
+      this.#usedBytes = this.sizeBytes
+      return written
+    })
+  }
+
+  /** Deletes everything, for good. */
+  async purge(): Promise<Outcome<void>> {
+    const unsubscribed = await this.subscriptions.deleteAll(() => true)
+    if (!unsubscribed.ok) return unsubscribed
+    for (const name of [...this.#topics.keys()]) {
+      const deleted = await this.delete(name)
+      if (!deleted.ok) return deleted
+    }
+    const forgotten = await this.offsets.deleteGroups()
+    return forgotten.ok ? this.sweep() : forgotten
+  }
+
+  /** Deletes the logs and offsets of deleted topics. */
+  sweep(): Promise<Outcome<void>> {
+    return this.#flights.of('sweep', async () => {
+      for (const record of this.#deleted) {
+        for (const name of logNamesOf(record)) {
+          const deleted = await deleteLog(this.#stores, name)
+          if (!deleted.ok) return deleted
+        }
+        const forgotten = await this.offsets.delete(({ topicId }) => topicId === record.id)
+        if (!forgotten.ok) return forgotten
+        const written = await this.#catalog.write([[TOPIC_PREFIX + record.id, undefined]])
+        if (!written.ok) return written
+        this.#deleted.delete(record)
+      }
+      return ok(undefined)
+    })
+  }
+
+  /** Redelivery and retention. Call it every second or so. */
+  async maintain(): Promise<void> {
+    await this.subscriptions.maintain()
+    for (const topic of this.topics()) await topic.applyRetention()
+    this.#usedBytes = this.sizeBytes
+  }
+
+  /** The work that may take minutes. */
+  async clean(): Promise<void> {
+    await this.sweep()
+    for (const topic of this.topics()) await topic.compact()
+  }
+
+  async #openTopic(record: TopicRecord): Promise<Outcome<void>> {
+    const topic = new StoredTopic(this.#stores, this, record)
+    const opened = await topic.use(record)
+    if (opened.ok) this.#topics.set(record.name, topic)
+    if (this.#isClosed) void topic.closeLogs()
+    return opened
+  }
+
+  #change(
+    name: string,
+    validateOnly: boolean,
+    change: (record: TopicRecord) => Outcome<TopicRecord>,
+  ): Promise<Outcome<void>> {
+    return this.#changes.run(async () => {
+      const topic = this.#topics.get(name)
+      if (topic === undefined) return this.#unknown(name)
+      const changed = change(topic.record)
+      if (!changed.ok) return changed
+      if (validateOnly) return ok(undefined)
+      const written = await this.#save(changed.value)
+      return written.ok ? topic.use(changed.value) : written
+    })
+  }
+
+  #save(record: TopicRecord): Promise<Outcome<void>> {
+    return this.#catalog.write([[TOPIC_PREFIX + record.id, record]])
+  }
+
+  #allowPartitions(count: number, present: number): Outcome<void> {
+    if (!Number.isInteger(count) || count <= present) {
+      return refuse('invalid-partitions', `The number of partitions must be above ${present}.`)
+    }
+    const used = this.topics().reduce((sum, { logs }) => sum + logs.length, 0)
+    if (used + count - present <= PARTITIONS_MAX) return ok(undefined)
+    const limit = `A blueprint has at most ${PARTITIONS_MAX} partitions and queues`
+    return refuse('quota-exceeded', `${limit}, and '${this.blueprint}' has ${used}.`)
+  }
+
+  async #unknown(name: string): Promise<Outcome<void>> {
+    const confirmed = await this.confirm()
+    return confirmed.ok ? refuse('unknown-topic', `There is no '${name}'.`) : confirmed
+  }
+}

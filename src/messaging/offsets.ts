@@ -1,0 +1,134 @@
+import type { Outcome } from './broker.ts'
+import type { Catalog, Change } from './catalog.ts'
+import { refuse } from './refusal.ts'
+
+const OFFSET_PREFIX = 'offset/'
+const MEMBERSHIP_PREFIX = 'membership/'
+
+/** In base64 it fits into one value of the map. */
+const MEMBERSHIP_BYTES_MAX = 190 * 1_024
+
+/** Fifty groups on all partitions that a blueprint may have. A takeover reads them all. */
+const OFFSETS_MAX = 50_000
+
+/** As Kafka's `offset.metadata.max.bytes`. */
+const METADATA_LENGTH_MAX = 4_096
+
+/** Fits into a sort key whatever its characters are. */
+const GROUP_LENGTH_MAX = 255
+
+export type OffsetRecord = {
+  readonly group: string
+  readonly topicId: string
+  readonly partition: number
+  readonly offset: number
+  readonly metadata?: string | undefined
+}
+
+type MembershipRecord = { readonly group: string; readonly base64: string }
+
+/** What is stored of one blueprint's consumer groups: their offsets, and Kafka's memberships. */
+export class Offsets {
+  readonly #catalog: Catalog
+  readonly #groups = new Map<string, Map<string, OffsetRecord>>()
+  readonly #memberships = new Map<string, string>()
+  #count = 0
+
+  constructor(catalog: Catalog) {
+    this.#catalog = catalog
+  }
+
+  restore(recordsIn: <T>(prefix: string) => T[]): void {
+    this.#remember(recordsIn<OffsetRecord>(OFFSET_PREFIX))
+    for (const { group, base64 } of recordsIn<MembershipRecord>(MEMBERSHIP_PREFIX)) {
+      this.#memberships.set(group, base64)
+    }
+  }
+
+  membership(group: string): Uint8Array | undefined {
+    const base64 = this.#memberships.get(group)
+    return base64 === undefined ? undefined : Uint8Array.fromBase64(base64)
+  }
+
+  async saveMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>> {
+    if (!isGroupName(group)) return INVALID_GROUP
+    const key = MEMBERSHIP_PREFIX + JSON.stringify(group)
+    // The members of a group that is too large join again after a takeover.
+    const base64 = bytes && bytes.length <= MEMBERSHIP_BYTES_MAX ? bytes.toBase64() : undefined
+    if (base64 === undefined) this.#memberships.delete(group)
+    else this.#memberships.set(group, base64)
+    return this.#catalog.write([[key, base64 === undefined ? undefined : { group, base64 }]])
+  }
+
+  /** Deletes the offsets and the membership of one group, or of all. */
+  async deleteGroups(only?: string): Promise<Outcome<void>> {
+    const isMeant = (group: string) => group === (only ?? group)
+    const groups = [...this.#memberships.keys()].filter(isMeant)
+    const outcomes = await Promise.all([
+      this.delete(({ group }) => isMeant(group)),
+      ...groups.map((group) => this.saveMembership(group, undefined)),
+    ])
+    return outcomes.find(({ ok }) => !ok) ?? outcomes[0]
+  }
+
+  groups(): string[] {
+    return [...this.#groups.keys()]
+  }
+
+  of(group: string): OffsetRecord[] {
+    return [...(this.#groups.get(group)?.values() ?? [])]
+  }
+
+  get(group: string, topicId: string, partition: number): number | undefined {
+    return this.#groups.get(group)?.get(keyOf({ group, topicId, partition }))?.offset
+  }
+
+  #remember(records: readonly OffsetRecord[]): void {
+    for (const record of records) {
+      const known = this.#groups.get(record.group) ?? new Map<string, OffsetRecord>()
+      this.#count -= known.size
+      this.#groups.set(record.group, known.set(keyOf(record), record))
+      this.#count += known.size
+    }
+  }
+
+  async commit(records: readonly OffsetRecord[]): Promise<Outcome<void>> {
+    if (!records.every(({ group }) => isGroupName(group))) return INVALID_GROUP
+    if (records.some(({ metadata = '' }) => metadata.length > METADATA_LENGTH_MAX)) {
+      return refuse('too-large', `An offset's metadata has at most ${METADATA_LENGTH_MAX} bytes.`)
+    }
+    const added = records.filter((it) => this.get(it.group, it.topicId, it.partition) === undefined)
+    if (added.length > 0 && this.#count + added.length > OFFSETS_MAX) {
+      const limit = `A blueprint has at most ${OFFSETS_MAX} committed offsets`
+      return refuse('quota-exceeded', `${limit}: delete the groups that are no longer used.`)
+    }
+    const written = await this.#catalog.write(records.map((record) => [keyOf(record), record]))
+    if (written.ok) this.#remember(records)
+    return written
+  }
+
+  async delete(isMeant: (record: OffsetRecord) => boolean): Promise<Outcome<void>> {
+    const records = this.groups().flatMap((group) => this.of(group).filter(isMeant))
+    const written = await this.#catalog.write(records.map((it): Change => [keyOf(it), undefined]))
+    if (!written.ok) return written
+    for (const record of records) {
+      const known = this.#groups.get(record.group)
+      if (known?.delete(keyOf(record))) this.#count--
+      if (known?.size === 0) this.#groups.delete(record.group)
+    }
+    return written
+  }
+}
+
+function isGroupName(group: string): boolean {
+  return group.length <= GROUP_LENGTH_MAX
+}
+
+const INVALID_GROUP = refuse(
+  'invalid-name',
+  `A group's name has at most ${GROUP_LENGTH_MAX} characters.`,
+)
+
+function keyOf({ group, topicId, partition }: Omit<OffsetRecord, 'offset'>): string {
+  return `${OFFSET_PREFIX}${topicId}/${partition}/${JSON.stringify(group)}`
+}

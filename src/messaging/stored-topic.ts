@@ -1,0 +1,136 @@
+import { concurrently } from '../base/concurrently.ts'
+import { ok } from '../base/result.ts'
+import type { ConfigEntry, Outcome } from './broker.ts'
+import { compact } from './log/compaction.ts'
+import { Log, type LogOwner } from './log/log.ts'
+import { sizeOf } from './log/log-state.ts'
+import { retainedFrom } from './log/retention.ts'
+import type { Stores } from './log/stores.ts'
+import { NOT_OWNER } from './refusal.ts'
+import {
+  type BlueprintSettings,
+  describeConfig,
+  settingsOf,
+  type TopicConfig,
+  type TopicSettings,
+} from './topic-config.ts'
+
+/** Logs that are opened at a time, so that their writes share syncs. */
+const OPENING_MAX = 32
+
+/**
+ * A stream has its own name. Kafka allows no colon in one, so the other logs are called
+ * `queue:<name>`, `topic:<name>`, and `dead:…` for dead letters.
+ */
+export type TopicRecord = {
+  readonly name: string
+  readonly id: string
+  readonly partitions: number
+  readonly config: TopicConfig
+  /** Its logs are still to be deleted. */
+  readonly isDeleted?: true
+}
+
+/** What a topic needs of its blueprint. */
+export type TopicOwner = Omit<LogOwner, 'batchBytesMax'> & { readonly settings: BlueprintSettings }
+
+/** A topic and its open logs. */
+export class StoredTopic implements LogOwner {
+  readonly logs: Log[] = []
+  readonly #stores: Stores
+  readonly #owner: TopicOwner
+  #record: TopicRecord
+  #settings: { readonly of: BlueprintSettings; readonly value: TopicSettings } | undefined
+
+  constructor(stores: Stores, owner: TopicOwner, record: TopicRecord) {
+    this.#stores = stores
+    this.#owner = owner
+    this.#record = record
+  }
+
+  get record(): TopicRecord {
+    return this.#record
+  }
+
+  get settings(): TopicSettings {
+    const of = this.#owner.settings
+    if (this.#settings?.of !== of)
+      this.#settings = { of, value: settingsOf(this.record.config, of) }
+    return this.#settings.value
+  }
+
+  /** A dead letter is its message and some headers. */
+  get batchBytesMax(): number {
+    return this.#holdsDeadLetters ? Number.POSITIVE_INFINITY : this.settings.batchBytesMax
+  }
+
+  get sizeBytes(): number {
+    return sizeOf(this.logs)
+  }
+
+  get isClosed(): boolean {
+    return this.#owner.isClosed
+  }
+
+  close(reason: string): void {
+    this.#owner.close(reason)
+  }
+
+  /** A queue that has filled the quota must still get rid of messages that fail. */
+  admit(sizeBytes: number): Outcome<void> {
+    return this.#holdsDeadLetters ? ok(undefined) : this.#owner.admit(sizeBytes)
+  }
+
+  confirm(): Promise<Outcome<void>> {
+    return this.#owner.confirm()
+  }
+
+  config(): ConfigEntry[] {
+    return describeConfig(this.record.config, this.#owner.settings)
+  }
+
+  /** Takes a record that is stored, and opens the logs that it adds. */
+  async use(record: TopicRecord): Promise<Outcome<void>> {
+    this.#record = record
+    this.#settings = undefined
+    const names = logNamesOf(record).slice(this.logs.length)
+    const opened: Outcome<Log>[] = []
+    await concurrently(names.entries(), OPENING_MAX, async ([at, name]) => {
+      opened[at] = this.isClosed ? NOT_OWNER : await Log.open(this.#stores, this, name)
+      if (!opened[at].ok) this.close(opened[at].error.detail)
+    })
+    const logs = opened.flatMap((log) => (log.ok ? log.value : []))
+    if (!this.isClosed) this.logs.push(...logs)
+    else for (const log of logs) void log.close()
+    return this.isClosed ? NOT_OWNER : ok(undefined)
+  }
+
+  async closeLogs(): Promise<void> {
+    await Promise.all(this.logs.map((log) => log.close()))
+  }
+
+  async applyRetention(): Promise<void> {
+    for (const log of this.logs) {
+      const offset = retainedFrom(log.state, this.settings, this.#stores.clock.nowMs())
+      if (offset > log.startOffset) await log.deleteBefore(offset)
+    }
+  }
+
+  async compact(): Promise<void> {
+    for (const log of this.settings.isCompacted ? this.logs : []) {
+      const compacted = await compact(this.#stores, log, this.settings)
+      if (compacted.ok || compacted.error.kind !== 'corrupt') continue
+      const fields = { topic: this.record.name, ...compacted.error }
+      this.#stores.logger.warn(fields, 'a topic was not compacted')
+    }
+  }
+
+  get #holdsDeadLetters(): boolean {
+    return this.record.name.startsWith('dead:')
+  }
+}
+
+/** The partition keys of a topic's logs. */
+export function logNamesOf({ id, partitions }: TopicRecord): string[] {
+  return Array.from({ length: partitions }, (_, index) => `log/${id}/${index}`)
+}
