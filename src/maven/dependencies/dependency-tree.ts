@@ -21,7 +21,7 @@ import {
   includesDependencies,
   isExcluded,
 } from './dependency.ts'
-import type { Descriptor, Descriptors } from './descriptors.ts'
+import { type Descriptor, type Descriptors, NO_POM } from './descriptors.ts'
 import type { EffectivePom } from './effective-poms.ts'
 
 /** One declaration of an artifact: in the project, or in the POM of a winner. */
@@ -117,8 +117,7 @@ class Walk {
     )
     for (let count = level.length; level.length > 0; count += level.length) {
       if (count > DECLARATIONS_MAX) return err(TOO_MANY)
-      const found = await Promise.all(level.map((each) => this.#nodeOf(each)))
-      const nodes = found.filter((node) => node !== undefined)
+      const nodes = (await Promise.all(level.map((each) => this.#nodesOf(each)))).flat()
       for (const node of nodes) this.#enter(node)
       if (this.#conflicts.size > ARTIFACTS_MAX) return err(TOO_MANY)
       const winners = new Set([...this.#conflicts.values()].map(({ winner }) => winner))
@@ -127,34 +126,34 @@ class Walk {
     return ok(this.#conflicts)
   }
 
-  /** Undefined for a declaration that is left out. */
-  async #nodeOf(
-    declaration: Declaration,
-    moved: readonly Dependency[] = [],
-  ): Promise<TreeNode | undefined> {
+  /**
+   * None for a declaration that is left out, and two for a range that runs into a relocation.
+   * `moved` are the dependencies that were relocated to this one.
+   */
+  async #nodesOf(declaration: Declaration, moved: readonly Dependency[] = []): Promise<TreeNode[]> {
+    if (!isFollowed(declaration)) return []
     const { parent, position } = declaration
-    if (!isFollowed(declaration)) return undefined
     const { dependency: wanted, isScopeManaged } = this.#manage(declaration, moved.at(-1))
-    const version = await this.#versionOf(wanted)
+    const { versions, relocation } = await this.#options.descriptors.candidatesFor(wanted)
+    const isCircle = relocation !== undefined && moved.length >= RELOCATIONS_MAX
+    const next = { dependency: { ...wanted, ...relocation }, parent, position }
+    const relocated = relocation && !isCircle ? await this.#nodesOf(next, [...moved, wanted]) : []
+    if (relocation && !isCircle && versions.length === 0) return relocated
+    const version = versions.findLast((each) => this.#isAllowed(wanted, each))
     const dependency = { ...wanted, version: version ?? wanted.version }
-    const hasPom = version !== undefined && dependency.scope !== 'system'
-    const descriptor = hasPom ? await this.#options.descriptors.of(dependency) : NO_POM
-    const { relocation } = descriptor
-    if (relocation !== undefined && moved.length < RELOCATIONS_MAX) {
-      const next = { dependency: { ...dependency, ...relocation }, parent, position }
-      return this.#nodeOf(next, [...moved, wanted])
-    }
-    const isEligible = version !== undefined && this.#isAllowed(dependency, dependency.version)
-    return {
+    const descriptor =
+      version === undefined ? NO_POM : await this.#options.descriptors.of(dependency)
+    const node = {
       dependency,
       parent,
       position,
       range: parseVersionRange(wanted.version) && wanted.version,
-      isEligible,
+      isEligible: version !== undefined || isCircle,
       isScopeManaged,
       formerKeys: moved.map(conflictKey),
-      descriptor: relocation ? { ...NO_POM, fault: 'its relocations form a circle' } : descriptor,
+      descriptor: isCircle ? { ...NO_POM, fault: 'its relocations form a circle' } : descriptor,
     }
+    return [node, ...relocated]
   }
 
   /** The project's own dependencies have their versions and scopes already. */
@@ -175,12 +174,6 @@ class Walk {
       },
       isScopeManaged: scope !== undefined,
     }
-  }
-
-  /** The highest version that may win; else the highest one at all, which may be relocated. */
-  async #versionOf(dependency: Dependency): Promise<string | undefined> {
-    const versions = await this.#options.descriptors.versionsOf(dependency)
-    return versions.findLast((each) => this.#isAllowed(dependency, each)) ?? versions.at(-1)
   }
 
   #isAllowed(dependency: Dependency, version: string): boolean {
@@ -210,13 +203,6 @@ class Walk {
 type Declaration = Pick<TreeNode, 'dependency' | 'parent' | 'position'>
 
 const TOO_MANY = `it has more than ${ARTIFACTS_MAX} dependencies, or ${DECLARATIONS_MAX} declarations of them`
-
-const NO_POM: Descriptor = {
-  dependencies: [],
-  relocation: undefined,
-  fault: undefined,
-  warning: undefined,
-}
 
 function declarationsBelow(parent: TreeNode): readonly Declaration[] {
   if (includesDependencies(parent.dependency)) return []

@@ -15,6 +15,16 @@ export type Descriptor = {
   readonly warning: string | undefined
 }
 
+export const NO_POM: Descriptor = {
+  dependencies: [],
+  relocation: undefined,
+  fault: undefined,
+  warning: undefined,
+}
+
+/** The versions that a dependency may get, ascending, and where the next one was relocated to. */
+type Candidates = { readonly versions: readonly string[]; readonly relocation?: Gav | undefined }
+
 /** The descriptors and version lists of one resolution; each is read once. */
 export class Descriptors {
   readonly #poms: EffectivePoms
@@ -27,15 +37,32 @@ export class Descriptors {
     this.#source = source
   }
 
-  of(gav: Gav): Promise<Descriptor> {
-    const name = formatGav(gav)
-    const known = this.#descriptors.get(name) ?? this.#poms.of(gav).then((it) => describe(name, it))
+  async of(dependency: Dependency): Promise<Descriptor> {
+    if (dependency.scope === 'system') return NO_POM
+    const name = formatGav(dependency)
+    const known =
+      this.#descriptors.get(name) ?? this.#poms.of(dependency).then((it) => describe(name, it))
     this.#descriptors.set(name, known)
     return known
   }
 
-  /** The versions that a dependency allows, ascending: its own, or the listed ones in its range. */
-  async versionsOf({ groupId, artifactId, version }: Gav): Promise<readonly string[]> {
+  /**
+   * Maven 3 goes up a range until a version is relocated. An artifact that has moved stays away,
+   * so the lower versions are only read if the highest one is relocated.
+   */
+  async candidatesFor(dependency: Dependency): Promise<Candidates> {
+    const versions = await this.#versionsOf(dependency)
+    const relocationOf = async (version: string) =>
+      (await this.of({ ...dependency, version })).relocation
+    const highest = versions.at(-1)
+    if (highest === undefined || (await relocationOf(highest)) === undefined) return { versions }
+    const relocations = await Promise.all(versions.map(relocationOf))
+    const first = relocations.findIndex((relocation) => relocation !== undefined)
+    return { versions: versions.slice(0, first), relocation: relocations[first] }
+  }
+
+  /** Its own version, or the listed ones in its range. */
+  async #versionsOf({ groupId, artifactId, version }: Gav): Promise<readonly string[]> {
     const isWithin = parseVersionRange(version)
     if (isWithin === undefined) return [version]
     const exact = /^\[([^,*]+)\]$/.exec(version)?.[1]
@@ -55,17 +82,16 @@ export class Descriptors {
 const IDENTIFIER = /^[\w.-]+$/
 
 function describe(name: string, pom: EffectivePom | undefined): Descriptor {
-  const none = { dependencies: [], relocation: undefined, fault: undefined, warning: undefined }
-  if (pom === undefined) return { ...none, warning: `${name} has no POM` }
+  if (pom === undefined) return { ...NO_POM, warning: `${name} has no POM` }
   const { dependencies, relocation, faults } = pom
-  if (faults.length > 0) return { ...none, fault: faults[0] }
+  if (faults.length > 0) return { ...NO_POM, fault: faults[0] }
   const invalid = dependencies.find(isInvalid)
   if (invalid !== undefined) {
     const where = `${invalid.groupId}:${invalid.artifactId}`
-    return { ...none, warning: `the POM of ${name} is invalid at its dependency ${where}` }
+    return { ...NO_POM, warning: `the POM of ${name} is invalid at its dependency ${where}` }
   }
   const isMoved = relocation !== undefined && formatGav(relocation) !== name
-  return { ...none, dependencies, relocation: isMoved ? relocation : undefined }
+  return { ...NO_POM, dependencies, relocation: isMoved ? relocation : undefined }
 }
 
 /** What Maven's validator takes for an error even in a POM from a repository. */

@@ -65,10 +65,13 @@ export class EffectivePoms {
     const declared = pom.managed.map((each) => values.dependency(each))
     const imports = declared.filter(isImport).map((each) => values.gav(each))
     const imported = await this.#import(imports, [...importers, formatGav(gav)], faults)
-    const managed = completed(
-      declared.filter((each) => !isImport(each)),
-      imported,
-    )
+    const managed =
+      imports.length === 0
+        ? declared
+        : completed(
+            declared.filter((each) => !isImport(each)),
+            imported,
+          )
     const moved = pom.relocation && values.gav(pom.relocation)
     return {
       ...gav,
@@ -182,16 +185,18 @@ function withManagement(
   managed: readonly Dependency[],
 ): readonly Dependency[] {
   if (dependencies.length === 0) return dependencies
-  const rules = new Map(managed.toReversed().map((each) => [managementKey(each), each]))
+  const rules = Map.groupBy(managed, managementKey)
   return dependencies.map((own) => {
-    const rule = rules.get(managementKey(own)) ?? own
+    const all = [own, ...(rules.get(managementKey(own)) ?? [])]
+    const first = (field: 'version' | 'scope' | 'systemPath') =>
+      all.find((it) => it[field])?.[field]
     return {
       ...own,
-      version: own.version || rule.version,
-      scope: own.scope || rule.scope || 'compile',
+      version: first('version') ?? '',
+      scope: first('scope') ?? 'compile',
       isOptional: own.isOptional ?? false,
-      systemPath: own.systemPath || rule.systemPath,
-      exclusions: own.exclusions.length > 0 ? own.exclusions : rule.exclusions,
+      systemPath: first('systemPath') ?? '',
+      exclusions: all.find(({ exclusions }) => exclusions.length > 0)?.exclusions ?? [],
     }
   })
 }

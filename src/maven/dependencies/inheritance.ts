@@ -28,7 +28,7 @@ export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom
     licences: child.licences.length > 0 ? child.licences : parent.licences,
     properties: new Map([...parent.properties, ...child.properties]),
     dependencies: completed(child.dependencies, parent.dependencies),
-    managed: completed(child.managed, parent.managed),
+    managed: parent.managed.length === 0 ? child.managed : completed(child.managed, parent.managed),
   }
 }
 
@@ -37,7 +37,6 @@ export function completed<Each extends Keyed>(
   own: readonly Each[],
   others: readonly Each[],
 ): readonly Each[] {
-  if (others.length === 0) return own
   const merged = byKey(own)
   for (const other of others) {
     const key = managementKey(other)

@@ -110,6 +110,16 @@ test.each([
     },
     'a:jar:linux:1 a:jar:tests:1 b:1',
   ],
+  [
+    'a range ends at the first relocated version',
+    {
+      'g:app:1': ['g:old:[1,)'],
+      'g:old:1': [],
+      'g:old:2': { xml: relocationTo('g:new') },
+      'g:old:3': { xml: relocationTo('g:new') },
+    },
+    'new:2',
+  ],
   ['a circle ends', { 'g:app:1': ['g:a:1'], 'g:a:1': ['g:b:1'], 'g:b:1': ['g:a:2'] }, 'a:1 b:1'],
   [
     'a POM that cannot be read does not matter for a loser, for tests or below an exclusion of all',

@@ -1,0 +1,119 @@
+/** Small generated projects, full of conflicts that real ones rarely have, resolved by both. */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import fc from 'fast-check'
+import { expect, onTestFinished, test } from 'vitest'
+import { resolveClassPath } from '../../../src/maven/dependencies/class-path.ts'
+import { artifactPath } from '../../../src/maven/index.ts'
+import { missingMaven } from '../../clients/maven.ts'
+import { SEED } from '../../fixture/seed.ts'
+import { temporaryDirectory } from '../../fixture/server.ts'
+import { type Project, pomOf, relocationTo, sourceOf } from './poms.ts'
+import { classPathsOfMaven, LOCAL_REPOSITORY } from './reactor.ts'
+
+const PROJECTS = 300
+const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
+const VERSIONS = ['1', '2', '3']
+
+/** Mostly nothing, or else one of these. */
+const rarely = (...texts: string[]) =>
+  fc.oneof(
+    { weight: 4, arbitrary: fc.constant('') },
+    { weight: 1, arbitrary: fc.constantFrom(...texts) },
+  )
+
+/** `G` stands for the group of one project and its libraries. */
+function dependenciesOn(names: readonly string[], maxLength: number) {
+  if (names.length === 0) return fc.constant([])
+  const dependency = fc
+    .tuple(
+      fc.constantFrom(...names),
+      fc.constantFrom(...VERSIONS, ...VERSIONS, ...VERSIONS, '[2,)', '[1,2]'),
+      rarely(' scope=runtime', ' scope=test', ' scope=provided', ' scope=compile'),
+      rarely(' optional=true', ' classifier=tests', ' type=test-jar', ' type=pom'),
+      rarely(...NAMES.map((name) => ` -G:${name}`), ' -*:*'),
+    )
+    .map(([name, ...rest]) => `G:${name}:${rest.join('')}`)
+  return fc.array(dependency, { maxLength, size: 'max' })
+}
+
+/** Libraries depend only on later ones: with circles, the result of Maven depends on its version. */
+const libraries = NAMES.flatMap((name, at) =>
+  VERSIONS.map((version) => {
+    const later = NAMES.slice(at + 1)
+    const library = fc.record({
+      dependencies: dependenciesOn(later, 4),
+      managed: dependenciesOn(later, 1),
+      xml:
+        version === '3' && name < 'c' ? rarely(relocationTo(`G:moved-${name}:1`)) : fc.constant(''),
+    })
+    return [`G:${name}:${version}`, library]
+  }),
+)
+
+const universe = fc.record({
+  'G:app:1': fc.record({
+    parent: fc.constant('G:parent:1'),
+    imports: fc.constant(['G:bom:1']),
+    dependencies: dependenciesOn(NAMES.slice(0, 5), 4),
+    managed: dependenciesOn(NAMES, 2),
+  }),
+  'G:parent:1': fc.record({
+    packaging: fc.constant('pom'),
+    dependencies: dependenciesOn(NAMES, 2),
+    managed: dependenciesOn(NAMES, 1),
+  }),
+  'G:bom:1': fc.record({ packaging: fc.constant('pom'), managed: dependenciesOn(NAMES, 2) }),
+  'G:moved-a:1': fc.record({ dependencies: dependenciesOn(NAMES.slice(2), 2) }),
+  'G:moved-b:1': fc.constant({}),
+  ...Object.fromEntries(libraries),
+})
+
+test.skipIf(missingMaven() !== undefined)('Maven agrees on generated projects', async () => {
+  const remote = temporaryDirectory()
+  const group = `com.example.generated.p${process.pid}`
+  onTestFinished(() =>
+    rmSync(join(LOCAL_REPOSITORY, ...group.split('.')), { recursive: true, force: true }),
+  )
+  const samples = fc.sample(universe, { seed: SEED, numRuns: PROJECTS, unbiased: true })
+  const universes = samples.map((each, at): Record<string, Project> => {
+    return JSON.parse(JSON.stringify(each).replace(/\bG(?=[:<])/g, `${group}.u${at}`))
+  })
+  // Under this id it replaces the only repository that Maven has by default.
+  const xml = `<repositories><repository><id>central</id><url>file://${remote}</url></repository></repositories>`
+  const poms = universes.map((projects, at) => {
+    writeRepository(remote, projects)
+    const name = `${group}.u${at}:app:1`
+    return [`u${at}`, pomOf(name, { ...projects[name], xml })]
+  })
+  const { classPaths, output } = await classPathsOfMaven(Object.fromEntries(poms))
+  // Maven refuses ranges that have no version in common.
+  expect(Object.keys(classPaths).length, output).toBeGreaterThan(PROJECTS * 0.9)
+  for (const [name, expected] of Object.entries(classPaths)) {
+    const projects = universes[name.slice(1)]
+    const app = { groupId: `${group}.${name}`, artifactId: 'app', version: '1' }
+    const { value, error } = await resolveClassPath(app, sourceOf(projects), new Map())
+    const actual = value?.jars.map(({ file }) => artifactPath(file)) ?? error
+    const shown = JSON.stringify(projects).replaceAll(`${group}.${name}`, 'G')
+    expect.soft(actual, shown).toEqual(expected)
+  }
+})
+
+function writeRepository(directory: string, projects: Record<string, Project>): void {
+  const write = (path: string, text: string) => {
+    mkdirSync(dirname(join(directory, path)), { recursive: true })
+    writeFileSync(join(directory, path), text)
+  }
+  const listed = VERSIONS.map((version) => `<version>${version}</version>`).join('')
+  for (const [name, project] of Object.entries(projects)) {
+    const [groupId, artifactId, version] = name.split(':')
+    const pom = artifactPath({ groupId, artifactId, version, extension: 'pom' })
+    write(pom, pomOf(name, project))
+    write(pom.replace(/\.pom$/, '.jar'), '')
+    write(pom.replace(/\.pom$/, '-tests.jar'), '')
+    write(
+      join(pom, '../../maven-metadata.xml'),
+      `<metadata><versioning><versions>${listed}</versions></versioning></metadata>`,
+    )
+  }
+}

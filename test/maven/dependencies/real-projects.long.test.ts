@@ -1,0 +1,67 @@
+/** A node resolves real projects through a proxy repository, and Maven says what is right. */
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { artifactPath, parseCoordinates } from '../../../src/maven/index.ts'
+import { aether } from '../../cli/fixture.ts'
+import { missingMaven, run } from '../../clients/maven.ts'
+import { jarOf } from '../../fixture/jar.ts'
+import { startServer, temporaryDirectory } from '../../fixture/server.ts'
+import { Upstream } from '../../fixture/upstream.ts'
+import { type Project, pomOf } from './poms.ts'
+import { classPathsOfMaven, LOCAL_REPOSITORY } from './reactor.ts'
+import { ALL_PROJECTS, FEW_PROJECTS } from './real-projects.ts'
+
+const withMaven = test.skipIf(missingMaven() !== undefined)
+
+withMaven('five real projects get the class path that Maven gives them', { tags: ['ci'] }, () =>
+  compareWithMaven(FEW_PROJECTS),
+)
+
+withMaven('more than forty do', { timeout: 20 * 60_000 }, async () => {
+  expect(Object.keys(ALL_PROJECTS).length).toBeGreaterThan(40)
+  await compareWithMaven(ALL_PROJECTS)
+})
+
+async function compareWithMaven(projects: Record<string, Project>): Promise<void> {
+  const poms = Object.entries(projects).map(([name, it]) => [
+    name,
+    pomOf(`com.example:${name}:1`, it),
+  ])
+  const { classPaths, output } = await classPathsOfMaven(Object.fromEntries(poms))
+  expect(Object.keys(classPaths), output).toEqual(Object.keys(projects))
+
+  const directory = temporaryDirectory()
+  const server = await startServer({ data: join(directory, 'data'), cwd: directory })
+  const env = { AETHER_SERVER: server.url, AETHER_TOKEN: server.token }
+  const succeed = async (...args: string[]) => {
+    const { exitCode, stdout, stderr } = await aether(args, { env, cwd: directory })
+    expect(exitCode, stdout + stderr).toBe(0)
+    return stdout
+  }
+  await succeed('repo', 'add', 'upstream', '--url', (await serveLocalRepository()).url)
+  writeFileSync(join(directory, 'app.jar'), await jarOf(['Main-Class: App'], []))
+  // Profiles depend on the version of Java.
+  const [, java] = /Java version: (\d+)/.exec((await run('mvn', ['-v'], { cwd: directory })).output)
+  for (const [name, pom] of poms) {
+    writeFileSync(join(directory, 'pom.xml'), pom)
+    await succeed('deploy', 'app.jar', '--pom', 'pom.xml')
+    const slice = `[slices."com.example:${name}:1"]\nclasspath = "pom"\njava = ${java}\ninstances = 0`
+    writeFileSync(join(directory, 'app.toml'), `[blueprint]\nname = "app"\n${slice}`)
+    const plan = JSON.parse(await succeed('blueprint', 'apply', 'app.toml', '--dry-run', '--json'))
+    const paths = plan.classPaths[name].map((it) => artifactPath(parseCoordinates(it).value))
+    expect.soft(paths, name).toEqual(classPaths[name])
+  }
+}
+
+async function serveLocalRepository(): Promise<Upstream> {
+  const upstream = await Upstream.start()
+  onTestFinished(() => upstream.close())
+  upstream.serve(LOCAL_REPOSITORY)
+  // Maven keeps a list of versions under the name of the repository that it came from.
+  for (const path of globSync('**/maven-metadata-*.xml', { cwd: LOCAL_REPOSITORY })) {
+    const body = readFileSync(join(LOCAL_REPOSITORY, path))
+    upstream.answer(path.replace(/maven-metadata-[^/]+$/, 'maven-metadata.xml'), { body })
+  }
+  return upstream
+}
