@@ -159,6 +159,26 @@ export type Service<S extends Slice> = {
     : never
 }
 
+/**
+ * The repository: `context.service<ArtifactRepo>('artifact-repo')`, in a blueprint that requires it
+ * and was granted rights. `content` is base64 of at most 3 MB; reads use `public` by default.
+ */
+export type ArtifactRepo = {
+  readonly methods: {
+    readonly exists: Method<WantedArtifact, boolean>
+    /** Of `groupId:artifactId` in the hosted repositories, ascending. */
+    readonly versions: Method<WantedArtifact, readonly string[]>
+    readonly resolve: Method<
+      WantedArtifact,
+      { readonly sizeBytes: number; readonly sha256: string; readonly content: string }
+    >
+    readonly deploy: Method<Required<WantedArtifact> & { readonly content: string }>
+  }
+}
+
+/** `artifact` is coordinates such as `groupId:artifactId:version`. */
+export type WantedArtifact = { readonly artifact: string; readonly repository?: string }
+
 /** A slice of which no types are known. */
 export type AnySlice = {
   // biome-ignore lint/suspicious/noExplicitAny: its users know what it takes and returns.

@@ -3,13 +3,16 @@ import { ACTIONS } from '../slice/index.ts'
 import { endpoint, type Infer } from './endpoint.ts'
 import { GroupId, RepositoryName } from './tokens.ts'
 
-/** `group:` is a group of people at the identity provider, `trust:` the CI jobs of a trust rule. */
+/**
+ * `group:` is a group of people at the identity provider, `trust:` the CI jobs of a trust rule,
+ * `blueprint:` the instances of a blueprint.
+ */
 export const Subject = z
   .string()
   .check(
     z.regex(
-      /^(?:anonymous|authenticated|(?:token|user|group|trust):\P{C}{1,256})$/u,
-      'must be user:<name>, group:<name>, token:<name>, trust:<name>, authenticated or anonymous',
+      /^(?:anonymous|authenticated|(?:token|user|group|trust|blueprint):\P{C}{1,256})$/u,
+      'must be user:<name>, group:<name>, token:<name>, trust:<name>, blueprint:<name>, authenticated or anonymous',
     ),
   )
 

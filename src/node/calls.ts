@@ -4,6 +4,7 @@ import { type Outcome, unsent } from '../calls/link.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import { PlatformCalls } from '../platform/calls/calls.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
+import { grantHint } from '../slice/challenge.http.ts'
 import type { Principal } from '../slice/index.ts'
 import { repositoryMethods } from './artifacts.ts'
 
@@ -44,7 +45,8 @@ async function ask(
     const answered = await repositoryMethods(repository).answer({ method, input, caller })
     if (answered.ok) return { ok: true, value: JSON.stringify(answered.value), mayRepeat: true }
     const { kind, detail } = answered.error
-    const error = { kind: KINDS[kind] ?? 'refused-input', detail }
+    const hint = kind === 'forbidden' ? grantHint(caller.instanceOf) : ''
+    const error = { kind: KINDS[kind] ?? 'refused-input', detail: detail + hint }
     return { ok: false, error, mayRepeat: false }
   } catch (cause) {
     if (cause instanceof SyntaxError) return unsent('refused-input', 'the input is not JSON')

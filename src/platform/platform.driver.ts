@@ -41,6 +41,7 @@ import {
 } from './services/service-parts.driver.ts'
 import type { Services } from './services/services.driver.ts'
 import { type NodeTopic, PlatformPeers, type Question } from './state/peers.driver.ts'
+import { versionsIn } from './state/records.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
 
@@ -278,6 +279,15 @@ export class Platform {
   ownerOf(token: string): string | undefined {
     const { key } = this.state.records
     return key === undefined ? undefined : ownerOfToken(Buffer.from(key, 'hex'), token)
+  }
+
+  /** Whether a version of the blueprint that may have instances requires the service inside. */
+  requiresRepository(blueprint: string): boolean {
+    const { blueprints, services } = this.state.records
+    const record = blueprints.get(blueprint)?.record
+    return (record === undefined ? [] : versionsIn(record)).some(({ requires }) =>
+      requires.some(({ service }) => services.get(service)?.record.isInside),
+    )
   }
 
   /** The token of the instances of a blueprint or service. */

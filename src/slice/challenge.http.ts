@@ -9,7 +9,7 @@ export const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="aether", charset="U
  * they are not sufficient.
  */
 export function challengeOf(
-  { isAnonymous, name }: Principal,
+  { isAnonymous, name, instanceOf }: Principal,
   needed?: Permission,
 ): {
   readonly problem: Problem
@@ -21,6 +21,13 @@ export function challengeOf(
   }
   const missing =
     needed === undefined ? '' : ` It needs the right to ${describePermission(needed)}.`
-  const detail = `The token '${name}' does not allow this.${missing}`
+  const hint = needed === undefined ? '' : grantHint(instanceOf)
+  const detail = `The token '${name}' does not allow this.${missing}${hint}`
   return { problem: { status: 403, title: 'Forbidden', detail }, headers: {} }
+}
+
+/** How the instances of a blueprint get rights in the repository; nothing for other principals. */
+export function grantHint(instanceOf: string | undefined): string {
+  if (instanceOf === undefined || instanceOf.startsWith('service.')) return ''
+  return ` The blueprint has to require artifact-repo, and needs a grant: aether grant blueprint:${instanceOf} <action>`
 }

@@ -70,7 +70,10 @@ async function openNodeParts(directory, running) {
     report() {},
   })
   const authenticator = new Authenticator('none')
-  authenticator.useInstances({ ownerOf: (token) => `service.${token}` })
+  authenticator.useInstances({
+    ownerOf: (token) => `service.${token}`,
+    requiresRepository: () => false,
+  })
   const http = new HttpServer({
     guard: new Guard('127.0.0.1', []),
     authenticator,

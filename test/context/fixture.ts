@@ -21,6 +21,7 @@ const METRICS = new NodeMetrics('0')
 /** The token of an instance is its owner here: `service.flags`, or the name of a blueprint. */
 const INSTANCES = {
   ownerOf: (token) => (token.includes(' ') ? undefined : token),
+  requiresRepository: () => false,
   mayOwnLater: () => false,
   isInstance: () => false,
 }

@@ -17,6 +17,8 @@ export type Instances = {
   ownerOf(token: string): string | undefined
   /** Whether the token may be that of an instance which is not known yet. */
   mayOwnLater(token: string): boolean
+  /** Whether the blueprint requires the repository; only then do its grants count. */
+  requiresRepository(blueprint: string): boolean
   /** Whether the connection comes from an instance on this machine. */
   isInstance(socket: Socket): boolean
 }
@@ -49,6 +51,7 @@ export class Authenticator {
   /** Both caches are replaced with the state, so a verification under way cannot fill the new. */
   #byDigest = new Map<string, Credential>()
   #byConnection = new WeakMap<object, ConnectionCredential>()
+  readonly #byBlueprint = new Map<string, Principal>()
 
   /** The rights of requests without credentials: `direct` ones, and those that a proxy passed. */
   constructor(direct: AnonymousAccess, forwarded = direct) {
@@ -69,6 +72,7 @@ export class Authenticator {
     this.#tokens = new Map(state.tokens.map((token) => [token.sha256, token]))
     this.#byDigest = new Map()
     this.#byConnection = new WeakMap()
+    this.#byBlueprint.clear()
   }
 
   /** Recognises the instances on this node from now on. */
@@ -123,7 +127,8 @@ export class Authenticator {
   /** Looked up by digest, so the time that it takes reveals nothing about the text of a token. */
   #lookUp(text: string, nowMs: number): Credential | undefined {
     const owner = this.#instances?.ownerOf(text)
-    if (owner !== undefined) return { principal: instancePrincipal(owner), validUntilMs: Infinity }
+    if (owner !== undefined)
+      return { principal: this.#instancePrincipal(owner), validUntilMs: Infinity }
     const sha256 = digestOf(text)
     const cached = this.#byDigest.get(sha256)
     if (cached !== undefined && nowMs < cached.validUntilMs) return cached
@@ -133,6 +138,29 @@ export class Authenticator {
     const principal = cached?.principal ?? tokenPrincipal(token, this.#policy)
     this.#state?.onUse?.(sha256)
     return remember(this.#byDigest, sha256, { principal, validUntilMs })
+  }
+
+  /** An instance keeps its connections for as long as it runs, so its rights are never copied. */
+  #instancePrincipal(owner: string): Principal {
+    const rights = () =>
+      this.#instances?.requiresRepository(owner) ? this.#grantedTo(owner) : NOBODY
+    return {
+      name: `instance of ${owner}`,
+      isAnonymous: false,
+      instanceOf: owner,
+      may: (action, target) => rights().may(action, target),
+      get permissions() {
+        return rights().permissions
+      },
+    }
+  }
+
+  #grantedTo(blueprint: string): Principal {
+    const granted =
+      this.#byBlueprint.get(blueprint) ??
+      createPrincipal({ ...ANONYMOUS, permissions: this.#policy.ofBlueprint(blueprint) })
+    this.#byBlueprint.set(blueprint, granted)
+    return granted
   }
 
   #anonymousPrincipals() {
@@ -165,10 +193,6 @@ function tokenPrincipal(token: TokenRecord, policy: AccessPolicy): Principal {
     releases: role === 'release' ? blueprint : undefined,
     records,
   })
-}
-
-function instancePrincipal(owner: string): Principal {
-  return createPrincipal({ name: `instance of ${owner}`, isAnonymous: false, instanceOf: owner })
 }
 
 function remember(

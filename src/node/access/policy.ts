@@ -54,6 +54,11 @@ export class AccessPolicy {
     return [...limit(granted, permissionsOfRole(token)), ...this.#ofEveryone(token.role)]
   }
 
+  /** Of the instances of a blueprint. What is open to all is not open to them. */
+  ofBlueprint(name: string): ExplainedPermission[] {
+    return this.#grantedTo(`blueprint:${name}`)
+  }
+
   #grantedTo(subject: string): ExplainedPermission[] {
     const source = `the grant to ${subject}`
     const grants = this.#bySubject.get(subject) ?? []

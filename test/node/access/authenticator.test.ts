@@ -59,6 +59,7 @@ test('an instance is not refused for good before its node knows the key of its t
   let key: Uint8Array | undefined
   authenticator.useInstances({
     ownerOf: (token) => key && ownerOfToken(key, token),
+    requiresRepository: () => false,
     mayOwnLater: (token) => key === undefined && isInstanceToken(token),
     isInstance: () => false,
   })

@@ -124,7 +124,8 @@ function withRole(command: Command): Command {
 }
 
 function withGrant(command: Command): Command {
-  const who = 'user:<name>, group:<name>, token:<name>, trust:<name>, authenticated or anonymous'
+  const who =
+    'user:<name>, group:<name>, token:<name>, trust:<name>, blueprint:<name>, authenticated or anonymous'
   const action = new Argument('<action>', 'each includes the one before')
   return command
     .argument('<who>', who)

@@ -87,6 +87,8 @@ const ONLY_PEOPLE = badRequest(
     'aether token create <name> --role admin',
 )
 
+const WHILE_REQUIRED = 'The grants of a blueprint count while its `requires` names the repository.'
+
 function describeGrant(grant: Grant): string {
   return `to ${grant.subject} to ${describePermission(grant)}`
 }
@@ -108,7 +110,7 @@ async function checkGrant(parts: AccessRouteParts, grant: Grant): Promise<ApiRef
     if ((repository ?? groupId) !== undefined) return ADMIN_IS_GLOBAL
     if (kind !== 'user' && kind !== 'group') return ONLY_PEOPLE
   }
-  // People and their groups get grants before their first sign-in.
+  // People and their groups get grants before their first sign-in, blueprints before they start.
   if (kind === 'token' || kind === 'trust') {
     const rights = await rightsOf(parts.access, subject)
     if (!rights.ok) return rights.error
@@ -143,6 +145,8 @@ async function rightsOf(
     }
     case 'user':
       return rightsOfUser(access, name)
+    case 'blueprint':
+      return ok({ permissions: policy.ofBlueprint(name), note: WHILE_REQUIRED })
     case 'anonymous':
       return ok({ permissions: policy.ofAnonymous(access.anonymous), ...noteOn(access) })
     default:
