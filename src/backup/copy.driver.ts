@@ -2,7 +2,7 @@ import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
 import { CHUNK_BYTES_MAX, type Chunk } from './blob-list.ts'
 import type { Contents, Group, Section } from './contents.ts'
-import { type BackupDirectory, digestOf } from './directory.disk.ts'
+import { type BackupDirectory, digestOf } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import type { BackupSource, OnProgress } from './port.ts'
 

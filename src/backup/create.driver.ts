@@ -5,7 +5,7 @@
  */
 import { type Backup, type Contents, FORMAT } from './contents.ts'
 import { BackupCopy } from './copy.driver.ts'
-import { BackupDirectory } from './directory.disk.ts'
+import type { BackupDirectory } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import { BackupKey, isInside } from './key.disk.ts'
 import { DirectoryLock } from './lock.disk.ts'
@@ -14,8 +14,8 @@ import { type Pruned, prune } from './prune.driver.ts'
 
 export type CreateOptions = {
   readonly source: BackupSource
-  /** Absolute. Made if it does not exist. */
-  readonly directory: string
+  /** Made if it does not exist. */
+  readonly directory: BackupDirectory
   /** Absolute. Made with the first backup in the directory if it does not exist. */
   readonly keyFile: string
   /** How many backups stay, this one included; all if undefined. */
@@ -38,11 +38,11 @@ const RENEW_MS = 30_000
 
 /** Rejects with an AetherError, or with the system's error when the directory cannot be used. */
 export async function createBackup(options: CreateOptions): Promise<Created> {
-  const { source, keyFile } = options
-  if (await isInside(keyFile, options.directory)) {
+  const { source, directory, keyFile } = options
+  if (await isInside(keyFile, directory.path)) {
     throw backupFailure(
       `the key ${keyFile} would be in the backup that it protects`,
-      `Name a file outside ${options.directory}.`,
+      `Name a file outside ${directory.path}.`,
     )
   }
   const start = await source.begin()
@@ -52,9 +52,8 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
   const renew = () => Promise.allSettled([source.renew(start.lease), lock?.refresh()])
   const timer = setInterval(renew, RENEW_MS).unref()
   try {
-    const directory = new BackupDirectory(options.directory)
     await directory.prepare()
-    lock = await DirectoryLock.acquire(directory.path)
+    lock = await DirectoryLock.acquire(directory.storage)
     created = await write(directory, lock, start, options)
     return created
   } finally {
@@ -90,7 +89,7 @@ async function write(
     )
   }
   const key = found ?? (await BackupKey.create(keyFile))
-  await directory.removePartial()
+  await directory.storage.removePartial()
   const createdMs = Date.now()
   const control = await source.control()
   const copy = new BackupCopy(directory, await directory.listObjects(), options)

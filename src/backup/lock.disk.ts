@@ -1,16 +1,16 @@
 /**
- * Lets one process at a time write to a directory of backups, on any file system. Each writer makes
+ * Lets one process at a time write to a directory of backups, in any storage. Each writer makes
  * a file of its own and then looks for others, so of two at least one sees the other.
  */
 import { randomUUID } from 'node:crypto'
-import { readFile, readlink, rm, stat, writeFile } from 'node:fs/promises'
+import { readlink } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { join } from 'node:path'
 import * as z from 'zod'
 import { AetherError } from '../base/fault.ts'
 import { parseJson } from './contents.ts'
 import { backupFailure } from './failure.ts'
-import { codeOf, namesIn, unlessMissing } from './files.disk.ts'
+import { codeOf } from './files.disk.ts'
+import type { BackupStorage } from './storage.ts'
 
 /** A lock that was not refreshed for this long has no holder. Holders refresh twice a minute. */
 const STALE_MS = 300_000
@@ -24,27 +24,30 @@ type Holder = z.output<typeof Holder>
 export class DirectoryBusy extends AetherError {}
 
 export class DirectoryLock {
+  readonly #storage: BackupStorage
   readonly #file: string
   readonly #text: string
 
-  private constructor(file: string, text: string) {
+  private constructor(storage: BackupStorage, file: string, text: string) {
+    this.#storage = storage
     this.#file = file
     this.#text = text
   }
 
   /** Rejects while another process holds the lock. */
-  static async acquire(directory: string): Promise<DirectoryLock> {
+  static async acquire(storage: BackupStorage): Promise<DirectoryLock> {
     const namespace = await readlink('/proc/self/ns/pid').catch(() => '')
     const self = { host: hostname(), namespace, pid: process.pid }
-    const own = join(directory, 'locks', randomUUID())
-    const lock = new DirectoryLock(own, JSON.stringify(self))
-    await writeFile(own, lock.#text, { flag: 'wx', mode: 0o600 })
+    const own = `locks/${randomUUID()}`
+    const lock = new DirectoryLock(storage, own, JSON.stringify(self))
+    await storage.touch(own, lock.#text, false)
     try {
-      // The time of the file system, whose clock may differ from this machine's.
-      const nowMs = (await stat(own)).mtimeMs
-      for (const name of await namesIn(join(directory, 'locks'))) {
-        const other = join(directory, 'locks', name)
-        if (other !== own && /^[0-9a-f-]{36}$/.test(name)) await removeStale(other, self, nowMs)
+      // The time of the storage, whose clock may differ from this machine's.
+      const nowMs = (await storage.modifiedMs(own)) ?? 0
+      for (const name of await storage.names('locks')) {
+        const other = `locks/${name}`
+        if (other === own || !/^[0-9a-f-]{36}$/.test(name)) continue
+        await removeStale(storage, other, self, nowMs)
       }
     } catch (error) {
       await lock.release()
@@ -55,8 +58,7 @@ export class DirectoryLock {
 
   /** Keeps the lock alive. Rejects when another process has taken it for stale. */
   async refresh(): Promise<void> {
-    const written = writeFile(this.#file, this.#text, { flag: 'r+' }).then(() => true)
-    if (await unlessMissing(written)) return
+    if (await this.#storage.touch(this.#file, this.#text, true)) return
     throw backupFailure(
       'this backup has stalled, and another one has taken over its directory',
       'Run it again when that one has ended.',
@@ -64,19 +66,23 @@ export class DirectoryLock {
   }
 
   async release(): Promise<void> {
-    await rm(this.#file, { force: true })
+    await this.#storage.remove(this.#file)
   }
 }
 
 /** Rejects if the lock in `file` may still be held. */
-async function removeStale(file: string, self: Holder, nowMs: number): Promise<void> {
-  const found = await unlessMissing(Promise.all([stat(file), readFile(file, 'utf8')]))
-  if (found === undefined) return
-  const [{ mtimeMs }, text] = found
-  const holder = Holder.safeParse(parseJson(text)).data
+async function removeStale(
+  storage: BackupStorage,
+  file: string,
+  self: Holder,
+  nowMs: number,
+): Promise<void> {
+  const [modifiedMs, bytes] = await Promise.all([storage.modifiedMs(file), storage.read(file)])
+  if (modifiedMs === undefined || bytes === undefined) return
+  const holder = Holder.safeParse(parseJson(new TextDecoder().decode(bytes))).data
   const isHere = holder?.host === self.host && holder.namespace === self.namespace
-  if (nowMs - mtimeMs > STALE_MS || (isHere && !isRunning(holder.pid))) {
-    await rm(file, { force: true })
+  if (nowMs - modifiedMs > STALE_MS || (isHere && !isRunning(holder.pid))) {
+    await storage.remove(file)
     return
   }
   const who = holder === undefined ? '' : ` (process ${holder.pid} on ${holder.host})`

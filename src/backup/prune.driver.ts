@@ -1,6 +1,6 @@
 import type { Digest } from '../base/ids.ts'
 import { GROUPS } from './contents.ts'
-import type { BackupDirectory, Damage } from './directory.disk.ts'
+import type { BackupDirectory, Damage } from './directory.driver.ts'
 import type { DirectoryLock } from './lock.disk.ts'
 
 export type PruneOptions = {

@@ -7,7 +7,7 @@ import { concurrently } from '../base/concurrently.ts'
 import type { BlobReference } from '../base/ids.ts'
 import type { ListedBlob } from './blob-list.ts'
 import type { Backup, ControlRecord, Section } from './contents.ts'
-import type { BackupDirectory, Damage } from './directory.disk.ts'
+import type { BackupDirectory, Damage } from './directory.driver.ts'
 import { batches, byPartitionKey, encodePage } from './page.ts'
 import type { OnProgress, RestoreEnd, RestoreTarget } from './port.ts'
 

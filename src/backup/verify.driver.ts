@@ -1,7 +1,7 @@
 import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
 import { type Backup, GROUPS } from './contents.ts'
-import { type BackupDirectory, contentsFile, type Damage } from './directory.disk.ts'
+import { type BackupDirectory, contentsFile, type Damage } from './directory.driver.ts'
 import type { BackupKey } from './key.disk.ts'
 import type { OnProgress } from './port.ts'
 

@@ -30,6 +30,7 @@ export type FaultCode =
   | 'listen-refused'
   | 'membership-lost'
   | 'no-space'
+  | 'object-store-failed'
   | 'settings-refused'
   | 'slice-refused'
   | 'tls-refused'

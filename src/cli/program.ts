@@ -18,6 +18,7 @@ import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
 import { defineSliceCommands } from './commands/slice/command.ts'
+import { defineStorage } from './commands/storage/command.ts'
 import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
 import { numberFlag } from './input/number-flag.ts'
@@ -94,6 +95,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
   })
   defineBackup(program, run)
   defineVerify(program, run)
+  defineStorage(program, run)
   defineLogin(program, run)
   defineAccess(program, run)
   defineAudit(program, run)

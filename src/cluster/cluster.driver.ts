@@ -3,10 +3,13 @@ import { closeInOrder } from '../base/closing.ts'
 import { AetherError } from '../base/fault.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
+import type { ObjectStore } from '../object-store/index.ts'
+import { ChunkCache } from '../storage/chunk-cache.disk.ts'
 import { localDisk } from '../storage/disk.ts'
 import { BlobCache } from '../storage/index.ts'
 import { openLevelStore } from '../storage/level.disk.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
+import type { OffloadStatus, OutsideStore } from './blob/offload/offload.driver.ts'
 import type { ConsensusMeter } from './control/consensus.driver.ts'
 import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
 import type { Feature } from './feature.ts'
@@ -36,6 +39,14 @@ export type ClusterOptions = {
   readonly directory: string
   /** Memory for recently read blobs. */
   readonly cacheBytesMax: number
+  /** Where chunks are kept instead of on the disks. The cluster closes the store. */
+  readonly objectStorage?:
+    | {
+        readonly store: ObjectStore
+        readonly cacheBytesMax: number
+        readonly isMovingBack: boolean
+      }
+    | undefined
   /** Undefined for a node without a cluster. */
   readonly peering: Peering | undefined
   readonly meter: ConsensusMeter
@@ -98,6 +109,8 @@ export type Cluster = {
   readonly failed: Promise<unknown>
   /** The state of the replicas that this node holds and leads. */
   health(): ReplicationHealth
+  /** Undefined without an object store. */
+  offloadStatus(): OffloadStatus | undefined
   /** Publishes this node's vitals to all nodes. */
   setVitals(vitals: Vitals): void
   /** Why the control store does not answer, in words; undefined when it does. */
@@ -146,6 +159,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
   const { chunks } = storage
   const { directory, peering, report } = options
   const self = peering?.id ?? ALONE
+  const outside = await openOutside(storage, options)
   const member = await openMember(storage, self, options)
   try {
     const isAlone = peering === undefined
@@ -153,7 +167,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
     const takeovers = new TakeoverLog({ self, health: () => map.replicas.health(), report })
     member.roles.partitions.follow((table) => takeovers.follow(table))
     const cache = new BlobCache(options.cacheBytesMax)
-    const blobs = new NodeBlobs({ self, isAlone, member, map, chunks, cache, report })
+    const blobs = new NodeBlobs({ self, isAlone, member, map, chunks, cache, outside, report })
     const checks = new NodeChecks({ directory, isAlone, member, map, blobs, report })
     const vitals = new LastVitals(member)
     member.roles.onCaughtUp = () => {
@@ -180,6 +194,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
         records: map.repair.health(),
         scrubbedMs: checks.scrubbedMs,
       }),
+      offloadStatus: () => blobs.upkeep.offload?.status,
       setVitals: (current) => vitals.set(current),
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
@@ -203,6 +218,21 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
     await member.close()
     throw cause
   }
+}
+
+async function openOutside(
+  { space }: Storage,
+  { directory, objectStorage }: ClusterOptions,
+): Promise<OutsideStore | undefined> {
+  if (objectStorage === undefined) return undefined
+  const { store, cacheBytesMax: bytesMax, isMovingBack } = objectStorage
+  const cache = await ChunkCache.open({
+    disk: localDisk,
+    directory: `${directory}/chunk-cache`,
+    space,
+    bytesMax,
+  })
+  return { store, cache, isMovingBack }
 }
 
 function openMember(

@@ -62,7 +62,7 @@ export const FEATURES = {
   access: 5,
   /** Learners and exclusions in the partition table (its format 2), and `MOVE_CHANNEL`. */
   moves: 5,
-  /** The references of chunks, generations of manifests, and all calls about them. */
+  /** References of chunks, offloaded ones too; generations of manifests; all calls about them. */
   'chunk-references': 5,
   /** Control keys below `platform/min-version/`, and so blocks, quotas and clean-up rules. */
   'min-version': 5,

@@ -5,6 +5,7 @@ import { type BlobTransfer, createBlobStore } from './blob/blob-store.driver.ts'
 import { ChunkUpkeep } from './blob/chunk-upkeep.driver.ts'
 import { DeletionPause, PAUSE_SPACE } from './blob/deletion-pause.driver.ts'
 import { ChunkPlacement, MANIFEST_SPACE } from './blob/index.ts'
+import type { OutsideStore } from './blob/offload/offload.driver.ts'
 import type { MemberChunks } from './blob/repair/chunk-census.driver.ts'
 import type { PartitionChunks } from './blob/repair/chunk-repair.driver.ts'
 import { BlobReplication } from './blob/replication/blob-replication.driver.ts'
@@ -20,6 +21,7 @@ export type NodeBlobsOptions = {
   readonly map: ReplicatedMap
   readonly chunks: ChunkStore
   readonly cache: BlobCache
+  readonly outside: OutsideStore | undefined
   readonly report: Report
 }
 
@@ -48,6 +50,7 @@ export class NodeBlobs {
       control,
       placement,
       replication,
+      outside: options.outside,
       isEnabled: () => control.isKnownByAll('chunk-references'),
       isCoordinator: () => isAlone || firstUp() === self,
       members: () => (isAlone ? new Map([[self, this.#ownChunks()]]) : membersOf(member)),
@@ -70,6 +73,7 @@ export class NodeBlobs {
       cache,
       replication,
       index: upkeep.index,
+      offloaded: upkeep.offload?.reads,
       suspect: (entry) => upkeep.repair.suspect(entry),
       onUse: () => {
         this.#usedMs = performance.now()

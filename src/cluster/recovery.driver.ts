@@ -4,7 +4,12 @@ import type { NodeId, PartitionId } from '../base/ids.ts'
 import { localDisk } from '../storage/disk.ts'
 import { openLevelStore } from '../storage/level.disk.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
-import { MANIFEST_SPACE, referencedChunks } from './blob/index.ts'
+import {
+  isOffloadedValue,
+  MANIFEST_SPACE,
+  REFERENCE_SPACE,
+  referencedChunks,
+} from './blob/index.ts'
 import { INDEXED_KEY } from './blob/references/index-backfill.driver.ts'
 import { foundingOf, type Peering } from './cluster.driver.ts'
 import { entriesIn, inspectReplica, PARTITIONS_MAX, salvageOperations } from './map/index.ts'
@@ -113,6 +118,12 @@ async function countMissingChunks({ engine, chunks }: Storage): Promise<number> 
       for (const digest of referencedChunks(value)) {
         if (!(await chunks.has(digest))) missing.add(digest)
       }
+    }
+  }
+  for (let partition = 0; partition < PARTITION_COUNT && missing.size > 0; partition++) {
+    const references = entriesIn(engine, partition as PartitionId, REFERENCE_SPACE)
+    for await (const { partitionKey, value } of references) {
+      if (isOffloadedValue(value)) missing.delete(partitionKey)
     }
   }
   return missing.size

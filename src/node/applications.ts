@@ -40,7 +40,7 @@ type RunningNode = {
   readonly url: () => string
   readonly newRequestId: () => RequestId
   /** What this node tells the others about itself. */
-  readonly answers: Readonly<Record<'requests' | 'backups', () => Promise<unknown>>>
+  readonly answers: Readonly<Record<'requests' | 'backups' | 'storage', () => Promise<unknown>>>
 }
 
 /** What a node runs besides its own code. */

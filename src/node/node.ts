@@ -30,6 +30,7 @@ import { NodeMetrics } from './metrics/metrics.ts'
 import { showCopies, showReplication } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
+import { objectStorageOf, showObjectStorage } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
 import { repositoryHost } from './repository-host.ts'
 import { NodeServices } from './services/node-services.ts'
@@ -114,6 +115,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const cluster = await openCluster({
     directory: config.data,
     cacheBytesMax: config.cacheBytesMax,
+    objectStorage: await objectStorageOf(config.storage),
     peering: config.cluster,
     meter: consensusMeter(metrics.registry),
     report,
@@ -126,6 +128,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     })
     showReplication(metrics.registry, () => cluster.health())
     showCopies(metrics.registry, () => cluster.members.status())
+    showObjectStorage(metrics.registry, cluster)
     const auditor = auditorOf(cluster, newRequestId, logger)
     return await openOn({ cluster, metrics, loaded, services, auditor }, options)
   } catch (cause) {
@@ -162,6 +165,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     answers: {
       requests: async () => metrics.history.read(Date.now()),
       backups: () => backups.schedules(),
+      storage: async () => ({ storage: cluster.offloadStatus() }),
     },
   }
   const applications = createApplications(parts, options, node)

@@ -363,6 +363,7 @@ export class Platform {
       case 'remotes':
       case 'requests':
       case 'backups':
+      case 'storage':
         return this.#options.answer(question.kind)
       case 'delete-data':
         return this.#serviceParts.dataDeletion.deleteDirectories(question.blueprint)

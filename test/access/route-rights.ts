@@ -122,6 +122,7 @@ export const ROUTES = {
   'POST /sign-in/code': ANYONE,
   'POST /sign-in/password': ANYONE,
   'GET /status': READ_PART,
+  'GET /storage': ADMIN,
   'POST /stop': ADMIN,
   'GET /tokens': ADMIN,
   'POST /tokens': ADMIN,

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DirectoryLock } from '../../src/backup/lock.disk.ts'
+import { DiskStorage } from '../../src/backup/storage.disk.ts'
 import { temporaryDirectory } from '../cli/fixture.ts'
 
 function newDirectory() {
@@ -12,22 +13,28 @@ function newDirectory() {
 
 test('at most one of several writers gets the lock, and the next after its release', async () => {
   const directory = newDirectory()
-  const tried = await Promise.allSettled([1, 2, 3].map(() => DirectoryLock.acquire(directory)))
+  const tried = await Promise.allSettled(
+    [1, 2, 3].map(() => DirectoryLock.acquire(new DiskStorage(directory))),
+  )
   const held = tried.filter((it) => it.status === 'fulfilled')
   expect(held.length).toBeLessThan(2)
   await held[0]?.value.release()
-  await DirectoryLock.acquire(directory)
-  await expect(DirectoryLock.acquire(directory)).rejects.toThrow('another backup is writing')
+  await DirectoryLock.acquire(new DiskStorage(directory))
+  await expect(DirectoryLock.acquire(new DiskStorage(directory))).rejects.toThrow(
+    'another backup is writing',
+  )
 })
 
 test('a lock that was not refreshed is taken over, and its holder finds out', async () => {
   const directory = newDirectory()
-  const stalled = await DirectoryLock.acquire(directory)
+  const stalled = await DirectoryLock.acquire(new DiskStorage(directory))
   const file = join(directory, 'locks', readdirSync(join(directory, 'locks'))[0]!)
   utimesSync(file, 0, 0)
   await stalled.refresh()
-  await expect(DirectoryLock.acquire(directory)).rejects.toThrow('another backup is writing')
+  await expect(DirectoryLock.acquire(new DiskStorage(directory))).rejects.toThrow(
+    'another backup is writing',
+  )
   utimesSync(file, 0, 0)
-  await DirectoryLock.acquire(directory)
+  await DirectoryLock.acquire(new DiskStorage(directory))
   await expect(stalled.refresh()).rejects.toThrow('taken over')
 })

@@ -9,11 +9,12 @@ import { factsOf, isIoFile, readSources, type SourceFile } from './source.ts'
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   storage: ['base'],
-  cluster: ['base', 'storage'],
+  'object-store': ['base'],
+  cluster: ['base', 'storage', 'object-store'],
   slice: ['base'],
   runner: ['base'],
   'bundle-format': ['base'],
-  backup: ['base'],
+  backup: ['base', 'object-store'],
   'api-types': ['base', 'slice', 'backup', 'bundle-format'],
   maven: ['base', 'slice', 'bundle-format', 'api-types'],
   'route-table': [],
@@ -42,6 +43,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   node: [
     'base',
     'storage',
+    'object-store',
     'cluster',
     'slice',
     'bootstrap',
@@ -100,6 +102,7 @@ const SMALL_FILES = ['src/slice/context-error.ts', 'src/slice/principal.ts']
 const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }>> = {
   // What `aether/slice` shares with the host of slices alone.
   '#route-registry': { in: ['launch'], doesIo: true },
+  '@aws-sdk/client-s3': { in: ['object-store'], doesIo: true },
   '@hono/node-server': { in: ['node', 'launch'], doesIo: true },
   '@platformatic/wasm-utils': { in: ['messaging'] },
   // The package's own export for authors of slices.

@@ -5,9 +5,13 @@ import { giveBack } from '../../base/transient.ts'
 import { CHUNK_BYTES, type ChunkStore, SEGMENT_BYTES } from '../../storage/index.ts'
 import { COPY_BYTES, type DownloadMemory } from './download-memory.ts'
 import { CHUNKS_PER_PAGE, type ChunkEntry, decodeEntry, isIntact } from './manifest.ts'
+import type { OffloadedReads } from './offload/offloaded-reads.driver.ts'
+import type { ChunkIndex } from './references/chunk-index.driver.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
 
 type Piece = Result<Uint8Array | undefined, Missing | Corrupt | Unavailable>
+
+const NO_STORE = 'the content is in an object store, and this node has no s3 in [storage]'
 
 /** A page of the blob's manifest. */
 export type LoadPage = (
@@ -43,6 +47,9 @@ export type ChunkReaderOptions = {
   readonly memory: DownloadMemory
   /** The other replicas of the chunks; absent on a single node. */
   readonly replication?: BlobReplication | undefined
+  /** Absent without an object store. */
+  readonly offloaded?: OffloadedReads | undefined
+  readonly index?: ChunkIndex | undefined
   /** Called with a chunk that is damaged or missing on this node. */
   readonly suspect?: ((entry: ChunkEntry) => void) | undefined
   /** Called when the reader is closed. */
@@ -51,8 +58,8 @@ export type ChunkReaderOptions = {
 
 /**
  * Reads whole segments, several at a time, checks each against the manifest and returns the
- * requested part. A segment that is missing or damaged here comes from another replica, in
- * mid-stream.
+ * requested part. A segment that is missing or damaged here comes from another replica or the
+ * object store, in mid-stream.
  *
  * Nothing is read ahead: the socket's buffer holds one piece while the next is read, and reused
  * memory is still in the processor's cache.
@@ -127,7 +134,9 @@ export class ChunkReader implements BlobReader {
     const wantedBytes = offset - start + this.#remainingBytes()
     const wholeBytes = Math.ceil(wantedBytes / SEGMENT_BYTES) * SEGMENT_BYTES
     const segments = memory.subarray(0, Math.min(wholeBytes, entry.sizeBytes - start))
-    const filled = await this.#options.chunks.read(entry.digest, segments, start)
+    const { chunks, offloaded } = this.#options
+    const isCached = offloaded && (await offloaded.cache.read(entry.digest, segments, start))
+    const filled = isCached ? ok(undefined) : await chunks.read(entry.digest, segments, start)
     let goodBytes = filled.ok ? intactBytes(segments, entry, start) : 0
     if (goodBytes === 0) {
       const segment = segments.subarray(0, SEGMENT_BYTES)
@@ -145,10 +154,30 @@ export class ChunkReader implements BlobReader {
     segmentIndex: number,
     damage: Corrupt,
   ): Promise<Result<void, Corrupt | Unavailable>> {
-    const { replication, suspect } = this.#options
-    suspect?.(entry)
-    if (replication === undefined) return err(damage)
-    return replication.read(entry, segment, segmentIndex, damage.reason)
+    const { blob, replication, offloaded, suspect } = this.#options
+    if (offloaded === undefined) suspect?.(entry)
+    const copy =
+      (await replication?.read(entry, segment, segmentIndex, damage.reason)) ?? err(damage)
+    if (offloaded === undefined) return copy.ok ? copy : err(await this.#explain(entry, copy.error))
+    // A chunk leaves the disks only after it is in the store, so this order cannot miss it.
+    const object = copy.ok ? ok(undefined) : await offloaded.download(blob.digest, entry)
+    if (!object.ok) return object
+    if (object.value === undefined) {
+      suspect?.(entry)
+      return copy
+    }
+    const start = segmentIndex * SEGMENT_BYTES
+    segment.set(object.value.subarray(start, start + segment.length))
+    return ok(undefined)
+  }
+
+  /** On a node without an object store, a chunk that is in one is no damage. */
+  async #explain(entry: ChunkEntry, error: Corrupt | Unavailable): Promise<Corrupt | Unavailable> {
+    const { index, blob } = this.#options
+    if (error.kind === 'unavailable') return error
+    const references = await index?.referencesOf(entry.digest, blob.digest)
+    const isOffloaded = references?.ok && references.value.some((it) => it.isOffloaded)
+    return isOffloaded ? { kind: 'unavailable', reason: NO_STORE } : error
   }
 
   async #entryOf(chunkIndex: number): Promise<Result<ChunkEntry, Missing | Corrupt | Unavailable>> {

@@ -32,6 +32,7 @@ import {
   referencedChunks,
 } from './manifest.ts'
 import { type ManifestRefusal, Manifests } from './manifests.driver.ts'
+import type { OffloadedReads } from './offload/offloaded-reads.driver.ts'
 import type { ChunkIndex } from './references/chunk-index.driver.ts'
 import { Releases } from './releases.driver.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
@@ -53,6 +54,8 @@ export type BlobStoreParts = {
   readonly replication?: BlobReplication | undefined
   /** Records the references of chunks. Without it chunks are never repaired or swept. */
   readonly index?: ChunkIndex
+  /** Reads the chunks that are in an object store; absent without one. */
+  readonly offloaded?: OffloadedReads | undefined
   /** Called when a read finds a chunk damaged or missing on this node. */
   readonly suspect?: (entry: ChunkEntry) => void
   /** Called at the start of each upload and download. */
@@ -113,6 +116,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   readonly #uploadMemory = new SegmentPool(UPLOAD_SEGMENTS)
   readonly #outgoing = new OutgoingMemory(this.#uploadMemory)
   readonly #index: ChunkIndex | undefined
+  readonly #offloaded: OffloadedReads | undefined
   readonly #suspect: BlobStoreParts['suspect']
   readonly #onUse: BlobStoreParts['onUse']
   readonly #pause: DeletionPause | undefined
@@ -125,12 +129,14 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     cache,
     replication,
     index,
+    offloaded,
     suspect,
     onUse,
     pause,
   }: BlobStoreParts) {
     this.#manifests = new Manifests(manifests)
     this.#index = index
+    this.#offloaded = offloaded
     this.#suspect = suspect
     this.#onUse = onUse
     this.#pause = pause
@@ -312,6 +318,8 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
       chunks: this.#chunks,
       memory: this.#readMemory,
       replication: this.#replication,
+      offloaded: this.#offloaded,
+      index: this.#index,
       suspect: this.#suspect,
       loadPage: async (index) =>
         index === 0 ? ok(firstPage) : this.#manifests.page(blob.digest, index),

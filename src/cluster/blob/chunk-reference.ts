@@ -6,6 +6,8 @@
  *     sort key        <the blob's digest>/<generation>
  *     value           format (1)  time (6)  checksum format (1)  size (4)  checksums (4 each)
  *
+ * Format 2 is the same for an *offloaded* reference, whose chunk is in the object store.
+ *
  * References are written before their manifest and removed after it. The same blob may be stored
  * again while it is being deleted, so each attempt writes references of its own *generation*, and
  * the manifest names the one that holds.
@@ -24,6 +26,8 @@ export type ChunkReference = {
   readonly generation: Generation
   /** When it was written, by the writer's clock. Only decides when a leftover is collected. */
   readonly timeMs: number
+  /** The object store has the chunk for this reference, so no disk has to. */
+  readonly isOffloaded: boolean
 }
 
 /** A chunk and its references. Those are empty while chunks are known from manifests alone. */
@@ -33,6 +37,27 @@ export type ReferencedChunk = {
 }
 
 const FORMAT = 1
+const FORMAT_OFFLOADED = 2
+
+/** Whether the replicas of its partition have to hold the chunk. */
+export function isOnDisks({ references }: ReferencedChunk): boolean {
+  return references.length === 0 || references.some(({ isOffloaded }) => !isOffloaded)
+}
+
+/** Whether the value of a reference says that it is offloaded. */
+export function isOffloadedValue(value: Uint8Array): boolean {
+  return value[0] === FORMAT_OFFLOADED
+}
+
+/** A copy of the value of a reference, with the mark set or cleared. */
+export function withOffloaded(value: Uint8Array, isOffloaded: boolean): Uint8Array {
+  return Uint8Array.of(isOffloaded ? FORMAT_OFFLOADED : FORMAT, ...value.subarray(1))
+}
+
+export function parseReferenceKey(sortKey: string): { blob: Digest; generation: Generation } {
+  const [blob, generation] = sortKey.split('/') as [Digest, Generation]
+  return { blob, generation }
+}
 
 export function referenceKey(blob: Digest, generation: Generation): string {
   return `${blob}/${generation}`
@@ -49,10 +74,10 @@ export function encodeReference(entry: ChunkEntry, timeMs: number): Uint8Array {
 export function decodeReference({ partitionKey, sortKey, value }: StoredEntry): ReferencedChunk {
   const reader = new BinaryReader(value)
   const found = reader.uint8()
-  if (found !== FORMAT) {
+  if (found !== FORMAT && found !== FORMAT_OFFLOADED) {
     throw new AetherError(
       'data-format-newer',
-      `a chunk reference has format ${found}, this version knows ${FORMAT}`,
+      `a chunk reference has format ${found}, this version knows up to ${FORMAT_OFFLOADED}`,
       'start the version of Aether that wrote this data directory, or a later one',
     )
   }
@@ -61,10 +86,10 @@ export function decodeReference({ partitionKey, sortKey, value }: StoredEntry): 
   const sizeBytes = reader.uint32()
   const checksums: number[] = []
   while (!reader.isAtEnd) checksums.push(reader.uint32())
-  const [blob, generation] = sortKey.split('/') as [Digest, Generation]
+  const { blob, generation } = parseReferenceKey(sortKey)
   return {
     entry: { digest: partitionKey as Digest, sizeBytes, format, checksums },
-    references: [{ blob, generation, timeMs }],
+    references: [{ blob, generation, timeMs, isOffloaded: found === FORMAT_OFFLOADED }],
   }
 }
 

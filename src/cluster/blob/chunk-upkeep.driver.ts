@@ -1,13 +1,15 @@
-import type { PartitionId } from '../../base/ids.ts'
+import type { Digest, PartitionId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
 import type { ChunkStore } from '../../storage/index.ts'
 import { LOST } from '../partition/index.ts'
 import type { Report } from '../report.ts'
 import type { BlobMap } from './blob-map.ts'
 import { type ChunkPlacement, PARTITIONS } from './chunk-placement.ts'
-import { REFERENCE_SPACE } from './chunk-reference.ts'
+import { isOffloadedValue, REFERENCE_SPACE } from './chunk-reference.ts'
 import { MANIFEST_SPACE } from './manifest.ts'
 import { Manifests } from './manifests.driver.ts'
+import { Offload, type OutsideStore } from './offload/offload.driver.ts'
 import { PeriodicTask } from './periodic-task.driver.ts'
 import { ChunkIndex } from './references/chunk-index.driver.ts'
 import { ChunkSweeper } from './references/chunk-sweeper.driver.ts'
@@ -27,6 +29,8 @@ export type ChunkUpkeepOptions = {
   readonly placement: ChunkPlacement
   /** Absent on a single node. Its owner closes it. */
   readonly replication: BlobReplication | undefined
+  /** Absent without `[storage]`. It is closed with this. */
+  readonly outside?: OutsideStore | undefined
   /** Whether all members know the feature `chunk-references`. */
   readonly isEnabled: () => boolean
   /** Whether work that one node does for all is this one's. */
@@ -69,6 +73,8 @@ export class ChunkUpkeep {
   readonly sweeper: ChunkSweeper
   readonly census: ChunkCensus
   readonly scrubber: ChunkScrubber
+  /** Undefined without an object store. */
+  readonly offload: Offload | undefined
   readonly #options: ChunkUpkeepOptions
   readonly #tasks: readonly PeriodicTask[]
   #followed = new Set<PartitionId>()
@@ -98,18 +104,37 @@ export class ChunkUpkeep {
       report,
     })
     const catalog = new ChunkCatalog({ map, placement, isIndexed: () => this.isIndexed })
-    const fetcher = new ChunkFetcher(chunks, replication)
+    const salvage = async (digest: Digest) => this.offload?.reads.salvage(digest) ?? ok(undefined)
+    const fetcher = new ChunkFetcher(chunks, replication, salvage)
     this.catalog = catalog
     this.fetcher = fetcher
+    this.offload = this.#createOffload()
     const throttle = new MoveThrottle({ placement, busyMembers: options.busyMembers })
     this.repair = new ChunkRepair({ chunks, catalog, placement, index, fetcher, throttle, report })
     const peers = replication?.peers
     const pauseMs = timing?.pauseMs
-    this.sweeper = new ChunkSweeper({ chunks, map, index, placement, peers, report, pauseMs })
+    const isOffloading = options.outside?.isMovingBack === false
+    this.sweeper = new ChunkSweeper({
+      chunks,
+      map,
+      index,
+      placement,
+      peers,
+      report,
+      isOffloading,
+      pauseMs,
+    })
     const { members } = options
     this.census = new ChunkCensus({ chunks, catalog, placement, index, peers, members, report })
     const { backfill, repair } = this
-    this.scrubber = new ChunkScrubber({ catalog, placement, index, backfill, repair })
+    this.scrubber = new ChunkScrubber({
+      catalog,
+      placement,
+      index,
+      backfill,
+      repair,
+      checkObjects: async (chunk) => this.offload?.check(chunk),
+    })
     this.#tasks = this.#createTasks()
   }
 
@@ -127,6 +152,7 @@ export class ChunkUpkeep {
 
   start(): void {
     this.tableChanged()
+    this.offload?.start()
     for (const task of this.#tasks) {
       task.start()
       task.runNow()
@@ -137,10 +163,20 @@ export class ChunkUpkeep {
   stored(partition: PartitionId, entries: readonly ChangedEntry[]): void {
     const arrivalMs = this.#options.timing?.arrivalMs ?? ARRIVAL_MS
     for (const { space, partitionKey, sortKey, value } of entries) {
-      if (space === REFERENCE_SPACE && value === undefined) this.sweeper.schedule()
+      const isReference = space === REFERENCE_SPACE
+      const isFreed = value === undefined || (isReference && isOffloadedValue(value))
+      if (isReference && isFreed) this.sweeper.schedule()
+      if (isReference) {
+        this.offload?.referenceChanged(
+          partition,
+          partitionKey as Digest,
+          sortKey,
+          value === undefined,
+        )
+      }
       if (space !== this.catalog.space) continue
       const stock = this.repair.stockOf(partition)
-      if (value === undefined) {
+      if (isFreed) {
         stock.outdate()
         continue
       }
@@ -172,13 +208,37 @@ export class ChunkUpkeep {
     this.#kept = kept
     this.#hasLostReferences ||= this.#hasLostPartitions()
     this.census.tableChanged()
+    this.offload?.tableChanged()
   }
 
   /** Resolves when the work under way has ended, which may wait for calls to other nodes. */
   async close(): Promise<void> {
     this.index.close()
     const closing = this.#tasks.map((task) => task.close())
-    await Promise.all([...closing, this.repair.close(), this.fetcher.close()])
+    await Promise.all([
+      ...closing,
+      this.repair.close(),
+      this.fetcher.close(),
+      this.offload?.close(),
+    ])
+  }
+
+  #createOffload(): Offload | undefined {
+    const { outside, chunks, placement, control, isCoordinator, report, timing } = this.#options
+    if (outside === undefined) return undefined
+    return new Offload({
+      ...outside,
+      chunks,
+      placement,
+      control,
+      isCoordinator,
+      report,
+      catalog: this.catalog,
+      index: this.index,
+      fetcher: this.fetcher,
+      suspect: (entry) => this.repair.suspect(entry),
+      tickMs: timing?.tickMs,
+    })
   }
 
   #createTasks(): readonly PeriodicTask[] {

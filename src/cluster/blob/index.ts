@@ -1,6 +1,6 @@
 export type { BlobMap } from './blob-map.ts'
 export { ChunkPlacement } from './chunk-placement.ts'
-export { REFERENCE_SPACE } from './chunk-reference.ts'
+export { isOffloadedValue, REFERENCE_SPACE } from './chunk-reference.ts'
 export {
   decodeReferences,
   isGenerationKey,

@@ -7,6 +7,8 @@ export type PeriodicTaskOptions = {
   readonly report: Report
   /** What is logged when `run` rejects. */
   readonly failure: string
+  /** `FAILURE_PAUSE_MS` if absent. */
+  readonly failurePauseMs?: number
 }
 
 /** What makes background work fail, such as a damaged record, seldom passes sooner. */
@@ -33,11 +35,11 @@ export class PeriodicTask {
     const { signal } = this.#stopping
     if (this.#running !== undefined || signal.aborted) return
     if (performance.now() < this.#notBeforeMs) return
-    const { run, report, failure } = this.#options
+    const { run, report, failure, failurePauseMs = FAILURE_PAUSE_MS } = this.#options
     this.#running = run(signal)
       .catch((cause: unknown) => {
         if (signal.aborted) return
-        this.#notBeforeMs = performance.now() + FAILURE_PAUSE_MS
+        this.#notBeforeMs = performance.now() + failurePauseMs
         report('warn', failure, { reason: cause instanceof Error ? cause.message : `${cause}` })
       })
       .finally(() => {

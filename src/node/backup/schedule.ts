@@ -2,8 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import type { ScheduleStatus } from '../../api-types/backup-status.ts'
 import { createBackup } from '../../backup/create.driver.ts'
-import { BackupDirectory } from '../../backup/directory.disk.ts'
+import type { BackupDirectory } from '../../backup/directory.driver.ts'
 import { DirectoryBusy } from '../../backup/lock.disk.ts'
+import { openBackups } from '../../backup/open.driver.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
@@ -59,7 +60,7 @@ const LISTED_MAX = 50
 
 /** The newest backups of a schedule, without those whose table of contents is damaged. */
 export async function listBackups(schedule: BackupSchedule): Promise<ScheduleStatus['backups']> {
-  const directory = new BackupDirectory(schedule.directory)
+  const directory = await openBackups(schedule.directory, '.')
   const ids = (await directory.ids()).slice(-LISTED_MAX).reverse()
   const read = await Promise.all(ids.map((id) => directory.readBackup(id)))
   return read.flatMap((backup) => {
@@ -73,11 +74,12 @@ export async function listBackups(schedule: BackupSchedule): Promise<ScheduleSta
 async function backUpIfDue(options: ScheduleOptions): Promise<number> {
   const { schedule, parts, log, signal } = options
   const { directory, keyFile, keep, every } = schedule
-  const ageMs = await newestAgeMs(new BackupDirectory(directory))
+  const backups = await openBackups(directory, '.')
+  const ageMs = await newestAgeMs(backups)
   if (ageMs < every) return every - ageMs
   const { backup, addedBytes, removed, damage, isNewKey } = await createBackup({
     source: new ClusterSource(parts),
-    directory,
+    directory: backups,
     keyFile,
     keep,
     concurrency: CONCURRENCY,

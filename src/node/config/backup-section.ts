@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
 import { parseDuration } from '../../base/quantity.ts'
+import { isS3Url } from '../../object-store/index.ts'
 import { integer } from '../../slice/index.ts'
 
 const Path = z
@@ -18,7 +19,11 @@ const Interval = z.union([z.string(), z.number()]).transform((given, { issues })
 
 /** Backups that this node takes by itself. */
 export const BackupSection = z.strictObject({
-  directory: Path,
+  /** A path, or `s3://bucket/prefix`. */
+  directory: z
+    .string()
+    .min(1)
+    .transform((given) => (isS3Url(given) ? given : resolve(given))),
   /** Has no default: the operator has to know where the key is, and keep a copy of it. */
   keyFile: Path,
   every: Interval.default(86_400_000),

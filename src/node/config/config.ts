@@ -8,6 +8,7 @@ import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
 import { PathPrefix } from './path-prefix.ts'
+import { StorageSection } from './storage-section.ts'
 
 /**
  * Every setting of a node. Defaults, `aether.toml`, `AETHER_*` variables and flags set the same
@@ -93,6 +94,7 @@ const Settings = z.strictObject({
   /** The identity provider at which people sign in. */
   signIn: SignInSection.optional(),
   backup: BackupSection.optional(),
+  storage: StorageSection.optional(),
   cluster: ClusterSection.optional(),
 })
 

@@ -31,9 +31,9 @@ export type Question =
 
 /**
  * What each node knows only of itself: how upstream repositories answer it, its last hour of
- * requests, and its scheduled backups.
+ * requests, its scheduled backups, and its object store.
  */
-export type NodeTopic = 'remotes' | 'requests' | 'backups'
+export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage'
 
 /** Questions between the nodes about instances: JSON over a channel of their own. */
 export class PlatformPeers {

@@ -1,4 +1,4 @@
-import { ok } from '../../../src/base/result.ts'
+import { err, ok } from '../../../src/base/result.ts'
 import { createBlobStore } from '../../../src/cluster/blob/blob-store.driver.ts'
 import { ChunkPlacement } from '../../../src/cluster/blob/chunk-placement.ts'
 import { ChunkUpkeep } from '../../../src/cluster/blob/chunk-upkeep.driver.ts'
@@ -24,6 +24,8 @@ export type BlobWorldOptions = NetworkTwinOptions & {
   readonly isUpgraded?: boolean
   /** How old a reference without a manifest is when it is collected. */
   readonly graceMs?: number
+  /** The object store of a node that starts, if it has one. */
+  readonly outside?: (disk: DiskTwin, storage: Storage) => Promise<object | undefined>
 }
 
 /** Nodes with a disk each, which share one map and one control state that never fail. */
@@ -92,6 +94,7 @@ export class BlobWorld {
       control: this.#controlView(),
       placement,
       replication,
+      outside: await this.#options.outside?.(disk, storage),
       isEnabled: () => this.isUpgraded,
       isCoordinator: () => [...this.nodes.keys()][0] === id,
       members: () => this.#standings(),
@@ -104,6 +107,7 @@ export class BlobWorld {
       cache: new BlobCache(0),
       replication,
       index: upkeep.index,
+      offloaded: upkeep.offload?.reads,
       suspect: (entry) => upkeep.repair.suspect(entry),
     })
     const node = { id, disk, storage, replication, upkeep, store }
@@ -196,7 +200,13 @@ export class BlobWorld {
   #controlView() {
     return {
       get: async (key) => ok(this.control.get(key)),
-      write: async ([{ key, value }]) => ok(this.control.set(key, { value, revision: 1 }).size),
+      write: async ([{ key, value }], { preconditions = [] }) => {
+        const isTaken = preconditions.some(
+          (it) => it.revision === 'absent' && this.control.has(it.key),
+        )
+        if (isTaken) return err({ kind: 'conflict' })
+        return ok(this.control.set(key, { value, revision: 1 }).size)
+      },
     }
   }
 }

@@ -16,7 +16,7 @@ export function defineBackup(
     .description('back up a running node or cluster, and restore it; for administrators')
   backup
     .command('create <directory>')
-    .description('add a backup to a directory on this machine; copies only what is not there yet')
+    .description('add a backup to a directory, or to s3://bucket/prefix; copies only what is new')
     .option('--key <file>', `${KEY}; made if there is none`)
     .option('--keep <count>', 'then remove all but the newest backups', numberFlag(1, 1_000_000))
     .action((directory: string, flags: CreateFlags) =>

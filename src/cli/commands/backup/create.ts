@@ -1,4 +1,3 @@
-import { resolve } from 'node:path'
 import { type Created, createBackup } from '../../../backup/create.driver.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
@@ -14,15 +13,15 @@ const CONCURRENCY = 4
 
 /** `aether backup create`: fails if the backup lacks files that are damaged on the server. */
 export async function create(given: string, flags: CreateFlags, session: Session): Outcome {
-  const directory = resolve(session.surroundings.cwd, given)
   const keyFile = keyFileOf(flags.key, session)
   if (keyFile === undefined) {
     return err(badUsage('this user has no home for the key', 'Name a file with --key <file>.'))
   }
-  return runBackupCommand(directory, session, async (onProgress) => {
+  return runBackupCommand(given, session, async (backups, onProgress) => {
+    const directory = backups.path
     const created = await createBackup({
       source: sourceOf(session.server),
-      directory,
+      directory: backups,
       keyFile,
       keep: flags.keep,
       concurrency: CONCURRENCY,

@@ -1,6 +1,4 @@
 /** `aether backup list` and `verify`, which only read the directory. */
-import { resolve } from 'node:path'
-import { BackupDirectory } from '../../../backup/directory.disk.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
 import { BackupVerifier, type Verified } from '../../../backup/verify.driver.ts'
 import { showBytes } from '../../../base/quantity.ts'
@@ -12,8 +10,7 @@ import { chooseBackups, damageLines, keyFileOf, runBackupCommand, unreadableLine
 
 /** `aether backup list`, oldest first. Reads only the tables of contents. */
 export function list(given: string, session: Session): Outcome {
-  const directory = new BackupDirectory(resolve(session.surroundings.cwd, given))
-  return runBackupCommand(directory.path, session, async () => {
+  return runBackupCommand(given, session, async (directory) => {
     const backups: object[] = []
     const rows: string[][] = []
     for (const id of await chooseBackups(directory, undefined)) {
@@ -41,8 +38,7 @@ export function verify(
   keyFlag: string | undefined,
   session: Session,
 ): Outcome {
-  const directory = new BackupDirectory(resolve(session.surroundings.cwd, given))
-  return runBackupCommand(directory.path, session, async (onProgress) => {
+  return runBackupCommand(given, session, async (directory, onProgress) => {
     const ids = await chooseBackups(directory, id)
     const keyFile = keyFileOf(keyFlag, session)
     const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)

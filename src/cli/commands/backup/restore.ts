@@ -1,5 +1,4 @@
-import { resolve } from 'node:path'
-import { BackupDirectory } from '../../../backup/directory.disk.ts'
+import type { BackupDirectory } from '../../../backup/directory.driver.ts'
 import { type Backup, backupFailure, type ControlRecord } from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
 import { BackupRestore } from '../../../backup/restore.driver.ts'
@@ -27,8 +26,7 @@ export async function restore(
   if (flags.withoutKey && flags.key !== undefined) {
     return err(badUsage('--key and --without-key exclude each other'))
   }
-  const directory = new BackupDirectory(resolve(session.surroundings.cwd, given))
-  return runBackupCommand(directory.path, session, async (onProgress) => {
+  return runBackupCommand(given, session, async (directory, onProgress) => {
     const backup = await chooseBackup(directory, wanted)
     const { id, createdMs, sizeBytes, unreadableBlobs } = backup
     const { damage, end } = await new BackupRestore({

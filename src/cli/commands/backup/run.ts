@@ -1,7 +1,8 @@
 /** What the backup commands share: their files, their progress line and their failures. */
 import { resolve } from 'node:path'
-import type { BackupDirectory, Damage } from '../../../backup/directory.disk.ts'
+import type { BackupDirectory, Damage } from '../../../backup/directory.driver.ts'
 import { backupFailure, type OnProgress } from '../../../backup/index.ts'
+import { openBackups } from '../../../backup/open.driver.ts'
 import { AetherError } from '../../../base/fault.ts'
 import { err } from '../../../base/result.ts'
 import { userFile } from '../../client/kept-tokens.ts'
@@ -14,11 +15,11 @@ import { RequestFailed } from './client.ts'
 /** More lines would push the advice off the screen; `--json` has all. */
 const LINES_MAX = 20
 
-/** Runs a command with a progress line, and turns what it throws into a failure. */
+/** Runs a command on the backups at `given` with a progress line, and turns what it throws into a failure. */
 export async function runBackupCommand(
-  directory: string,
+  given: string,
   session: Session,
-  work: (onProgress: OnProgress) => Outcome,
+  work: (directory: BackupDirectory, onProgress: OnProgress) => Outcome,
 ): Outcome {
   let shown: { readonly step: string; readonly progress: Progress } | undefined
   const onProgress: OnProgress = (step, doneBytes, totalBytes) => {
@@ -26,11 +27,12 @@ export async function runBackupCommand(
     shown.progress.show(doneBytes)
   }
   try {
-    return await work(onProgress)
+    return await work(await openBackups(given, session.surroundings.cwd), onProgress)
   } catch (error) {
     if (error instanceof RequestFailed) return err(error.failure)
     if (error instanceof AetherError) return err(refused(plain(error.message), plain(error.next)))
-    const { syscall, path = directory } = error as NodeJS.ErrnoException
+    const { syscall, path = resolve(session.surroundings.cwd, given) } =
+      error as NodeJS.ErrnoException
     if (syscall === undefined) throw error
     return err(fileFailure(path, error))
   } finally {

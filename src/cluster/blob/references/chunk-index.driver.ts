@@ -3,7 +3,14 @@ import { concurrently } from '../../../base/concurrently.ts'
 import type { Digest, RequestId } from '../../../base/ids.ts'
 import type { MapOperation, MapSpace, Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { encodeReference, type ReferencedChunk, referenceKey } from '../chunk-reference.ts'
+import {
+  type ChunkReference,
+  decodeReference,
+  encodeReference,
+  type ReferencedChunk,
+  referenceKey,
+  withOffloaded,
+} from '../chunk-reference.ts'
 import { type ChunkEntry, distinctEntries, type Generation } from '../manifest.ts'
 import type { ManifestRefusal, Manifests } from '../manifests.driver.ts'
 
@@ -26,6 +33,13 @@ export type ChunkIndexOptions = {
   readonly refresh: () => Promise<boolean>
   /** How long an upload may take from its references to its manifest; ten minutes if absent. */
   readonly graceMs?: number | undefined
+}
+
+/** One reference of one chunk. */
+export type ReferenceName = {
+  readonly blob: Digest
+  readonly generation: Generation
+  readonly chunk: Digest
 }
 
 type Outcome<T> = Promise<Result<T, ManifestRefusal>>
@@ -107,6 +121,52 @@ export class ChunkIndex {
   async isReferenced(digest: Digest): Promise<Result<boolean, Unavailable>> {
     const page = await this.#options.references.scan(digest, '', { limit: 1 })
     return page.ok ? ok(page.value.entries.length > 0) : page
+  }
+
+  /** The chunk's references as its partition's primary knows them, or those of one blob. */
+  async referencesOf(chunk: Digest, blob = ''): Promise<Result<ChunkReference[], Unavailable>> {
+    const references: ChunkReference[] = []
+    let after: string | undefined
+    do {
+      const page = await this.#options.references.scan(chunk, blob, after ? { after } : {})
+      if (!page.ok) return page
+      for (const { sortKey, value } of page.value.entries) {
+        references.push(...decodeReference({ partitionKey: chunk, sortKey, value }).references)
+      }
+      after = page.value.next
+    } while (after !== undefined)
+    return ok(references)
+  }
+
+  /** Whether the mark is as wanted now, or the reference is gone. It never brings one back. */
+  async setOffloaded(
+    { blob, generation, chunk }: ReferenceName,
+    isOffloaded: boolean,
+  ): Promise<boolean> {
+    const { references } = this.#options
+    const sortKey = referenceKey(blob, generation)
+    const found = await references.get(chunk, sortKey)
+    if (!found.ok || found.value === undefined) return found.ok
+    const value = withOffloaded(found.value.value, isOffloaded)
+    const operation = { kind: 'put', sortKey, value, condition: found.value.version } as const
+    const requestId = `chunk-${randomUUID()}` as RequestId
+    return (await references.write(chunk, [operation], { requestId })).ok
+  }
+
+  /**
+   * Whether a reference that once existed is gone for good. One that a manifest still names was
+   * lost to damage, and the scrub restores it.
+   */
+  async isGarbage({
+    blob,
+    generation,
+    chunk,
+  }: ReferenceName): Promise<Result<boolean, Unavailable>> {
+    const found = await this.#options.references.get(chunk, referenceKey(blob, generation))
+    if (!found.ok) return found
+    if (found.value !== undefined) return ok(false)
+    const current = await this.#options.manifests.generationOf(blob)
+    return current.ok ? ok(current.value !== generation) : current
   }
 
   /**

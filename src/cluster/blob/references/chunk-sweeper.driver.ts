@@ -1,9 +1,11 @@
 import type { Digest } from '../../../base/ids.ts'
+import type { Unavailable } from '../../../base/port.ts'
+import { ok, type Result } from '../../../base/result.ts'
 import type { ChunkStore } from '../../../storage/index.ts'
 import type { Report } from '../../report.ts'
 import type { BlobMap } from '../blob-map.ts'
 import { type ChunkPlacement, partitionOfChunk } from '../chunk-placement.ts'
-import { REFERENCE_SPACE } from '../chunk-reference.ts'
+import { isOffloadedValue, REFERENCE_SPACE } from '../chunk-reference.ts'
 import type { ChunkPeers } from '../replication/chunk-peers.driver.ts'
 import type { ChunkIndex } from './chunk-index.driver.ts'
 
@@ -15,6 +17,8 @@ export type SweeperOptions = {
   /** Absent on a single node. */
   readonly peers: ChunkPeers | undefined
   readonly report: Report
+  /** Copies of chunks that are in the object store may go. */
+  readonly isOffloading?: boolean | undefined
   /** How long a sweep waits for further deletions; `PAUSE_MS` if absent. */
   readonly pauseMs?: number | undefined
 }
@@ -28,7 +32,8 @@ const PAUSE_MAX_MS = 60_000
 const REST = 20
 
 /**
- * Frees the space of chunks that have no reference, or whose partition has moved to other nodes.
+ * Frees the space of chunks that have no reference or only offloaded ones, or whose partition has
+ * moved to other nodes.
  * This node's replicas only suggest what to remove: the partition's primary confirms each chunk, so
  * a sweep needs a majority of that partition and no other member.
  *
@@ -73,13 +78,13 @@ export class ChunkSweeper {
   }
 
   async *#referenced(signal: AbortSignal): AsyncGenerator<Digest> {
-    const { map, placement } = this.#options
+    const { map, placement, isOffloading } = this.#options
     const begunMs = performance.now()
     for (const partition of await map.partitionsWith(REFERENCE_SPACE)) {
       signal.throwIfAborted()
       if (!placement.keeps(partition)) continue
-      for await (const { partitionKey } of map.entriesHere(REFERENCE_SPACE, partition)) {
-        yield partitionKey as Digest
+      for await (const { partitionKey, value } of map.entriesHere(REFERENCE_SPACE, partition)) {
+        if (!isOffloading || !isOffloadedValue(value)) yield partitionKey as Digest
       }
     }
     const endedMs = performance.now()
@@ -88,9 +93,16 @@ export class ChunkSweeper {
 
   /** Undefined when the chunk's partition does not answer. */
   async #mayRemove(digest: Digest): Promise<boolean | undefined> {
-    const isReferenced = await this.#options.index.isReferenced(digest)
+    const isReferenced = await this.#isNeededOnDisks(digest)
     if (!isReferenced.ok) return undefined
     return !isReferenced.value || this.#hasMoved(digest)
+  }
+
+  async #isNeededOnDisks(digest: Digest): Promise<Result<boolean, Unavailable>> {
+    const { index, isOffloading } = this.#options
+    if (!isOffloading) return index.isReferenced(digest)
+    const references = await index.referencesOf(digest)
+    return references.ok ? ok(references.value.some((it) => !it.isOffloaded)) : references
   }
 
   /** Whether the chunk belongs on other nodes only, and all of them have it. */

@@ -5,6 +5,8 @@ import { type ChunkPlacement, partitionOfChunk } from '../chunk-placement.ts'
 import {
   decodeReference,
   groupByChunk,
+  isOffloadedValue,
+  isOnDisks,
   REFERENCE_SPACE,
   type ReferencedChunk,
 } from '../chunk-reference.ts'
@@ -43,7 +45,13 @@ export class ChunkCatalog {
     return this.#options.map.partitionsWith(this.space)
   }
 
+  /** Without those that are in the object store. */
   async *chunksIn(partition: PartitionId): AsyncGenerator<ReferencedChunk> {
+    for await (const chunk of this.referencesIn(partition)) if (isOnDisks(chunk)) yield chunk
+  }
+
+  /** All chunks, wherever they are kept. */
+  async *referencesIn(partition: PartitionId): AsyncGenerator<ReferencedChunk> {
     const { map, placement } = this.#options
     if (!placement.follows(partition)) return
     const entries = map.entriesHere(this.space, partition)
@@ -55,7 +63,8 @@ export class ChunkCatalog {
 
   /** The chunks of this node that an entry of `space` names. */
   chunksOf(stored: StoredEntry): readonly ChunkEntry[] {
-    return this.isIndexed ? [decodeReference(stored).entry] : this.#ownChunksOf(stored.value)
+    if (!this.isIndexed) return this.#ownChunksOf(stored.value)
+    return isOffloadedValue(stored.value) ? [] : [decodeReference(stored).entry]
   }
 
   /** Pages in a newer format are left to newer nodes. */

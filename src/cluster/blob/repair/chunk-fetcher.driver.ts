@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Digest } from '../../../base/ids.ts'
+import type { Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import {
   type ChunkStage,
@@ -14,6 +15,11 @@ import { RateLimit } from './rate-limit.driver.ts'
 
 /** `nowhere`: all nodes that should have it were asked. `failed`: it may work later. */
 export type FetchOutcome = 'fetched' | 'nowhere' | 'failed'
+
+/** A chunk's bytes from the object store; undefined when that does not have it. */
+export type Salvage = (digest: Digest) => Promise<Result<Uint8Array | undefined, unknown>>
+
+type ReadSegment = (into: Uint8Array, index: number) => Promise<FetchOutcome>
 
 /** Each has one segment in flight, or waits for its sync. */
 export const FETCHES_AT_ONCE = 8
@@ -31,6 +37,7 @@ const FETCH_BYTES_PER_SECOND = 200_000_000
 export class ChunkFetcher {
   readonly #chunks: ChunkStore
   readonly #replication: BlobReplication | undefined
+  readonly #salvage: Salvage | undefined
   readonly #turns = new Semaphore(FETCHES_AT_ONCE, FETCHES_WAITING_MAX)
   readonly #rate = new RateLimit(FETCH_BYTES_PER_SECOND)
   readonly #segments = new SegmentPool()
@@ -38,8 +45,9 @@ export class ChunkFetcher {
   #fetched = 0
   #isClosed = false
 
-  /** `replication` is absent on a single node. */
-  constructor(chunks: ChunkStore, replication: BlobReplication | undefined) {
+  /** `replication` is absent on a single node, and `salvage` without an object store. */
+  constructor(chunks: ChunkStore, replication: BlobReplication | undefined, salvage?: Salvage) {
+    this.#salvage = salvage
     this.#chunks = chunks
     this.#replication = replication
   }
@@ -63,6 +71,15 @@ export class ChunkFetcher {
     return fetching
   }
 
+  /** Whether the chunk, whose bytes these are, could be put on this node's disk. */
+  async store(entry: ChunkEntry, bytes: Uint8Array): Promise<boolean> {
+    const outcome = await this.#write(entry, async (into, index) => {
+      into.set(bytes.subarray(index * SEGMENT_BYTES, index * SEGMENT_BYTES + into.length))
+      return 'fetched'
+    })
+    return outcome === 'fetched'
+  }
+
   /** Later fetches fail. */
   async close(): Promise<void> {
     this.#isClosed = true
@@ -70,27 +87,41 @@ export class ChunkFetcher {
   }
 
   async #fetch(entry: ChunkEntry): Promise<FetchOutcome> {
+    let outcome = await this.#write(entry, (into, index) => this.#readSegment(entry, into, index))
+    const salvaged = outcome === 'nowhere' ? await this.#salvage?.(entry.digest) : undefined
+    if (salvaged?.ok === false) outcome = 'failed'
+    else if (salvaged?.value)
+      outcome = (await this.store(entry, salvaged.value)) ? 'fetched' : 'failed'
+    if (outcome === 'fetched') this.#fetched++
+    return outcome
+  }
+
+  async #write(entry: ChunkEntry, read: ReadSegment): Promise<FetchOutcome> {
     if (this.#isClosed) return 'failed'
     const stage = this.#chunks.stage()
     const memory = this.#segments.take()
     let outcome: FetchOutcome = 'failed'
     try {
-      outcome = await this.#assemble(entry, stage, memory)
+      outcome = await this.#assemble(entry, stage, memory, read)
     } finally {
       this.#segments.give(memory)
       await stage.end(outcome === 'fetched' ? 'kept' : 'dropped')
     }
-    if (outcome === 'fetched') this.#fetched++
     return outcome
   }
 
-  async #assemble(entry: ChunkEntry, stage: ChunkStage, memory: Uint8Array): Promise<FetchOutcome> {
+  async #assemble(
+    entry: ChunkEntry,
+    stage: ChunkStage,
+    memory: Uint8Array,
+    read: ReadSegment,
+  ): Promise<FetchOutcome> {
     const { digest, sizeBytes } = entry
     const hash = createHash('sha256')
     for (let position = 0; position < sizeBytes; position += SEGMENT_BYTES) {
       const segment = memory.subarray(0, segmentLength(sizeBytes, position))
       if (this.#isClosed) return 'failed'
-      const outcome = await this.#readSegment(entry, segment, position / SEGMENT_BYTES)
+      const outcome = await read(segment, position / SEGMENT_BYTES)
       if (outcome !== 'fetched') return outcome
       hash.update(segment)
       if (!(await stage.append(segment)).ok) return 'failed'

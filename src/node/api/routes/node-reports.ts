@@ -1,5 +1,6 @@
 import { getBackupStatus, type ScheduleStatus } from '../../../api-types/backup-status.ts'
 import { getRequestHistory, type NodeHistory } from '../../../api-types/request-history.ts'
+import { getStorageStatus, type NodeStorage } from '../../../api-types/storage.ts'
 import type { ControlStore } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
@@ -16,6 +17,11 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
       const nodes = told.map(({ node, answer }) => ({ node, ...answer }))
       const nowMs = Date.now()
       return ok({ nowMs, stepMs: HISTORY_STEP_MS, windowMs: HISTORY_WINDOW_MS, nodes, silent })
+    }),
+
+    route(getStorageStatus, async () => {
+      const { told, silent } = await platform.askAll<{ storage?: NodeStorage }>('storage')
+      return ok({ nodes: told.map(({ node, answer }) => ({ node, ...answer })), silent })
     }),
 
     route(getBackupStatus, async () => {

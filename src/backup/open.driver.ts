@@ -1,0 +1,17 @@
+import { resolve } from 'node:path'
+import { isS3Url, parseS3Url } from '../object-store/index.ts'
+import { BackupDirectory } from './directory.driver.ts'
+import { backupFailure } from './failure.ts'
+import { S3Storage } from './s3-storage.driver.ts'
+import { DiskStorage } from './storage.disk.ts'
+
+/** The backups at a path, which may be relative to `cwd`, or at `s3://bucket/prefix`. */
+export async function openBackups(given: string, cwd: string): Promise<BackupDirectory> {
+  if (!isS3Url(given)) return new BackupDirectory(new DiskStorage(resolve(cwd, given)))
+  const location = parseS3Url(given)
+  if (location === undefined) {
+    throw backupFailure(`${given} names no bucket`, 'Write it as s3://bucket/prefix.')
+  }
+  const { openS3 } = await import('../object-store/s3.http.ts')
+  return new BackupDirectory(new S3Storage(await openS3(location)))
+}

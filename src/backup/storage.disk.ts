@@ -1,0 +1,86 @@
+import { randomUUID } from 'node:crypto'
+import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { concurrently } from '../base/concurrently.ts'
+import { makeDirectory } from '../base/directory.disk.ts'
+import { namesIn, syncDirectory, unlessMissing, writeSynced } from './files.disk.ts'
+import type { BackupStorage } from './storage.ts'
+
+/** Where files are written before they get their names. */
+export const PARTIAL = 'partial'
+
+const SYNCS_AT_ONCE = 4
+
+/** A file is synced before it gets its name, so one that exists is whole, also after a crash. */
+export class DiskStorage implements BackupStorage {
+  readonly location: string
+  /** The folders that are known to exist. */
+  readonly #folders = new Set<string>()
+
+  constructor(path: string) {
+    this.location = path
+  }
+
+  names(folder: string): Promise<string[]> {
+    return namesIn(this.#path(folder))
+  }
+
+  async *filesBelow(folder: string): AsyncGenerator<string> {
+    for (const inner of await this.names(folder)) {
+      if (!/^[0-9a-f]{2}$/.test(inner)) continue
+      this.#folders.add(`${folder}/${inner}`)
+      for (const name of await this.names(`${folder}/${inner}`)) yield `${inner}/${name}`
+    }
+  }
+
+  read(file: string): Promise<Uint8Array | undefined> {
+    return unlessMissing(readFile(this.#path(file)))
+  }
+
+  async write(file: string, bytes: Uint8Array): Promise<void> {
+    const folder = dirname(file)
+    if (!this.#folders.has(folder)) makeDirectory(this.#path(folder))
+    this.#folders.add(folder)
+    const partial = this.#path(`${PARTIAL}/${randomUUID()}`)
+    await writeSynced(partial, bytes)
+    await rename(partial, this.#path(file))
+  }
+
+  remove(file: string): Promise<void> {
+    return rm(this.#path(file), { force: true })
+  }
+
+  /** An interrupted backup may have left names that are not durable yet, in any inner folder. */
+  async sync(folder: string): Promise<void> {
+    const inner = [...this.#folders].filter((each) => each.startsWith(`${folder}/`))
+    await concurrently(inner, SYNCS_AT_ONCE, (each) => syncDirectory(this.#path(each)))
+    await syncDirectory(this.#path(folder))
+    await syncDirectory(this.location)
+  }
+
+  async prepare(folders: readonly string[]): Promise<void> {
+    const isNew = (await this.names('')).length === 0
+    for (const folder of folders) makeDirectory(this.#path(folder))
+    if (isNew) await syncDirectory(dirname(this.location))
+  }
+
+  async removePartial(): Promise<void> {
+    for (const name of await this.names(PARTIAL)) {
+      if (/^[0-9a-f-]{36}$/.test(name)) await this.remove(`${PARTIAL}/${name}`)
+    }
+  }
+
+  async touch(file: string, text: string, mustExist: boolean): Promise<boolean> {
+    const flag = mustExist ? 'r+' : 'wx'
+    const written = writeFile(this.#path(file), text, { flag, mode: 0o600 }).then(() => true)
+    return (await (mustExist ? unlessMissing(written) : written)) ?? false
+  }
+
+  async modifiedMs(file: string): Promise<number | undefined> {
+    return (await unlessMissing(stat(this.#path(file))))?.mtimeMs
+  }
+
+  #path(name: string): string {
+    return join(this.location, name)
+  }
+}

@@ -1,0 +1,15 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** Adds `aether storage`. `run` executes a command and prints its result. */
+export function defineStorage(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  program
+    .command('storage')
+    .description(
+      'show how much content is in the object store and on the disks; for administrators',
+    )
+    .action(() => run(async (session) => (await import('./status.ts')).status(session)))
+}

@@ -1,0 +1,46 @@
+import { getStorageStatus, type StorageStatus } from '../../../api-types/storage.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { ok } from '../../../base/result.ts'
+import { callApi } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+
+const NONE = 'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
+
+/** `aether storage`: a row for each node, and what remains to be done. */
+export async function status({ server }: Session): Outcome {
+  const answer = await callApi(server, getStorageStatus)
+  if (!answer.ok) return answer
+  const data = answer.value
+  if (data.silent.length === 0 && data.nodes.every(({ storage }) => storage === undefined)) {
+    return ok({ data, text: NONE })
+  }
+  const rows = data.nodes.map(({ node, storage }) => {
+    if (storage === undefined) return [node, 'none', '', '', '']
+    const { url, isMovingBack, offloadedBytes, localBytes, cacheBytes } = storage
+    const sizes = [offloadedBytes, localBytes, cacheBytes].map(showBytes)
+    return [node, isMovingBack ? `${url}, moving back` : url, ...sizes]
+  })
+  const failures = data.nodes.flatMap(({ node, storage }) =>
+    storage?.failure === undefined ? [] : plain(`${node}: ${storage.failure}`),
+  )
+  const table = plainTable(['node', 'store', 'in the store', 'on disks', 'cached'], rows)
+  return ok({ data, text: [table, '', ...failures, summaryOf(data)].join('\n') })
+}
+
+/** Claims that a move is complete only when every node has said so. */
+function summaryOf({ nodes, silent }: StorageStatus): string {
+  if (silent.length > 0) return plain(`The sizes lack those of ${silent.join(', ')}.`)
+  const all = nodes.flatMap(({ storage }) => storage ?? [])
+  const settings = new Set(all.map(({ url, isMovingBack }) => `${url} ${isMovingBack}`))
+  if (all.length < nodes.length || settings.size > 1) return 'Give all nodes the same [storage].'
+  if (!all.every(({ isCounted }) => isCounted)) return 'The nodes are still counting.'
+  const isMovingBack = all.some((it) => it.isMovingBack)
+  const left = all.reduce((sum, it) => sum + (isMovingBack ? it.offloadedBytes : it.localBytes), 0)
+  if (left > 0)
+    return `${showBytes(left)} have yet to move ${isMovingBack ? 'back' : 'to the store'}.`
+  return isMovingBack
+    ? 'All content is back. When aether verify finds no fault, remove [storage] from all nodes.'
+    : 'All content of large files is in the store.'
+}

@@ -1,0 +1,101 @@
+/**
+ * Chunks as objects in an outside store:
+ *
+ *     <installation>/<the blob's digest>/<generation>/<the chunk's digest>
+ *
+ * An object belongs to one reference, and a generation is never used again. So a late delete cannot
+ * hit a new upload of the same bytes. The installation is a random name that backups leave out, so
+ * a restored cluster with the same settings touches no object of the original.
+ */
+import { randomBytes, randomUUID, subtle } from 'node:crypto'
+import { hex } from '../../../base/bytes.ts'
+import { AetherError } from '../../../base/fault.ts'
+import type { Digest, RequestId } from '../../../base/ids.ts'
+import type { ControlStore, Unavailable } from '../../../base/port.ts'
+import type { Result } from '../../../base/result.ts'
+import type { ObjectStore } from '../../../object-store/index.ts'
+import { CHUNK_BYTES } from '../../../storage/index.ts'
+import type { ReferenceName } from '../references/chunk-index.driver.ts'
+
+const INSTALLATION_KEY = 'cluster/object-store'
+
+const OBJECT_KEY = /^[0-9a-f]+\/([0-9a-f]{64})\/([0-9a-f]{32})\/([0-9a-f]{64})$/
+
+/** All calls reject with an AetherError when the store or the control state does not answer. */
+export class ChunkObjects {
+  readonly #store: ObjectStore
+  readonly #control: Pick<ControlStore, 'get' | 'write'>
+  #installation: string | undefined
+
+  constructor(store: ObjectStore, control: Pick<ControlStore, 'get' | 'write'>) {
+    this.#store = store
+    this.#control = control
+  }
+
+  get url(): string {
+    return this.#store.url
+  }
+
+  /** False, and nothing is written, when the bytes are not those of the chunk. */
+  async put(name: ReferenceName, bytes: Uint8Array): Promise<boolean> {
+    if ((await sha256Of(bytes)) !== name.chunk) return false
+    await this.#store.put(await this.#keyOf(name), bytes, name.chunk)
+    return true
+  }
+
+  /** The chunk's bytes; undefined when the object is missing or has others. */
+  async get(name: ReferenceName): Promise<Uint8Array | undefined> {
+    const bytes = await this.#store.get(await this.#keyOf(name), CHUNK_BYTES)
+    return bytes !== undefined && (await sha256Of(bytes)) === name.chunk ? bytes : undefined
+  }
+
+  async has(name: ReferenceName, sizeBytes: number): Promise<boolean> {
+    return (await this.#store.stat(await this.#keyOf(name)))?.sizeBytes === sizeBytes
+  }
+
+  async remove(name: ReferenceName): Promise<void> {
+    await this.#store.remove(await this.#keyOf(name))
+  }
+
+  /** The objects of this installation, or of one blob. Others' files among them are left out. */
+  async *list(blob?: Digest): AsyncGenerator<ReferenceName> {
+    for await (const { key } of this.#store.list(`${await this.#prefix()}/${blob ?? ''}`)) {
+      const [, blob, generation, chunk] = OBJECT_KEY.exec(key) ?? []
+      if (generation !== undefined) yield { blob, generation, chunk } as ReferenceName
+    }
+  }
+
+  async #keyOf({ blob, generation, chunk }: ReferenceName): Promise<string> {
+    return [await this.#prefix(), blob, generation, chunk].join('/')
+  }
+
+  async #prefix(): Promise<string> {
+    const key = INSTALLATION_KEY
+    while (this.#installation === undefined) {
+      this.#installation = answerOf(await this.#control.get(key))?.value
+      if (this.#installation !== undefined) break
+      const value = randomBytes(8).toString('hex')
+      const written = await this.#control.write([{ kind: 'put', key, value }], {
+        preconditions: [{ key, revision: 'absent' }],
+        requestId: `objects-${randomUUID()}` as RequestId,
+      })
+      if (!written.ok && written.error.kind !== 'conflict') throw noAnswer(written.error.reason)
+    }
+    return this.#installation
+  }
+}
+
+/** The value of an answer of the cluster. Throws when there is none. */
+export function answerOf<T>(answer: Result<T, Unavailable>): T {
+  if (answer.ok) return answer.value
+  throw noAnswer(answer.error.reason)
+}
+
+function noAnswer(reason: string): AetherError {
+  return new AetherError('object-store-failed', reason, 'aether cluster status')
+}
+
+/** On another thread, since 4 MiB would hold up requests. */
+async function sha256Of(bytes: Uint8Array): Promise<string> {
+  return hex(new Uint8Array(await subtle.digest('SHA-256', bytes as Uint8Array<ArrayBuffer>)))
+}

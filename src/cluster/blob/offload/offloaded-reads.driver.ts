@@ -1,0 +1,119 @@
+import type { Digest } from '../../../base/ids.ts'
+import type { Corrupt, Unavailable } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { Semaphore } from '../../../base/semaphore.ts'
+import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
+import type { Report } from '../../report.ts'
+import type { ChunkEntry } from '../manifest.ts'
+import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver.ts'
+import { answerOf, type ChunkObjects } from './chunk-objects.driver.ts'
+
+export type OffloadedReadsOptions = {
+  readonly objects: ChunkObjects
+  readonly cache: ChunkCache
+  readonly index: ChunkIndex
+  readonly report: Report
+}
+
+/** The bytes of a chunk; undefined when it has no object. */
+type Download = Result<Uint8Array | undefined, Corrupt | Unavailable>
+
+/** Each holds a chunk in memory twice, so 128 MiB in all. */
+const DOWNLOADS_AT_ONCE = 16
+
+/** They would wait for longer than clients do. */
+const DOWNLOADS_WAITING_MAX = 1_024
+
+const BUSY = err({
+  kind: 'unavailable',
+  reason: 'too many reads wait for the object store',
+} as const)
+
+const LOST = 'an object is missing or damaged in the object store; aether verify names the artifact'
+
+/** Reads chunks from the object store, through the cache on this node's disk. */
+export class OffloadedReads {
+  readonly cache: ChunkCache
+  readonly #options: OffloadedReadsOptions
+  readonly #turns = new Semaphore(DOWNLOADS_AT_ONCE, DOWNLOADS_WAITING_MAX)
+  readonly #downloads = new Map<string, Promise<Download>>()
+
+  constructor(options: OffloadedReadsOptions) {
+    this.#options = options
+    this.cache = options.cache
+  }
+
+  /** The verified bytes of a chunk of the blob, which are cached too. Readers share a download. */
+  download(blob: Digest, { digest }: ChunkEntry): Promise<Download> {
+    const key = `${blob}/${digest}`
+    const underWay = this.#downloads.get(key)
+    if (underWay !== undefined) return underWay
+    const download = this.#turns
+      .take(() => this.#download(blob, digest))
+      .then((outcome) => outcome ?? BUSY, unavailable)
+      .finally(() => this.#downloads.delete(key))
+    this.#downloads.set(key, download)
+    return download
+  }
+
+  /**
+   * For a chunk that belongs on the disks and is on none: its bytes from an object of any of its
+   * references. Those stay after a move back, and after a reference was lost and restored.
+   */
+  async salvage(chunk: Digest): Promise<Download> {
+    const { index, objects } = this.#options
+    try {
+      const references = answerOf(await index.referencesOf(chunk))
+      if (references.every(({ isOffloaded }) => isOffloaded)) return ok(undefined)
+      for (const { blob, generation } of references) {
+        const bytes = await objects.get({ blob, generation, chunk })
+        if (bytes !== undefined) return ok(bytes)
+      }
+      return ok(undefined)
+    } catch (cause) {
+      return unavailable(cause)
+    }
+  }
+
+  /**
+   * The object of an offloaded reference is gone or damaged. The chunk counts as missing on the
+   * disks from then on, so the status names its artifact and a new deploy of it repairs it.
+   */
+  async markLost(name: ReferenceName): Promise<void> {
+    const { index, objects, report } = this.#options
+    // A wrong bucket has none of the objects, and must not make them all count as lost.
+    for await (const _ of objects.list()) {
+      report('warn', LOST, { store: objects.url, sha256: name.blob, chunk: name.chunk })
+      await index.setOffloaded(name, false)
+      return
+    }
+    throw new Error(`${objects.url} has no object of this cluster; check s3 in [storage]`)
+  }
+
+  async #download(blob: Digest, chunk: Digest): Promise<Download> {
+    const { index, objects, cache } = this.#options
+    const references = answerOf(await index.referencesOf(chunk, blob))
+    const own = references.find(({ isOffloaded }) => isOffloaded) ?? references[0]
+    const name = own ? { blob, generation: own.generation, chunk } : await this.#leftOf(blob, chunk)
+    const bytes = name && (await objects.get(name))
+    if (bytes !== undefined) await cache.add(chunk, bytes)
+    if (bytes !== undefined || name === undefined || !own?.isOffloaded) return ok(bytes)
+    await this.markLost(name)
+    return err({
+      kind: 'corrupt',
+      reason: `chunk ${chunk} is missing or damaged in ${objects.url}`,
+    })
+  }
+
+  /** The objects of a deleted blob stay for a while, so that its downloads can finish. */
+  async #leftOf(blob: Digest, chunk: Digest): Promise<ReferenceName | undefined> {
+    for await (const { generation } of this.#options.objects.list(blob)) {
+      return { blob, generation, chunk }
+    }
+    return undefined
+  }
+}
+
+function unavailable(cause: unknown): Result<never, Unavailable> {
+  return err({ kind: 'unavailable', reason: (cause as Error).message })
+}

@@ -1,0 +1,32 @@
+import * as z from 'zod'
+import { parseBytes } from '../../base/quantity.ts'
+import { parseS3Url } from '../../object-store/index.ts'
+import { boolean } from '../../slice/index.ts'
+
+/** Each download from the store needs room for its chunk, and sixteen run at a time. */
+const CACHE_BYTES_MIN = 64 * 1_024 * 1_024
+
+const Location = z.string().transform((given, { issues }) => {
+  const location = parseS3Url(given)
+  if (location !== undefined) return location
+  issues.push({ code: 'custom', message: 'must be like "s3://bucket/prefix"', input: given })
+  return z.NEVER
+})
+
+const CacheSize = z.union([z.string(), z.number()]).transform((given, { issues }) => {
+  const bytes = parseBytes(given)
+  if (bytes !== undefined && bytes >= CACHE_BYTES_MIN) return bytes
+  issues.push({ code: 'custom', message: 'must be a size from "64MB" on', input: given })
+  return z.NEVER
+})
+
+/** An object store for the content of large files. */
+export const StorageSection = z.strictObject({
+  s3: Location,
+  /** How much of it this node keeps on its disk, in bytes. */
+  cache: CacheSize.prefault('10GB'),
+  /** Copies all content back to the disks, so that the store can be given up. */
+  moveBack: z._default(boolean(), false),
+})
+
+export type StorageSettings = z.output<typeof StorageSection>

@@ -1,0 +1,132 @@
+/**
+ * Copies of chunks whose home is an object store, as files named by their digests. Nothing is
+ * synced and no failure is passed on: readers check what they get, and fetch it again.
+ */
+import { type Digest, isDigest } from '../base/ids.ts'
+import { CHUNK_BYTES } from './chunk-store.ts'
+import { FileHandles } from './file-handles.ts'
+import type { Disk } from './file-system.ts'
+import type { SpaceGuard } from './free-space.ts'
+
+export type ChunkCacheOptions = {
+  readonly disk: Disk
+  readonly directory: string
+  readonly space: SpaceGuard
+  readonly bytesMax: number
+}
+
+/** Half of what the chunk store keeps open; both stay far below the usual limit of 1,024. */
+const HANDLES_MAX = 128
+
+/** The cache leaves this much room for uploads, which stay on the disk until they are offloaded. */
+const UPLOAD_ROOM_BYTES = 64 * CHUNK_BYTES
+
+/** Bounded in size: the least recently read chunks go first. */
+export class ChunkCache {
+  readonly #options: ChunkCacheOptions
+  readonly #handles: FileHandles
+  /** The sizes of the chunks, in the order of their last use. */
+  readonly #sizes = new Map<Digest, number>()
+  readonly #writing = new Set<Digest>()
+  #bytes = 0
+
+  private constructor(options: ChunkCacheOptions) {
+    this.#options = options
+    this.#handles = new FileHandles((path) => options.disk.open(path, 'read'), HANDLES_MAX)
+  }
+
+  /** Files are named `<digest>-<size>`, so that one listing tells what is there. */
+  static async open(options: ChunkCacheOptions): Promise<ChunkCache> {
+    const { disk, directory } = options
+    const cache = new ChunkCache(options)
+    await disk.makeDirectory(directory)
+    for (const name of await disk.list(directory)) {
+      const [, digest = '', size] = /^(\w+)-(\d+)$/.exec(name) ?? []
+      if (!isDigest(digest)) continue
+      cache.#sizes.set(digest, Number(size))
+      cache.#bytes += Number(size)
+    }
+    await cache.#shrinkTo(options.bytesMax)
+    return cache
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  has(digest: Digest): boolean {
+    return this.#sizes.has(digest)
+  }
+
+  /** Whether it could fill `into` with the chunk's bytes from `position` on. */
+  async read(digest: Digest, into: Uint8Array, position: number): Promise<boolean> {
+    const sizeBytes = this.#sizes.get(digest)
+    if (sizeBytes === undefined) return false
+    this.#sizes.delete(digest)
+    this.#sizes.set(digest, sizeBytes)
+    return this.#handles
+      .use(this.#path(digest, sizeBytes), (file) => file.read(into, position))
+      .then((count) => count === into.length, isNotCached)
+  }
+
+  /** Keeps the chunk if there is room. It replaces an earlier copy, which may be damaged. */
+  async add(digest: Digest, bytes: Uint8Array): Promise<void> {
+    const { bytesMax } = this.#options
+    if (bytes.length > bytesMax || this.#writing.has(digest)) return
+    this.#writing.add(digest)
+    this.#bytes += bytes.length
+    await this.#remove(digest)
+    await this.#shrinkTo(bytesMax)
+    const isWritten = await this.#write(this.#path(digest, bytes.length), bytes).catch(isNotCached)
+    if (isWritten) this.#sizes.set(digest, bytes.length)
+    else this.#bytes -= bytes.length
+    this.#writing.delete(digest)
+  }
+
+  close(): void {
+    this.#handles.clear()
+  }
+
+  async #write(path: string, bytes: Uint8Array): Promise<boolean> {
+    const { disk, space } = this.#options
+    while (!(await space.admit(bytes.length + UPLOAD_ROOM_BYTES, 'chunks'))) {
+      if (this.#sizes.size === 0) return false
+      await this.#shrinkTo(this.#bytes - bytes.length)
+    }
+    const file = await disk.open(path, 'create')
+    try {
+      await file.write(bytes, 0)
+      return true
+    } catch {
+      await disk.unlink(path)
+      return false
+    } finally {
+      await file.close()
+    }
+  }
+
+  async #shrinkTo(bytesMax: number): Promise<void> {
+    for (const digest of this.#sizes.keys()) {
+      if (this.#bytes <= bytesMax) return
+      await this.#remove(digest)
+    }
+  }
+
+  async #remove(digest: Digest): Promise<void> {
+    const sizeBytes = this.#sizes.get(digest)
+    if (sizeBytes === undefined) return
+    this.#sizes.delete(digest)
+    this.#bytes -= sizeBytes
+    const path = this.#path(digest, sizeBytes)
+    this.#handles.drop(path)
+    await this.#options.disk.unlink(path).catch(isNotCached)
+  }
+
+  #path(digest: Digest, sizeBytes: number): string {
+    return `${this.#options.directory}/${digest}-${sizeBytes}`
+  }
+}
+
+function isNotCached(): false {
+  return false
+}
