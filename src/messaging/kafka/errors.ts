@@ -79,6 +79,6 @@ export function failureOf(refusal: Refusal, transientCode?: number): Failure {
   return { errorCode, errorMessage: refusal.detail }
 }
 
-export function isTransient({ kind }: Refusal): boolean {
+function isTransient({ kind }: Refusal): boolean {
   return kind === 'unavailable' || kind === 'overloaded' || kind === 'outcome-unknown'
 }

@@ -7,7 +7,7 @@ import type { GroupRequests } from './group/requests.driver.ts'
 import { deleteRecords, listOffsets } from './log-offsets.ts'
 import type { Response } from './messages.ts'
 import { describeCluster, findCoordinator, metadata } from './metadata.ts'
-import { initProducerId, Producing } from './produce.ts'
+import { initProducerId, produce } from './produce.ts'
 import {
   createPartitions,
   createTopics,
@@ -27,13 +27,11 @@ export class Session {
   readonly #broker: Broker
   readonly #groups: GroupRequests
   readonly #origin: Origin
-  readonly #producing: Producing
 
   constructor(broker: Broker, groups: GroupRequests, origin: Origin) {
     this.#broker = broker
     this.#groups = groups
     this.#origin = origin
-    this.#producing = new Producing(broker)
   }
 
   /** `signal` ends a long poll. A Produce request has its place in the log when this returns. */
@@ -44,7 +42,7 @@ export class Session {
     const { version, clientId } = request
     switch (request.name) {
       case 'Produce': {
-        const response = await this.#producing.produce(request.body)
+        const response = await produce(broker, request.body)
         return request.body.acks === 0
           ? unacknowledged(response)
           : encodeResponse(request, response)
