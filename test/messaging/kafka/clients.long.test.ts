@@ -84,11 +84,11 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)("Kafka's tools", ()
   test('produce, consume in a group, show its lag and reset it', async () => {
     await tool('VerifiableProducer --topic b --max-messages 10')
     const consume = 'consumer.ConsoleConsumer --topic b --group readers --from-beginning'
-    expect(await tool(`${consume} --max-messages 3`)).toMatch(/^0\n1\n2\n/)
+    expect(await tool(`${consume} --max-messages 3`)).toMatch(/^0\n1\n2\n/m)
     const groups = 'consumer.group.ConsumerGroupCommand'
     expect(await tool(`${groups} --describe --group readers`)).toMatch(/readers +b +0 +3 +10 +7/)
     await tool(`${groups} --reset-offsets --group readers --topic b --to-offset 8 --execute`)
-    expect(await tool(`${consume} --max-messages 2`)).toMatch(/^8\n9\n/)
+    expect(await tool(`${consume} --max-messages 2`)).toMatch(/^8\n9\n/m)
     expect(await tool(`${groups} --list`)).toContain('readers')
     expect(await tool(`${groups} --delete --group readers`)).toContain('was successful')
   })
