@@ -41,7 +41,11 @@ export async function classPathOf(
   const system = systemPropertiesOf(query.java, query.platform, query.arch)
   try {
     const resolved = await resolveClassPath(project.value, source, system)
-    if (!resolved.ok) return err(refusal('invalid', resolved.error.detail))
+    if (!resolved.ok) {
+      const { detail } = resolved.error
+      const isMissing = detail.startsWith('no repository has')
+      return err(refusal('invalid', isMissing ? `${detail}. ${source.hint()}` : detail))
+    }
     const jars = resolved.value.jars.map(({ file, neededBy }) => ({
       artifact: formatCoordinates(file),
       open: () => source.open(file, describeWay(neededBy)),
@@ -98,7 +102,7 @@ class RepositorySource implements PomSource {
         refusal(
           why.kind,
           why.kind === 'not-found'
-            ? `no repository has ${name}${way}. ${this.#hint()}`
+            ? `no repository has ${name}${way}. ${this.hint()}`
             : `${name}${way} is refused: ${clauseOf(why)}`,
         ),
       )
@@ -112,7 +116,8 @@ class RepositorySource implements PomSource {
     })
   }
 
-  #hint(): string {
+  /** What helps when no repository has a file. */
+  hint(): string {
     if (!this.#query.caller.may('read')) return 'Only what this token may read counts'
     const hasUpstream = this.#parts.repositories.proxies().length > 0
     return hasUpstream ? 'Deploy it' : 'Deploy it, or add an upstream: aether repo add central'
