@@ -1,7 +1,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Host, SliceSpec } from '../../blueprint/index.ts'
+import { type Program, SLICE_LIBRARY } from '../../launch/index.ts'
 import { readEmbeddedPom } from '../../launch/jar.disk.ts'
-import { type Program, SLICE_LIBRARY } from '../../launch/program.ts'
 import type { Principal } from '../../slice/index.ts'
 import { mixedCluster, type PlatformFeature } from '../refusal.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'

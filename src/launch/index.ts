@@ -1,0 +1,1 @@
+export { type Library, type Program, SLICE_LIBRARY } from './program.ts'
