@@ -167,7 +167,7 @@ export const ArtifactDetails = z.object({
   versions: z.array(VersionSummary),
   total: z.int(),
   next: Text,
-  /** Empty for callers who may not see blueprints. */
+  /** Empty for callers who may not deploy the artifact. */
   deployments: z.array(Deployment),
   /** The SVG badge, relative to the root of the server. */
   badgePath: z.string(),
@@ -273,7 +273,7 @@ export const getPom = adminSpec({
 export const Dependent = z.object({
   ...Ids,
   repository: z.string(),
-  /** Its highest version that has the dependency, and the version which that one asks for. */
+  /** Its latest version, or the highest that asks for the given one; and what it asks for. */
   version: z.string(),
   requires: Text,
   /** As in the POM, or `parent`, or `import` for a BOM. */
@@ -294,7 +294,12 @@ export const listDependents = adminSpec({
   description: 'List the hosted artifacts that depend on group:artifact, or on one version of it',
   right: 'read:somewhere',
   readOnly: true,
-  input: z.strictObject({ artifact: Name, version: z.optional(Name), ...paging(50, 500) }),
+  input: z.strictObject({
+    artifact: Name,
+    version: z.optional(Name),
+    ...InRepository,
+    ...paging(50, 500),
+  }),
   output: Dependents,
   aliases: [{ method: 'GET', path: '/artifacts/{artifact}/dependents' }],
 })

@@ -17,6 +17,7 @@ import { defineLogin } from './commands/login/command.ts'
 import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
+import { defineSearch } from './commands/search/command.ts'
 import { defineSliceCommands } from './commands/slice/command.ts'
 import { defineStorage } from './commands/storage/command.ts'
 import { defineVerify } from './commands/verify/command.ts'
@@ -111,6 +112,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
     finish(await work({ surroundings, json: isJson() }))
   })
   defineArtifacts(program, run)
+  defineSearch(program, run)
   defineLifecycle(program, run)
   program
     .command('version')

@@ -1,6 +1,7 @@
 import { setTimeout } from 'node:timers/promises'
 import * as z from 'zod/mini'
 import { assert } from '../base/assert.ts'
+import { ok } from '../base/result.ts'
 import {
   type AuditRecorder,
   type ClassPathQuery,
@@ -15,6 +16,7 @@ import { RepositoryAdmin } from './admin/admin.driver.ts'
 import { createBackend, methodsForOlderNodes } from './admin/backend.ts'
 import { Mirror } from './bundles/index.ts'
 import { recorded } from './bundles/recorder.http.ts'
+import { ArtifactCatalog, catalogMethods } from './catalog.driver.ts'
 import { Deployer } from './deploy/deployer.ts'
 import { ComponentHttp } from './http/component.http.ts'
 import { MavenHttp } from './http/http.ts'
@@ -23,7 +25,6 @@ import { Lifecycle, lifecycleMethods } from './lifecycle.ts'
 import { FactSource } from './metadata/facts.ts'
 import { decompress } from './proxy/decompress.driver.ts'
 import { Adoption, ArtifactSources, Ownership, ProxyCache, RemoteStorage } from './proxy/index.ts'
-import { ArtifactSearch } from './read/artifact-search.ts'
 import type { FoundFile } from './read/found-file.ts'
 import { Reader } from './read/reader.ts'
 import { Repositories } from './repositories/repository.ts'
@@ -48,6 +49,7 @@ let storage: RemoteStorage | undefined
 let registry: RepositoryRegistry | undefined
 let sources: ArtifactSources | undefined
 let lifecycle: Lifecycle | undefined
+let catalog: ArtifactCatalog | undefined
 
 /**
  * The artifact repository: Maven's protocol below `/repository/`, and methods for other slices and
@@ -62,6 +64,7 @@ export const slice = defineSlice({
       () => active(lifecycle),
       () => active(registry),
     ),
+    ...catalogMethods(() => active(catalog)),
   ],
 
   methods: {
@@ -98,6 +101,7 @@ export const slice = defineSlice({
       ({ method, input, caller }) => active(jsonService).call(method, input, caller),
     ),
     remotes: defineMethod(z.object({}), () => admin.backend.remotes()),
+    indexer: defineMethod(z.object({}), async () => ok(await active(catalog).index.catchUp())),
   } satisfies MethodsFor<RepositoryMethods>,
 
   async start(context: InlineContext): Promise<void> {
@@ -127,7 +131,6 @@ export const slice = defineSlice({
     void storage.run()
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks })
-    const search = new ArtifactSearch({ repositories, tree, facts, sleep, ...context.clock })
     const reader = new Reader({ store, tree, facts, proxies, blocks })
     const deployer = new Deployer({
       store,
@@ -147,17 +150,17 @@ export const slice = defineSlice({
     const carried = { repositories, reader, deployer, adoption, store, tree, blocks }
     const http = new MavenHttp({ serverId, served, audit, remover, downloads, ...carried })
     const mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
-    admin.open(context, createBackend({ registry, sources, search, proxies, mirror }))
+    catalog = new ArtifactCatalog({ context, serverId, sleep, ...carried })
+    catalog.open()
+    admin.open(context, createBackend({ registry, sources, catalog, proxies, mirror }))
     context.http.mount('/repository/', recorded(http.handle, mirror))
-    context.http.mount(
-      '/service/',
-      new ComponentHttp({ repositories, reader, deployer, store }).handle,
-    )
+    context.http.mount('/service/', new ComponentHttp({ ...catalog.nexus, deployer, store }).handle)
   },
 
   async stop(): Promise<void> {
     service = undefined
     admin.close()
+    await catalog?.index.close()
     await lifecycle?.close()
     lifecycle = undefined
     await proxies?.close()

@@ -10,7 +10,7 @@ import { Platform } from '../platform/platform.driver.ts'
 import type { Authenticator } from './access/authenticator.ts'
 import type { TokenStore } from './access/token-store.ts'
 import type { AdminService } from './api/admin/admin-routes.ts'
-import { artifactsOf, remotesOf } from './artifacts.ts'
+import { artifactsOf, indexerReportOf, remotesOf } from './artifacts.ts'
 import type { Auditor } from './audit/auditor.ts'
 import { callsOf } from './calls.ts'
 import type { Config } from './config/config.ts'
@@ -86,7 +86,10 @@ export function createApplications(
     tokens: () => serviceTokens(tokens()),
     callService: (name, method, input) =>
       connections.callAdmin(name, method, input, platformCall()),
-    answer: (topic) => (topic === 'remotes' ? remotesOf(repository) : answers[topic]()),
+    answer: (topic) => {
+      if (topic === 'remotes') return remotesOf(repository)
+      return topic === 'indexer' ? indexerReportOf(repository) : answers[topic]()
+    },
     loadFigures: () => connections.load(),
     url: () => localUrl(config.host, url()),
     newRequestId,

@@ -43,3 +43,9 @@ export async function remotesOf(slice: HostedSlice): Promise<unknown> {
   const report = await repositoryMethods(slice).remotes()
   return report.ok ? report.value : undefined
 }
+
+/** Has this node index its latest deploys; undefined while its repository does not run or is old. */
+export async function indexerReportOf(slice: HostedSlice): Promise<unknown> {
+  const report = await repositoryMethods(slice).indexer({})
+  return report.ok ? report.value : undefined
+}

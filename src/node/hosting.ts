@@ -1,10 +1,11 @@
 import type { RequestId } from '../base/ids.ts'
-import { err } from '../base/result.ts'
+import { err, ok } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import { artifactsInUse, setMinVersion } from '../platform/index.ts'
+import { artifactsInUse, runningJars, setMinVersion } from '../platform/index.ts'
 import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import type { Hosting } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
+import { RESTORE } from './backup/control-keys.ts'
 import { compareVersions } from './services/bundled.ts'
 
 type HostingParts = {
@@ -29,6 +30,11 @@ export function hostingFor(
   return {
     freeSpace: () => localDisk.freeSpace(data),
     artifactsInUse: () => artifactsInUse(control, cluster.blobs),
+    runningJars: () => runningJars(control),
+    async restoreState() {
+      const found = await control.get(RESTORE)
+      return found.ok ? ok(found.value?.value) : found
+    },
     async requireVersion(version) {
       if (version !== undefined && !(await waitForFeature(isKnownByAll))) return err(OLDER_NODES)
       return setMinVersion({ control, newRequestId, compare: compareVersions }, service, version)

@@ -172,7 +172,13 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const { platform, calls, adminServices } = applications
   authenticator.useInstances(platform)
   const host = (): RepositoryHost =>
-    repositoryHost({ cluster, platform, tokens: bringUp.access.tokens, bundleKeys: config.mirror })
+    repositoryHost({
+      cluster,
+      platform,
+      tokens: bringUp.access.tokens,
+      bundleKeys: config.mirror,
+      address: placeOf(config),
+    })
   const bringUp = new BringUp({
     cluster,
     loaded,

@@ -3,15 +3,17 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
 import { FEATURES, type Feature } from '../cluster/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
-import type { RepositoryHost } from '../slice/index.ts'
+import type { IndexerReport, RepositoryHost } from '../slice/index.ts'
 import type { TokenStore } from './access/token-store.ts'
 import { unanswered } from './api/api-refusal.ts'
+import { type PublicAddress, shownUrl } from './ui/shown-url.ts'
 
 type HostParts = {
   readonly cluster: Pick<Cluster, 'isKnownByAll'>
   readonly platform: Pick<Platform, 'askAll'>
   readonly tokens: TokenStore
   readonly bundleKeys: RepositoryHost['bundleKeys']
+  readonly address: PublicAddress
 }
 
 /** What the admin methods of the repository get from the node. */
@@ -20,6 +22,7 @@ export function repositoryHost({
   platform,
   tokens,
   bundleKeys,
+  address,
 }: HostParts): RepositoryHost {
   return {
     cluster: {
@@ -28,6 +31,15 @@ export function repositoryHost({
         const { told, silent } = await platform.askAll('remotes')
         return { told: told.map(({ node, answer }) => ({ node, remotes: answer })), silent }
       },
+      indexerReports: async () => {
+        const isKnown = cluster.isKnownByAll('search')
+        const { told, silent } = await platform.askAll<IndexerReport>('indexer', isKnown)
+        return { reports: told.map(({ answer }) => answer), hasSilentNodes: silent.length > 0 }
+      },
+    },
+    rootUrlOf: ({ headers, socket }) => {
+      const url = `${'encrypted' in socket ? 'https' : 'http'}://${headers.host ?? 'localhost'}`
+      return shownUrl({ url, headers }, address)
     },
     recordings: recordingsIn(tokens, cluster),
     bundleKeys,

@@ -5,7 +5,8 @@ import type { NodeTopic, PlatformPeers } from './state/peers.driver.ts'
 export type AskAllOptions = {
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly peers: PlatformPeers
-  readonly isKnownByAll: (feature: 'instances') => boolean
+  /** Whether all nodes know the question. */
+  readonly isKnown: boolean
   /** This node's answer; undefined while it has none. */
   readonly answer: (topic: NodeTopic) => Promise<unknown>
 }
@@ -22,12 +23,12 @@ export type NodeAnswers<Answer> = {
  */
 export async function askAll<Answer>(
   topic: NodeTopic,
-  { members, peers, isKnownByAll, answer }: AskAllOptions,
+  { members, peers, isKnown, answer }: AskAllOptions,
 ): Promise<NodeAnswers<Answer>> {
   const { self, members: all } = members.status()
   const others = all.filter(({ id }) => id !== self)
   const asked = others.map(async ({ id, state }) => {
-    if (state !== 'up' || !isKnownByAll('instances')) return { node: id, answer: null }
+    if (state !== 'up' || !isKnown) return { node: id, answer: null }
     const told = await peers.ask<Answer | null>(id, { kind: topic })
     return { node: id, answer: told.ok ? told.value : null }
   })

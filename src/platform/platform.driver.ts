@@ -259,10 +259,13 @@ export class Platform {
     return instancesOf(this.#view())
   }
 
-  /** What each node says about a topic. */
-  askAll<Answer>(topic: NodeTopic): Promise<NodeAnswers<Answer>> {
-    const { members, isKnownByAll, answer } = this.#options
-    return askAll(topic, { members, isKnownByAll, answer, peers: this.#peers })
+  /** What each node says about a topic. Unless all know the question, only this one is asked. */
+  askAll<Answer>(
+    topic: NodeTopic,
+    isKnown = this.#options.isKnownByAll('instances'),
+  ): Promise<NodeAnswers<Answer>> {
+    const { members, answer } = this.#options
+    return askAll(topic, { members, isKnown, answer, peers: this.#peers })
   }
 
   /** What keeps a draining node in the cluster, in words. */
@@ -364,6 +367,7 @@ export class Platform {
       case 'requests':
       case 'backups':
       case 'storage':
+      case 'indexer':
         return this.#options.answer(question.kind)
       case 'delete-data':
         return this.#serviceParts.dataDeletion.deleteDirectories(question.blueprint)

@@ -35,7 +35,7 @@ export {
   type Slice,
   type SliceSettings,
 } from './definition.ts'
-export type { Hosting, VersionRefusal } from './hosting.ts'
+export type { Hosting, RunningJar, VersionRefusal } from './hosting.ts'
 export { type LifecycleInput, limitMsOf, type SliceState, step } from './lifecycle.ts'
 export {
   foldLine,
@@ -62,6 +62,7 @@ export type { Problem } from './problem.ts'
 export type { Remote, RemoteAnswer, RemoteFailure, Remotes } from './remotes.ts'
 export type {
   ClassPathQuery,
+  IndexerReport,
   RepositoryHost,
   RepositoryMethods,
   ResolvedClassPath,

@@ -1,4 +1,5 @@
 /** What the node and the artifact repository inside it need of each other beyond the ports. */
+import type { IncomingMessage } from 'node:http'
 import type { Digest } from '../base/ids.ts'
 import type { Result } from '../base/result.ts'
 import type { AdminRefusal } from './admin-method.ts'
@@ -51,7 +52,12 @@ export type RepositoryMethods = {
   answer(input: { method: string; input: unknown; caller: Principal }): Outcome<unknown>
   /** This node's part of `upstreamReports`. */
   remotes(): Outcome<unknown>
+  /** Indexes this node's latest deploys for a search: its part of `indexerReports`. */
+  indexer(input: object): Outcome<IndexerReport>
 }
+
+/** `serverId` names one run of the repository on one node. */
+export type IndexerReport = { readonly serverId: string; readonly isIndexing: boolean }
 
 /** The answers of all nodes to `remotes`. `silent` are down, too slow or too old. */
 export type UpstreamReports = {
@@ -65,7 +71,14 @@ export type RepositoryHost = {
     /** Whether all nodes know a feature of `cluster/feature.ts`; waits a moment for that. */
     supports(feature: string): Promise<boolean>
     upstreamReports(): Promise<UpstreamReports>
+    /** The answers of all nodes to `indexer`, this one included. */
+    indexerReports(): Promise<{
+      readonly reports: readonly IndexerReport[]
+      readonly hasSilentNodes: boolean
+    }>
   }
+  /** The root of the server as the sender of a request knows it, without a slash at its end. */
+  readonly rootUrlOf?: (request: IncomingMessage) => string
   /** Tokens that read, and whose principal has `records`. No other token is reachable here. */
   readonly recordings: {
     /** Resolves with the token's text. */

@@ -100,6 +100,7 @@ export async function openRepository(
   return {
     repository,
     ...parts,
+    map,
     disk,
     events,
     reader,

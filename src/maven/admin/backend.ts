@@ -1,15 +1,18 @@
-import { ok } from '../../base/result.ts'
+import type { SearchResult } from '../../api-types/repositories.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { Frame, Manifest } from '../../bundle-format/index.ts'
 import type { Principal, Slice } from '../../slice/index.ts'
 import type { Mirror } from '../bundles/index.ts'
+import type { Refusal } from '../model/refusal.ts'
 import type { ArtifactSources, ProxyCache } from '../proxy/index.ts'
-import type { ArtifactSearch } from '../read/artifact-search.ts'
 import type { RepositoryRegistry } from '../repositories/repository-registry.ts'
 
 type BackendParts = {
   readonly registry: RepositoryRegistry
   readonly sources: ArtifactSources
-  readonly search: ArtifactSearch
+  readonly catalog: {
+    searchPlainly(text: string, caller?: Principal): Promise<Result<SearchResult, Refusal>>
+  }
   readonly proxies: ProxyCache
   readonly mirror: Mirror
 }
@@ -23,7 +26,7 @@ type Arriving = ForPart & { files: readonly number[]; hasSet: boolean; frame: Fr
  * The operations behind the admin methods. Their names and inputs are those of the slice methods
  * of release 0.2.0, so that the same admin code serves a jar of that release.
  */
-export function createBackend({ registry, sources, search, proxies, mirror }: BackendParts) {
+export function createBackend({ registry, sources, catalog, proxies, mirror }: BackendParts) {
   return {
     repositories: () => registry.list(),
     async addRepository({ name, settings }: Change) {
@@ -36,7 +39,8 @@ export function createBackend({ registry, sources, search, proxies, mirror }: Ba
     removeRepository: ({ name }: { name: string }) => registry.remove(name),
     switchRemotes: ({ offline }: { offline: boolean }) => registry.switchRemotes(offline),
     remotes: () => proxies.status(),
-    search: ({ text, caller }: { text: string; caller?: Principal }) => search.search(text, caller),
+    search: ({ text, caller }: { text: string; caller?: Principal }) =>
+      catalog.searchPlainly(text, caller),
     explain: ({ repository, artifact }: { repository: string; artifact: string }) =>
       sources.explain(repository, artifact),
     async refresh({ artifact }: { artifact: string }) {

@@ -92,7 +92,7 @@ export class ComponentHttp {
 }
 
 const ONLY_THIS =
-  'Of the Nexus interface, only this is supported: POST /service/rest/v1/components?repository=<name>, and GET .../search/assets/download, .../repositories and .../status.'
+  'Of the Nexus interface, only this is supported: POST /service/rest/v1/components?repository=<name>, and GET .../search, .../search/assets, .../search/assets/download, .../repositories and .../status.'
 
 const ONE_REPOSITORY = 'The address names several repositories. Name one.'
 

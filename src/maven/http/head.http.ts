@@ -24,6 +24,11 @@ const SANDBOX = 'sandbox allow-downloads'
  */
 const PAGE_SANDBOX = `${SANDBOX} allow-scripts allow-popups allow-popups-to-escape-sandbox`
 
+/** The Content-Security-Policy for whatever was uploaded. */
+export function sandboxFor(mediaType: string): string {
+  return isPage(mediaType) ? PAGE_SANDBOX : SANDBOX
+}
+
 /**
  * A year, the customary "for ever". Not `public`, which would let a shared cache hand it to those
  * without a token.
@@ -44,7 +49,7 @@ export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolea
     'Cache-Control',
     cacheControl,
     'Content-Security-Policy',
-    isPage(mediaType) ? PAGE_SANDBOX : SANDBOX,
+    sandboxFor(mediaType),
   ]
   return { fields, validators: { etag: sums.sha256, modifiedMs: timeMs, isDated: true, sizeBytes } }
 }
@@ -60,7 +65,7 @@ export function arrivingHead(
     'Cache-Control',
     isImmutable(layout) ? IMMUTABLE : REVALIDATE,
     'Content-Security-Policy',
-    isPage(mediaType) ? PAGE_SANDBOX : SANDBOX,
+    sandboxFor(mediaType),
   ]
   const etag = sums.sha256 ?? ''
   return { fields, validators: { etag, modifiedMs: timeMs, isDated: true, sizeBytes } }

@@ -10,6 +10,7 @@ import {
   redact,
 } from '../access/readable.ts'
 import { checkDeploy, findWritable, isForGroupOnly } from '../access/writable.ts'
+import type { Blocks } from '../blocks/blocks.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { knownBody, SEND_THE_FILE } from '../deploy/checksum-deploy.ts'
 import type { Deployer } from '../deploy/deployer.ts'
@@ -42,6 +43,7 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly deployer: Deployer
   readonly adoption: Adoption
   readonly tree: Tree
+  readonly blocks: Blocks
   readonly downloads: DownloadCounter
   /** Names this server to others; see `via.ts`. */
   readonly serverId: string

@@ -1,13 +1,15 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
 import { maySeeDirectory, maySeeFile, withoutHiddenVersions } from '../access/readable.ts'
+import type { Blocks } from '../blocks/blocks.ts'
 import { checksumExtension } from '../model/checksum.ts'
 import { METADATA_FILE, type MetadataPath, parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
+import { sortVersions } from '../model/version.ts'
 import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
-import { decodeRecord, isQuarantined } from '../store/record.ts'
+import { decodeRecord, isQuarantined, type Sums } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 
@@ -16,6 +18,7 @@ export type Child = { readonly name: string; readonly isDirectory: boolean }
 export type ListingParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
+  readonly blocks: Blocks
   readonly reader: {
     metadata(repository: Repository, layout: MetadataPath): Promise<Result<unknown, Refusal>>
   }
@@ -40,7 +43,7 @@ const DIRECTORY_READS_AT_ONCE = 16
  * The readable children of a directory over all members, directories first; undefined when the
  * directory is empty or unknown. Children that lead to no readable file are left out. Metadata and
  * one checksum of each file are named too, so that a copy made by following the links is a
- * repository.
+ * repository. Versions follow other directories, in Maven's order. What is blocked is left out.
  */
 export async function listDirectory(
   parts: ListingParts,
@@ -50,23 +53,26 @@ export async function listDirectory(
 ): Promise<Result<readonly Child[] | undefined, Refusal>> {
   const files = new Set<string>()
   const directories = new Set<string>()
+  const versions = new Set<string>()
   for (const member of membersOf(repository)) {
     // A version's files are kept with the artifact above it, all others with their own directory.
     for (const home of new Set([directory, parentOf(directory)])) {
       const stored = await storedBelow(parts.store, member, home, directory)
       if (!stored.ok) return stored
-      for (const path of stored.value) {
+      for (const path of unblocked(parts.blocks, directory, stored.value)) {
         if (!maySeeFile(principal, member, under(directory, path))) continue
         const slash = path.indexOf('/')
         if (slash < 0) files.add(path)
-        else directories.add(path.slice(0, slash))
+        else versions.add(path.slice(0, slash))
       }
     }
     const below = await parts.tree.directories(member.name, directory)
     if (!below.ok) return below
     const unknown = below.value.filter(
       (name) =>
-        !directories.has(name) && maySeeDirectory(principal, member, under(directory, name)),
+        !directories.has(name) &&
+        !versions.has(name) &&
+        maySeeDirectory(principal, member, under(directory, name)),
     )
     const leading = await thoseThatLead(parts, member, directory, unknown)
     if (!leading.ok) return leading
@@ -83,9 +89,10 @@ export async function listDirectory(
     if (metadata.ok) files.add(METADATA_FILE)
     else if (metadata.error.kind !== 'not-found') return metadata
   }
-  if (files.size + directories.size === 0) return ok(undefined)
+  if (files.size + directories.size + versions.size === 0) return ok(undefined)
+  const others = [...directories].filter((name) => !versions.has(name)).sort()
   return ok([
-    ...[...directories].sort().map((name) => ({ name, isDirectory: true })),
+    ...[...others, ...sortVersions(versions)].map((name) => ({ name, isDirectory: true })),
     ...[...files]
       .sort()
       .flatMap((name) => (checksumExtension(name) ? [name] : [name, `${name}.sha1`]))
@@ -95,7 +102,7 @@ export async function listDirectory(
 
 /** Whether the path is a directory with files. */
 export async function isDirectory(
-  parts: Omit<ListingParts, 'reader'>,
+  parts: Pick<ListingParts, 'store' | 'tree'>,
   repository: Repository,
   path: string,
 ): Promise<Result<boolean, Refusal>> {
@@ -127,14 +134,18 @@ export async function isVisibleDirectory(
  * The page of the directory at `path`: relative links and no script, since names come from whoever
  * deploys.
  */
-export function renderListing(path: readonly string[], children: readonly Child[]): string {
+export function renderListing(
+  path: readonly string[],
+  children: readonly Child[],
+  hasParent = path.length > 0,
+): string {
   const title = escapeHtml(`/${path.map((name) => `${name}/`).join('')}`)
   const links = children.map((child) => {
     const suffix = child.isDirectory ? '/' : ''
     const href = escapeHtml(encodePath(child.name))
     return `<li><a href="${href}${suffix}">${escapeHtml(child.name)}${suffix}</a></li>`
   })
-  const parent = path.length === 0 ? [] : ['<li><a href="../">../</a></li>']
+  const parent = hasParent ? ['<li><a href="../">../</a></li>'] : []
   return [
     '<!doctype html>',
     `<html lang="en"><head><meta charset="utf-8"><title>${title}</title></head>`,
@@ -146,18 +157,35 @@ export function renderListing(path: readonly string[], children: readonly Child[
   ].join('\n')
 }
 
-/** The readable files below `directory` that are kept with `home`, relative to the directory. */
+/** `path` is relative to the listed directory. */
+type Listed = { readonly path: string; readonly sums: Sums }
+
+/** As in `maven-metadata.xml`, a release is left out of its artifact if one file is blocked. */
+function unblocked(blocks: Blocks, directory: string, files: readonly Listed[]): string[] {
+  if (blocks.all.length === 0) return files.map(({ path }) => path)
+  const judged = files.map(({ path, sums }) => {
+    const layout = parseLayout(under(directory, path))
+    const isRelease = layout.kind === 'artifact' && layout.snapshot === undefined
+    const unit = isRelease ? path.replace(/\/.*/, '/') : path
+    return { path, unit, isBlocked: blocks.check(layout, sums) !== undefined }
+  })
+  const blocked = new Set(judged.filter(({ isBlocked }) => isBlocked).map(({ unit }) => unit))
+  return judged.filter(({ unit }) => !blocked.has(unit)).map(({ path }) => path)
+}
+
+/** The readable files below `directory` that are kept with `home`. */
 async function storedBelow(
   store: ArtifactStore,
   member: Member,
   home: string,
   directory: string,
-): Promise<Result<readonly string[], Refusal>> {
+): Promise<Result<readonly Listed[], Refusal>> {
   const prefix = directory === '' ? '' : `${directory}/`
   const scanned = await store.scan(`${member.name}/${home}`, prefix, ({ sortKey, value }) => {
     // Only keys without a colon are files.
-    const isReadable = !sortKey.includes(':') && !isQuarantined(decodeRecord(value))
-    return isReadable ? [sortKey.slice(prefix.length)] : []
+    const record = sortKey.includes(':') ? undefined : decodeRecord(value)
+    if (record === undefined || isQuarantined(record)) return []
+    return [{ path: sortKey.slice(prefix.length), sums: record.sums }]
   })
   return scanned.ok ? ok(scanned.value.entries.flat()) : scanned
 }
@@ -191,7 +219,7 @@ async function thoseThatLead(
  * is deleted.
  */
 async function leadsSomewhere(
-  { store, tree }: Omit<ListingParts, 'reader'>,
+  { store, tree }: Pick<ListingParts, 'store' | 'tree'>,
   member: Member,
   directory: string,
 ): Promise<Result<boolean, Refusal>> {

@@ -73,6 +73,8 @@ export class ArtifactStore {
   onWritten:
     | ((partitionKey: string, operations: readonly MapOperation[], written: Written) => void)
     | undefined
+  /** The same, and also when it is unknown whether the write has happened. */
+  onChanged: ((partitionKey: string, operations: readonly MapOperation[]) => void) | undefined
   readonly #decoded = new WeakMap<Versioned, StoredFile>()
 
   constructor(parts: StoreParts) {
@@ -251,8 +253,10 @@ export class ArtifactStore {
   ): Promise<Result<Written, WriteError>> {
     const requestId = this.#parts.newRequestId()
     const written = await space.write(partitionKey, operations, { requestId })
-    if (written.ok && space === this.artifacts) {
-      this.onWritten?.(partitionKey, operations, written.value)
+    if (space !== this.artifacts) return written
+    if (written.ok) this.onWritten?.(partitionKey, operations, written.value)
+    if (written.ok || written.error.kind === 'outcome-unknown') {
+      this.onChanged?.(partitionKey, operations)
     }
     return written
   }

@@ -24,6 +24,9 @@ export class BackupRefusal extends AetherError {
 /** The space in which the repository keeps the directories above its files. */
 export const DIRECTORY_SPACE = 'tree'
 
+/** The repository's search index, which is built again after a restore. */
+const SEARCH_SPACE = 'search'
+
 /** Partitions that are asked at a time; they share their rounds of messages between nodes. */
 export const PARTITIONS_AT_ONCE = 32
 
@@ -31,7 +34,10 @@ export const PARTITIONS_AT_ONCE = 32
 export function spacesOf(group: Group, { transfer }: BackupParts) {
   switch (group) {
     case 'records':
-      return { spaces: [DIRECTORY_SPACE, ...transfer.internalSpaces], isInverted: true }
+      return {
+        spaces: [DIRECTORY_SPACE, SEARCH_SPACE, ...transfer.internalSpaces],
+        isInverted: true,
+      }
     case 'directories':
       return { spaces: [DIRECTORY_SPACE], isInverted: false }
     case 'blobs':

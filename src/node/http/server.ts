@@ -319,7 +319,7 @@ export class HttpServer {
       {
         requestId: exchange.requestId,
         method,
-        url: request.url,
+        url: request.url?.replace(TICKET, '$1/'),
         status,
         durationMs: Math.round(durationMs * 100) / 100,
         principal: exchange.principal.name,
@@ -331,6 +331,9 @@ export class HttpServer {
     )
   }
 }
+
+/** In the URL of a jar's contents: whoever has it may read that jar. */
+const TICKET = /(\/(?:javadoc|sources)(?:\/[^/]+){3}\/~)[^/]+\/?/
 
 /** Other protocols are offers that a server may ignore, such as HTTP/2 without TLS. */
 function asksForFrames({ headers }: IncomingMessage): boolean {

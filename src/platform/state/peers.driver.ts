@@ -31,9 +31,9 @@ export type Question =
 
 /**
  * What each node knows only of itself: how upstream repositories answer it, its last hour of
- * requests, its scheduled backups, and its object store.
+ * requests, its scheduled backups, its object store, and whether it has indexed its deploys.
  */
-export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage'
+export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage' | 'indexer'
 
 /** Questions between the nodes about instances: JSON over a channel of their own. */
 export class PlatformPeers {

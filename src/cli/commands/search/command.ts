@@ -1,0 +1,18 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+import { numberFlag } from '../../input/number-flag.ts'
+import type { SearchFlags } from './search.ts'
+
+type Run = (work: (session: Session) => Outcome) => Promise<void>
+
+/** Adds `aether search`. */
+export function defineSearch(program: Command, run: Run): void {
+  program
+    .command('search [text...]')
+    .description('find artifacts by words, coordinates, SHA-1, SHA-256 or class name')
+    .option('--limit <number>', 'how many to show (default: 30)', numberFlag(1, 200))
+    .option('--reindex', 'build the search index again from the stored artifacts')
+    .action((words: string[], flags: SearchFlags) =>
+      run(async (session) => (await import('./search.ts')).search(words, flags, session)),
+    )
+}

@@ -1,0 +1,55 @@
+import { findArtifacts, reindex, type SearchHit } from '../../../api-types/catalog.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plainTable } from '../../output/table.ts'
+import { counted, showTime } from '../lifecycle/format.ts'
+
+export type SearchFlags = { readonly limit?: number; readonly reindex?: true }
+
+/** What fits on a line beside the other columns. */
+const NOTE_LENGTH_MAX = 70
+
+/** `aether search jackson databind`. Without words: the artifacts that were updated last. */
+export async function search(
+  words: readonly string[],
+  flags: SearchFlags,
+  session: Session,
+): Outcome {
+  if (flags.reindex) {
+    const done = await callAdmin(session, ARTIFACT_REPO, reindex, {})
+    if (!done.ok) return done
+    const text = `Indexed ${counted(done.value.artifacts, 'artifact')}.`
+    if (words.length === 0) return ok({ data: done.value, text })
+  }
+  const input = { q: words.join(' '), repository: session.repository, limit: flags.limit }
+  const found = await callAdmin(session, ARTIFACT_REPO, findArtifacts, input)
+  if (!found.ok) return found
+  const { hits, hasMore, isIndexing } = found.value
+  const rows = hits.map((hit) => [
+    `${hit.groupId}:${hit.artifactId}:${hit.version}`,
+    hit.repositories.join(', '),
+    showTime(hit.updatedMs),
+    noteOf(hit),
+  ])
+  const lines = [
+    hits.length === 0
+      ? 'Nothing was found. Upstreams are not searched, only what is stored here.'
+      : plainTable(['artifact', 'repositories', 'updated (UTC)', ''], rows),
+  ]
+  if (hasMore) lines.push('There are more: add a word, or raise --limit.')
+  if (isIndexing) lines.push('Artifacts are being indexed, so some may be missing.')
+  return ok({ data: found.value, text: lines.join('\n') })
+}
+
+function noteOf({ blocked, missingVersion, path, classes, name, description }: SearchHit): string {
+  const prose = (description ?? name ?? '').slice(0, NOTE_LENGTH_MAX)
+  const notes = [
+    blocked && `BLOCKED: ${blocked.reason}`,
+    missingVersion && `${missingVersion} is not here`,
+    path?.slice(path.lastIndexOf('/') + 1),
+    classes?.join(', '),
+  ]
+  return notes.filter(Boolean).join('; ') || prose
+}

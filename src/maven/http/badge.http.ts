@@ -1,0 +1,45 @@
+/** `/badge/<groupId>/<artifactId>.svg`: the latest version of a hosted artifact. */
+import { type Exchange, maySomewhere } from '../../slice/index.ts'
+import { renderBadge } from '../details/badge.ts'
+import { scopeOf } from '../details/scope.ts'
+import { latestOf } from '../details/stored-versions.ts'
+import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { parseArtifactSelector } from '../model/selector.ts'
+import type { Reader } from '../read/reader.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import { generatedHead } from './head.http.ts'
+import { sendBytes } from './response.http.ts'
+
+export type BadgeParts = { readonly repositories: Repositories; readonly reader: Reader }
+
+const TARGET = /^(?:https?:\/\/[^/]*)?\/badge\/([\w.-]+)\/([\w.-]+)\.svg(?:\?(.*))?$/
+
+/** Answers, or returns why not. Blocked versions do not count. */
+export async function sendBadge(
+  { repositories, reader }: BadgeParts,
+  exchange: Exchange,
+): Promise<Refusal | undefined> {
+  const { principal, request } = exchange
+  if (!maySomewhere(principal, 'read')) return forbidden()
+  const [, groupId, artifactId, query] = TARGET.exec(request.url ?? '') ?? []
+  if (groupId === undefined) {
+    return refusal('not-found', 'A badge is at /badge/<groupId>/<artifactId>.svg.')
+  }
+  const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
+  if (!artifact.ok) return artifact.error
+  const parameters = new URLSearchParams(query)
+  const scope = scopeOf(repositories, principal, parameters.get('repository') ?? undefined)
+  if (!scope.ok) return scope.error
+  const readable = scope.value.membersFor(artifact.value.home)
+  if (readable.length === 0) return forbidden({ action: 'read', groupId })
+  const members = readable.filter(({ type }) => type === 'hosted')
+  const versions = await reader.versions({ type: 'group', name: 'hosted', members }, artifact.value)
+  if (!versions.ok) return versions.error
+  const latest = latestOf(versions.value)
+  if (latest === undefined) {
+    return refusal('not-found', `No hosted repository has ${groupId}:${artifactId}.`)
+  }
+  const bytes = Buffer.from(renderBadge(parameters.get('label') || 'maven', latest))
+  sendBytes(exchange, generatedHead('image/svg+xml', bytes), bytes)
+  return undefined
+}

@@ -1,0 +1,156 @@
+/** `/javadoc/` and `/sources/`, then `<groupId>/<artifactId>/<version>/[<ticket>/]<entry>`. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Exchange, maySomewhere } from '../../slice/index.ts'
+import { needsCredentials } from '../access/readable.ts'
+import { homeOf, scopeOf } from '../details/scope.ts'
+import { latestOf } from '../details/stored-versions.ts'
+import { OpenJars } from '../jar/open-jars.ts'
+import { contentsPath, type JarName, TICKET, type Tickets } from '../jar/tickets.ts'
+import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
+import { parseLayout } from '../model/layout.ts'
+import { encodePath } from '../model/path.ts'
+import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import type { FoundFile } from '../read/found-file.ts'
+import type { Reader } from '../read/reader.ts'
+import { hostedOf, type Repositories, type Repository } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { sendEntry } from './jar-entry.http.ts'
+
+export type JarContentsParts = {
+  readonly repositories: Repositories
+  readonly reader: Reader
+  readonly store: ArtifactStore
+  readonly tickets: Tickets
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+type Target = {
+  readonly jar: JarName
+  readonly ticket: string | undefined
+  /** Empty, or with a slash at its end, for a directory. Undefined lacks the version's slash. */
+  readonly entry: string | undefined
+  /** The relative URL of the server's root. */
+  readonly root: string
+  readonly query: string
+}
+
+/** Stands for the highest release. */
+const LATEST = 'latest'
+
+export class JarContentsHttp {
+  readonly #parts: JarContentsParts
+  readonly #jars: OpenJars
+
+  constructor(parts: JarContentsParts) {
+    this.#parts = parts
+    this.#jars = new OpenJars(parts.store, parts.sleep)
+  }
+
+  /** Answers, or returns why not. The jar is read like any file: blocks apply, and proxies fetch. */
+  async answer(exchange: Exchange): Promise<Refusal | undefined> {
+    const { principal, request } = exchange
+    const { tickets, repositories, store } = this.#parts
+    const target = parseTarget(request.url ?? '')
+    if (!target.ok) return maySomewhere(principal, 'read') ? target.error : forbidden()
+    const { jar, ticket, entry } = target.value
+    const granted = ticket === undefined ? ok(undefined) : await tickets.verify(jar, ticket)
+    if (!granted.ok) return granted.error
+    const repository =
+      granted.value === undefined ? this.#readable(exchange, jar) : repositories.find(granted.value)
+    if (!repository.ok) return repository.error
+    if (jar.version === LATEST) return this.#toLatest(exchange, repository.value, target.value)
+    const file = await this.#fileOf(repository.value, jar)
+    if (!file.ok) {
+      const isHidden = !granted.value && this.#hidesMembers(exchange, repository.value)
+      return isHidden && file.error.kind === 'not-found' ? forbidden() : file.error
+    }
+    const isBrowser = request.headers['sec-fetch-mode'] === 'navigate'
+    if (granted.value === undefined && isBrowser && !principal.isAnonymous) {
+      const [name = ''] = file.value.place.partitionKey.split('/')
+      const issued = await tickets.issue(jar, name)
+      return issued.ok
+        ? redirect(exchange, { ...target.value, ticket: issued.value })
+        : issued.error
+    }
+    if (entry === undefined) return redirect(exchange, target.value)
+    const opened = await this.#jars.open(file.value)
+    if (!opened.ok) return opened.error
+    return sendEntry(exchange, store.blobs, { name: jar, jar: opened.value, path: entry })
+  }
+
+  #readable({ principal }: Exchange, jar: JarName): Result<Repository, Refusal> {
+    const scope = scopeOf(this.#parts.repositories, principal, undefined)
+    if (!scope.ok) return scope
+    const members = scope.value.membersFor(homeOf(jar))
+    if (members.length === 0) return err(forbidden({ action: 'read', groupId: jar.groupId }))
+    return ok({ type: 'group', name: 'public', members })
+  }
+
+  #hidesMembers({ principal }: Exchange, readable: Repository): boolean {
+    return needsCredentials(this.#parts.repositories, principal, readable)
+  }
+
+  async #fileOf(repository: Repository, jar: JarName): Promise<Result<FoundFile, Refusal>> {
+    const layout = parseLayout(artifactPath({ ...jar, extension: 'jar' }))
+    const found =
+      layout.kind === 'artifact' ? await this.#parts.reader.file(repository, layout) : undefined
+    // The reader's own words may name repositories that the caller cannot see.
+    const isMissing = !found || (!found.ok && /^(?:not-found|withheld)$/.test(found.error.kind))
+    const name = `${jar.groupId}:${jar.artifactId}:${jar.version}`
+    return isMissing ? err(refusal('not-found', `${name} has no ${jar.classifier} jar.`)) : found
+  }
+
+  async #toLatest(
+    exchange: Exchange,
+    repository: Repository,
+    target: Target,
+  ): Promise<Refusal | undefined> {
+    const { jar } = target
+    const hosted = { type: 'group', name: repository.name, members: hostedOf(repository) } as const
+    const versions = await this.#parts.reader.versions(hosted, jar)
+    if (!versions.ok) return versions.error
+    const version = latestOf(versions.value.filter((each) => each !== LATEST))
+    if (version !== undefined) {
+      return redirect(exchange, { ...target, jar: { ...jar, version }, ticket: undefined })
+    }
+    if (this.#hidesMembers(exchange, repository)) return forbidden()
+    return refusal('not-found', `No hosted repository has ${jar.groupId}:${jar.artifactId}.`)
+  }
+}
+
+function redirect({ response }: Exchange, target: Target): undefined {
+  const { root, jar, ticket, entry = '', query } = target
+  const location = `${root}${contentsPath(jar, ticket)}${encodePath(entry)}${query}`
+  response.writeHead(302, { Location: location, 'Cache-Control': 'no-store', 'Content-Length': 0 })
+  response.end()
+  return undefined
+}
+
+const TARGET = /^(?:https?:\/\/[^/]*)?\/(javadoc|sources)\/([^?]*)(\?[!-~]*)?$/
+
+function parseTarget(url: string): Result<Target, Refusal> {
+  const [, kind, path = '', query = ''] = TARGET.exec(url) ?? []
+  const classifier = kind === 'sources' ? kind : 'javadoc'
+  const usage = `Write /${classifier}/<groupId>/<artifactId>/<version or ${LATEST}>/.`
+  const segments = decoded(path.split('/'))
+  const [groupId = '', artifactId = '', version = '', ...rest] = segments
+  const file = parseCoordinates(`${groupId}:${artifactId}:jar:${classifier}:${version}`)
+  if (!file.ok) return err(refusal('not-found', usage))
+  const ticket = TICKET.test(rest[0] ?? '') ? rest.shift() : undefined
+  return ok({
+    jar: { classifier, groupId, artifactId, version },
+    ticket,
+    entry: rest.length === 0 ? undefined : rest.join('/'),
+    root: '../'.repeat(segments.length),
+    query,
+  })
+}
+
+/** None if one is malformed. */
+function decoded(segments: readonly string[]): string[] {
+  try {
+    return segments.map(decodeURIComponent)
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,230 @@
+/** Makes the index of one artifact agree with its records. */
+import type { MapOperation } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { EffectivePom } from '../dependencies/effective-poms.ts'
+import type { StoredPoms } from '../details/stored-poms.ts'
+import { filesOf, latestOf } from '../details/stored-versions.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { decodeRecord, isQuarantined } from '../store/record.ts'
+import type { Entry } from '../store/store.ts'
+import { pagesIn, versionsIn } from '../store/walk.ts'
+import type { CatalogLine } from './catalog.ts'
+import { ClassUpdate } from './class-update.ts'
+import {
+  type ArtifactKey,
+  bucketOf,
+  decodeJson,
+  encodeJson,
+  type Term,
+  versionKey,
+} from './index-store.ts'
+import { IndexWriter, type WriterParts } from './index-writer.ts'
+import {
+  checksumTerms,
+  dependencyTerms,
+  fingerprintOf,
+  latestDependencyTerms,
+  postingChanges,
+} from './version-terms.ts'
+
+export type UpdateRequest = ArtifactKey & {
+  /** The only versions that may have changed. */
+  readonly versions?: readonly string[] | undefined
+  /** Trusts nothing that the index has of the artifact. */
+  readonly isRebuilt?: boolean
+}
+
+export type UpdateParts = WriterParts & {
+  /** Classes and dependencies are indexed only for hosted repositories. */
+  readonly isHosted: boolean
+  readonly poms: StoredPoms
+}
+
+type Summary = {
+  readonly fingerprint: string
+  readonly files: number
+  readonly bytes: number
+  readonly updatedMs: number
+  /** A parent or BOM was missing, which may have arrived since. */
+  readonly isPartial?: true
+}
+
+type VersionEntry = Summary & { readonly terms: readonly Term[] }
+
+/** Stands for a version: the files that lie in the directory itself. */
+const LOOSE = ''
+
+/** Resolves with whether the directory has files. Writes nothing if nothing has changed. */
+export async function updateArtifact(
+  parts: UpdateParts,
+  request: UpdateRequest,
+): Promise<Result<boolean, Refusal>> {
+  const writer = await IndexWriter.open(parts, request)
+  return writer.ok ? new ArtifactUpdate(parts, request, writer.value).run() : writer
+}
+
+/** Holds the files of one version at a time. */
+class ArtifactUpdate {
+  readonly #parts: UpdateParts
+  readonly #key: ArtifactKey
+  readonly #writer: IndexWriter
+  readonly #isRebuilt: boolean
+  readonly #only: readonly string[] | undefined
+  readonly #summaries = new Map<string, Summary>()
+  #classes: ClassUpdate | undefined
+  #hasChanged: boolean
+
+  constructor(parts: UpdateParts, request: UpdateRequest, writer: IndexWriter) {
+    this.#parts = parts
+    this.#key = { repository: request.repository, home: request.home }
+    this.#writer = writer
+    this.#isRebuilt = request.isRebuilt === true || writer.wasInterrupted
+    this.#only = this.#isRebuilt || writer.isNew ? undefined : request.versions
+    this.#hasChanged = writer.wasInterrupted
+  }
+
+  async run(): Promise<Result<boolean, Refusal>> {
+    const read = this.#writer.isNew ? ok(undefined) : await this.#readSummaries()
+    const compared = read.ok ? await this.#compareVersions() : read
+    const finished = compared.ok && this.#hasChanged ? await this.#finish() : compared
+    return finished.ok ? ok(this.#summaries.size > 0) : finished
+  }
+
+  async #readSummaries(): Promise<Result<void, Refusal>> {
+    const prefix = versionKey(this.#key, '')
+    for await (const page of pagesIn(this.#parts.space, bucketOf(this.#key.home), prefix)) {
+      if (!page.ok) return page
+      for (const { sortKey, value } of page.value) {
+        const { terms: _, ...summary } = decodeJson<VersionEntry>(value)
+        this.#summaries.set(sortKey.slice(prefix.length), summary)
+      }
+    }
+    return ok(undefined)
+  }
+
+  async #compareVersions(): Promise<Result<void, Refusal>> {
+    const { repository, home } = this.#key
+    const gone = new Set(this.#only ?? this.#summaries.keys())
+    for (const only of this.#only ?? [undefined]) {
+      for await (const found of versionsIn(this.#parts.store, repository, home, only)) {
+        if (!found.ok) return found
+        const { version = LOOSE, files } = found.value
+        gone.delete(version)
+        const compared = await this.#compare(version, files)
+        if (!compared.ok) return compared
+      }
+    }
+    for (const version of gone) {
+      const compared = await this.#compare(version, [])
+      if (!compared.ok) return compared
+    }
+    return ok(undefined)
+  }
+
+  async #compare(version: string, entries: readonly Entry[]): Promise<Result<void, Refusal>> {
+    const records = entries
+      .map(({ value }) => decodeRecord(value))
+      .filter((it) => !isQuarantined(it))
+    const known = this.#summaries.get(version)
+    if (records.length === 0) {
+      return known === undefined ? ok(undefined) : this.#replace(version, undefined, [])
+    }
+    const fingerprint = fingerprintOf(records)
+    const isSame = !this.#isRebuilt && known?.fingerprint === fingerprint
+    if (isSame && !known.isPartial) return ok(undefined)
+    const pom = await this.#pomOf(version)
+    if (!pom.ok) return pom
+    const isPartial = (pom.value?.faults.length ?? 0) > 0
+    if (isSame && isPartial) return ok(undefined)
+    const entry: VersionEntry = {
+      fingerprint,
+      files: records.length,
+      bytes: records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      updatedMs: records.reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
+      ...(isPartial && { isPartial }),
+      terms: version === LOOSE ? [] : [...checksumTerms(records), ...dependencyTerms(pom.value)],
+    }
+    return this.#replace(version, entry, entries)
+  }
+
+  async #pomOf(version: string): Promise<Result<EffectivePom | undefined, Refusal>> {
+    const { isHosted, poms } = this.#parts
+    return isHosted && version !== LOOSE ? poms.effective(this.#key.home, version) : ok(undefined)
+  }
+
+  /** The entry follows its postings, so that it never names one that is missing. */
+  async #replace(
+    version: string,
+    entry: VersionEntry | undefined,
+    files: readonly Entry[],
+  ): Promise<Result<void, Refusal>> {
+    const sortKey = versionKey(this.#key, version)
+    const stored = this.#summaries.has(version)
+      ? await this.#parts.space.get(bucketOf(this.#key.home), sortKey)
+      : ok(undefined)
+    if (!stored.ok) return err(storeRefusal(stored.error))
+    const classes = await this.#changeClasses(version, files)
+    if (!classes.ok) return classes
+    const before = stored.value ? decodeJson<VersionEntry>(stored.value.value).terms : []
+    const after = entry?.terms ?? []
+    this.#hasChanged = true
+    if (entry === undefined) this.#summaries.delete(version)
+    else {
+      const { terms: _, ...summary } = entry
+      this.#summaries.set(version, summary)
+    }
+    return this.#writer.add([
+      ...postingChanges(this.#key, version, { before, after }, this.#isRebuilt),
+      entry ? { kind: 'put', sortKey, value: encodeJson(entry) } : { kind: 'delete', sortKey },
+    ])
+  }
+
+  async #changeClasses(version: string, files: readonly Entry[]): Promise<Result<void, Refusal>> {
+    if (!this.#parts.isHosted || version === LOOSE) return ok(undefined)
+    const classes = this.#classes
+      ? ok(this.#classes)
+      : await ClassUpdate.open(this.#parts, this.#key)
+    if (!classes.ok) return classes
+    this.#classes = classes.value
+    return classes.value.change(version, filesOf(this.#parts.store, this.#key, files))
+  }
+
+  async #finish(): Promise<Result<void, Refusal>> {
+    const versions = [...this.#summaries.keys()].filter((version) => version !== LOOSE)
+    const latest = latestOf(versions) ?? LOOSE
+    const pom = await this.#pomOf(latest)
+    if (!pom.ok) return pom
+    const isDescribed = pom.value !== undefined || latest === LOOSE
+    const about = isDescribed ? pom : await this.#parts.poms.declared(this.#key.home, latest)
+    if (!about.ok) return about
+    const classes = (await this.#classes?.operations(versions, this.#isRebuilt)) ?? ok([])
+    if (!classes.ok) return classes
+    const terms = { before: this.#writer.terms, after: latestDependencyTerms(pom.value) }
+    const operations: MapOperation[] = postingChanges(this.#key, '', terms, this.#isRebuilt)
+    const added = await this.#writer.add([...operations, ...classes.value])
+    if (!added.ok) return added
+    const { name = '', description = '' } = about.value ?? {}
+    const lines = [
+      { ...this.#lineOf(versions), latest, versions: versions.length, name, description },
+      this.#lineOf([LOOSE]),
+    ]
+    return this.#writer.finish(
+      terms.after,
+      lines.filter(({ files }) => files > 0),
+    )
+  }
+
+  #lineOf(versions: readonly string[]): CatalogLine {
+    const summaries = versions.flatMap((version) => this.#summaries.get(version) ?? [])
+    return {
+      ...this.#key,
+      latest: '',
+      versions: 0,
+      files: summaries.reduce((sum, { files }) => sum + files, 0),
+      bytes: summaries.reduce((sum, { bytes }) => sum + bytes, 0),
+      updatedMs: summaries.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
+      name: '',
+      description: '',
+    }
+  }
+}

@@ -1,0 +1,149 @@
+/** The part of the index that lists all artifacts, for searches by words and for browsing. */
+import { text, utf8 } from '../../base/bytes.ts'
+import { type MapSpace, VALUE_BYTES_MAX, type Version } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { SingleFlight } from '../../base/single-flight.ts'
+import { isSameVersion } from '../../base/write-version.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { pagesIn } from '../store/walk.ts'
+import { type ArtifactKey, BUCKETS, CATALOG } from './index-store.ts'
+
+/** An artifact in one repository. Without `versions`: a directory's files outside the layout. */
+export type CatalogLine = ArtifactKey & {
+  /** The highest release, or else the highest version. */
+  readonly latest: string
+  readonly versions: number
+  readonly files: number
+  readonly bytes: number
+  readonly updatedMs: number
+  readonly name: string
+  readonly description: string
+}
+
+/** With its texts in lower case, as they are compared. */
+export type Listed = CatalogLine & {
+  readonly groupText: string
+  readonly artifactText: string
+  readonly proseText: string
+}
+
+type Shard = { readonly version: Version; readonly lines: readonly Listed[] }
+type Bucket = { readonly version: Version; readonly shards: ReadonlyMap<string, Shard> }
+
+/** Longer than a pause in typing. An idle node holds no part of the index in memory. */
+const IDLE_MS = 20_000
+
+/** Reads the catalog, and keeps it in memory while people search. */
+export class Catalog {
+  readonly #space: MapSpace
+  readonly #sleep: (ms: number) => Promise<void>
+  readonly #buckets = new Map<string, Bucket>()
+  readonly #reads = new SingleFlight<Result<Bucket, Refusal>>()
+  #uses = 0
+
+  constructor(space: MapSpace, sleep: (ms: number) => Promise<void>) {
+    this.#space = space
+    this.#sleep = sleep
+  }
+
+  /** The current lines that `matches` accepts, in no order. */
+  async select(matches: (line: Listed) => boolean): Promise<Result<Listed[], Refusal>> {
+    if (this.#uses++ === 0) void this.#forgetWhenIdle()
+    const reads = BUCKETS.map((bucket) => this.#reads.of(bucket, () => this.#read(bucket)))
+    const selected: Listed[] = []
+    for (const bucket of await Promise.all(reads)) {
+      if (!bucket.ok) return bucket
+      for (const { lines } of bucket.value.shards.values()) {
+        for (const line of lines) if (matches(line)) selected.push(line)
+      }
+    }
+    return ok(selected)
+  }
+
+  async #read(name: string): Promise<Result<Bucket, Refusal>> {
+    const version = await this.#space.version(name)
+    if (!version.ok) return err(storeRefusal(version.error))
+    const known = this.#buckets.get(name)
+    if (known !== undefined && isSameVersion(known.version, version.value)) return ok(known)
+    const shards = new Map<string, Shard>()
+    for await (const page of pagesIn(this.#space, name, CATALOG)) {
+      if (!page.ok) return page
+      for (const { sortKey, value, version } of page.value) {
+        const before = known?.shards.get(sortKey)
+        const isSame = before !== undefined && isSameVersion(before.version, version)
+        shards.set(sortKey, isSame ? before : { version, lines: rowsOf(value).map(parseLine) })
+      }
+    }
+    const bucket = { version: version.value, shards }
+    this.#buckets.set(name, bucket)
+    return ok(bucket)
+  }
+
+  async #forgetWhenIdle(): Promise<void> {
+    for (let seen = 0; seen !== this.#uses; await this.#sleep(IDLE_MS)) seen = this.#uses
+    this.#uses = 0
+    this.#buckets.clear()
+  }
+}
+
+/**
+ * The shard with `lines` in place of those of the artifact. A full shard leaves out names and
+ * descriptions. Undefined when that is not enough.
+ */
+export function withLines(
+  shard: Uint8Array | undefined,
+  { home, repository }: ArtifactKey,
+  lines: readonly CatalogLine[],
+): Uint8Array | undefined {
+  const own = `${home}\t${repository}\t`
+  const others = shard === undefined ? [] : rowsOf(shard).filter((row) => !row.startsWith(own))
+  const rows = [...others, ...lines.map(formatLine)]
+  const whole = utf8(rows.join('\n'))
+  if (whole.length <= VALUE_BYTES_MAX) return whole
+  const bare = utf8(rows.map((row) => row.split('\t', FIELDS_WITHOUT_PROSE).join('\t')).join('\n'))
+  return bare.length <= VALUE_BYTES_MAX ? bare : undefined
+}
+
+const FIELDS_WITHOUT_PROSE = 7
+
+/** About a line of a page each. */
+const NAME_LENGTH_MAX = 80
+const DESCRIPTION_LENGTH_MAX = 200
+
+/** Paths have no control characters, so tabs and line ends can separate. */
+function formatLine(line: CatalogLine): string {
+  const { home, repository, latest, versions, files, bytes, updatedMs } = line
+  const name = clip(line.name, NAME_LENGTH_MAX)
+  const description = clip(line.description, DESCRIPTION_LENGTH_MAX)
+  return [home, repository, latest, versions, files, bytes, updatedMs, name, description].join('\t')
+}
+
+function clip(prose: string, lengthMax: number): string {
+  const line = prose.replace(/[\s\p{Cc}]+/gu, ' ').trim()
+  return line.length <= lengthMax ? line : `${line.slice(0, lengthMax - 1).toWellFormed()}…`
+}
+
+function rowsOf(shard: Uint8Array): string[] {
+  return shard.length === 0 ? [] : text(shard).split('\n')
+}
+
+function parseLine(row: string): Listed {
+  const fields = row.split('\t')
+  const [home = '', repository = '', latest = '', versions, files, bytes, updatedMs] = fields
+  const [name = '', description = ''] = fields.slice(FIELDS_WITHOUT_PROSE)
+  const slash = home.lastIndexOf('/')
+  return {
+    home,
+    repository,
+    latest,
+    versions: Number(versions),
+    files: Number(files),
+    bytes: Number(bytes),
+    updatedMs: Number(updatedMs),
+    name,
+    description,
+    groupText: home.slice(0, Math.max(0, slash)).replaceAll('/', '.').toLowerCase(),
+    artifactText: home.slice(slash + 1).toLowerCase(),
+    proseText: row.slice(row.length - name.length - description.length - 1).toLowerCase(),
+  }
+}

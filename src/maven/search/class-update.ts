@@ -1,0 +1,101 @@
+/** Keeps the classes of a hosted artifact up to date while its versions come and go. */
+import type { MapOperation, MapSpace } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { newestBuild, readVersion, type VersionFile } from '../details/stored-versions.ts'
+import { readJar } from '../jar/stored-jar.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { sortVersions } from '../model/version.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import {
+  addClasses,
+  type ClassList,
+  classesIn,
+  packClasses,
+  simpleNameOf,
+  unpackClasses,
+} from './class-list.ts'
+import { type ArtifactKey, bucketOf, classTerm, entryKey, postingKey } from './index-store.ts'
+
+/** Jars with classifiers, as for each platform, mostly repeat the classes of the first. */
+const JARS_PER_VERSION_MAX = 8
+
+/** When the highest version with a class is deleted, so many others are searched for it. */
+const OLDER_VERSIONS_MAX = 20
+
+const NO_VALUE = new Uint8Array()
+
+export class ClassUpdate {
+  readonly #store: ArtifactStore
+  readonly #key: ArtifactKey
+  readonly #before: ClassList
+  /** The classes of the versions that were read. */
+  readonly #found: ClassList = new Map()
+  readonly #read = new Set<string>()
+
+  static async open(
+    { store, space }: { readonly store: ArtifactStore; readonly space: MapSpace },
+    key: ArtifactKey,
+  ): Promise<Result<ClassUpdate, Refusal>> {
+    const packed = await space.get(bucketOf(key.home), entryKey('classes', key))
+    if (!packed.ok) return err(storeRefusal(packed.error))
+    return ok(new ClassUpdate(store, key, unpackClasses(packed.value?.value)))
+  }
+
+  private constructor(store: ArtifactStore, key: ArtifactKey, before: ClassList) {
+    this.#store = store
+    this.#key = key
+    this.#before = before
+  }
+
+  /** The version now has these files; none if it was deleted. */
+  async change(version: string, files: readonly VersionFile[]): Promise<Result<void, Refusal>> {
+    this.#read.add(version)
+    for (const file of newestBuild(files).filter(hasClasses).slice(0, JARS_PER_VERSION_MAX)) {
+      const jar = await readJar(this.#store, file)
+      // What is no jar, or is damaged, has no classes.
+      if (!jar.ok && jar.error.kind === 'unavailable') return jar
+      if (jar.ok) addClasses(this.#found, version, classesIn(jar.value.entries.keys()))
+    }
+    return ok(undefined)
+  }
+
+  /** `versions` are all that exist. With `isRebuilt` no posting is taken to exist already. */
+  async operations(
+    versions: readonly string[],
+    isRebuilt: boolean,
+  ): Promise<Result<MapOperation[], Refusal>> {
+    const lost = [...this.#before].flatMap(([name, it]) => (this.#read.has(it) ? name : []))
+    const kept = new Map([...this.#before].filter(([, version]) => !this.#read.has(version)))
+    const older = sortVersions(versions.filter((version) => !this.#read.has(version)))
+    for (const version of older.slice(-OLDER_VERSIONS_MAX).reverse()) {
+      if (lost.every((name) => this.#found.has(name))) break
+      const files = await readVersion(this.#store, this.#key, version)
+      const changed = files.ok ? await this.change(version, files.value) : files
+      if (!changed.ok) return changed
+    }
+    for (const [version, entries] of Map.groupBy(this.#found, ([, version]) => version)) {
+      const names = entries.map(([name]) => name)
+      addClasses(kept, version, names)
+    }
+    return ok(this.#differenceTo(kept, isRebuilt))
+  }
+
+  #differenceTo(after: ClassList, isRebuilt: boolean): MapOperation[] {
+    if (after.size + this.#before.size === 0) return []
+    const value = packClasses(after)
+    const keyOf = (name: string) => postingKey(classTerm(simpleNameOf(name)), this.#key, name)
+    const added = [...after.keys()].filter((name) => isRebuilt || !this.#before.has(name))
+    const removed = [...this.#before.keys()].filter((name) => !after.has(name))
+    const sortKey = entryKey('classes', this.#key)
+    return [
+      ...added.map((name) => ({ kind: 'put', sortKey: keyOf(name), value: NO_VALUE }) as const),
+      ...removed.map((name) => ({ kind: 'delete', sortKey: keyOf(name) }) as const),
+      after.size === 0 ? { kind: 'delete', sortKey } : { kind: 'put', sortKey, value },
+    ]
+  }
+}
+
+function hasClasses({ layout: { coordinates } }: VersionFile): boolean {
+  const isCode = !/(?:sources|javadoc)$/.test(coordinates.classifier ?? '')
+  return isCode && /^(?:jar|war)$/.test(coordinates.extension)
+}

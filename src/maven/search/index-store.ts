@@ -1,0 +1,137 @@
+/**
+ * The search index, in the space `search`. It is derived from the records, and no backup has it.
+ * All entries about one artifact share a partition key, its *bucket*, so that they are written
+ * together; a lookup reads all buckets.
+ *
+ *     head:<home>:<repository>                  who writes, and the terms of the latest version
+ *     version:<home>:<repository>:<version>     what was indexed of a version
+ *     classes:<home>:<repository>               its classes, each with its highest version
+ *     catalog:<shard>                           one line for each artifact of the shard
+ *     <term>:<home>:<repository>:<detail>       a posting; the detail is a version or a class
+ *
+ * No path and no name of a repository contains a colon. A posting may outlive its file, so readers
+ * check what they find against the records.
+ */
+import { crc32 } from 'node:zlib'
+import { text, utf8 } from '../../base/bytes.ts'
+import type { MapSpace } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import type { Entry } from '../store/store.ts'
+import type { Stream } from '../store/walk.ts'
+
+export const SEARCH_SPACE = 'search'
+
+/** The repository of the platform's own services, which no build resolves. */
+export const UNINDEXED = 'infra'
+
+/** Enough to spread the index over the nodes of a cluster, and few to read for a lookup. */
+export const BUCKETS = Array.from({ length: 16 }, (_, bucket) => String(bucket))
+
+/** A shard is one value, with room for a thousand artifacts. */
+const SHARDS_PER_BUCKET = 32
+
+/** The files that one repository stores with the directory `home`. */
+export type ArtifactKey = { readonly repository: string; readonly home: string }
+
+export type Posting = ArtifactKey & {
+  readonly detail: string
+  readonly value: string
+}
+
+/** What an artifact is found by, and the value of that posting. */
+export type Term = readonly [term: string, value: string]
+
+export function bucketOf(home: string): string {
+  return String(crc32(utf8(home)) % BUCKETS.length)
+}
+
+export function shardKey(home: string): string {
+  return `${CATALOG}${Math.floor(crc32(utf8(home)) / BUCKETS.length) % SHARDS_PER_BUCKET}`
+}
+
+export const CATALOG = 'catalog:'
+
+export function entryKey(kind: 'head' | 'classes', { home, repository }: ArtifactKey): string {
+  return `${kind}:${home}:${repository}`
+}
+
+export function versionKey({ home, repository }: ArtifactKey, version: string): string {
+  return `version:${home}:${repository}:${version}`
+}
+
+export function postingKey(term: string, { home, repository }: ArtifactKey, detail = ''): string {
+  return `${term}:${home}:${repository}:${detail}`
+}
+
+/** 48 bits of a SHA-1 or SHA-256 leave a reader few files to rule out. */
+export function checksumTerm(hex: string): string {
+  return `sum:${hex.slice(0, 12)}`
+}
+
+export function classTerm(simpleName: string): string {
+  return `class:${simpleName.toLowerCase()}`
+}
+
+/** Without a version: the term of an artifact whose latest version has the dependency. */
+export function dependencyTerm(groupId: string, artifactId: string, version = ''): string {
+  return `needs:${groupId}:${artifactId}:${version}`
+}
+
+/** Read from each bucket at a time. Most lookups end within the first page. */
+const PAGE_ENTRIES = 100
+
+/** The postings of all buckets whose key begins with `prefix` and follows `after`, ascending. */
+export async function* postingsOf(
+  space: MapSpace,
+  prefix: string,
+  after?: string,
+): Stream<Posting> {
+  const cursors = BUCKETS.map((bucket): Cursor => ({ bucket, left: [], after, isLast: false }))
+  for (;;) {
+    const empty = cursors.filter(({ left, isLast }) => left.length === 0 && !isLast)
+    for (const read of await Promise.all(empty.map((it) => advance(space, prefix, it)))) {
+      if (!read.ok) return yield read
+    }
+    const entry = takeLowest(cursors)
+    if (entry === undefined) return
+    const [home = '', repository = '', detail = ''] = entry.sortKey.split(':').slice(-3)
+    yield ok({ home, repository, detail, value: text(entry.value) })
+  }
+}
+
+/** `left` is descending. */
+type Cursor = { readonly bucket: string; left: Entry[]; after: string | undefined; isLast: boolean }
+
+async function advance(
+  space: MapSpace,
+  prefix: string,
+  cursor: Cursor,
+): Promise<Result<void, Refusal>> {
+  const { bucket, after } = cursor
+  const limit = PAGE_ENTRIES
+  const page = await space.scan(bucket, prefix, after === undefined ? { limit } : { after, limit })
+  if (!page.ok) return err(storeRefusal(page.error))
+  cursor.left = page.value.entries.toReversed()
+  cursor.after = page.value.next
+  cursor.isLast = page.value.next === undefined
+  return ok(undefined)
+}
+
+function takeLowest(cursors: readonly Cursor[]): Entry | undefined {
+  let lowest: { cursor: Cursor; sortKey: string } | undefined
+  for (const cursor of cursors) {
+    const sortKey = cursor.left.at(-1)?.sortKey
+    if (sortKey === undefined) continue
+    if (lowest === undefined || sortKey < lowest.sortKey) lowest = { cursor, sortKey }
+  }
+  return lowest?.cursor.left.pop()
+}
+
+export function encodeJson(value: object): Uint8Array {
+  return utf8(JSON.stringify(value))
+}
+
+export function decodeJson<T>(bytes: Uint8Array): T {
+  return JSON.parse(text(bytes)) as T
+}

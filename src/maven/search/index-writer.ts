@@ -1,0 +1,137 @@
+/** Writes the entries of one artifact, so that two nodes never mix their changes. */
+import {
+  type Condition,
+  type MapOperation,
+  type MapSpace,
+  OPERATIONS_MAX,
+  WRITE_BYTES_MAX,
+} from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { type CatalogLine, withLines } from './catalog.ts'
+import {
+  type ArtifactKey,
+  bucketOf,
+  decodeJson,
+  encodeJson,
+  entryKey,
+  shardKey,
+  type Term,
+} from './index-store.ts'
+
+export type WriterParts = {
+  readonly store: ArtifactStore
+  readonly space: MapSpace
+  /** Names this run of this node. */
+  readonly serverId: string
+}
+
+type Head = {
+  /** Of the postings without a version. */
+  readonly terms: readonly Term[]
+  /** Who is in the middle of several writes. */
+  readonly writer?: { readonly serverId: string; readonly timeMs: number }
+}
+
+/** A writer that has been silent for so long has died, and another may take over. */
+const LEASE_MS = 10_000
+
+/** The last write also has the head and the shard of the catalog. */
+const BATCH_OPERATIONS_MAX = OPERATIONS_MAX - 2
+const BATCH_BYTES_MAX = WRITE_BYTES_MAX / 2
+
+/** Each round means that another artifact of the same shard was written. */
+const SHARD_ATTEMPTS_MAX = 20
+
+/** Another node writes this artifact. It takes milliseconds, unless the artifact is huge. */
+export const BUSY = refusal('unavailable', 'Another node is indexing this artifact. Try again.')
+
+/** Every write is conditional on the artifact's head, as it was before the records were read. */
+export class IndexWriter {
+  readonly isNew: boolean
+  /** An earlier writer has stopped halfway, so the entries may not agree with each other. */
+  readonly wasInterrupted: boolean
+  readonly terms: readonly Term[]
+  readonly #parts: WriterParts
+  readonly #key: ArtifactKey
+  #condition: Condition
+  #batch: MapOperation[] = []
+  #batchBytes = 0
+
+  static async open(parts: WriterParts, key: ArtifactKey): Promise<Result<IndexWriter, Refusal>> {
+    const found = await parts.space.get(bucketOf(key.home), entryKey('head', key))
+    if (!found.ok) return err(storeRefusal(found.error))
+    const head = found.value ? decodeJson<Head>(found.value.value) : { terms: [] }
+    const { serverId = parts.serverId, timeMs = 0 } = head.writer ?? {}
+    const isLeased = serverId !== parts.serverId && parts.store.nowMs() - timeMs < LEASE_MS
+    if (isLeased) return err(BUSY)
+    return ok(new IndexWriter(parts, key, head, found.value?.version ?? 'absent'))
+  }
+
+  private constructor(parts: WriterParts, key: ArtifactKey, head: Head, condition: Condition) {
+    this.#parts = parts
+    this.#key = key
+    this.#condition = condition
+    this.isNew = condition === 'absent'
+    this.wasInterrupted = head.writer !== undefined
+    this.terms = head.terms
+  }
+
+  /** Operations become durable in their order, at the latest with `finish`. */
+  async add(operations: Iterable<MapOperation>): Promise<Result<void, Refusal>> {
+    for (const operation of operations) {
+      if (this.#batch.length >= BATCH_OPERATIONS_MAX || this.#batchBytes > BATCH_BYTES_MAX) {
+        const writer = { serverId: this.#parts.serverId, timeMs: this.#parts.store.nowMs() }
+        const written = await this.#write({ terms: this.terms, writer }, [])
+        if (!written.ok) return err(refusalOf(written.error))
+      }
+      this.#batch.push(operation)
+      if (operation.kind === 'put') this.#batchBytes += operation.value.length
+    }
+    return ok(undefined)
+  }
+
+  /** Writes the rest, with the artifact's lines in the catalog. Without lines it is gone. */
+  async finish(
+    terms: readonly Term[],
+    lines: readonly CatalogLine[],
+  ): Promise<Result<void, Refusal>> {
+    const sortKey = shardKey(this.#key.home)
+    for (let attempt = 0; attempt < SHARD_ATTEMPTS_MAX; attempt++) {
+      const shard = await this.#parts.space.get(bucketOf(this.#key.home), sortKey)
+      if (!shard.ok) return err(storeRefusal(shard.error))
+      const value = withLines(shard.value?.value, this.#key, lines)
+      if (value === undefined) return err(refusal('too-large', 'The search index is full.'))
+      const condition = shard.value?.version ?? 'absent'
+      const head = lines.length === 0 ? undefined : { terms }
+      const written = await this.#write(head, [{ kind: 'put', sortKey, value, condition }])
+      if (written.ok) return ok(undefined)
+      const { error } = written
+      if (error.kind !== 'conflict' || error.key !== sortKey) return err(refusalOf(error))
+    }
+    return err(BUSY)
+  }
+
+  async #write(head: Head | undefined, further: readonly MapOperation[]) {
+    const { store, space } = this.#parts
+    const sortKey = entryKey('head', this.#key)
+    const condition = this.#condition
+    const written = await store.write(space, bucketOf(this.#key.home), [
+      head === undefined
+        ? { kind: 'delete', sortKey, condition }
+        : { kind: 'put', sortKey, value: encodeJson(head), condition },
+      ...this.#batch,
+      ...further,
+    ])
+    if (!written.ok) return written
+    this.#condition = written.value.version
+    this.#batch = []
+    this.#batchBytes = 0
+    return written
+  }
+}
+
+function refusalOf(error: Parameters<typeof storeRefusal>[0]): Refusal {
+  return error.kind === 'conflict' ? BUSY : storeRefusal(error)
+}

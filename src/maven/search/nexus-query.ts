@@ -1,0 +1,114 @@
+/** The parameters of the search in the REST API of Sonatype Nexus. Pure. */
+import { ownValue } from '../../base/own-value.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+
+/** Ids, versions, extension and classifier are patterns, in which `*` stands for any text. */
+export type NexusQuery = {
+  readonly repository: string | undefined
+  /** In lower case. */
+  readonly words: readonly string[]
+  readonly groupId: string
+  readonly artifactId: string
+  /** Of a SNAPSHOT: its build, or its name. */
+  readonly version: string
+  readonly baseVersion: string
+  readonly extension: string
+  /** Empty for files without one. Undefined if it was not given. */
+  readonly classifier: string | undefined
+  readonly isSnapshot: boolean | undefined
+  /** SHA-1 or SHA-256, in lower case. */
+  readonly checksums: readonly string[]
+  /** False if another format than Maven's is wanted, of which there is nothing. */
+  readonly isMaven: boolean
+  readonly sort: (typeof SORTS)[number] | undefined
+  readonly isDescending: boolean
+  readonly continuationToken: string | undefined
+}
+
+const SORTS = ['group', 'name', 'version', 'repository'] as const
+
+const ALIASES: Readonly<Record<string, string>> = {
+  'maven.groupId': 'group',
+  'maven.artifactId': 'name',
+}
+
+const PARAMETERS = [
+  'q',
+  'repository',
+  'format',
+  'group',
+  'name',
+  'version',
+  'prerelease',
+  'sha1',
+  'sha256',
+  'maven.baseVersion',
+  'maven.extension',
+  'maven.classifier',
+  'sort',
+  'direction',
+  'timeout',
+  'continuationToken',
+]
+
+/** Each word is looked for in every artifact. */
+const WORDS_MAX = 12
+
+/** An unknown parameter is refused: ignored, it would find other files. */
+export function parseNexusQuery(
+  parameters: readonly (readonly [string, string])[],
+): Result<NexusQuery, Refusal> {
+  const given = new Map(parameters.map(([name, it]) => [ownValue(ALIASES, name) ?? name, it]))
+  const unknown = [...given.keys()].find((name) => !PARAMETERS.includes(name))
+  if (unknown !== undefined) {
+    const known = [...PARAMETERS, ...Object.keys(ALIASES)].join(', ')
+    return invalid(`'${unknown}' is not supported here. There are ${known}.`)
+  }
+  const text = (name: string) => given.get(name) || undefined
+  const sort = SORTS.find((each) => each === text('sort'))
+  if (sort !== text('sort')) return invalid(`'sort' is one of ${SORTS.join(', ')}.`)
+  const direction = text('direction') ?? (sort === 'version' ? 'desc' : 'asc')
+  if (!/^(?:asc|desc)$/.test(direction)) return invalid("'direction' is asc or desc.")
+  if (!/^(?:[0-9a-f]{40})?$/i.test(text('sha1') ?? '')) return invalid('A SHA-1 has 40 hex digits.')
+  if (!/^(?:[0-9a-f]{64})?$/i.test(text('sha256') ?? '')) {
+    return invalid('A SHA-256 has 64 hex digits.')
+  }
+  const words = (text('q') ?? '').toLowerCase().match(/[^\s*:"]+/g) ?? []
+  return ok({
+    repository: text('repository'),
+    words: words.slice(0, WORDS_MAX),
+    groupId: text('group') ?? '*',
+    artifactId: text('name') ?? '*',
+    version: text('version') ?? '*',
+    baseVersion: text('maven.baseVersion') ?? '*',
+    extension: text('maven.extension') ?? '*',
+    classifier: given.get('maven.classifier'),
+    isSnapshot: text('prerelease') === undefined ? undefined : text('prerelease') === 'true',
+    checksums: ['sha1', 'sha256'].flatMap((name) => text(name)?.toLowerCase() ?? []),
+    isMaven: /^maven2?$/.test(text('format') ?? 'maven2'),
+    sort,
+    isDescending: sort !== undefined && direction === 'desc',
+    continuationToken: text('continuationToken'),
+  })
+}
+
+/** Takes linear time, whatever the number of stars. */
+export function fits(pattern: string, text: string): boolean {
+  if (pattern === '*') return true
+  const [first = '', ...parts] = pattern.split('*')
+  const last = parts.pop()
+  if (last === undefined) return pattern === text
+  if (!text.startsWith(first)) return false
+  let at = first.length
+  for (const part of parts) {
+    const found = text.indexOf(part, at)
+    if (found < 0) return false
+    at = found + part.length
+  }
+  return text.length - at >= last.length && text.endsWith(last)
+}
+
+function invalid(detail: string): Result<never, Refusal> {
+  return err(refusal('invalid', detail))
+}

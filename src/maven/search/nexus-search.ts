@@ -1,0 +1,164 @@
+/** Finds components as Nexus has them: the files of one version, or of one build of a SNAPSHOT. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { homeOf, idsOf, type Scope } from '../details/scope.ts'
+import {
+  blockOnFile,
+  blockOnVersion,
+  newestFirst,
+  readVersions,
+  type VersionFile,
+} from '../details/stored-versions.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { parseArtifactSelector } from '../model/selector.ts'
+import { baseVersionOf, sortVersions } from '../model/version.ts'
+import type { ArtifactKey } from './index-store.ts'
+import { rankByWords, withChecksum } from './matches.ts'
+import { fits, type NexusQuery } from './nexus-query.ts'
+import { compareTexts, hasChecksum, type SearchParts } from './search.ts'
+
+/** `matching` is never empty. */
+export type Component = {
+  readonly files: readonly VersionFile[]
+  readonly matching: readonly VersionFile[]
+}
+
+/** Where a page begins: at a batch of artifacts, after so many of its components. */
+export type Position = readonly [batch: string, skipped: number]
+
+export type ComponentPage = {
+  readonly components: readonly Component[]
+  readonly next: Position | undefined
+}
+
+/** As in Nexus. */
+const PAGE_COMPONENTS = 50
+
+/** A page ends after reading so many artifacts, even if it is empty. */
+const ARTIFACTS_PER_PAGE_MAX = 500
+
+/** To be sorted by version, all their versions are held in memory. */
+const SORTED_ARTIFACTS_MAX = 200
+
+/** Blocked files are found only by their checksums, with which scanners identify them. */
+export async function findComponents(
+  parts: SearchParts,
+  scope: Scope,
+  query: NexusQuery,
+  [first, skipped]: Position = ['', 0],
+): Promise<Result<ComponentPage, Refusal>> {
+  const candidates = query.isMaven ? await candidatesOf(parts, scope, query) : ok([])
+  if (!candidates.ok) return candidates
+  if (query.sort === 'version' && candidates.value.length > SORTED_ARTIFACTS_MAX) {
+    const detail = `sort=version takes at most ${SORTED_ARTIFACTS_MAX} artifacts. Add group and name.`
+    return err(refusal('invalid', detail))
+  }
+  const sign = query.isDescending ? -1 : 1
+  const batches = [...Map.groupBy(candidates.value, (it) => batchOf(it, query))]
+    .filter(([name]) => first === '' || sign * compareTexts(name, first) >= 0)
+    .sort(([a], [b]) => sign * compareTexts(a, b))
+  const components: Component[] = []
+  for (const [count, [name, batch]] of batches.entries()) {
+    if (count === ARTIFACTS_PER_PAGE_MAX) return ok({ components, next: [name, 0] })
+    const all = await componentsOf(parts, batch, query)
+    if (!all.ok) return all
+    const start = name === first ? skipped : 0
+    const end = start + PAGE_COMPONENTS - components.length
+    components.push(...all.value.slice(start, end))
+    if (end < all.value.length) return ok({ components, next: [name, end] })
+  }
+  return ok({ components, next: undefined })
+}
+
+/** With a version: only that one can match. */
+type Candidate = ArtifactKey & { readonly version?: string | undefined }
+
+async function candidatesOf(
+  { space, catalog, refresh }: SearchParts,
+  scope: Scope,
+  query: NexusQuery,
+): Promise<Result<readonly Candidate[], Refusal>> {
+  const { groupId, artifactId, words, checksums } = query
+  const named = [query.version, query.baseVersion].find((it) => /^[^*/:]{1,255}$/.test(it))
+  const version = named && baseVersionOf(named)
+  const isWhole = parseArtifactSelector(`${groupId}:${artifactId}`)
+  if (isWhole.ok && isWhole.value.version === undefined && words.length === 0) {
+    const { home, repositories } = scope.placesOf(homeOf(query))
+    return ok(repositories.map((repository) => ({ repository, home, version })))
+  }
+  await refresh()
+  const [checksum] = checksums
+  if (checksum !== undefined) {
+    const postings = await withChecksum(space, scope, checksum)
+    if (!postings.ok) return postings
+    const wanted = postings.value.filter(({ home }) => hasIds(query, home))
+    return ok(wanted.map(({ repository, home, detail }) => ({ repository, home, version: detail })))
+  }
+  const lines = await catalog.select(
+    (line) =>
+      line.versions > 0 &&
+      rankByWords(line, words) !== undefined &&
+      hasIds(query, line.home) &&
+      scope.sees(line),
+  )
+  if (!lines.ok) return lines
+  return ok(lines.value.map(({ repository, home }) => ({ repository, home, version })))
+}
+
+function hasIds(query: NexusQuery, home: string): boolean {
+  const { groupId, artifactId } = idsOf(home)
+  return fits(query.groupId, groupId) && fits(query.artifactId, artifactId)
+}
+
+/** Batches follow each other in the order of these names. */
+function batchOf({ repository, home }: Candidate, { sort = 'group' }: NexusQuery): string {
+  const { groupId, artifactId } = idsOf(home)
+  const names = {
+    group: [groupId, artifactId],
+    name: [artifactId, groupId],
+    repository: [repository, groupId, artifactId],
+    version: ['all'],
+  }
+  return names[sort].join(' ')
+}
+
+/** The highest version first, unless `direction` says otherwise. */
+async function componentsOf(
+  { store, blocks }: SearchParts,
+  batch: readonly Candidate[],
+  query: NexusQuery,
+): Promise<Result<Component[], Refusal>> {
+  const showsBlocked = query.checksums.length > 0
+  const found: VersionFile[][] = []
+  for (const { repository, home, version } of batch) {
+    const versions = await readVersions(store, { repositories: [repository], home }, version)
+    if (!versions.ok) return versions
+    for (const files of versions.value.values()) {
+      if (showsBlocked) found.push(files)
+      else if (blockOnVersion(blocks, files) === undefined) {
+        found.push(files.filter((file) => blockOnFile(blocks, file) === undefined))
+      }
+    }
+  }
+  const byVersion = Map.groupBy(found.flat(), ({ layout }) => layout.baseVersion)
+  const components = sortVersions(byVersion.keys())
+    .reverse()
+    .flatMap((version) => {
+      const files = newestFirst(byVersion.get(version) ?? [])
+      return [...Map.groupBy(files, (it) => `${it.place.partitionKey}:${it.layout.fileVersion}`)]
+    })
+    .map(([, files]) => ({ files, matching: files.filter((file) => isMatching(file, query)) }))
+    .filter(({ matching }) => matching.length > 0)
+  return ok(query.sort === 'version' && !query.isDescending ? components.reverse() : components)
+}
+
+function isMatching(file: VersionFile, query: NexusQuery): boolean {
+  const { baseVersion, fileVersion, snapshot, coordinates } = file.layout
+  return (
+    (fits(query.version, fileVersion) || fits(query.version, baseVersion)) &&
+    fits(query.baseVersion, baseVersion) &&
+    fits(query.extension, coordinates.extension) &&
+    fits(query.classifier ?? '*', coordinates.classifier ?? '') &&
+    query.isSnapshot !== (snapshot === undefined) &&
+    query.checksums.every((hex) => hasChecksum(file, hex))
+  )
+}

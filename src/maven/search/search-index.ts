@@ -1,0 +1,216 @@
+/** Keeps the search index complete: changes on all nodes, and sweeps over all records. */
+import { err, ok, type Result } from '../../base/result.ts'
+import type { IndexerReport, InlineContext } from '../../slice/index.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { JsonEntry } from '../store/json-entry.ts'
+import type { Tree } from '../store/tree.ts'
+import { directoriesIn } from '../store/walk.ts'
+import type { UpdateRequest } from './artifact-update.ts'
+import { UNINDEXED } from './index-store.ts'
+import { Indexer, type IndexerParts, UPDATES_AT_ONCE } from './indexer.ts'
+import { claimSweep, type SweepState } from './sweep-state.ts'
+
+export type SearchIndexParts = IndexerParts & {
+  readonly tree: Tree
+  readonly context: Pick<InlineContext, 'cluster' | 'hosting'>
+}
+
+/** Whether a sweep is due is checked after the start, then hourly, and while people search. */
+const FIRST_CHECK_MS = 10_000
+const CHECK_INTERVAL_MS = 60 * 60_000
+const SEARCH_CHECK_INTERVAL_MS = 5_000
+
+/** The longest that a search waits for the index. It then says that indexing goes on. */
+const WAIT_MS = 1_000
+
+const NO_STATE: SweepState = { writers: [] }
+
+export type Sweep = {
+  readonly isRebuilt: boolean
+  readonly isCancelled: () => boolean
+  readonly onArtifact?: (count: number) => void
+}
+
+export class SearchIndex {
+  readonly #parts: SearchIndexParts
+  readonly #indexer: Indexer
+  readonly #state: JsonEntry<SweepState>
+  #checking: Promise<void> | undefined
+  #checkedMs = 0
+  #sweeps = 0
+  #isWriter = false
+  #isClosed = false
+
+  constructor(parts: SearchIndexParts) {
+    this.#parts = parts
+    this.#indexer = new Indexer(parts)
+    this.#state = new JsonEntry(parts.store, parts.space, 'state', 'sweep')
+  }
+
+  /** Follows the writes of this node until `close`. */
+  open(): void {
+    this.#parts.store.onChanged = (partitionKey, operations) => {
+      if (!this.#indexer.note(partitionKey, operations) || this.#isWriter) return
+      this.#isWriter = true
+      this.#register().catch(this.#logFailure)
+    }
+    void this.#checkRegularly()
+  }
+
+  /** What is not indexed by then is left to the next sweep. */
+  async close(): Promise<void> {
+    const { store, serverId } = this.#parts
+    this.#isClosed = true
+    store.onChanged = undefined
+    const leave = async () => {
+      await this.#indexer.catchUp()
+      if (this.#indexer.isBehind || this.#indexer.pending.hasOverflowed) return
+      await this.#state.update(
+        (state) => state && { ...state, writers: state.writers.filter((it) => it !== serverId) },
+      )
+    }
+    if (this.#isWriter) await this.#awhile(leave().catch(this.#logFailure))
+    this.#indexer.close()
+  }
+
+  /** Has all nodes index their latest changes. Resolves with whether indexing goes on. */
+  async refresh(): Promise<boolean> {
+    const isDue = this.#parts.store.nowMs() - this.#checkedMs >= SEARCH_CHECK_INTERVAL_MS
+    if (isDue && this.#checking === undefined) await this.#awhile(this.#check())
+    const { reports } = await this.#askAll()
+    return reports.some(({ isIndexing }) => isIndexing)
+  }
+
+  /** This node's part of `refresh`. */
+  async catchUp(): Promise<IndexerReport> {
+    await this.#awhile(this.#indexer.catchUp())
+    const isIndexing = this.#indexer.isBehind || this.#sweeps > 0
+    return { serverId: this.#parts.serverId, isIndexing }
+  }
+
+  /** Compares the index with the records of all repositories. Resolves with their artifacts. */
+  async sweep(sweep: Sweep): Promise<Result<number, Refusal>> {
+    this.#sweeps += 1
+    try {
+      let count = 0
+      for await (const batch of this.#batches(sweep.isRebuilt)) {
+        if (!batch.ok) return batch
+        if (sweep.isCancelled() || this.#isClosed) return err(CANCELLED)
+        count += await this.#sweepBatch(batch.value)
+        sweep.onArtifact?.(count)
+      }
+      return ok(count)
+    } finally {
+      this.#sweeps -= 1
+    }
+  }
+
+  async *#batches(isRebuilt: boolean): AsyncIterable<Result<UpdateRequest[], Refusal>> {
+    const { repositories, tree } = this.#parts
+    for (const { name: repository, type } of repositories.all()) {
+      if (type === 'group' || repository === UNINDEXED) continue
+      const batch: UpdateRequest[] = []
+      for await (const home of directoriesIn(tree, repository, '')) {
+        if (!home.ok) return yield home
+        batch.push({ repository, home: home.value, isRebuilt })
+        if (batch.length === UPDATES_AT_ONCE) yield ok(batch.splice(0))
+      }
+      yield ok(batch)
+    }
+  }
+
+  async #sweepBatch(batch: readonly UpdateRequest[]): Promise<number> {
+    const startMs = this.#parts.store.nowMs()
+    const found = await Promise.all(
+      batch.map(async (request) => {
+        const updated = await this.#indexer.update(request)
+        if (!updated.ok) this.#indexer.retryLater(request, updated.error)
+        return updated.ok && updated.value
+      }),
+    )
+    await this.#indexer.pause(startMs)
+    return found.filter(Boolean).length
+  }
+
+  async #checkRegularly(): Promise<void> {
+    const { sleep } = this.#parts
+    for (await sleep(FIRST_CHECK_MS); !this.#isClosed; await sleep(CHECK_INTERVAL_MS)) {
+      await this.#check()
+    }
+  }
+
+  #check(): Promise<void> {
+    this.#checking ??= this.#sweepIfDue()
+      .catch(this.#logFailure)
+      .finally(() => {
+        this.#checking = undefined
+        this.#checkedMs = this.#parts.store.nowMs()
+      })
+    return this.#checking
+  }
+
+  /** After a failure the state is still due for the next check. */
+  async #sweepIfDue(): Promise<void> {
+    const { serverId } = this.#parts
+    if (!(await this.#claim())) return
+    this.#indexer.pending.hasOverflowed = false
+    const swept = await this.sweep({ isRebuilt: false, isCancelled: () => false })
+    if (!swept.ok) return
+    await this.#state.update((state) =>
+      state?.sweep?.by === serverId
+        ? { ...state, sweep: { ...state.sweep, isDone: true } }
+        : undefined,
+    )
+  }
+
+  async #claim(): Promise<boolean> {
+    const { serverId: self, store, context } = this.#parts
+    // Others may have taken this node for dead.
+    if (this.#isWriter) await this.#register()
+    // Read before the nodes are asked, so that one which starts meanwhile is not taken for dead.
+    const before = await this.#state.read()
+    const restore = (await context.hosting?.restoreState()) ?? ok(undefined)
+    if (!before.ok || !restore.ok) return false
+    const { reports, hasSilentNodes } = await this.#askAll()
+    const claimed = claimSweep(before.value ?? NO_STATE, {
+      self,
+      nowMs: store.nowMs(),
+      alive: new Set([self, ...reports.map(({ serverId }) => serverId)]),
+      hasSilentNodes,
+      restore: restore.value,
+      hasDroppedChanges: this.#indexer.pending.hasOverflowed,
+    })
+    if (claimed === undefined) return false
+    const isUnchanged = (state?: SweepState) =>
+      JSON.stringify(state) === JSON.stringify(before.value)
+    const after = await this.#state.update((state) => (isUnchanged(state) ? claimed : undefined))
+    return after.ok && after.value === claimed
+  }
+
+  /** If this node dies with changes that are not indexed, its name in the state causes a sweep. */
+  async #register(): Promise<void> {
+    const { serverId } = this.#parts
+    await this.#state.update((state = NO_STATE) =>
+      state.writers.includes(serverId)
+        ? undefined
+        : { ...state, writers: [...state.writers, serverId] },
+    )
+  }
+
+  async #askAll() {
+    const { cluster, hosting } = this.#parts.context
+    // A node of release 0.2.0 has neither.
+    if (hosting === undefined) return { reports: [await this.catchUp()], hasSilentNodes: true }
+    return cluster.indexerReports()
+  }
+
+  async #awhile(work: Promise<void>): Promise<void> {
+    await Promise.race([work, this.#parts.sleep(WAIT_MS)])
+  }
+
+  readonly #logFailure = (cause: unknown): void => {
+    if (!this.#isClosed) this.#parts.log.error({ err: cause }, 'the search index has failed')
+  }
+}
+
+const CANCELLED = storeRefusal({ kind: 'unavailable', reason: 'Indexing was stopped' })

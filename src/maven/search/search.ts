@@ -1,0 +1,247 @@
+/** Finds artifacts in the index, and checks each against its records. Asks no other server. */
+import type { SearchAnswer, SearchHit } from '../../api-types/catalog.ts'
+import type { MapSpace } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { Blocks } from '../blocks/blocks.ts'
+import { homeOf, idsOf, type Scope } from '../details/scope.ts'
+import {
+  blockOnFile,
+  blockOnVersion,
+  latestOf,
+  latestUsable,
+  readVersions,
+  type VersionFile,
+} from '../details/stored-versions.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { parseArtifactSelector } from '../model/selector.ts'
+import { compareVersions } from '../model/version.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { pagesIn } from '../store/walk.ts'
+import type { Catalog, Listed } from './catalog.ts'
+import { unpackClasses } from './class-list.ts'
+import { bucketOf, entryKey, versionKey } from './index-store.ts'
+import { type Match, matchClasses, rankByIds, rankByWords, withChecksum } from './matches.ts'
+import { parseQuery, type Query } from './query.ts'
+
+export type SearchParts = {
+  readonly store: ArtifactStore
+  readonly space: MapSpace
+  readonly catalog: Catalog
+  readonly blocks: Blocks
+  /** Brings the index up to date, and resolves with whether indexing goes on. */
+  readonly refresh: () => Promise<boolean>
+}
+
+/** Of one hit. */
+const CLASSES_MAX = 5
+
+/** Matches that are gone do not count, but a search reads the records of no more than these. */
+const SPARE_MATCHES = 50
+
+/** An empty text finds the artifacts that were updated last. */
+export async function search(
+  parts: SearchParts,
+  scope: Scope,
+  { text, limit }: { readonly text: string; readonly limit: number },
+): Promise<Result<SearchAnswer, Refusal>> {
+  const query = parseQuery(text)
+  const isIndexing = await parts.refresh()
+  const found = await matchesOf(parts, scope, query, limit)
+  if (!found.ok) return found
+  const left = found.value.slice(0, limit + SPARE_MATCHES)
+  const homes = new Set(left.map(({ home }) => home))
+  const lines = await parts.catalog.select((it) => homes.has(it.home) && isVisible(scope, it))
+  if (!lines.ok) return lines
+  const linesOf = Map.groupBy(lines.value, ({ home }) => home)
+  const hits: SearchHit[] = []
+  while (hits.length < limit && left.length > 0) {
+    const reads = left.splice(0, limit - hits.length).map((match) => {
+      return hitOf(parts, scope, { query, match, lines: linesOf.get(match.home) ?? [] })
+    })
+    for (const hit of await Promise.all(reads)) {
+      if (!hit.ok) return hit
+      if (hit.value !== undefined) hits.push(hit.value)
+    }
+  }
+  const hasMore = left.length > 0 || found.value.length > limit + SPARE_MATCHES
+  return ok({ kind: query.kind, hits, hasMore, isIndexing })
+}
+
+function isVisible(scope: Scope, line: Listed): boolean {
+  return line.versions > 0 && scope.sees(line)
+}
+
+/** The best first. */
+async function matchesOf(
+  { space, catalog }: SearchParts,
+  scope: Scope,
+  query: Query,
+  limit: number,
+): Promise<Result<Match[], Refusal>> {
+  if (query.kind === 'checksum') {
+    const postings = await withChecksum(space, scope, query.hex)
+    if (!postings.ok) return postings
+    const byVersion = new Map(postings.value.map((it) => [`${it.home}/${it.detail}`, it]))
+    const matches = [...byVersion.values()].map(({ home, detail }) => ({ home, version: detail }))
+    matches.sort((a, b) => compareTexts(a.home, b.home) || compareVersions(b.version, a.version))
+    return ok(matches.map((match) => ({ ...match, rank: 0 })))
+  }
+  const best = new Map<string, Match>()
+  const offer = (match: Match) => {
+    const known = best.get(match.home)
+    if (known === undefined || match.rank < known.rank) best.set(match.home, match)
+  }
+  const version = query.kind === 'coordinates' ? query.version : undefined
+  const rankOf = rankerFor(query)
+  const listed = await catalog.select((line) => {
+    const rank = rankOf(line)
+    if (rank !== undefined && isVisible(scope, line)) offer({ home: line.home, rank, version })
+    return false
+  })
+  if (!listed.ok) return listed
+  if (query.kind === 'coordinates') {
+    // Whole coordinates need no index.
+    const isWhole = parseArtifactSelector(`${query.groupId}:${query.artifactId}`).ok
+    if (isWhole) offer({ home: homeOf(query), rank: -1, version })
+  } else if (query.className !== undefined && (query.kind === 'class' || best.size < limit)) {
+    const classes = await matchClasses(space, scope, query.className, { kind: query.kind, limit })
+    if (!classes.ok) return classes
+    for (const match of classes.value) offer(match)
+  }
+  return ok(lowest([...best.values()], limit + SPARE_MATCHES + 1))
+}
+
+function rankerFor(
+  query: Exclude<Query, { kind: 'checksum' }>,
+): (line: Listed) => number | undefined {
+  if (query.kind === 'coordinates') {
+    const [groupId, artifactId] = [query.groupId.toLowerCase(), query.artifactId.toLowerCase()]
+    const wanted = { groupId, artifactId, version: query.version }
+    return (line) => rankByIds(line, wanted)
+  }
+  const { words } = query
+  return words.length === 0 ? (line) => -line.updatedMs : (line) => rankByWords(line, words)
+}
+
+/** The first `count` in order. One letter matches all artifacts, which would take long to sort. */
+function lowest(matches: readonly Match[], count: number): Match[] {
+  const compare = (a: Match, b: Match) => a.rank - b.rank || compareTexts(a.home, b.home)
+  let kept: Match[] = []
+  let worst: Match | undefined
+  for (const match of matches) {
+    if (worst !== undefined && compare(match, worst) > 0) continue
+    if (kept.push(match) < 2 * count) continue
+    kept = kept.sort(compare).slice(0, count)
+    worst = kept.at(-1)
+  }
+  return kept.sort(compare).slice(0, count)
+}
+
+export function compareTexts(a: string, b: string): number {
+  return a < b ? -1 : Number(a > b)
+}
+
+type Found = { readonly query: Query; readonly match: Match; readonly lines: readonly Listed[] }
+
+/** Undefined when the records have nothing of it. */
+async function hitOf(
+  parts: SearchParts,
+  scope: Scope,
+  found: Found,
+): Promise<Result<SearchHit | undefined, Refusal>> {
+  const { query, match, lines } = found
+  const { home, classes } = match
+  const named = classes ? await versionWithClass(parts.space, home, classes) : ok(match.version)
+  if (!named.ok) return named
+  const chosen = await chooseVersion(parts, scope, found, named.value)
+  if (!chosen.ok || chosen.value === undefined) return chosen.ok ? ok(undefined) : chosen
+  const { version, files } = chosen.value
+  const file =
+    query.kind === 'checksum' ? files.find((it) => hasChecksum(it, query.hex)) : undefined
+  const isStale =
+    query.kind === 'checksum' ? file === undefined : classes && version !== named.value
+  if (isStale) return ok(undefined)
+  const count = await countVersions(parts.space, scope, lines)
+  if (!count.ok) return count
+  const about = lines.find((line) => line.latest === version) ?? lines[0]
+  const holders = new Set([...lines, ...files].map(({ repository }) => repository))
+  const times = [...lines.map((it) => it.updatedMs), files[0]?.stored.record.timeMs ?? 0]
+  return ok({
+    ...idsOf(home),
+    version,
+    versions: Math.max(1, count.value),
+    repositories: scope.placesOf(home).repositories.filter((name) => holders.has(name)),
+    name: about?.name || undefined,
+    description: about?.description || undefined,
+    updatedMs: Math.max(...times),
+    blocked: file ? blockOnFile(parts.blocks, file) : blockOnVersion(parts.blocks, files),
+    missingVersion: match.version === version ? undefined : match.version,
+    path: file?.place.path,
+    classes: classes?.names.slice(0, CLASSES_MAX),
+  })
+}
+
+export function hasChecksum({ stored }: VersionFile, hex: string): boolean {
+  return stored.record.sums.sha1 === hex || stored.record.sums.sha256 === hex
+}
+
+/** The version `named`, or else the latest. Reads all versions only if the catalog's is no good. */
+async function chooseVersion(
+  { store, blocks }: SearchParts,
+  scope: Scope,
+  { match: { home }, lines }: Found,
+  named: string | undefined,
+): Promise<Result<{ version: string; files: readonly VersionFile[] } | undefined, Refusal>> {
+  const all = scope.placesOf(home)
+  const listed = lines.length === 0 ? all : { home, repositories: lines.map((it) => it.repository) }
+  for (const version of new Set([named, latestOf(lines.map(({ latest }) => latest))])) {
+    if (version === undefined) continue
+    const read = await readVersions(store, version === named ? all : listed, version)
+    if (!read.ok) return read
+    const files = read.value.get(version)
+    if (files === undefined) continue
+    if (version === named || blockOnVersion(blocks, files) === undefined) {
+      return ok({ version, files })
+    }
+  }
+  const versions = await readVersions(store, all)
+  if (!versions.ok) return versions
+  const version = latestUsable(blocks, versions.value)
+  return ok(
+    version === undefined ? undefined : { version, files: versions.value.get(version) ?? [] },
+  )
+}
+
+async function versionWithClass(
+  space: MapSpace,
+  home: string,
+  { repository, names: [name = ''] }: NonNullable<Match['classes']>,
+): Promise<Result<string | undefined, Refusal>> {
+  const packed = await space.get(bucketOf(home), entryKey('classes', { repository, home }))
+  return packed.ok
+    ? ok(unpackClasses(packed.value?.value).get(name))
+    : err(storeRefusal(packed.error))
+}
+
+/** A version that several repositories have counts once. */
+async function countVersions(
+  space: MapSpace,
+  scope: Scope,
+  lines: readonly Listed[],
+): Promise<Result<number, Refusal>> {
+  const policies = lines.map(({ home, repository }) => {
+    return scope.membersFor(home).find(({ name }) => name === repository)?.versions
+  })
+  const isDisjoint = lines.length <= 1 || policies.sort().join() === 'release,snapshot'
+  if (isDisjoint) return ok(lines.reduce((sum, { versions }) => sum + versions, 0))
+  const versions = new Set<string>()
+  for (const line of lines) {
+    const prefix = versionKey(line, '')
+    for await (const page of pagesIn(space, bucketOf(line.home), prefix)) {
+      if (!page.ok) return page
+      for (const { sortKey } of page.value) versions.add(sortKey.slice(prefix.length))
+    }
+  }
+  versions.delete('')
+  return ok(versions.size)
+}

@@ -1,0 +1,39 @@
+import type { ControlStore, Unavailable } from '../../base/port.ts'
+import { ok, type Result } from '../../base/result.ts'
+import type { RunningJar } from '../../slice/index.ts'
+import {
+  BLUEPRINTS,
+  decodeBlueprintRecord,
+  decodeRecord,
+  SERVICES,
+  type ServiceRecord,
+  versionsIn,
+} from '../state/records.ts'
+
+/** The jars that blueprints and services run or roll out, as far as this release can read them. */
+export async function runningJars(
+  control: ControlStore,
+): Promise<Result<readonly RunningJar[], Unavailable>> {
+  const [blueprints, services] = await Promise.all([
+    control.list(BLUEPRINTS),
+    control.list(SERVICES),
+  ])
+  if (!blueprints.ok) return blueprints
+  if (!services.ok) return services
+  const jars: RunningJar[] = []
+  for (const { key, value } of blueprints.value) {
+    const record = decodeBlueprintRecord(value)
+    const name = key.slice(BLUEPRINTS.length)
+    for (const slice of record ? versionsIn(record).flatMap(({ slices }) => slices) : []) {
+      jars.push({ kind: 'blueprint', name, slice: slice.name, artifact: slice.jar.artifact })
+    }
+  }
+  for (const { key, value } of services.value) {
+    const { current, next } = decodeRecord<ServiceRecord>(value) ?? {}
+    const name = key.slice(SERVICES.length)
+    for (const { jar } of [current, next].filter((version) => version !== undefined)) {
+      jars.push({ kind: 'service', name, artifact: jar.artifact })
+    }
+  }
+  return ok([...new Map(jars.map((jar) => [JSON.stringify(jar), jar])).values()])
+}

@@ -1,0 +1,114 @@
+import fc from 'fast-check'
+import { expect, onTestFinished, test } from 'vitest'
+import { StoredPoms } from '../../../src/maven/details/stored-poms.ts'
+import { updateArtifact } from '../../../src/maven/search/artifact-update.ts'
+import { withLines } from '../../../src/maven/search/catalog.ts'
+import { bucketOf } from '../../../src/maven/search/index-store.ts'
+import { BUSY } from '../../../src/maven/search/index-writer.ts'
+import { PendingChanges } from '../../../src/maven/search/pending-changes.ts'
+import { pagesIn } from '../../../src/maven/store/walk.ts'
+import { jarOf } from '../../fixture/jar.ts'
+import { pomOf } from '../../search/fixture.ts'
+import { openRepository } from '../fixture.ts'
+
+const KEY = { repository: 'r', home: 'com/acme/app' }
+
+async function openIndex() {
+  const opened = await openRepository('any')
+  const { store, put, map } = opened
+  const partsFor = (name: string, serverId = 'a') => {
+    const poms = new StoredPoms(store, () => ['r'])
+    return { store, space: map.space(name), serverId, isHosted: true, poms }
+  }
+  const deploy = async (version: string, classes: readonly string[], needs = ['x:y:1']) => {
+    const stem = `${KEY.home}/${version}/app-${version}`
+    const jar = await jarOf(
+      undefined,
+      classes.map((name) => [`com/acme/${name}.class`, version]),
+    )
+    await put(`${stem}.jar`, ReadableStream.from([jar]))
+    await put(`${stem}.pom`, pomOf(`com.acme:app:${version}`, { needs }))
+  }
+  /** Without the shard, which stays when it is empty. */
+  const entriesOf = async (name: string) => {
+    const pages = await Array.fromAsync(pagesIn(map.space(name), bucketOf(KEY.home), ''))
+    return pages
+      .flatMap((page) => page.value)
+      .map(({ sortKey, value }) => `${sortKey}=${Buffer.from(value)}`)
+      .filter((entry) => !/^catalog:\d+=$/.test(entry))
+  }
+  return { ...opened, partsFor, deploy, entriesOf }
+}
+
+test('after any deploys and deletes the index equals one that is built from nothing', async () => {
+  const step = fc.record({
+    version: fc.constantFrom('1.2', '1.9', '1.10', '2'),
+    classes: fc.option(fc.subarray(['A', 'B', 'C'])),
+    needs: fc.subarray(['x:y:1', 'x:z:2']),
+    isIndexed: fc.boolean(),
+  })
+  const check = async (steps) => {
+    const { store, partsFor, deploy, remove, entriesOf, close } = await openIndex()
+    const pending = new PendingChanges()
+    store.onChanged = (partitionKey, operations) => pending.note(partitionKey, operations)
+    const catchUp = async () => {
+      for (const request of pending.take(1, 'oldest')) {
+        expect((await updateArtifact(partsFor('kept'), request)).ok).toBe(true)
+      }
+    }
+    for (const { version, classes, needs, isIndexed } of steps) {
+      await remove(`${KEY.home}/${version}`)
+      if (classes !== null) await deploy(version, classes, needs)
+      if (isIndexed) await catchUp()
+    }
+    await catchUp()
+    await updateArtifact(partsFor('fresh'), KEY)
+    expect(await entriesOf('kept')).toEqual(await entriesOf('fresh'))
+    await close()
+  }
+  await fc.assert(fc.asyncProperty(fc.array(step, { minLength: 3 }), check), { numRuns: 12 })
+})
+
+test('another node completes the index of a writer that has died halfway', async () => {
+  const { partsFor, deploy, entriesOf, pass, close } = await openIndex()
+  onTestFinished(close)
+  const classes = Array.from({ length: 150 }, (_, index) => `Class${index}`)
+  await deploy('1', classes)
+  const dying = partsFor('kept', 'dying')
+  let writes = 0
+  const space = {
+    get: (...key) => dying.space.get(...key),
+    write: async (...write) =>
+      ++writes > 1
+        ? { ok: false, error: { kind: 'unavailable', reason: 'dead' } }
+        : dying.space.write(...write),
+  }
+  expect((await updateArtifact({ ...dying, space }, KEY)).ok).toBe(false)
+  expect(await updateArtifact(partsFor('kept'), KEY)).toEqual({ ok: false, error: BUSY })
+  pass(1)
+  await updateArtifact(partsFor('kept'), KEY)
+  await updateArtifact(partsFor('fresh'), KEY)
+  const entries = await entriesOf('kept')
+  expect(entries.filter((entry) => entry.startsWith('class:'))).toHaveLength(150)
+  expect(entries).toEqual(await entriesOf('fresh'))
+})
+
+test('writes nothing for an artifact that has not changed', async () => {
+  const { partsFor, deploy, close } = await openIndex()
+  onTestFinished(close)
+  await deploy('1', ['A'])
+  const parts = partsFor('kept')
+  await updateArtifact(parts, KEY)
+  const before = await parts.space.version(bucketOf(KEY.home))
+  expect(await updateArtifact(parts, KEY)).toEqual({ ok: true, value: true })
+  expect(await parts.space.version(bucketOf(KEY.home))).toEqual(before)
+})
+
+test('a full shard of the catalog gives up descriptions before artifacts', () => {
+  const line = { ...KEY, latest: '1', versions: 1, files: 1, bytes: 1, updatedMs: 1, name: 'n' }
+  const lines = Array(2_000).fill({ ...line, description: 'long '.repeat(50) })
+  const rows = Buffer.from(withLines(undefined, KEY, lines))
+    .toString()
+    .split('\n')
+  expect([rows.length, rows[0]]).toEqual([2_000, 'com/acme/app\tr\t1\t1\t1\t1\t1'])
+})
