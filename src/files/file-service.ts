@@ -40,17 +40,19 @@ export class FileService {
   async answer(head: RequestHead, body: AsyncIterable<Uint8Array>): Promise<Answer> {
     const parsed = parseRequest(head, this.#domains)
     if (!parsed.ok) return { operation: '', outcome: parsed }
-    const signed = verifySignature(parsed.value, (key) => this.secretOf(key), this.#host.nowMs())
-    if (!signed.ok) return { operation: '', outcome: signed }
+    // First, since forms and the preflights of CORS have no signature, and deserve their 501.
     const routed = route(parsed.value)
     if (!routed.ok) return { operation: '', outcome: routed }
+    const operation = routed.value.route.name
+    const signed = verifySignature(parsed.value, (key) => this.secretOf(key), this.#host.nowMs())
+    if (!signed.ok) return { operation, outcome: signed }
     const { request } = routed.value
     const outcome = await routed.value.route.run({
       request,
       store: this.storeOf(signed.value.accessKeyId),
       payload: (options) => Payload.open(request.headers, signed.value, body, options),
     })
-    return { operation: routed.value.route.name, outcome }
+    return { operation, outcome }
   }
 
   secretOf(blueprint: string): string | undefined {

@@ -38,9 +38,11 @@ export class S3Server {
     this.#service = service
     this.#log = log
     const help = 'S3 requests, by operation and by error code or ok'
-    this.#count = metrics.counter('aether_files_requests_total', help, ['operation', 'result'])
+    this.#count = metrics.counter('files_requests_total', help, ['operation', 'result'])
     this.#http.on('request', (request, response) => this.#take(request, response, false))
     this.#http.on('checkContinue', (request, response) => this.#take(request, response, true))
+    // S3 ignores other expectations, where Node would answer 417.
+    this.#http.on('checkExpectation', (request, response) => this.#take(request, response, false))
     // Starts Node's check of how long the heads of requests take.
     this.#http.emit('listening')
   }

@@ -7,7 +7,7 @@ const SPRING_BOOT = '3.5.0'
 
 type Program = {
   readonly name: string
-  /** `groupId:artifactId`, in the versions of Spring Boot. */
+  /** `groupId:artifactId`, in the versions of Spring Boot unless `:version` follows. */
   readonly dependencies: readonly string[]
   /** Its only class. */
   readonly source: string
@@ -32,8 +32,9 @@ const pomOf = ({
 </project>`
 
 function dependencyOf(coordinates: string): string {
-  const [group, artifact] = coordinates.split(':')
-  return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId></dependency>`
+  const [group, artifact, version] = coordinates.split(':')
+  const own = version === undefined ? '' : `<version>${version}</version>`
+  return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId>${own}</dependency>`
 }
 
 const GREETING = `package com.example;
@@ -174,7 +175,7 @@ export function springKafkaJar(): Promise<string> {
 }
 
 /** Has Maven build it from its own upstream; kept from run to run. */
-async function build(program: Program): Promise<string> {
+export async function build(program: Program): Promise<string> {
   const { name, source } = program
   const kept = join(tmpdir(), `aether-test-spring-boot-${SPRING_BOOT}-${name}`)
   const jar = join(kept, `${name}-1.0.jar`)

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Upload } from '@aws-sdk/lib-storage'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { sendRequest } from '../fixture/cluster.ts'
 import { NODES, until } from '../platform/cluster/site.ts'
 import { bytesOf, download, MIB, md5, outcomeOf, s3Client } from './client.ts'
 import { FilesSite } from './site.ts'
@@ -57,6 +58,11 @@ test('what was confirmed is there after a node has lost its power', { tags: ['ci
   expect(await site.succeed('files list')).toMatch(/shop +uploads +\d+ +\d+ MB/)
   expect(await site.succeed('files stats shop')).toMatch(/shop .* 1\.0 GB/)
   expect(await site.succeed('files key shop')).toContain("export AWS_ACCESS_KEY_ID='shop'")
+  const metrics = async () => {
+    const headers = site.arena.cluster.credentials
+    return (await sendRequest(`${site.arena.node('n1').origin}/metrics`, { headers })).body
+  }
+  await expect.poll(metrics).toMatch(/^files_requests_total\{.*operation="PutObject"/m)
   const unknown = await site.run(['files', 'key', 'shoq'])
   expect([unknown.exitCode, unknown.stderr]).toEqual([1, expect.stringContaining('these do: shop')])
 })

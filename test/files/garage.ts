@@ -19,6 +19,7 @@ export async function startGarage(directory: string) {
     'replication_factor = 1',
     'metadata_fsync = true',
     'data_fsync = true',
+    'compression_level = "none"',
     `rpc_bind_addr = "127.0.0.1:${rpcPort}"`,
     `rpc_public_addr = "127.0.0.1:${rpcPort}"`,
     `rpc_secret = "${'1'.repeat(64)}"`,

@@ -1,6 +1,7 @@
 import { ok } from '../../base/result.ts'
 import { INVALID_BUCKET_NAME, isBucketName, readCount } from '../protocol/request.ts'
-import { notImplemented } from '../refusal.ts'
+import { textOf } from '../protocol/xml.ts'
+import { notImplemented, refuse } from '../refusal.ts'
 import { BUCKETS } from '../store/records.ts'
 import { isoTime, NO_CONTENT, type Operation, ownerOf, readXml, xmlReply } from './call.ts'
 
@@ -39,13 +40,18 @@ export const createBucket: Operation = async (call) => {
     return name !== 'LocationConstraint' && children.length > 0
   })
   if (other !== undefined) return notImplemented(`<${other.name}> for a bucket`)
-  const created = await call.store.createBucket(bucket)
+  const location = configuration.value && textOf(configuration.value, 'LocationConstraint')?.trim()
+  if (!/^[\w.-]{0,64}$/.test(location ?? '')) {
+    return refuse('InvalidArgument', 'LocationConstraint must be the name of a region.')
+  }
+  const created = await call.store.createBucket(bucket, location || undefined)
   return created.ok ? ok({ kind: 'ok', headers: { location: `/${bucket}` } }) : created
 }
 
 export const headBucket: Operation = async ({ request, store }) => {
   const found = await store.buckets.get(request.bucket)
-  return found.ok ? ok({ kind: 'ok', headers: { 'x-amz-bucket-region': REGION } }) : found
+  if (!found.ok) return found
+  return ok({ kind: 'ok', headers: { 'x-amz-bucket-region': found.value.location ?? REGION } })
 }
 
 export const deleteBucket: Operation = async ({ request, store }) => {
@@ -54,14 +60,13 @@ export const deleteBucket: Operation = async ({ request, store }) => {
 }
 
 /** Empty stands for us-east-1. */
-export const getBucketLocation = emptyDocument('LocationConstraint')
+export const getBucketLocation: Operation = async ({ request, store }) => {
+  const found = await store.buckets.get(request.bucket)
+  return found.ok ? xmlReply('LocationConstraint', found.value.location ?? '') : found
+}
 
 /** Empty says that versioning was never enabled. */
-export const getBucketVersioning = emptyDocument('VersioningConfiguration')
-
-function emptyDocument(root: string): Operation {
-  return async ({ request, store }) => {
-    const found = await store.buckets.get(request.bucket)
-    return found.ok ? xmlReply(root, '') : found
-  }
+export const getBucketVersioning: Operation = async ({ request, store }) => {
+  const found = await store.buckets.get(request.bucket)
+  return found.ok ? xmlReply('VersioningConfiguration', '') : found
 }

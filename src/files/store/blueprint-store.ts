@@ -32,9 +32,9 @@ export class BlueprintStore {
   }
 
   /** Records the blueprint first, so that its buckets are found after it has been deleted. */
-  async createBucket(name: string): Promise<Outcome> {
+  async createBucket(name: string, location?: string): Promise<Outcome> {
     const recorded = await this.#recordOwner('put')
-    return recorded.ok ? this.buckets.create(name) : recorded
+    return recorded.ok ? this.buckets.create(name, location) : recorded
   }
 
   /** Aborts the uploads that have been idle for `uploadExpiryMs`, and removes what is due. */

@@ -27,7 +27,7 @@ export class Buckets {
   }
 
   /** Succeeds when it exists already. */
-  async create(name: string): Promise<Outcome> {
+  async create(name: string, location?: string): Promise<Outcome> {
     const { host, blueprint } = this.#partition
     const all = await this.#partition.all(BUCKETS)
     if (!all.ok) return all
@@ -37,7 +37,7 @@ export class Buckets {
     }
     return this.#partition.transact([], async (transaction) => {
       if ((await transaction.get(BUCKETS, name)) === undefined) {
-        transaction.put(BUCKETS, name, { id: host.newId(), createdMs: host.nowMs() })
+        transaction.put(BUCKETS, name, { id: host.newId(), createdMs: host.nowMs(), location })
       }
       return ok(undefined)
     })

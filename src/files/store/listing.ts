@@ -25,8 +25,11 @@ export type Listing<Value> = {
 /** Sorts after every other character. */
 const LAST_CHARACTER = '\u{10ffff}'
 
-/** After a common prefix has filled a scan, the next one is likely to be large too. */
-const SCAN_LIMIT_MIN = 16
+/**
+ * A scan asks for this many rows for each name that the one before has given: after a common prefix
+ * has filled a scan, the next one is likely to be large too.
+ */
+const ROWS_PER_NAME = 2
 
 /**
  * A page of the objects or uploads of a bucket. It jumps over the keys of a common prefix, so its
@@ -73,7 +76,7 @@ export async function list<Value>(
       after = common + LAST_CHARACTER
     }
     const foundCount = rows.length + commonPrefixes.length - countBefore
-    limit = Math.min(SCAN_LIMIT_MAX, Math.max(SCAN_LIMIT_MIN, 4 * foundCount))
+    limit = Math.min(SCAN_LIMIT_MAX, ROWS_PER_NAME * Math.max(1, foundCount))
   }
   return ok({ rows, commonPrefixes })
 }

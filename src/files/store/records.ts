@@ -20,6 +20,8 @@ export type BucketRecord = {
   /** Differs from that of an earlier bucket of the same name. */
   readonly id: string
   readonly createdMs: number
+  /** The region that its creator has named. It changes nothing else. */
+  readonly location?: string | undefined
   /** Set by a deletion while it checks that the bucket is empty. Any write removes it. */
   readonly deletion?: string | undefined
 }
