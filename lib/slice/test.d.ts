@@ -26,6 +26,11 @@ export type StartedSlices<S> = {
    * `fetch` takes.
    */
   request(input: string | URL | Request, init?: RequestInit): Promise<Response>
+  /**
+   * Resolves when the consumers of queues, topics and streams have handled all their messages. It
+   * skips the pauses between attempts.
+   */
+  idle(): Promise<void>
   /** Stops them, the last one first. */
   stop(): Promise<void>
 }

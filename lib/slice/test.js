@@ -4,13 +4,17 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { CallError } from './index.js'
+import { replaceTransport } from './messaging-transport.js'
 import { RouteMatcher } from './route-matcher.js'
 import { keyOf, RouteRegistry, routeName } from './route-registry.js'
 import { MemoryCache } from './test-cache.js'
 import { refusal } from './test-error.js'
+import { MemoryMessaging } from './test-messaging.js'
 
 export async function startSlices(slices, { configuration = {} } = {}) {
   const platform = new Platform(slices)
+  const messaging = new MemoryMessaging()
+  const restoreTransport = replaceTransport(messaging)
   const started = []
   for (const [name, slice] of Object.entries(slices)) {
     const http = platform.http(name)
@@ -42,8 +46,11 @@ export async function startSlices(slices, { configuration = {} } = {}) {
     map: (name) => platform.map(name),
     cache: (name) => platform.cache(name),
     request: (input, init) => platform.request(input, init),
+    idle: () => messaging.idle(),
     async stop() {
       for (const slice of started) await slice.stop?.()
+      await messaging.stop()
+      restoreTransport()
     },
   }
 }

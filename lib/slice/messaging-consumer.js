@@ -1,0 +1,172 @@
+/** The loop of a consumer: receive, handle, acknowledge. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { inspect } from 'node:util'
+import { decode, durationMs, positionOf } from './messaging-format.js'
+import { currentTransport } from './messaging-transport.js'
+
+const WAIT_MS = 20_000
+const RETRY_PAUSE_MS = 1_000
+
+/** A temporary subscription is deleted after a minute without a request. */
+const EXTEND_MS_MAX = 15_000
+
+/** Resolves after the first `receive`, which creates the subscription and checks the options. */
+export async function startConsumer(source) {
+  const consumer = new Consumer(source)
+  await consumer.start()
+  return { stop: () => consumer.stop() }
+}
+
+class Consumer {
+  #source
+  #request
+  #prefetch
+  #transport = currentTransport()
+  #stopping = new AbortController()
+  /** The receipts of the messages that it holds. */
+  #held = new Set()
+  #running = new Set()
+  #onRoom = () => {}
+  #nextAck
+  #lastAck = Promise.resolve()
+  #ended
+
+  /** `isOrdered`: the messages of one `receive` are handled one after the other. */
+  constructor(source) {
+    const { prefetch = 16, ackTimeout = '30s', backoff, from, ...rest } = source.options ?? {}
+    this.#source = source
+    this.#prefetch = prefetch
+    this.#request = {
+      ...rest,
+      ackTimeoutMs: durationMs(ackTimeout),
+      backoffMs: durationMs(backoff),
+      from: positionOf(from),
+      temporary: source.isTemporary,
+    }
+  }
+
+  async start() {
+    const first = await this.#receive(0)
+    this.#transport.consumers.add(this)
+    this.#ended = this.#run(first)
+  }
+
+  stop() {
+    this.#stopping.abort()
+    this.#onRoom()
+    return this.#ended
+  }
+
+  async #run(first) {
+    const { signal } = this.#stopping
+    const extendMs = Math.min(this.#request.ackTimeoutMs / 3, EXTEND_MS_MAX)
+    const timer = setInterval(() => this.#extend(), extendMs).unref()
+    for (let messages = first; messages !== undefined; messages = await this.#next(signal)) {
+      for (const { receipt } of messages) this.#held.add(receipt)
+      if (this.#source.isOrdered) await this.#handleInOrder(messages)
+      else for (const message of messages) this.#begin(message)
+    }
+    await Promise.all(this.#running)
+    clearInterval(timer)
+    if (this.#source.isTemporary) await this.#tell('delete', {})
+    this.#transport.consumers.delete(this)
+  }
+
+  /** Undefined once it is stopped. */
+  async #next(signal) {
+    while (this.#held.size >= this.#prefetch && !signal.aborted) {
+      await new Promise((resolve) => {
+        this.#onRoom = resolve
+      })
+    }
+    if (signal.aborted) return undefined
+    try {
+      return await this.#receive(WAIT_MS)
+    } catch (cause) {
+      if (!signal.aborted) this.#report('cannot receive', cause.message)
+      return sleep(RETRY_PAUSE_MS, [], { signal }).catch(() => undefined)
+    }
+  }
+
+  async #receive(waitMs) {
+    const body = { ...this.#request, max: this.#prefetch - this.#held.size, waitMs }
+    const path = `${this.#source.path}/receive`
+    return (await this.#transport.post(path, body, this.#stopping.signal)).messages
+  }
+
+  #begin(message) {
+    const running = this.#handleAlone(message).finally(() => {
+      this.#running.delete(running)
+      this.#held.delete(message.receipt)
+      this.#onRoom()
+    })
+    this.#running.add(running)
+  }
+
+  async #handleAlone(message) {
+    const error = await this.#handle(message)
+    if (this.#request.delivery === 'at-most-once') return
+    // The sender of a request has got the error, and may ask again.
+    if (error === undefined || message.replyTo !== undefined) await this.#ack(message.receipt)
+    else await this.#tell('nack', { receipts: [message.receipt], error })
+  }
+
+  async #handleInOrder(messages) {
+    let done = 0
+    while (done < messages.length && (await this.#handle(messages[done])) === undefined) {
+      done++
+      if (this.#stopping.signal.aborted) break
+    }
+    if (done > 0) await this.#tell('ack', { receipts: [messages[done - 1].receipt] })
+    if (done < messages.length) await this.#tell('nack', { receipts: [messages[done].receipt] })
+    this.#held.clear()
+  }
+
+  /** Resolves with the text of the handler's error, if it has thrown one. */
+  async #handle(received) {
+    const { handle, format } = this.#source
+    try {
+      const { value, ...message } = decode(received, format)
+      await handle(value, message, { replyTo: received.replyTo, transport: this.#transport })
+      return undefined
+    } catch (cause) {
+      this.#report(
+        `attempt ${received.attempt} at offset ${received.offset} failed`,
+        inspect(cause),
+      )
+      return cause instanceof Error ? `${cause}` : inspect(cause)
+    }
+  }
+
+  /** Acknowledgements that come during one request share the next. */
+  #ack(receipt) {
+    if (this.#nextAck === undefined) {
+      const receipts = []
+      this.#nextAck = receipts
+      this.#lastAck = this.#lastAck.then(() => {
+        this.#nextAck = undefined
+        return this.#tell('ack', { receipts })
+      })
+    }
+    this.#nextAck.push(receipt)
+    return this.#lastAck
+  }
+
+  #extend() {
+    const { ackTimeoutMs } = this.#request
+    if (this.#held.size > 0) this.#tell('extend', { receipts: [...this.#held], ackTimeoutMs })
+  }
+
+  /** If this fails, the messages come again after their time-out. */
+  async #tell(operation, body) {
+    try {
+      await this.#transport.post(`${this.#source.path}/${operation}`, body)
+    } catch (cause) {
+      this.#report(`cannot ${operation}`, cause.message)
+    }
+  }
+
+  #report(what, why) {
+    process.stderr.write(`The consumer of ${this.#source.path.slice(1)}: ${what}: ${why}\n`)
+  }
+}

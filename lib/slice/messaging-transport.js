@@ -1,0 +1,89 @@
+/** How the messaging client reaches the service: over HTTP, or in memory during a unit test. */
+import { Agent, request } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { CallError } from './index.js'
+
+/** Longer than a takeover or an upgrade of the service. */
+const RETRY_MS = 15_000
+const RETRY_PAUSE_MS = 100
+
+/** A repetition of these would store their messages twice. */
+const SENDS = /\/(send|publish|append|request)$/
+
+/** On `globalThis`, since a test and the slice under test may each have a copy of this file. */
+const REPLACEMENT = Symbol.for('aether.messaging.transport')
+
+const agent = new Agent({ keepAlive: true, noDelay: true })
+
+export function currentTransport() {
+  return globalThis[REPLACEMENT] ?? HTTP
+}
+
+/** Until the result is called. */
+export function replaceTransport(transport) {
+  globalThis[REPLACEMENT] = transport
+  return () => {
+    if (globalThis[REPLACEMENT] === transport) globalThis[REPLACEMENT] = undefined
+  }
+}
+
+const HTTP = {
+  /** The consumers that run. */
+  consumers: new Set(),
+
+  async post(path, body, signal) {
+    const json = JSON.stringify(body)
+    const untilMs = performance.now() + RETRY_MS
+    for (;;) {
+      const { status, answer } = await exchange(path, json, signal)
+      if (status === 200) return answer
+      const mayRepeat = status === 503 || (answer.kind === 'outcome-unknown' && !SENDS.test(path))
+      if (!mayRepeat || signal?.aborted || performance.now() > untilMs) throw messagingError(answer)
+      await sleep(RETRY_PAUSE_MS)
+    }
+  },
+}
+
+function exchange(path, json, signal) {
+  const { MESSAGING_URL: url, MESSAGING_TOKEN: token } = process.env
+  if (url === undefined) throw messagingError(NOT_REQUIRED)
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
+  return new Promise((resolve) => {
+    const fail = ({ code, message }) => {
+      const detail = `the service at ${url} does not answer: ${message}`
+      if (code === 'ECONNREFUSED') resolve({ status: 503, answer: { kind: 'unavailable', detail } })
+      else resolve({ status: 504, answer: { kind: 'outcome-unknown', detail } })
+    }
+    const options = { method: 'POST', headers, agent, signal }
+    const sent = request(`${url}/v1${path}`, options, (response) => {
+      response
+        .toArray()
+        .then((chunks) => JSON.parse(Buffer.concat(chunks)))
+        .then((answer) => resolve({ status: response.statusCode, answer }), fail)
+    })
+    sent.on('error', fail).end(json)
+  })
+}
+
+export function messagingError({ kind, detail }) {
+  return new CallError(KINDS[kind] ?? 'refused-input', detail, { method: 'messaging' })
+}
+
+const KINDS = {
+  unavailable: 'no-instance',
+  overloaded: 'overloaded',
+  'outcome-unknown': 'outcome-unknown',
+  timeout: 'timeout',
+  failed: 'failed',
+  corrupt: 'failed',
+  unauthorized: 'forbidden',
+  forbidden: 'forbidden',
+  'unknown-topic': 'unknown',
+}
+
+const NOT_REQUIRED = {
+  kind: 'unknown-topic',
+  detail:
+    'MESSAGING_URL is not set: add requires = ["messaging"] to the blueprint, ' +
+    'or call startSlices of aether/slice/test first in a unit test',
+}

@@ -1,0 +1,137 @@
+/** What the author of a slice imports as `aether/slice/messaging`; `messaging.d.ts` describes it. */
+import { CallError } from './index.js'
+import { startConsumer } from './messaging-consumer.js'
+import { decode, durationMs, encode, positionOf } from './messaging-format.js'
+import { Sender } from './messaging-sender.js'
+import { currentTransport } from './messaging-transport.js'
+
+export function queue(name, { format } = {}) {
+  const path = pathOf('queues', name)
+  return {
+    send: senderTo(`${path}/send`, format),
+    async request(value, { timeout, ...options } = {}) {
+      const body = { message: encode(value, options, format), timeoutMs: durationMs(timeout) }
+      return decode((await post(`${path}/request`, body)).message, format).value
+    },
+    consume: (handler, options) => startConsumer({ path, format, handle: plain(handler), options }),
+    respond: (handler, options) =>
+      startConsumer({ path, format, handle: responder(path, format, handler), options }),
+    deadLetters: () => deadLetters(path, format),
+    redrive: () => redrive(path),
+  }
+}
+
+export function topic(name, { format } = {}) {
+  const path = pathOf('topics', name)
+  const subscription = (name) => path + pathOf('subscriptions', name)
+  return {
+    publish: senderTo(`${path}/publish`, format),
+    subscribe(handler, { name, ...options } = {}) {
+      const path = subscription(name ?? `temporary-${crypto.randomUUID()}`)
+      return startConsumer({
+        path,
+        format,
+        handle: plain(handler),
+        options,
+        isTemporary: name === undefined,
+      })
+    },
+    async unsubscribe(name) {
+      await post(`${subscription(name)}/delete`, {})
+    },
+    deadLetters: (name) => deadLetters(subscription(name), format),
+    redrive: (name) => redrive(subscription(name)),
+  }
+}
+
+export function stream(name, { format } = {}) {
+  const path = pathOf('streams', name)
+  const group = (name) => path + pathOf('groups', name)
+  return {
+    async create({ partitions, config }) {
+      await post(`${path}/create`, { partitions, config })
+    },
+    append: senderTo(`${path}/append`, format),
+    read: (options) => replay(path, format, options),
+    consume: (name, handler, options) =>
+      startConsumer({
+        path: group(name),
+        format,
+        handle: plain(handler),
+        options,
+        isOrdered: true,
+      }),
+    async seek(name, to, { partition } = {}) {
+      await post(`${group(name)}/seek`, { to: positionOf(to), partition })
+    },
+  }
+}
+
+function senderTo(path, format) {
+  const sender = new Sender(path)
+  return async (value, { confirm = true, ...options } = {}) =>
+    sender.send(encode(value, options, format), confirm)
+}
+
+function plain(handler) {
+  return (value, message) => handler(value, message)
+}
+
+function responder(path, format, handler) {
+  return async (value, message, { replyTo, transport }) => {
+    if (replyTo === undefined) return handler(value, message)
+    try {
+      const reply = encode((await handler(value, message)) ?? null, {}, format)
+      await transport.post(`${path}/reply`, { replyTo, message: reply })
+    } catch (cause) {
+      // An error of a call that the handler has made is not its answer.
+      const isAnswer = cause instanceof CallError && cause.method === undefined
+      const error = isAnswer ? cause.message : 'The responder has failed; its error is in its log.'
+      await transport.post(`${path}/reply`, { replyTo, error })
+      if (!isAnswer) throw cause
+    }
+  }
+}
+
+async function* replay(path, format, { from: start = 'earliest', partition: only } = {}) {
+  const { partitions } = await post(`${path}/create`, {})
+  for (const partition of only === undefined ? partitions.keys() : [only]) {
+    const endOffset = partitions[partition]?.endOffset
+    let from = positionOf(start)
+    do {
+      const { messages, nextOffset } = await post(`${path}/read`, { partition, from, max: 1_000 })
+      for (const message of messages) if (message.offset < endOffset) yield decode(message, format)
+      from = messages.length === 0 ? endOffset : nextOffset
+    } while (from < endOffset)
+  }
+}
+
+async function deadLetters(path, format) {
+  const { messages } = await post(`${path}/dead-letters`, {})
+  return messages.map((message) => {
+    const { key, headers, timestampMs } = decode({ ...message, value: null }, format)
+    const { error, attempts } = message
+    return { value: valueOrUndefined(message, format), key, headers, timestampMs, error, attempts }
+  })
+}
+
+/** A value that no consumer can read is a common reason for a dead letter. */
+function valueOrUndefined(message, format) {
+  try {
+    return decode(message, format).value
+  } catch {
+    return undefined
+  }
+}
+
+async function redrive(path) {
+  return (await post(`${path}/redrive`, {})).count
+}
+
+async function post(path, body) {
+  return currentTransport().post(path, body)
+}
+
+function pathOf(kind, name) {
+  return `/${kind}/${encodeURIComponent(name)}`
+}

@@ -1,0 +1,239 @@
+/**
+ * The operations of the messaging service in memory, for unit tests. `test/conformance` holds it to
+ * what the service does. A stream has one partition here, and no back-off is waited for in `idle`.
+ */
+import { setImmediate as turn } from 'node:timers/promises'
+import { messagingError } from './messaging-transport.js'
+
+const PATH = /^\/(\w+)\/([^/]+)(?:\/\w+\/([^/]+))?\/([^/]+)$/
+const NAME = /^[\w.-]{1,249}$/
+const MESSAGE_BYTES_MAX = 1_024 ** 2
+
+export class MemoryMessaging {
+  consumers = new Set()
+  /** By kind and name: its messages, and its subscriptions or groups. */
+  #logs = new Map()
+  #replies = new Map()
+  #wakers = new Set()
+
+  async post(path, given, signal) {
+    const [, kind, name, consumer = '', operation] = PATH.exec(path)
+    if (!NAME.test(name)) throw refusal('invalid-name', `'${name}' is no name for a ${kind}`)
+    const key = `${kind}/${name}`
+    if (!this.#logs.has(key)) this.#logs.set(key, { kind, messages: [], readers: new Map() })
+    const log = this.#logs.get(key)
+    const body = JSON.parse(JSON.stringify(given))
+    if (operation === 'receive') return this.#receive(readerOf(log, consumer, body), body, signal)
+    const answer = this.#run(log, consumer, operation, body)
+    this.#wake()
+    return answer
+  }
+
+  /** Resolves when the running consumers have handled all there is, or given it up. */
+  async idle() {
+    for (let quietTurns = 0; quietTurns < 2; await turn()) {
+      const readers = [...this.#logs.values()].flatMap(({ readers }) => [...readers.values()])
+      for (const reader of readers) reader.skipBackoff()
+      this.#wake()
+      quietTurns = readers.some((reader) => reader.isBusy) ? 0 : quietTurns + 1
+    }
+  }
+
+  async stop() {
+    await Promise.all([...this.consumers].map((consumer) => consumer.stop()))
+  }
+
+  #run(log, consumer, operation, body) {
+    const { messages, readers } = log
+    switch (operation) {
+      case 'send':
+      case 'publish':
+      case 'append':
+        return { positions: append(log, body.messages) }
+      case 'request':
+        return this.#request(log, body)
+      case 'reply':
+        return this.#replies.get(body.replyTo)?.(body)
+      case 'create':
+        return { partitions: [{ startOffset: 0, endOffset: messages.length }] }
+      case 'read': {
+        const from = offsetOf(log, body.from)
+        if (from > messages.length) throw refusal('offset-out-of-range', `no offset ${from} yet`)
+        return { messages: messages.slice(from), nextOffset: messages.length }
+      }
+      case 'seek':
+        return readerOf(log, consumer, body).seek(offsetOf(log, body.to))
+      case 'delete':
+        return readers.delete(consumer)
+      case 'dead-letters':
+        return { messages: readers.get(consumer)?.dead ?? [] }
+      case 'redrive':
+        return { count: readers.get(consumer)?.redrive() ?? 0 }
+      case 'ack':
+      case 'nack':
+        return readers.get(consumer)?.settle(body.receipts, operation === 'ack', body.error)
+      // A consumer in the same process cannot die, so nothing times out.
+      case 'extend':
+        return {}
+    }
+  }
+
+  async #receive(reader, request, signal) {
+    reader.waiting++
+    let messages = reader.take(request, this.#replies)
+    while (messages.length === 0 && request.waitMs > 0 && !signal.aborted) {
+      const { promise, resolve } = Promise.withResolvers()
+      const timer = setTimeout(resolve, reader.nextDueInMs).unref()
+      this.#wakers.add(resolve)
+      signal.addEventListener('abort', resolve)
+      await promise
+      clearTimeout(timer)
+      this.#wakers.delete(resolve)
+      signal.removeEventListener('abort', resolve)
+      if (!signal.aborted) messages = reader.take(request, this.#replies)
+    }
+    // A handler that loops through messages must not starve the timers of its test.
+    await turn()
+    reader.waiting--
+    return { messages }
+  }
+
+  #request(log, { message, timeoutMs = 10_000 }) {
+    const replyTo = crypto.randomUUID()
+    append(log, [{ ...message, replyTo }])
+    const { promise, resolve, reject } = Promise.withResolvers()
+    const late = refusal('timeout', `No consumer replied in ${timeoutMs} ms.`)
+    const timer = setTimeout(reject, timeoutMs, late)
+    this.#replies.set(replyTo, ({ message, error }) =>
+      message === undefined ? reject(refusal('failed', error)) : resolve({ message }),
+    )
+    return promise.finally(() => {
+      clearTimeout(timer)
+      this.#replies.delete(replyTo)
+    })
+  }
+
+  #wake() {
+    for (const wake of this.#wakers) wake()
+  }
+}
+
+/** A queue's consumers, a subscription or a consumer group. */
+class Reader {
+  /** How many consumers are in `receive`. */
+  waiting = 0
+  dead = []
+  #log
+  #next
+  /** What is delivered, with an infinite `dueMs`, or waits to be delivered again. */
+  #unacked = []
+  #policy = {}
+
+  constructor(log, next) {
+    this.#log = log
+    this.#next = next
+  }
+
+  get isBusy() {
+    const hasWork = this.#unacked.length > 0 || this.#next < this.#log.messages.length
+    return this.#unacked.some(isDelivered) || (hasWork && this.waiting > 0)
+  }
+
+  get nextDueInMs() {
+    return Math.min(60_000, ...this.#unacked.map(({ dueMs }) => dueMs - Date.now()))
+  }
+
+  take({ max, delivery, maxAttempts = 5, backoffMs = 1_000 }, replies) {
+    const isOrdered = this.#log.kind === 'streams'
+    this.#policy = { maxAttempts: isOrdered ? Number.POSITIVE_INFINITY : maxAttempts, backoffMs }
+    const isDue = ({ dueMs }) => dueMs <= Date.now()
+    if (isOrdered && !this.#unacked.every(isDue)) return []
+    const taken = this.#unacked.filter(isDue).slice(0, max)
+    while (taken.length < max && this.#next < this.#log.messages.length) {
+      const message = this.#log.messages[this.#next++]
+      if (message.replyTo !== undefined && !replies.has(message.replyTo)) continue
+      taken.push({ message, attempt: 0 })
+      if (delivery !== 'at-most-once') this.#unacked.push(taken.at(-1))
+    }
+    return taken.map((entry) => {
+      const receipt = crypto.randomUUID()
+      Object.assign(entry, { receipt, attempt: entry.attempt + 1, dueMs: Number.POSITIVE_INFINITY })
+      return { ...entry.message, receipt, attempt: entry.attempt }
+    })
+  }
+
+  settle(receipts, isDone, error) {
+    for (const receipt of receipts) {
+      const at = this.#unacked.findIndex((entry) => entry.receipt === receipt)
+      if (at < 0) continue
+      const isOrdered = this.#log.kind === 'streams'
+      if (isDone) this.#unacked.splice(isOrdered ? 0 : at, isOrdered ? at + 1 : 1)
+      else this.#fail(at, error)
+    }
+  }
+
+  seek(offset) {
+    this.#next = offset
+    this.#unacked = []
+  }
+
+  redrive() {
+    const letters = this.dead.splice(0)
+    this.#unacked.push(...letters.map((message) => ({ message, attempt: 0, dueMs: 0 })))
+    return letters.length
+  }
+
+  skipBackoff() {
+    for (const entry of this.#unacked) if (!isDelivered(entry)) entry.dueMs = 0
+  }
+
+  #fail(at, error) {
+    const entry = this.#unacked[at]
+    const { message, attempt } = entry
+    entry.dueMs = Date.now() + this.#policy.backoffMs * 2 ** Math.min(attempt - 1, 8)
+    if (this.#log.kind === 'streams') {
+      this.#next = message.offset + 1
+      this.#unacked = [entry]
+    } else if (attempt >= this.#policy.maxAttempts) {
+      this.#unacked.splice(at, 1)
+      this.dead.push({ ...message, error, attempts: attempt })
+    }
+  }
+}
+
+function isDelivered({ dueMs }) {
+  return dueMs === Number.POSITIVE_INFINITY
+}
+
+function readerOf(log, name, { from = 'earliest' }) {
+  const next = () => (log.kind === 'topics' ? log.messages.length : offsetOf(log, from))
+  if (!log.readers.has(name)) log.readers.set(name, new Reader(log, next()))
+  return log.readers.get(name)
+}
+
+function append(log, messages) {
+  for (const { value, encoding, headers = {} } of messages) {
+    if (Buffer.byteLength(value ?? '', encoding) > MESSAGE_BYTES_MAX) {
+      throw refusal('too-large', `A message has at most ${MESSAGE_BYTES_MAX} bytes.`)
+    }
+    if (Object.keys(headers).some((name) => name.startsWith('aether-'))) {
+      throw refusal('invalid', 'The name of a header must not begin with aether-.')
+    }
+  }
+  return messages.map((message) => {
+    const position = { partition: 0, offset: log.messages.length }
+    log.messages.push({ ...message, ...position, timestampMs: Date.now() })
+    return position
+  })
+}
+
+function offsetOf({ messages }, position) {
+  if (typeof position === 'number') return position
+  if (position === 'earliest') return 0
+  const at = messages.findIndex(({ timestampMs }) => timestampMs >= position.timestampMs)
+  return at < 0 ? messages.length : at
+}
+
+function refusal(kind, detail) {
+  return messagingError({ kind, detail })
+}
