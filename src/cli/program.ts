@@ -14,6 +14,7 @@ import type { DeployFlags } from './commands/deploy/deploy.ts'
 import { defineFiles } from './commands/files/files.ts'
 import { defineLifecycle } from './commands/lifecycle/command.ts'
 import { defineLogin } from './commands/login/command.ts'
+import { defineMessaging } from './commands/messaging/messaging.ts'
 import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
@@ -104,6 +105,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
   defineRepo(program, run)
   defineMirror(program, run)
   defineCache(program, run)
+  defineMessaging(program, run)
   defineFiles(program, run)
   definePlatform(program, run)
   defineRoute(program, run)

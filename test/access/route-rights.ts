@@ -190,6 +190,14 @@ export const ADMIN_METHODS = {
   'caching/list': ADMIN,
   'caching/stats': ADMIN,
   'http-routing/traffic': ADMIN,
+  'messaging/dead-letters': ADMIN,
+  'messaging/delete': ADMIN,
+  'messaging/list': ADMIN,
+  'messaging/purge': ADMIN,
+  'messaging/redrive': ADMIN,
+  'messaging/send': ADMIN,
+  'messaging/stats': ADMIN,
+  'messaging/tail': ADMIN,
 }
 
 /** Outside `/api/v1`, where no document lists the routes. Limited rights are on `com.acme.shop`. */

@@ -1,0 +1,148 @@
+import { buffer } from 'node:stream/consumers'
+import type { Infer } from '../../../api-types/endpoint.ts'
+import {
+  deleteDestination,
+  getDestination,
+  listDeadLetters,
+  listDestinations,
+  MESSAGING,
+  type MessagingKind,
+  redriveDeadLetters,
+  type StoredMessage,
+  sendMessages,
+  tailMessages,
+} from '../../../api-types/messaging.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { err, ok } from '../../../base/result.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { decodeUserText } from '../../input/user-text.ts'
+import { badUsage } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+
+export type KindFlag = { readonly kind?: Infer<typeof MessagingKind> }
+export type TailFlags = KindFlag & { readonly count: number; readonly follow?: true }
+export type SendFlags = KindFlag & { readonly key?: string }
+export type SubscriptionFlags = KindFlag & { readonly subscription?: string }
+
+/** `aether messaging list` */
+export async function list(session: Session): Outcome {
+  const listed = await callAdmin(session, MESSAGING, listDestinations, {})
+  if (!listed.ok) return listed
+  const { destinations, unavailable } = listed.value
+  const rows = destinations.map(({ blueprint, name, kind, depth, lag, deadLetters, sizeBytes }) => {
+    const figures = [depth, lag, deadLetters].map(String)
+    return [`${blueprint}/${name}`, kind, ...figures, showBytes(sizeBytes)]
+  })
+  const table = plainTable(['name', 'kind', 'depth', 'lag', 'dead letters', 'size'], rows)
+  const lines = unavailable.map((name) => `The messages of ${name} cannot be reached just now.`)
+  if (rows.length > 0) lines.unshift(table)
+  return ok({ data: listed.value, text: lines.join('\n') || 'Nothing is in use yet.' })
+}
+
+/** `aether messaging stats orders` */
+export async function stats(name: string, flags: KindFlag, session: Session): Outcome {
+  const found = await callAdmin(session, MESSAGING, getDestination, { name, ...flags })
+  if (!found.ok) return found
+  const { blueprint, kind, depth, sizeBytes, offsets, consumers, config } = found.value
+  const title = `The ${kind} ${blueprint}/${found.value.name}`
+  const partitions = offsets.map(({ startOffset, endOffset, sizeBytes }, index) => {
+    return [`${index}`, `${startOffset}`, `${endOffset}`, showBytes(sizeBytes)]
+  })
+  const readers = consumers.map(({ name, blueprint, lag, inFlight, deadLetters }) => {
+    return [name || '-', blueprint, ...[lag, inFlight, deadLetters].map(String)]
+  })
+  const consumer = { queue: 'consumers', topic: 'subscription', stream: 'group' }[kind]
+  const parts = [
+    `${title} has ${counted(depth, 'message')} in ${showBytes(sizeBytes)}.`,
+    readers.length === 0
+      ? 'Nobody consumes it yet.'
+      : plainTable([consumer, 'blueprint', 'lag', 'in flight', 'dead letters'], readers),
+  ]
+  if (kind === 'stream') {
+    parts.push(plainTable(['partition', 'first offset', 'next offset', 'size'], partitions))
+    parts.push(plainTable(['setting', 'value'], Object.entries(config)))
+  }
+  return ok({ data: found.value, text: parts.join('\n\n') })
+}
+
+/** `aether messaging tail orders --follow`, which with `--json` prints a line for each message. */
+export async function tail(name: string, flags: TailFlags, session: Session): Outcome {
+  const { follow, ...input } = flags
+  let read = await callAdmin(session, MESSAGING, tailMessages, { name, ...input })
+  if (read.ok && !follow) {
+    const { messages } = read.value
+    return ok({ data: { messages }, text: messages.map(lineOf).join('\n') || 'It is empty.' })
+  }
+  while (read.ok) {
+    const { messages, next: from } = read.value
+    const lines = messages.map((it) => `${session.json ? JSON.stringify(it) : lineOf(it)}\n`)
+    await new Promise((resolve) => session.surroundings.stdout.write(lines.join(''), resolve))
+    read = await callAdmin(session, MESSAGING, tailMessages, { name, ...input, from })
+  }
+  return read
+}
+
+/** `aether messaging send orders '{"id":7}'` */
+export async function send(
+  name: string,
+  given: string | undefined,
+  flags: SendFlags,
+  session: Session,
+): Outcome {
+  const { stdin } = session.surroundings
+  if (given === undefined && stdin.isTTY) {
+    return err(badUsage('the message is missing', 'Give it after the name, or on stdin.'))
+  }
+  const value = given ?? decodeUserText(await buffer(stdin)).replace(/\r?\n$/, '')
+  const sent = await callAdmin(session, MESSAGING, sendMessages, { name, value, ...flags })
+  if (!sent.ok) return sent
+  const { partition, offset } = sent.value
+  const text = `Sent to ${sent.value.name}: partition ${partition}, offset ${offset}.`
+  return ok({ data: sent.value, text })
+}
+
+/** `aether messaging dead-letters jobs` */
+export async function deadLetters(
+  name: string,
+  flags: SubscriptionFlags,
+  session: Session,
+): Outcome {
+  const found = await callAdmin(session, MESSAGING, listDeadLetters, { name, ...flags })
+  if (!found.ok) return found
+  const lines = found.value.messages.map(({ subscription, error, ...message }) => {
+    return `${lineOf(message)}\n  ${plain(subscription ? `${subscription}: ${error}` : error)}`
+  })
+  return ok({ data: found.value, text: lines.join('\n') || 'There are no dead letters.' })
+}
+
+/** `aether messaging redrive jobs` */
+export async function redrive(name: string, flags: SubscriptionFlags, session: Session): Outcome {
+  const done = await callAdmin(session, MESSAGING, redriveDeadLetters, { name, ...flags })
+  if (!done.ok) return done
+  const text = `Delivering ${counted(done.value.count, 'dead letter')} of ${done.value.name} again.`
+  return ok({ data: done.value, text })
+}
+
+/** `aether messaging delete orders` */
+export async function remove(name: string, flags: KindFlag, session: Session): Outcome {
+  const done = await callAdmin(session, MESSAGING, deleteDestination, { name, ...flags })
+  return done.ok ? ok({ data: done.value, text: `Deleted ${done.value.name}.` }) : done
+}
+
+function lineOf(message: Infer<typeof StoredMessage>): string {
+  const { timestampMs, partition, offset, key, value, encoding } = message
+  const fields = [
+    new Date(timestampMs).toJSON() ?? `${timestampMs}`,
+    `${partition}:${offset}`,
+    encoding && `(${encoding})`,
+    key !== undefined && `key=${key}`,
+    value ?? '(null)',
+  ]
+  return plain(fields.filter(Boolean).join('  '))
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`
+}

@@ -1,0 +1,56 @@
+import { type Command, Option } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+import { numberFlag } from '../../input/number-flag.ts'
+import type { KindFlag, SendFlags, SubscriptionFlags, TailFlags } from './messaging-admin.ts'
+
+/** Adds `aether messaging …`. `run` executes the commands that call a server. */
+export function defineMessaging(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  const messaging = program
+    .command('messaging')
+    .description('look after queues, topics and streams (administrators only)')
+  const named = (usage: string, description: string) => {
+    const kind = new Option('--kind <kind>', 'for a new name, or one that has several')
+    const command = messaging.command(usage).description(description)
+    return command.addOption(kind.choices(['queue', 'topic', 'stream']))
+  }
+  messaging
+    .command('list')
+    .description('show all with their depth, lag and dead letters')
+    .action(() => run(async (session) => (await admin()).list(session)))
+  named('stats <name>', 'show partitions and consumers; name it orders or shop/orders').action(
+    (name: string, flags: KindFlag) =>
+      run(async (session) => (await admin()).stats(name, flags, session)),
+  )
+  named('tail <name>', 'print the last messages, without consuming them')
+    .option('-n, --count <number>', 'how many', numberFlag(0, 1_000), 10)
+    .option('-f, --follow', 'keep printing until Ctrl-C')
+    .action((name: string, flags: TailFlags) =>
+      run(async (session) => (await admin()).tail(name, flags, session)),
+    )
+  named('send <name> [value]', 'send a message; without a value, what stdin has')
+    .option('--key <key>', 'messages with the same key go to the same partition')
+    .action((name: string, value: string | undefined, flags: SendFlags) =>
+      run(async (session) => (await admin()).send(name, value, flags, session)),
+    )
+  named('dead-letters <name>', 'print the oldest dead letters with their errors')
+    .option('--subscription <name>', 'only those of this subscription to a topic')
+    .action((name: string, flags: SubscriptionFlags) =>
+      run(async (session) => (await admin()).deadLetters(name, flags, session)),
+    )
+  named('redrive <name>', 'deliver the dead letters again')
+    .option('--subscription <name>', 'only those of this subscription to a topic')
+    .action((name: string, flags: SubscriptionFlags) =>
+      run(async (session) => (await admin()).redrive(name, flags, session)),
+    )
+  named('delete <name>', 'delete it with all its messages').action(
+    (name: string, flags: KindFlag) =>
+      run(async (session) => (await admin()).remove(name, flags, session)),
+  )
+}
+
+function admin(): Promise<typeof import('./messaging-admin.ts')> {
+  return import('./messaging-admin.ts')
+}
