@@ -1,0 +1,115 @@
+/** Processes of the service without their sockets, on the stores of a node with a disk twin. */
+import { randomBytes } from 'node:crypto'
+import { runOperation } from '../../src/messaging/api/routes.ts'
+import { Brokers } from '../../src/messaging/brokers.ts'
+import { BlockCache } from '../../src/messaging/log/block-cache.ts'
+import { TailBudget } from '../../src/messaging/log/tail-budget.ts'
+import { decodeRecords, encodeBatch, splitBatches } from '../../src/messaging/records/index.ts'
+import { sharesOf } from '../../src/messaging/shares.ts'
+import { ContextNode } from '../context/fixture.ts'
+import { VirtualClock } from '../twin/clock.ts'
+
+export const DEFAULTS = {
+  quota: 2 ** 30,
+  retention: 7 * 86_400_000,
+  retentionBytes: 2 ** 30,
+  partitions: 1,
+}
+const SILENT = { info() {}, warn() {}, error() {} }
+const STAYS = { isGone: false, onGone: () => () => {} }
+
+export class World {
+  readonly timers = new VirtualClock()
+  nowMs = Date.UTC(2026, 0)
+  /** Stands between the service and the map: `write` makes the write. */
+  intercept = (write) => write()
+  readonly keys = new Set<string>()
+  node: ContextNode
+  space
+
+  static async open(): Promise<World> {
+    const world = new World()
+    world.node = await ContextNode.open()
+    world.space = world.node.inside.map.space('logs')
+    return world
+  }
+
+  /** A new process that takes itself for the owner of these blueprints. */
+  process(blueprints = { shop: {} }): Brokers {
+    const { blobs } = this.node.inside
+    const brokers = new Brokers({
+      space: {
+        get: (...args) => this.space.get(...args),
+        scan: (...args) => this.space.scan(...args),
+        write: (key, ...args) => {
+          this.keys.add(key)
+          return this.intercept(() => this.space.write(key, ...args))
+        },
+      },
+      blobs,
+      blocks: new BlockCache(blobs),
+      tails: new TailBudget(),
+      clock: { nowMs: () => this.nowMs },
+      timers: this.timers,
+      logger: SILENT,
+      newRequestId: () => crypto.randomUUID(),
+      newId: () => randomBytes(16).toString('hex'),
+    })
+    const entries = Object.entries(blueprints)
+    const settings = new Map(entries.map(([name, it]) => [name, { ...DEFAULTS, ...it }]))
+    brokers.assign({ settings, shares: sharesOf(settings).shares })
+    return brokers
+  }
+
+  /** The broker of `shop` in a new process, which takes over from the one before. */
+  async takeOver(settings = {}) {
+    return got(await this.process({ shop: settings }).get('shop'))
+  }
+
+  /** The sort keys of all entries that the service has in the map. */
+  async entries(): Promise<string[]> {
+    const pages = await Promise.all([...this.keys].map((key) => this.space.scan(key, '')))
+    return pages.flatMap(({ value }) => value.entries.map(({ sortKey }) => sortKey))
+  }
+}
+
+/** The value of a result that has to be ok. */
+export function got(result) {
+  if (!result.ok) throw new Error(JSON.stringify(result.error))
+  return result.value
+}
+
+/** An operation of the HTTP interface; resolves with its answer or its refusal. */
+export async function call(broker, path: string, body = {}) {
+  const answer = await runOperation(broker, `/v1${path}`, body, STAYS)
+  return answer.ok ? answer.value : answer.error
+}
+
+export async function logOf(broker, name = 't') {
+  return got(await broker.ensureTopic(name)).partitions[0]
+}
+
+/** A record is a value, or `{ key, value, timestampMs }`. */
+export function batchOf(records, options = {}): Uint8Array {
+  const bytesOf = (text) => (text === null ? null : Buffer.from(text))
+  const made = records.map((record) => {
+    const { key = null, value, timestampMs = 1 } = record.length ? { value: record } : record
+    return { key: bytesOf(key), value: bytesOf(value), headers: [], timestampMs }
+  })
+  return encodeBatch(made, options)
+}
+
+/** As `<offset> <key> <start of the value>`. */
+export async function readAll(log, from = log.startOffset, maxBytes = 1_024 ** 2) {
+  const lines: string[] = []
+  const textOf = (bytes) => (bytes === null ? '-' : `${Buffer.from(bytes.subarray(0, 8))}`.trim())
+  for (let next = from; next < log.endOffset; ) {
+    const batches = got(await log.read(next, maxBytes)).flatMap(splitBatches)
+    const records = batches.flatMap(decodeRecords).filter(({ offset }) => offset >= next)
+    lines.push(
+      ...records.map(({ offset, key, value }) => `${offset} ${textOf(key)} ${textOf(value)}`),
+    )
+    next = records.at(-1).offset + 1
+  }
+  return lines
+}
