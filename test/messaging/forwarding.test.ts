@@ -1,0 +1,106 @@
+/** Two processes of the service with their listeners, in a cluster that has TLS. */
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { ApiServer } from '../../src/messaging/api/server.http.ts'
+import { Listener } from '../../src/messaging/listener.tcp.ts'
+import { Logins } from '../../src/messaging/logins.ts'
+import { Ownership } from '../../src/messaging/ownership.ts'
+import { Peers } from '../../src/messaging/peers.http.ts'
+import { Router } from '../../src/messaging/router.driver.ts'
+import { postMessaging } from '../fixture/messaging.ts'
+import { freePort } from '../fixture/port.ts'
+import { DEFAULTS, got, World } from './fixture.ts'
+
+const pem = (name: string) =>
+  readFileSync(join(import.meta.dirname, '../fixture/tls', name), 'utf8')
+const pairOf = (name: string) => ({ certificate: pem(`${name}.pem`), key: pem(`${name}.key`) })
+const TLS = {
+  cluster: { ...pairOf('node'), authority: pem('authority.pem') },
+  http: pairOf('localhost'),
+}
+const FEED = { identify: () => ({ kind: 'application', blueprint: 'shop' }), disconnectedMs: 0 }
+
+let world: World
+const processes = []
+
+async function startProcess(boot: string) {
+  const [brokers, peers, logins] = [world.process({}), new Peers(boot), new Logins(FEED)]
+  const router = new Router(brokers, peers, FEED)
+  const greet = (socket, { blueprint }, note) =>
+    socket.write(`${blueprint} ${note} ${socket.encrypted}`)
+  const api = new ApiServer({ router, brokers, logins, peers, kafka: { acceptForwarded: greet } })
+  const listener = new Listener({ http: (socket) => api.accept(socket) })
+  const port = await freePort()
+  await listener.listen([{ host: '127.0.0.1', port }])
+  const address = `127.0.0.1:${port}`
+  const post = (path: string, body = {}) => postMessaging(address, ':token', path, body)
+  return { boot, address, peers, logins, router, listener, post }
+}
+
+/** `owner` is the index of a process. */
+function place(owner: number): void {
+  const members = processes.map(({ boot, address }) => {
+    return { node: boot, boot, status: { boot, address, features: ['tls'] } }
+  })
+  const blueprints = { shop: { settings: DEFAULTS } }
+  const view = {
+    peerSecret: 's',
+    tls: TLS,
+    blueprints,
+    members,
+    placement: { members, rows: [`${owner}`] },
+  }
+  for (const { boot, peers, logins, router, listener } of processes) {
+    logins.use(['shop'])
+    peers.use(view)
+    listener.useTls(TLS)
+    router.use(new Ownership(view, boot))
+  }
+}
+
+beforeEach(async () => {
+  world = await World.open()
+  processes.push(await startProcess('a'), await startProcess('b'))
+  place(0)
+})
+
+afterEach(async () => {
+  for (const { listener, router } of processes.splice(0)) {
+    router.use(undefined)
+    listener.stopListening()
+    listener.closeConnections()
+  }
+  await world.node.close()
+})
+
+test('requests reach the owner, and a long poll ends when that changes', async () => {
+  const [a, b] = processes
+  await b.post('/queues/q/send', { messages: [{ value: 'one' }] })
+  expect((await a.post('/queues/q/receive')).messages).toMatchObject([{ value: 'one' }])
+  const polling = b.post('/queues/empty/receive', { waitMs: 30_000 })
+  await expect.poll(async () => (await a.post('/list')).destinations.length).toBe(2)
+  place(1)
+  expect([200, 503]).toContain((await polling).status)
+  expect(await a.post('/queues/q/stats')).toMatchObject({ status: 200, depth: 1 })
+})
+
+test('a Kafka connection is forwarded over TLS, and cut when the owner changes', async () => {
+  const { socket } = got(await processes[1].router.route('shop', 'höst:1'))
+  expect(`${await once(socket, 'data')}`).toBe('shop höst:1 true')
+  place(1)
+  await once(socket, 'close')
+  expect(got(await processes[1].router.route('shop', '')).kind).toBe('local')
+})
+
+test('a process without the secret of the service is no peer', async () => {
+  const stranger = new Peers('c')
+  stranger.use({ peerSecret: 'guessed', tls: TLS })
+  const owner = { ...processes[0], features: ['tls'] }
+  const { signal } = new AbortController()
+  expect((await stranger.post(owner, { blueprint: 'shop', path: '/v1/list' }, signal)).ok).toBe(
+    false,
+  )
+  expect((await stranger.tunnel(owner, 'shop', '', signal)).ok).toBe(false)
+})
