@@ -23,6 +23,7 @@ import { defineSliceCommands } from './commands/slice/command.ts'
 import { defineStorage } from './commands/storage/command.ts'
 import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
+import { collect } from './input/collect.ts'
 import { numberFlag } from './input/number-flag.ts'
 import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
 
@@ -64,7 +65,7 @@ function commandIn(program: Command, args: readonly string[]): string {
   return words.join(' ')
 }
 
-type GlobalFlags = { server?: string; token?: string; repository?: string; json?: boolean }
+type GlobalFlags = { server?: string; token?: string; repository?: string[]; json?: boolean }
 
 type Work = (session: Session) => Outcome
 
@@ -74,7 +75,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
     .description('A Maven repository that runs what you deploy to it.')
     .option('--server <url>', `URL of the server (AETHER_SERVER, ${DEFAULT_SERVER})`)
     .option('--token <token>', 'access token; safer in AETHER_TOKEN')
-    .option('--repository <name>', 'repository (default: releases, snapshots or public)')
+    .option('--repository <name>', 'repository (default: releases, snapshots or public)', collect)
     .option('--json', 'print one JSON document')
     .exitOverride()
     .configureOutput({
@@ -238,9 +239,10 @@ async function openSession(
   if (token !== undefined && !/^[\x21-\x7e]+$/.test(token)) {
     return err(badUsage('the token contains invalid characters'))
   }
-  const repository = flags.repository
-  if (repository !== undefined && !/^[a-z0-9][a-z0-9_-]*$/.test(repository)) {
-    return err(badUsage(`"${repository}" is not a valid name of a repository`))
+  const repositories = flags.repository ?? []
+  const invalid = repositories.find((name) => !/^[a-z0-9][a-z0-9_-]*$/.test(name))
+  if (invalid !== undefined) {
+    return err(badUsage(`"${invalid}" is not a valid name of a repository`))
   }
   const { Server } = await import('./client/server.ts')
   const notice = (text: string) => void stderr.write(`aether: ${text}\n`)
@@ -254,7 +256,8 @@ async function openSession(
       notice('your sign-in has ended: aether login')
     if (isStale) server = new Server(url.value, undefined, notice)
   }
-  return ok({ server, repository, surroundings, json: flags.json === true })
+  const repository = repositories.at(-1)
+  return ok({ server, repository, repositories, surroundings, json: flags.json === true })
 }
 
 function parseServer(text: string): Result<string, Failure> {

@@ -6,8 +6,10 @@ import type { Server } from './server.ts'
 
 export type Session = {
   readonly server: Server
-  /** `--repository`, when given. */
+  /** The last `--repository`, when given. */
   readonly repository: string | undefined
+  /** Each `--repository`, for the commands that take several. */
+  readonly repositories: readonly string[]
   readonly surroundings: Surroundings
   /** `--json` was given: stdout is for one document. */
   readonly json: boolean

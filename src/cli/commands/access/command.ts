@@ -1,6 +1,7 @@
 import { Argument, type Command, Option } from 'commander'
 import type { Role } from '../../../api-types/tokens.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { collect } from '../../input/collect.ts'
 import type { GrantFlags } from './grants.ts'
 import type { TokenFlags } from './tokens.ts'
 import type { TrustFlags } from './trust.ts'
@@ -131,8 +132,4 @@ function withGrant(command: Command): Command {
     .argument('<who>', who)
     .addArgument(action.choices(['read', 'deploy', 'delete', 'admin', 'administer']))
     .option('--group <groupId>', 'only this group and those below it', collect)
-}
-
-function collect(value: string, earlier: readonly string[] = []): string[] {
-  return [...earlier, value]
 }

@@ -94,7 +94,10 @@ function grantOf(
   { group: [group, other] = [], what }: GrantFlags,
   session: Session,
 ): Result<Grant, Failure> {
-  if (other !== undefined) return err(badUsage('a grant has one --group', 'Make one for each.'))
+  if (other !== undefined || session.repositories.length > 1) {
+    const flag = other === undefined ? '--repository' : '--group'
+    return err(badUsage(`a grant has one ${flag}`, 'Make one for each.'))
+  }
   const { repository = session.repository, groupId = group } = targetOf(what)
   const named = action === 'admin' ? 'administer' : action
   return checkUsage(Grant, { subject, action: named, repository, groupId })

@@ -11,7 +11,7 @@ export type RoleFlags = {
 }
 
 export function scopedRoleOf({ role, group, blueprint }: RoleFlags, session: Session): ScopedRole {
-  const repositories = session.repository === undefined ? undefined : [session.repository]
+  const repositories = session.repositories.length === 0 ? undefined : [...session.repositories]
   return { role, repositories, groupIds: group, blueprint }
 }
 

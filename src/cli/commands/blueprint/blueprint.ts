@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import type { Outcome, Session } from '../../client/session.ts'
+import { collect } from '../../input/collect.ts'
 import { numberFlag, percentage } from '../../input/number-flag.ts'
 import type { RunFlags } from '../run/run.ts'
 
@@ -38,7 +39,11 @@ function defineRun(program: Command, run: Run): void {
     .option('--name <name>', 'of the blueprint and the path (default: the name of the jar)')
     .option('--memory <size>', 'memory limit, such as 512MB')
     .option('--health <path>', 'path that answers with 2xx when the program is ready')
-    .option('--route <route>', 'such as / or shop.example/; repeatable (default: /<name>/)', append)
+    .option(
+      '--route <route>',
+      'such as / or shop.example/; repeatable (default: /<name>/)',
+      collect,
+    )
     .option('--keep-prefix', 'pass on the whole path, to a program with its own context path')
     .option('--classpath <pom>', 'for a thin jar: add the dependencies that its POM declares')
     .option('--no-port', 'for a worker that opens no port')
@@ -56,10 +61,6 @@ function defineRun(program: Command, run: Run): void {
       }
       return run(async (session) => (await import('../run/run.ts')).run(jar, args, flags, session))
     })
-}
-
-function append(value: string, earlier: readonly string[] = []): readonly string[] {
-  return [...earlier, value]
 }
 
 function defineBlueprint(program: Command, run: Run): void {

@@ -22,6 +22,12 @@ test('create asks for the least when nothing is said', async () => {
   expect(JSON.parse(`${server.requests[0]?.body}`)).toEqual({ name: 'ci', role: 'read' })
 })
 
+test('create asks for each repository that is named', async () => {
+  const { server, run } = await answering({ ...CI, token: 'aether_new' })
+  await run(['create', 'ci', '--repository', 'releases', '--repository', 'snapshots'])
+  expect(JSON.parse(`${server.requests[0]?.body}`).repositories).toEqual(['releases', 'snapshots'])
+})
+
 test('list shows a table', async () => {
   const { run } = await answering({ tokens: [{ name: 'admin', role: 'admin' }, CI] })
   expect(await run(['list'])).toEqual({
