@@ -8,6 +8,8 @@ import { blobOf, blobStoreConformance, inPieces, readAll } from '../conformance/
 import { BUCKET, SERVERS, startStore } from './fixture.ts'
 
 const MIB = 1_024 * 1_024
+/** On a busy machine a sweep rests for twenty times as long as it has read. */
+const SWEEP = { interval: 20, timeout: 120_000 }
 const CACHE = '/data/chunk-cache'
 
 describe.each(SERVERS)('chunks in %s', (server) => {
@@ -43,7 +45,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
       settings,
       onDisks,
       keys: () => store.keys(prefix),
-      untilOffloaded: () => expect.poll(onDisks, { interval: 20 }).toEqual([]),
+      untilOffloaded: () => expect.poll(onDisks, SWEEP).toEqual([]),
       async put(blob) {
         const put = await world.node('n1').store.put(inPieces(blob.bytes, MIB))
         expect(put.ok).toBe(true)
@@ -106,6 +108,14 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     store.link.heal()
     await world.untilOffloaded()
     await expect.poll(() => world.node('n1').upkeep.offload.status.failure).toBeUndefined()
+  })
+
+  test('a repair that an offload has overtaken fetches nothing, and counts nothing as lost', async () => {
+    const world = await openWorld()
+    await world.put(blobOf(1, MIB))
+    await world.untilOffloaded()
+    const [entry] = await world.chunks()
+    expect(await world.node('n2').upkeep.fetcher.fetch(entry)).toBe('unneeded')
   })
 
   test('a damaged copy in the cache is fetched again', async () => {

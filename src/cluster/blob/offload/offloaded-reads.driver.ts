@@ -6,6 +6,7 @@ import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { Report } from '../../report.ts'
 import type { ChunkEntry } from '../manifest.ts'
 import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver.ts'
+import type { Salvaged } from '../repair/chunk-fetcher.driver.ts'
 import { answerOf, type ChunkObjects } from './chunk-objects.driver.ts'
 
 export type OffloadedReadsOptions = {
@@ -60,11 +61,12 @@ export class OffloadedReads {
    * For a chunk that belongs on the disks and is on none: its bytes from an object of any of its
    * references. Those stay after a move back, and after a reference was lost and restored.
    */
-  async salvage(chunk: Digest): Promise<Download> {
+  async salvage(chunk: Digest): Promise<Salvaged> {
     const { index, objects } = this.#options
     try {
       const references = answerOf(await index.referencesOf(chunk))
-      if (references.every(({ isOffloaded }) => isOffloaded)) return ok(undefined)
+      const isOffloaded = references.length > 0 && references.every((it) => it.isOffloaded)
+      if (isOffloaded) return ok('unneeded')
       for (const { blob, generation } of references) {
         const bytes = await objects.get({ blob, generation, chunk })
         if (bytes !== undefined) return ok(bytes)

@@ -13,11 +13,16 @@ import type { BlobReplication } from '../replication/blob-replication.driver.ts'
 import { segmentLength } from '../replication/index.ts'
 import { RateLimit } from './rate-limit.driver.ts'
 
-/** `nowhere`: all nodes that should have it were asked. `failed`: it may work later. */
-export type FetchOutcome = 'fetched' | 'nowhere' | 'failed'
+/**
+ * `nowhere`: all nodes that should have it were asked. `failed`: it may work later. `unneeded`: it
+ * has been offloaded meanwhile.
+ */
+export type FetchOutcome = 'fetched' | 'nowhere' | 'failed' | 'unneeded'
 
 /** A chunk's bytes from the object store; undefined when that does not have it. */
-export type Salvage = (digest: Digest) => Promise<Result<Uint8Array | undefined, unknown>>
+export type Salvaged = Result<Uint8Array | 'unneeded' | undefined, unknown>
+
+type Salvage = (digest: Digest) => Promise<Salvaged>
 
 type ReadSegment = (into: Uint8Array, index: number) => Promise<FetchOutcome>
 
@@ -87,13 +92,18 @@ export class ChunkFetcher {
   }
 
   async #fetch(entry: ChunkEntry): Promise<FetchOutcome> {
-    let outcome = await this.#write(entry, (into, index) => this.#readSegment(entry, into, index))
-    const salvaged = outcome === 'nowhere' ? await this.#salvage?.(entry.digest) : undefined
-    if (salvaged?.ok === false) outcome = 'failed'
-    else if (salvaged?.value)
-      outcome = (await this.store(entry, salvaged.value)) ? 'fetched' : 'failed'
+    const copied = await this.#write(entry, (into, index) => this.#readSegment(entry, into, index))
+    const outcome = copied === 'nowhere' ? await this.#fetchObject(entry) : copied
     if (outcome === 'fetched') this.#fetched++
     return outcome
+  }
+
+  async #fetchObject(entry: ChunkEntry): Promise<FetchOutcome> {
+    const salvaged = await this.#salvage?.(entry.digest)
+    if (salvaged?.ok === false) return 'failed'
+    const bytes = salvaged?.value
+    if (bytes === undefined || bytes === 'unneeded') return bytes ?? 'nowhere'
+    return (await this.store(entry, bytes)) ? 'fetched' : 'failed'
   }
 
   async #write(entry: ChunkEntry, read: ReadSegment): Promise<FetchOutcome> {
