@@ -47,8 +47,8 @@ export function ActionDialog({ service, action, method, row, onChange, onClose }
     onClose()
   }
   const subject = Object.values(fixed)
-    .filter((value) => typeof value === 'string')
-    .join(' / ')
+    .filter((value) => typeof value === 'string' && value !== '')
+    .join(', ')
   const needsNoForm = method.readOnly && showsAnswer && fields.every((it) => !it.isRequired)
   return (
     <Dialog

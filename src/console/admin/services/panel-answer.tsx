@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { PanelField, PanelView } from '../../../slice/service/index.ts'
+import { CodeBlock } from '../../components/code.tsx'
 import { Empty } from '../../components/feedback.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
@@ -21,6 +22,7 @@ type Row = { readonly key: string; readonly value: unknown }
 /** The answer of an admin method as figures and a table. */
 export function PanelAnswer({ label, view, answer, blueprint, actionsOf }: AnswerProps) {
   const { figures = [], columns = [], empty = 'Nothing yet.' } = view
+  const [, state = empty, advice] = /^(.*?)\.(?:\s+(.*))?$/s.exec(empty) ?? []
   const all = view.rows === undefined ? [] : rowsAt(answer, view.rows)
   const values = all.filter((row) => blueprint === undefined || belongsTo(row, blueprint))
   const rows = values.map((value, index) => ({ key: `${index}`, value }))
@@ -42,18 +44,38 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf }: Answe
     shown.push({ title: 'Actions', kind: 'actions', cell: (it) => actionsOf(it.value) })
   return (
     <>
-      {figures.length > 0 && blueprint === undefined && (
-        <Figures figures={figures.map((it) => ({ label: it.label, value: show(answer, it) }))} />
-      )}
+      {blueprint === undefined && <PanelFigures figures={figures} answer={answer} />}
       {view.rows !== undefined && (
         <Table
           label={label}
           columns={shown}
           rows={rows}
           keyOf={({ key }) => key}
-          empty={<Empty title={`No ${label.toLowerCase()}`}>{empty}</Empty>}
+          empty={<Empty title={state}>{advice}</Empty>}
         />
       )}
+    </>
+  )
+}
+
+type FiguresProps = { readonly figures: readonly PanelField[]; readonly answer: unknown }
+
+/** Code, such as a key, is there to be copied; all else to be read at a glance. */
+function PanelFigures({ figures, answer }: FiguresProps) {
+  const { codes = [], others } = Object.groupBy(figures, ({ format }) =>
+    format === 'code' ? 'codes' : 'others',
+  )
+  return (
+    <>
+      {others && (
+        <Figures figures={others.map((it) => ({ label: it.label, value: show(answer, it) }))} />
+      )}
+      {codes.map(({ label, field }) => (
+        <div key={label}>
+          <p class="faint small">{label}</p>
+          <CodeBlock label={label} text={textOf(valueAt(answer, field))} />
+        </div>
+      ))}
     </>
   )
 }
@@ -62,7 +84,7 @@ function show(source: unknown, { field, format }: PanelField): ComponentChildren
   const value = valueAt(source, field)
   if (value === undefined || value === null) return <span class="faint">–</span>
   if (typeof value === 'boolean') return value ? 'yes' : 'no'
-  if (format === 'code') return <code>{textOf(value)}</code>
+  if (format === 'code') return <code class="breakable">{textOf(value)}</code>
   if (format === 'time') {
     const ms = new Date(typeof value === 'number' ? value : textOf(value)).getTime()
     if (!Number.isNaN(ms)) return <Time ms={ms} />

@@ -1,0 +1,296 @@
+/** Applications and services on one node, in a browser. */
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
+import { beforeAll, expect, test } from 'vitest'
+import { type Actor, startCompany } from '../access/fixture.ts'
+import { writeJar } from '../cli/fixture.ts'
+import { freePort } from '../fixture/port.ts'
+import { fill, follow, press, rows, submit } from './admin-fixture.ts'
+import { checkPage, openConsole, see } from './fixture.ts'
+
+/** Answers with its version, and logs each path. `/cache` writes to its blueprint's cache. */
+const program = (version: string) => `import { createServer } from 'node:http'
+  console.log('shop ${version} has started')
+  console.error('warning: no database is configured')
+  createServer(({ url }, response) => {
+    console.log('\\x1b[32mGET\\x1b[0m ' + decodeURIComponent(url))
+    response.end(url === '/redis' ? process.env.REDIS_URL : '${version}')
+  }).listen(process.env.PORT, process.env.HOST)`
+
+const FLAGS_DESCRIPTOR = `memory = "128MB"
+  [[panels]]
+  title = "Flags"
+  method = "list"
+  rows = "flags"
+  columns = [
+    { label = "Flag", field = "name" },
+    { label = "Rollout", field = "share", format = "percent" },
+    { label = "Sticky", field = "isSticky" },
+    { label = "Teams", field = "teams" },
+  ]
+  empty = "No flag yet. Create one."
+  actions = [{ label = "Create flag", method = "create" }]
+  [[panels.row_actions]]
+  label = "Details"
+  method = "get"
+  input = { id = "{id}" }
+  figures = [{ label = "Evaluations", field = "stats.count" }, { label = "Key", field = "name", format = "code" }]
+  [[admin]]
+  name = "list"
+  description = "List the flags"
+  right = "administer"
+  read_only = true
+  input = { type = "object" }
+  output = {}
+  [[admin]]
+  name = "get"
+  description = "Get a flag"
+  right = "administer"
+  read_only = true
+  input = { type = "object", required = ["id"], properties.id.type = "integer" }
+  output = {}
+  [[admin]]
+  name = "create"
+  description = "Create a flag"
+  right = "administer"
+  output = {}
+  [admin.input]
+  type = "object"
+  required = ["name"]
+  properties.name = { type = "string", description = "As the code has it" }
+  properties.share = { type = "number", maximum = 1 }
+  properties.kind = { type = "string", enum = ["release", "experiment"] }
+  properties.teams = { type = "array", items.type = "string" }
+  properties.isSticky = { type = "boolean" }`
+
+/** It reports its number of flags as the load of the blueprint `scaled`. */
+const FLAGS = `const flags = []
+  const method = (name, run) => ({ describe: () => ({ name }), invoke: async (input) => ({ ok: true, value: run(input) }) })
+  export const slice = {
+    admin: [
+      method('list', () => ({ flags })),
+      method('get', ({ id }) => ({ ...flags[id], stats: { count: 12345 } })),
+      method('create', (flag) => ({ count: flags.push({ ...flag, id: flags.length }) })),
+    ],
+    start(context) {
+      setInterval(() => context.reportLoad([{ blueprint: 'scaled', name: 'flags', value: flags.length * 2 }]), 500)
+    },
+  }`
+
+let admin: Actor
+let router: string
+
+beforeAll(async () => {
+  const port = await freePort()
+  router = `http://127.0.0.1:${port}`
+  ;({ admin } = await startCompany(
+    `[routing]\nport = ${port}\n[caching]\nport = ${await freePort()}`,
+  ))
+  for (const version of ['1.0', '2.0']) await deploy(`com.acme:shop:${version}`, program(version))
+})
+
+const open = (path: string, { url, token } = admin) => openConsole(url, path, { token })
+
+function jarOf(artifact: string, main: string, files = {}): Promise<string> {
+  const manifest = `Slice-Artifact: ${artifact}\nSlice-Main: main.mjs\n\n`
+  const entries = { 'META-INF/MANIFEST.MF': manifest, 'main.mjs': main, ...files }
+  return writeJar(admin.home, `${artifact.replaceAll(':', '-')}.jar`, entries)
+}
+
+async function deploy(artifact: string, main: string): Promise<void> {
+  await admin.ok(`deploy ${await jarOf(artifact, main)}`)
+}
+
+function blueprintOf(name: string, { version = '1.0', instances = '1', requires = [] } = {}) {
+  return `[blueprint]
+name = "${name}"
+min_healthy_time = 0
+requires = ${JSON.stringify(['http-routing', ...requires])}
+
+[slices."com.acme:shop:${version}"]
+instances = ${instances}
+memory = "128MB"
+
+[routing]
+"/${name}/*" = "shop"
+`
+}
+
+async function applyByCommand(name: string, options = {}): Promise<void> {
+  writeFileSync(join(admin.home, 'blueprint.toml'), blueprintOf(name, options))
+  await admin.ok('blueprint apply blueprint.toml')
+}
+
+async function checkAndApply(page: Page, fields): Promise<void> {
+  await fill(page, fields)
+  await press(page, 'Check')
+  await press(page, 'Apply')
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+}
+
+const answerOf = async (path: string) => (await fetch(router + path)).text()
+
+async function settled(page: Page, name: string, version: string): Promise<void> {
+  await rows(page, 'Slices', `com.acme:shop:${version}`).waitFor()
+  await page.locator('.page-head').getByText('healthy').waitFor()
+  await expect.poll(() => answerOf(`/${name}/`), { timeout: 30_000 }).toBe(version)
+}
+
+test('applies a blueprint, tries a canary, promotes it and rolls back', {
+  tags: ['ci'],
+}, async () => {
+  const page = await open('/applications')
+  await press(page, 'Apply blueprint')
+  await fill(page, { Blueprint: blueprintOf('shop', { instances: '"many"' }) })
+  await press(page, 'Check')
+  await see(page, /^Line 7:/)
+  await checkAndApply(page, { Blueprint: blueprintOf('shop') })
+  await settled(page, 'shop', '1.0')
+
+  await press(page, 'Update')
+  expect(await page.getByLabel('Blueprint', { exact: true }).inputValue()).toBe(blueprintOf('shop'))
+  await fill(page, { Blueprint: blueprintOf('shop', { version: '2.0' }), Canary: '25' })
+  await press(page, 'Check')
+  await see(page, 'com.acme:shop:1.0 → com.acme:shop:2.0')
+  await checkPage(page, 'application-update')
+  await press(page, 'Apply')
+  await see(page, 'revision 2 gets 25% of the requests')
+  await rows(page, 'Instances', 'canary', 'healthy').waitFor()
+  await checkPage(page, 'application-canary')
+
+  await submit(page, 'Promote')
+  await settled(page, 'shop', '2.0')
+  await follow(page, 'History')
+  await submit(page, 'Roll back to revision 1')
+  await follow(page, 'Overview')
+  await settled(page, 'shop', '1.0')
+
+  await submit(page, 'Delete')
+  await page.waitForURL(/applications$/)
+  await expect
+    .poll(async () => (await fetch(`${router}/shop/`)).status, { timeout: 30_000 })
+    .toBe(404)
+})
+
+test('follows the log as text, and pauses it', async () => {
+  await applyByCommand('logged', { instances: '2' })
+  const page = await open('/applications/logged/logs')
+  await see(page, 'shop 1.0 has started')
+  for (let order = 0; order < 12; order++) await answerOf(`/logged/orders/${order}`)
+  await answerOf(`/logged/${encodeURIComponent('<b>bold</b>')}`)
+  await see(page, 'GET /<b>bold</b>')
+  await checkPage(page, 'application-logs')
+
+  for (let order = 0; order < 1_200; order++) await answerOf(`/logged/orders/${order}`)
+  await see(page, 'GET /orders/1199')
+  expect(await page.getByRole('log').locator('> div').count()).toBe(1_000)
+  await press(page, 'Pause')
+  await answerOf('/logged/later')
+  await fill(page, { Filter: 'LATER' })
+  await see(page, 'No line matches')
+  await press(page, 'Follow')
+  await see(page, 'GET /later')
+
+  await follow(page, 'Overview')
+  const id = await rows(page, 'Instances').getByRole('link').first().innerText()
+  await follow(page, id)
+  await see(page, 'shop 1.0 has started')
+  const sources = await page.getByRole('log').locator('.faint').allTextContents()
+  expect(new Set(sources.map((it) => `logged.${it.split(' ')[1]}`))).toEqual(new Set([id]))
+})
+
+test('shows why a version has failed, and keeps it in the history', async () => {
+  await deploy('com.acme:shop:3.0', "throw new Error('no database at db:5432')")
+  await applyByCommand('fragile')
+  const page = await open('/applications/fragile')
+  await press(page, 'Update')
+  await checkAndApply(page, { Blueprint: blueprintOf('fragile', { version: '3.0' }) })
+  await see(page, 'Revision 2 has failed')
+  await see(page, 'no database at db:5432')
+  await checkPage(page, 'application-failed')
+  await follow(page, 'History')
+  await rows(page, 'Revisions', 'failed', '3.0').waitFor()
+  await checkPage(page, 'application-history')
+  await press(page, 'Show revision 2')
+  await see(page, '[slices."com.acme:shop:3.0"]')
+})
+
+test('installs caching, and shows the panels of caches and routes', { tags: ['ci'] }, async () => {
+  const page = await open('/services')
+  await press(page, 'Install caching')
+  await rows(page, 'Services', 'caching', 'available').waitFor()
+  await applyByCommand('cached', { requires: ['caching'] })
+  const { port, password } = new URL(await answerOf('/cached/redis'))
+  const redis = connect(Number(port), '127.0.0.1').resume()
+  redis.write(`AUTH ${password}\r\nSET price 10\r\nQUIT\r\n`)
+  await once(redis, 'close')
+
+  await follow(page, 'http-routing')
+  await rows(page, 'Traffic', '/cached/*').waitFor()
+  await checkPage(page, 'service-routing')
+  await follow(page, 'Applications')
+  await follow(page, 'cached')
+  await follow(page, 'Caches')
+  await rows(page, 'Caches', 'cached/').waitFor()
+  const entries = async () => (await admin.json('cache list')).caches.map((it) => it.entries)
+  await press(page, 'Clear')
+  await see(page, 'Remove all entries of cached/')
+  expect(await entries()).toEqual([1])
+  await press(page.getByRole('dialog'), 'Clear')
+  await see(page, 'Clear: done')
+  expect(await entries()).toEqual([0])
+})
+
+test('a service of one’s own gets forms and tables, and scaling is explained', async () => {
+  const files = { 'META-INF/aether/service.toml': FLAGS_DESCRIPTOR }
+  await admin.ok(`infra install ${await jarOf('dev.aether.infra:flags:1.0.0', FLAGS, files)}`)
+  const instances = '{ min = 1, max = 2, load = { flags = 1 } }'
+  await applyByCommand('scaled', { requires: ['flags'], instances })
+  const page = await open('/services/flags')
+  await see(page, 'No flag yet')
+  await press(page, 'Create flag')
+  await fill(page, { Name: '<i>new</i>', Share: '2', Kind: 'experiment', Teams: 'web, app' })
+  await page.getByLabel('Is sticky').check()
+  await page.getByRole('dialog').locator('[type=submit]').click()
+  await page.getByRole('alert').getByText('share').waitFor()
+  await checkPage(page, 'service-form')
+  await fill(page, { Share: '0.25' })
+  await page.keyboard.press('Enter')
+  await rows(page, 'Flags', '<i>new</i>', '25%', 'yes', 'web, app').waitFor()
+  await press(page, 'Details')
+  await see(page, '12,345')
+  await checkPage(page, 'service-details')
+  await page.keyboard.press('Escape')
+
+  await follow(page, 'Applications')
+  await submit(page, 'Set secret', { Name: 'shop-db', Value: 'secret' })
+  await rows(page, 'Secrets', 'shop-db').waitFor()
+  await checkPage(page, 'applications')
+  await follow(page, 'scaled')
+  await see(page, 'scales 1 to 2')
+  await rows(page, 'Decisions of the autoscaler', '1 → 2').waitFor({ timeout: 60_000 })
+  await checkPage(page, 'application-scaled')
+})
+
+test('the token of a release gets its own application, and cannot delete it', async () => {
+  await applyByCommand('released')
+  const page = await open(
+    '/applications',
+    await admin.createToken('cd --role release --blueprint released'),
+  )
+  await page.getByRole('heading', { name: 'released' }).waitFor()
+  await press(page, 'Update')
+  await checkAndApply(page, {
+    Blueprint: blueprintOf('released', { version: '2.0' }),
+    Canary: '10',
+  })
+  await submit(page, 'End canary')
+  await settled(page, 'released', '1.0')
+  expect(await page.getByRole('button', { name: 'Delete' }).count()).toBe(0)
+  expect(
+    await page.getByRole('navigation', { name: 'Application' }).getByRole('link').allInnerTexts(),
+  ).toEqual(['Overview', 'Logs'])
+})

@@ -1,0 +1,74 @@
+/** Three real nodes in a browser: their figures, a lost node, and a node that joins and leaves. */
+import { randomBytes } from 'node:crypto'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { Actor } from '../access/fixture.ts'
+import { Arena } from '../nemesis/arena.ts'
+import { rows, submit } from './admin-fixture.ts'
+import { checkPage, openConsole, see } from './fixture.ts'
+
+let arena: Arena
+
+beforeAll(async () => {
+  arena = await Arena.open({ seed: 1, founders: ['n1', 'n2', 'n3'] })
+})
+beforeEach(() => arena.start())
+afterAll(() => arena.close())
+
+function adminAt(id: string): Actor {
+  const token = arena.cluster.credentials.Authorization.replace('Bearer ', '')
+  return new Actor(arena.node(id).origin, token)
+}
+
+function openCluster() {
+  const { url, token } = adminAt('n1')
+  return openConsole(url, '/cluster', { token })
+}
+
+test('any node has the requests of all nodes, and shows when one is lost', async () => {
+  const counts = async () => {
+    const { nodes, silent } = JSON.parse((await adminAt('n1').get('/api/v1/cluster/requests')).text)
+    const sumOf = ({ node, steps }) => [node, steps.reduce((sum, it) => sum + it.requests, 0)]
+    return { ...Object.fromEntries(nodes.map(sumOf)), silent }
+  }
+  await arena.until('n1', ({ members }) => members.every(({ state }) => state === 'up'))
+  const before = await counts()
+  for (let version = 0; version < 20; version++)
+    await adminAt('n3').deploy(`com.acme:app:${version}`)
+  expect(await counts()).toMatchObject({ n2: before.n2, n3: before.n3 + 20, silent: [] })
+
+  const page = await openCluster()
+  await see(page, '3 of 3')
+  await see(page, 'healthy')
+  await page.locator('.legend').getByText('n3').first().waitFor()
+  await checkPage(page, 'cluster-three')
+
+  await arena.node('n3').kill()
+  await rows(page, 'Nodes', 'n3', 'down').waitFor()
+  await see(page, 'Not at full strength: n3 is down')
+  await see(page, 'Without n3, which did not answer')
+  await checkPage(page, 'cluster-degraded')
+
+  await arena.node('n2').kill()
+  await see(page, 'Start n2 or n3')
+  await checkPage(page, 'cluster-no-quorum')
+})
+
+test('adds a node that waits, shows the moves, and drains it', async () => {
+  for (let version = 0; version < 8; version++) {
+    const path = `releases/com/acme/big/${version}/big-${version}.zip`
+    await adminAt('n1').send('PUT', path, randomBytes(1_024 ** 2))
+  }
+  await arena.cluster.prepareJoiner('n4')
+  arena.node('n4').launch()
+  const page = await openCluster()
+  await see(page, 'waits to be added')
+  await checkPage(page, 'cluster-waiting')
+  await submit(page, 'Add n4')
+  await page.getByText('Moves under way').waitFor({ timeout: 90_000 })
+  await checkPage(page, 'cluster-moves')
+
+  await submit(page, 'Drain node n4')
+  await rows(page, 'Nodes', 'n4').waitFor({ state: 'detached', timeout: 180_000 })
+  await arena.node('n4').ends()
+  expect((await arena.status('n1')).members.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3'])
+})

@@ -1,0 +1,293 @@
+/** The administration of one node's repositories and rights, in a browser. */
+import { createHash } from 'node:crypto'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { Actor, pomPath, startCompany } from '../access/fixture.ts'
+import { temporaryDirectory } from '../fixture/server.ts'
+import { Upstream } from '../fixture/upstream.ts'
+import { fill, follow, press, rows, submit } from './admin-fixture.ts'
+import { checkPage, openConsole, see } from './fixture.ts'
+
+const MARKUP = '<img src=x onerror=alert(1)>'
+
+let admin: Actor
+
+beforeAll(async () => {
+  ;({ admin } = await startCompany())
+})
+
+const open = (path: string, { url, token } = admin) => openConsole(url, path, { token })
+
+/** Versions 1.1 to 1.`count`, with the metadata that ends their deploy. */
+async function deployVersions(repository: string, artifact: string, count: number) {
+  const versions = Array.from({ length: count }, (_, index) => `1.${index + 1}`)
+  await Promise.all(versions.map((it) => admin.deploy(`com.acme:${artifact}:${it}`, repository)))
+  const listed = versions.map((it) => `<version>${it}</version>`).join('')
+  const metadata = `<metadata><groupId>com.acme</groupId><artifactId>${artifact}</artifactId>
+    <versioning><versions>${listed}</versions></versioning></metadata>`
+  await admin.send('PUT', `${repository}/com/acme/${artifact}/maven-metadata.xml`, metadata)
+}
+
+test('every page of a new node says what to do next', async () => {
+  const page = await open('/cluster', (await startCompany()).admin)
+  await rows(page, 'Nodes', 'up').waitFor()
+  await page.getByRole('img', { name: 'Requests per second, by node' }).waitFor()
+  await checkPage(page, 'cluster-one')
+  const steps = [
+    ['Applications', 'aether run app.jar'],
+    ['Services', 'aether infra install'],
+    ['http-routing', 'It does not run'],
+    ['Repositories', 'aether repo add central'],
+    ['Trash', 'The trash is empty'],
+    ['Blocks', 'Nothing is blocked'],
+    ['Access', 'No grant yet'],
+    ['Users', 'Nobody has signed in yet'],
+    ['CI jobs', 'No trust rule yet'],
+    ['Audit', 'Who changed what'],
+    ['Webhooks', 'No webhook yet'],
+    ['Backups', 'No node takes backups by itself'],
+  ]
+  for (const [link, text] of steps) {
+    await follow(page, link)
+    await see(page, text)
+    await checkPage(page, `new-${link.toLowerCase().replace(' ', '-')}`)
+  }
+})
+
+test('adds, changes and removes an upstream', async () => {
+  const upstream = await Upstream.start()
+  onTestFinished(() => upstream.close())
+  const [found, broken] = [pomPath('org.lib:lib:1.0'), pomPath('org.lib:lib:2.0')]
+  upstream.answer(found, { body: '<project/>' })
+  upstream.answer(`${found}.sha1`, { body: createHash('sha1').update('<project/>').digest('hex') })
+  upstream.answer(broken, { status: 500 })
+  const page = await open('/repositories')
+  await press(page, 'Add repository')
+  await fill(page, { Name: 'vendor', URL: 'ftp://vendor' })
+  await press(page, 'Add')
+  await see(page, 'must be the address of a Maven repository')
+  await checkPage(page, 'repository-add')
+  await fill(page, { URL: upstream.url, 'User name': 'acme', Password: 'secret' })
+  await press(page, 'Add')
+  await page.getByRole('heading', { name: 'vendor' }).waitFor()
+
+  expect(await admin.status(`vendor/${found}`)).toBe(200)
+  await submit(page, 'Edit settings', {
+    'Denied groups': 'com.acme, org.x',
+    'Storage limit': '2GB',
+  })
+  await see(page, 'com.acme, org.x')
+  await admin.get(`vendor/${broken}`)
+  await rows(page, 'Latest errors', '500').first().waitFor()
+  await checkPage(page, 'repository-proxy')
+  await press(page, 'Edit settings')
+  await checkPage(page, 'repository-edit')
+  await page.keyboard.press('Escape')
+  const vendor = async () =>
+    (await admin.json('repo list')).repositories.find((it) => it.name === 'vendor')
+  expect(await vendor()).toMatchObject({ storageBytesMax: 2 * 1_024 ** 3, password: 'stored' })
+
+  await follow(page, 'Repositories')
+  await submit(page, 'Take all offline')
+  await rows(page, 'Upstreams', 'vendor', 'offline').waitFor()
+  await submit(page, 'Bring all online')
+  await checkPage(page, 'repositories')
+  await follow(page, 'vendor')
+  await submit(page, 'Remove repository vendor')
+  await see(page, 'No upstream yet')
+  expect(await vendor()).toBeUndefined()
+})
+
+test('previews a clean-up, runs it, and restores from the trash', { tags: ['ci'] }, async () => {
+  const page = await open('/repositories')
+  await submit(page, 'Add repository', { Name: 'staging', Type: 'hosted', Quota: '1MB' })
+  await deployVersions('staging', 'app', 30)
+  const statusOf = (version: string) =>
+    admin.status(`staging/${pomPath(`com.acme:app:${version}`)}`)
+  await fill(page, { 'Keep the newest versions': '3' })
+  await press(page, 'Preview')
+  await see(page, /would move 27 versions/)
+  await checkPage(page, 'cleanup-preview')
+  expect(await statusOf('1.1')).toBe(200)
+
+  await submit(page, 'Save rules')
+  await submit(page, 'Clean up now')
+  await follow(page, 'See or undo it.')
+  await see(page, '27 items')
+  expect([await statusOf('1.27'), await statusOf('1.28')]).toEqual([404, 200])
+  await checkPage(page, 'trash')
+
+  await press(page, 'Restore com.acme:app:1.2')
+  await see(page, '26 items')
+  await submit(page, 'Purge com.acme:app:1.1')
+  await see(page, '25 items')
+  await press(page, 'Restore all of these')
+  await see(page, 'Nothing in the trash matches')
+  expect(await Promise.all(['1.1', '1.2', '1.27'].map(statusOf))).toEqual([404, 200, 200])
+})
+
+test('blocks a version, and shows its reason as text', async () => {
+  await deployVersions('releases', 'risky', 1)
+  const path = `releases/${pomPath('com.acme:risky:1.1')}`
+  const page = await open('/blocks')
+  await submit(page, 'Add block', { 'What to block': 'com.acme:risky:[1.0,2.0)', Reason: MARKUP })
+  await rows(page, 'Blocks', MARKUP).waitFor()
+  await checkPage(page, 'blocks')
+  expect(await admin.status(path)).toBe(403)
+  await submit(page, 'Unblock com.acme:risky:[1.0,2.0)')
+  await see(page, 'Nothing is blocked')
+  expect(await admin.status(path)).toBe(200)
+})
+
+test('creates a token, grants it more, explains that, and revokes it', {
+  tags: ['ci'],
+}, async () => {
+  const page = await open('/access/tokens')
+  await submit(page, 'Create token', {
+    Name: 'build',
+    'Maven groups': 'com.acme',
+    Expires: 'In 30 days',
+  })
+  const build = new Actor(admin.url, await page.getByRole('dialog').locator('pre').innerText())
+  await checkPage(page, 'token-created')
+  await press(page, 'Done')
+  expect(await build.deploy('com.acme.shop:cart:1.0')).toBe(403)
+
+  await follow(page, 'Grants')
+  const grant = {
+    Who: 'token:build',
+    Action: 'deploy',
+    Repository: 'releases',
+    'Maven group': 'com.acme.shop',
+  }
+  await submit(page, 'Add grant', grant)
+  await rows(page, 'Grants', 'token:build').waitFor()
+  expect(await build.deploy('com.acme.shop:cart:1.0')).toBe(201)
+  await follow(page, 'Check')
+  await fill(page, grant)
+  await press(page, 'Check')
+  await see(page, 'token:build may deploy com.acme.shop in releases')
+  await checkPage(page, 'access-check')
+
+  await follow(page, 'Grants')
+  await submit(page, 'Revoke the grant to token:build')
+  expect(await build.deploy('com.acme.shop:cart:1.1')).toBe(403)
+  await follow(page, 'Tokens')
+  await submit(page, 'Revoke token build')
+  expect(await build.status('releases/com/acme/shop/')).toBe(401)
+})
+
+test('lists many grants and tokens, and changes trust rules', async () => {
+  for (const team of ['payments', 'search', 'mobile', 'data-platform', 'checkout-experience']) {
+    await admin.ok(`grant group:${team} deploy --repository releases --group com.acme.${team}`)
+    await admin.ok(`token create ${team}-ci --role deploy --group com.acme.${team} --expires 90d`)
+  }
+  const page = await open('/access')
+  await rows(page, 'Grants', 'group:payments').waitFor()
+  await checkPage(page, 'grants')
+  await follow(page, 'Tokens')
+  await rows(page, 'Tokens', 'payments-ci').waitFor()
+  await checkPage(page, 'tokens-of-cluster')
+
+  await follow(page, 'CI jobs')
+  await press(page, 'Add trust rule')
+  await fill(page, {
+    Name: 'shop-ci',
+    Issuer: 'https://127.0.0.1:1',
+    Claims: 'acme/shop',
+    Role: 'deploy',
+  })
+  await press(page, 'Add')
+  await see(page, 'is not name=value')
+  await checkPage(page, 'trust-add')
+  await fill(page, { Claims: 'project_path = acme/shop\nref=v*\n' })
+  await press(page, 'Add')
+  await rows(page, 'Trust rules', 'project_path=acme/shop').waitFor()
+  await checkPage(page, 'trust')
+  const { rules } = await admin.json('trust list')
+  expect(rules).toMatchObject([
+    { role: 'deploy', claims: { project_path: 'acme/shop', ref: 'v*' } },
+  ])
+  await submit(page, 'Remove trust rule shop-ci')
+  await see(page, 'No trust rule yet')
+})
+
+test('filters and pages the audit log, and pings a webhook', async () => {
+  await deployVersions('releases', 'audited', 60)
+  const page = await open('/audit')
+  await rows(page, 'Audit log').first().waitFor()
+  await checkPage(page, 'audit')
+  await fill(page, { What: 'audited', From: '2020-01-01' })
+  await page.keyboard.press('Enter')
+  await page.waitForURL(/subject=audited/)
+  await press(page, 'Show older entries')
+  await rows(page, 'Audit log').nth(59).waitFor()
+  expect(await rows(page, 'Audit log').count()).toBe(60)
+  await fill(page, { To: '2020-01-02' })
+  await press(page, 'Filter')
+  await see(page, 'No entry matches')
+
+  const receiver = await Upstream.start()
+  onTestFinished(() => receiver.close())
+  receiver.answer('hook', {})
+  await follow(page, 'Webhooks')
+  await submit(page, 'Add webhook', { Name: 'chat', URL: `${receiver.url}/hook` })
+  await press(page, 'Done')
+  await press(page, 'Ping chat')
+  await see(page, 'The ping to chat was delivered')
+  expect(receiver.requests).toHaveLength(1)
+  await checkPage(page, 'webhooks')
+  await submit(page, 'Remove webhook chat')
+  await see(page, 'No webhook yet')
+})
+
+test('shows scheduled backups, and why they fail', async () => {
+  const root = temporaryDirectory()
+  const directory = join(root, 'backups')
+  mkdirSync(directory)
+  const schedule = `[backup]\ndirectory = "${directory}"\nkey_file = "${root}/key"\nevery = "2s"`
+  const { admin: operator, server } = await startCompany(schedule)
+  const status = async () => JSON.parse((await operator.get('/api/v1/backup')).text).schedules[0]
+  await expect
+    .poll(async () => (await status()).backups.length, { timeout: 60_000 })
+    .toBeGreaterThan(1)
+  const page = await open('/backups', operator)
+  await page.getByRole('table', { name: /^Backups of/ }).waitFor()
+  await see(page, 'The last complete backup began')
+  await checkPage(page, 'backups')
+
+  rmSync(join(root, 'key'))
+  writeFileSync(join(root, 'key'), 'not a key')
+  await expect.poll(async () => (await status()).failure, { timeout: 60_000 }).toContain('key')
+  await page.reload()
+  await see(page, 'The latest backup has failed')
+  await checkPage(page, 'backups-failing')
+  await server.stop()
+})
+
+test('offers a reader and a team only what they may do', { tags: ['ci'] }, async () => {
+  const [reader, team] = [
+    await admin.createToken('reader --role read'),
+    await admin.createToken('team --role read'),
+  ]
+  await admin.ok('grant token:team delete --group com.acme.ours')
+  for (const group of ['ours', 'theirs']) {
+    await admin.deploy(`com.acme.${group}:lib:1.0`)
+    await admin.ok(`delete com.acme.${group}:lib:1.0`)
+  }
+  const page = await open('/blocks', reader)
+  await see(page, 'Versions and files that no build gets')
+  expect(await page.getByRole('main').getByRole('button').count()).toBe(0)
+  const links = await page.getByRole('link').allInnerTexts()
+  expect(links).toContain('Cluster')
+  for (const hidden of ['Applications', 'Services', 'Repositories', 'Trash', 'Access', 'Audit']) {
+    expect(links).not.toContain(hidden)
+  }
+
+  const trash = await open('/trash', team)
+  await rows(trash, 'Trash', 'com.acme.theirs').waitFor()
+  expect(await rows(trash, 'Trash', 'com.acme.theirs').getByRole('button').count()).toBe(0)
+  await press(trash, 'Restore com.acme.ours:lib:1.0')
+  await see(trash, 'Restored 1 item')
+})
