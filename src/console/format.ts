@@ -25,7 +25,7 @@ const UNITS = [
 /** In the largest unit of which there are two: `90 s`, `5 min`, `3 days`. */
 export function showDuration(ms: number): string {
   const unit = UNITS.find((each) => ms >= 2 * each.ms)
-  if (unit !== undefined) return `${Math.floor(ms / unit.ms)} ${unit.name}`
+  if (unit !== undefined) return `${Math.round(ms / unit.ms)} ${unit.name}`
   return `${showNumber(ms < 10 ? Math.max(0, ms) : Math.round(ms))} ms`
 }
 

@@ -11,7 +11,7 @@ import { freePort } from '../fixture/port.ts'
 import { fill, follow, press, rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
-/** Answers with its version, and logs each path. `/cache` writes to its blueprint's cache. */
+/** Answers with its version, and logs each path. `/redis` tells the address of its caches. */
 const program = (version: string) => `import { createServer } from 'node:http'
   console.log('shop ${version} has started')
   console.error('warning: no database is configured')
@@ -216,6 +216,11 @@ test('shows why a version has failed, and keeps it in the history', async () => 
   await checkPage(page, 'application-history')
   await press(page, 'Show revision 2')
   await see(page, '[slices."com.acme:shop:3.0"]')
+  await page.keyboard.press('Escape')
+  await rows(page, 'Revisions', 'current', '1.0').waitFor()
+  await press(page, 'Update')
+  const editor = page.getByLabel('Blueprint', { exact: true })
+  expect(await editor.inputValue()).toBe(blueprintOf('fragile'))
 })
 
 test('installs caching, and shows the panels of caches and routes', { tags: ['ci'] }, async () => {

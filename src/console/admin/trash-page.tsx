@@ -15,6 +15,7 @@ import { Time } from '../components/time.tsx'
 import { toast } from '../components/toast.tsx'
 import { showBytes, showCount, showNumber } from '../format.ts'
 import { href, useQueryParameter } from '../location.ts'
+import { compareNames } from './compare-names.ts'
 import { ConfirmButton } from './components/confirm-button.tsx'
 import { FilterBar } from './components/filter-bar.tsx'
 
@@ -143,7 +144,7 @@ function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: Item
       <Table
         label="Trash"
         columns={[...COLUMNS, { title: 'Actions', kind: 'actions', cell: actionsOf }]}
-        rows={items}
+        rows={items.toSorted((a, b) => b.deletedMs - a.deletedMs || compareNames(a.name, b.name))}
         keyOf={({ deletion, repository, name }) => `${deletion} ${repository} ${name}`}
         empty={empty}
       />

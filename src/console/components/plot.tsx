@@ -21,7 +21,7 @@ type PlotProps = {
   readonly heightPx?: number
 }
 
-const COLORS = ['accent', 'warning', 'good', 'bad'] as const
+const COLORS = ['accent', 'warning', 'good', 'violet', 'bad', 'faint'] as const
 
 /** Values over time. The legend has those under the pointer, or else the latest. */
 export function Plot(props: PlotProps) {
@@ -89,7 +89,8 @@ function optionsOf(
     const shape = bars
       ? { paths: bars, fill: stroke, width: 0 }
       : { fill: () => `${stroke()}18`, width: 1.5 }
-    return { stroke, points: { show: false }, ...shape }
+    const points = { show: false, size: 4, fill: stroke, ...(!bars && { filter: lonePoints }) }
+    return { stroke, points, ...shape }
   })
   return {
     width: element.clientWidth,
@@ -120,6 +121,13 @@ function optionsOf(
     ],
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? undefined)] },
   }
+}
+
+/** The indexes of values between two gaps, which no line shows. */
+function lonePoints({ data }: uPlot, series: number): number[] {
+  const values = Array.from(data[series] ?? [])
+  const isGap = (at: number) => typeof values[at] !== 'number'
+  return [...values.keys()].filter((at) => !isGap(at) && isGap(at - 1) && isGap(at + 1))
 }
 
 const MINUTE_STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 180, 360, 720].map((count) => count * 60_000)

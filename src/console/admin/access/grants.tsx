@@ -68,17 +68,16 @@ export function Grants() {
   )
 }
 
-const ALL = <span class="faint">all</span>
-
 const COLUMNS: readonly Column<Grant>[] = [
   { title: 'Who', sortBy: ({ subject }) => subject, cell: ({ subject }) => subject },
   {
-    title: 'Action',
-    sortBy: ({ action }) => action,
-    cell: ({ action }) => (
-      <Badge tone={action === 'administer' ? 'warning' : 'neutral'}>{action}</Badge>
+    title: 'May',
+    sortBy: describePermission,
+    cell: ({ action, groupId = 'everything', repository }) => (
+      <div class="breakable">
+        <Badge tone={action === 'administer' ? 'warning' : 'neutral'}>{action}</Badge> {groupId}
+        {repository && <span class="faint"> in {repository}</span>}
+      </div>
     ),
   },
-  { title: 'Repository', sortBy: (it) => it.repository ?? '', cell: (it) => it.repository ?? ALL },
-  { title: 'Maven group', sortBy: (it) => it.groupId ?? '', cell: (it) => it.groupId ?? ALL },
 ]

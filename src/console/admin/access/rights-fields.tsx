@@ -99,9 +99,9 @@ export function RoleSummary({
 }) {
   const what = [blueprint ?? [], groupIds ?? []].flat().join(', ')
   return (
-    <>
+    <div class="breakable">
       <Badge tone={role === 'admin' ? 'warning' : 'neutral'}>{role}</Badge> {what}
-      {repositories && ` in ${repositories.join(', ')}`}
-    </>
+      {repositories && <span class="faint"> in {repositories.join(', ')}</span>}
+    </div>
   )
 }

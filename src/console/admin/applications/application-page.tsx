@@ -20,7 +20,7 @@ import { StateBadge } from '../components/state-badge.tsx'
 import { LIVE } from '../refresh.ts'
 import { loadPanels, PanelCard } from '../services/panel-card.tsx'
 import { ApplyButton } from './apply-button.tsx'
-import { History, loadHistory } from './history.tsx'
+import { currentOf, History, loadHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
 import { Overview } from './overview.tsx'
 import { RollBackButton } from './rollout-buttons.tsx'
@@ -37,9 +37,10 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
   const status = loading.problem?.status === 404 ? undefined : loading.value
   const loadText = async (signal: AbortSignal) => {
     // The token of a release may not read the history.
-    const versions = isAdministrator ? await loadHistory(name, signal) : []
-    const latest = status?.canary?.revision ?? status?.revision
-    return versions.find(({ revision }) => revision === latest)?.text ?? ''
+    if (status === undefined || !isAdministrator) return ''
+    const versions = await loadHistory(name, signal)
+    const canary = versions.find(({ revision }) => revision === status.canary?.revision)
+    return (canary ?? currentOf(versions, status))?.text ?? ''
   }
   const actions = status && (
     <>

@@ -1,5 +1,5 @@
 import { Link, Redirect } from 'wouter-preact'
-import type { listBlueprints, SliceSummary } from '../../../api-types/blueprints.ts'
+import type { listBlueprints } from '../../../api-types/blueprints.ts'
 import { type Answer, call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -62,10 +62,7 @@ const NONE = (
   </Empty>
 )
 
-function sum(
-  { slices }: Summary,
-  field: keyof SliceSummary & ('healthy' | 'wanted' | 'requests' | 'failures'),
-): number {
+function sum({ slices }: Summary, field: 'healthy' | 'wanted' | 'requests' | 'failures'): number {
   return slices.reduce((total, slice) => total + slice[field], 0)
 }
 

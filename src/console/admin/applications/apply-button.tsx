@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { Applied, SliceChange } from '../../../api-types/blueprints.ts'
 import { queryOf, request } from '../../api/client.ts'
@@ -104,8 +104,11 @@ async function apply(
 }
 
 function Plan({ plan: { name, changes = [], notes = [] } }: { readonly plan: Applied }) {
+  const box = useRef<HTMLDivElement>(null)
+  // The plan pushes the button that applies it out of a small window.
+  useLayoutEffect(() => box.current?.closest('form')?.scrollIntoView({ block: 'end' }), [])
   return (
-    <>
+    <div ref={box} class="stack tight">
       <Notice tone="good">
         <strong>{name}</strong> can be applied.
       </Notice>
@@ -115,7 +118,7 @@ function Plan({ plan: { name, changes = [], notes = [] } }: { readonly plan: App
         </Notice>
       ))}
       <Table label="Changes" columns={COLUMNS} rows={changes} keyOf={({ slice }) => slice} />
-    </>
+    </div>
   )
 }
 

@@ -22,15 +22,22 @@ export async function loadHistory(name: string, signal: AbortSignal): Promise<Ve
   return versions.toSorted((a, b) => b.revision - a.revision)
 }
 
+/** A version that was restored after a failure runs under a new revision that has no entry. */
+export function currentOf(versions: readonly Version[], status: BlueprintStatus) {
+  const exact = versions.find(({ revision }) => revision === status.revision)
+  return exact ?? versions.find(({ appliedMs }) => appliedMs === status.appliedMs)
+}
+
 type HistoryProps = { readonly status: BlueprintStatus; readonly onChange: () => void }
 
 export function History({ status, onChange }: HistoryProps) {
-  const { name, revision: current, canary, state } = status
+  const { name, canary, state } = status
   const history = useLoad(
     (signal) => loadHistory(name, signal),
-    [name, current, canary?.revision, state],
+    [name, status.revision, canary?.revision, state],
     { keepsPrevious: true },
   )
+  const current = currentOf(history.value ?? [], status)?.revision
   const [shown, setShown] = useState<Version>()
   const columns: readonly Column<Version>[] = [
     {
@@ -60,9 +67,11 @@ export function History({ status, onChange }: HistoryProps) {
       kind: 'actions',
       cell: (version) => (
         <>
-          {version.revision < current && (
-            <RollBackButton name={name} revision={version.revision} onChange={onChange} />
-          )}
+          {version.revision < status.revision &&
+            version.revision !== current &&
+            !version.hasFailed && (
+              <RollBackButton name={name} revision={version.revision} onChange={onChange} />
+            )}
           <Button
             kind="quiet"
             label={`Show revision ${version.revision}`}

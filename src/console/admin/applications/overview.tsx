@@ -92,6 +92,7 @@ function Trouble({ status }: { readonly status: BlueprintStatus }) {
               </strong>{' '}
               {failure.reason}
             </p>
+            {failure.revision !== status.revision && <p>The version before it runs instead.</p>}
             {failure.log.length > 0 && <CodeBlock text={failure.log.join('\n')} label="the log" />}
           </div>
         </Notice>

@@ -99,13 +99,13 @@ function Entries({
 
 const COLUMNS: readonly Column<AuditEntry>[] = [
   { title: 'Time', cell: ({ timeMs }) => <span class="timestamp">{showDateTime(timeMs)}</span> },
-  { title: 'Who', cell: ({ by }) => by },
-  { title: 'Action', cell: ({ action }) => <Badge>{action}</Badge> },
+  { title: 'Who', isOptional: true, cell: ({ by }) => by },
   {
     title: 'What',
-    cell: ({ subject, detail }) => (
+    cell: ({ by, action, subject, detail }) => (
       <div class="breakable">
-        {subject} {detail && <span class="faint small">{detail}</span>}
+        <strong class="on-phone">{by} </strong>
+        <Badge>{action}</Badge> {subject} {detail && <span class="faint small">{detail}</span>}
       </div>
     ),
   },

@@ -22,7 +22,7 @@ export function ClusterPage() {
     <Page
       title="Cluster"
       status={value && cluster.problem === undefined && <Health status={value} />}
-      description={value && `${value.cluster}, as node ${value.self} sees it`}
+      description={value && `${value.cluster}, as ${value.self} sees it`}
     >
       <Loaded from={cluster}>
         {(status) => (
@@ -89,24 +89,25 @@ function figuresOf(status: ClusterStatus): Figure[] {
   const up = members.filter(({ state }) => state === 'up')
   const voters = members.filter(({ role }) => role === 'voter')
   const disks = up.flatMap(({ vitals }) => (vitals?.diskTotalBytes ? vitals.diskFreeBytes : []))
-  const held = members.reduce((sum, { heldBytes = 0 }) => sum + heldBytes, 0)
-  const spare = Math.max(
-    0,
-    voters.filter(({ state }) => state === 'up').length - Math.floor(voters.length / 2) - 1,
-  )
+  const majority = Math.floor(voters.length / 2) + 1
+  const spare = voters.filter(({ state }) => state === 'up').length - majority
   const wanted = Math.min(partitions?.replicas ?? members.length, members.length)
   return [
     {
       label: 'Nodes up',
       value: `${up.length} of ${members.length}`,
-      note: spare === 0 ? 'none may fail' : `${showCount(spare, 'voter')} may fail`,
+      note: spare > 0 ? `tolerates ${showCount(spare, 'failure')}` : 'tolerates no failure',
     },
     {
       label: 'Copies',
       value: showNumber(wanted),
       note: hasQuorum ? missingCopies(status) : 'unknown without a quorum',
     },
-    { label: 'Stored', value: showBytes(held), note: 'with all copies' },
+    {
+      label: 'Partitions',
+      value: showNumber(partitions?.total ?? 0),
+      note: `${showNumber(partitions?.moves?.partitions ?? 0)} moving`,
+    },
     {
       label: 'Disk free',
       value: disks.length === 0 ? '–' : showBytes(Math.min(...disks)),

@@ -11,7 +11,7 @@ import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { showBytes, showDuration, showNumber } from '../../format.ts'
+import { showDuration, showNumber } from '../../format.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { StateBadge } from '../components/state-badge.tsx'
 import { UsageBar } from '../components/usage-bar.tsx'
@@ -58,13 +58,7 @@ export function NodesCard({ status, onChange }: NodesProps) {
       isOptional: true,
       cell: (it) => showNumber(it.replicasBehind),
     },
-    {
-      title: 'Stored',
-      kind: 'number',
-      isOptional: true,
-      cell: ({ heldBytes }) => (heldBytes === undefined ? '–' : showBytes(heldBytes)),
-    },
-    { title: 'Disk', cell: diskOf },
+    { title: 'Disk used', cell: diskOf },
   ]
   const actions: Column<Member> = {
     title: 'Actions',

@@ -5,6 +5,7 @@ import { Loaded } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { Plot, type Series } from '../../components/plot.tsx'
 import { showDuration, showNumber } from '../../format.ts'
+import { compareNames } from '../compare-names.ts'
 import { SilentNodes } from '../components/silent-nodes.tsx'
 import { REGULARLY } from '../refresh.ts'
 import { type Measure, timesOf, valuesOf } from './request-series.ts'
@@ -21,7 +22,7 @@ export function RequestPlots() {
 
 function Plots({ histories }: { readonly histories: RequestHistories }) {
   const timesMs = timesOf(histories)
-  const nodes = histories.nodes.toSorted((a, b) => a.node.localeCompare(b.node))
+  const nodes = histories.nodes.toSorted((a, b) => compareNames(a.node, b.node))
   const byNode = (measure: Measure): Series[] =>
     nodes.map((each) => ({ label: each.node, values: valuesOf(histories, each, measure) }))
   const plots = [

@@ -12,6 +12,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
 import { showBytes, showCount, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
+import { compareNames } from '../compare-names.ts'
 import { SettingFields } from './setting-fields.tsx'
 import { CLEANUP_RULES, changesOf } from './settings.ts'
 
@@ -99,7 +100,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
           <Table
             label="Versions that would go"
             columns={COLUMNS}
-            rows={outcome.report.listed}
+            rows={outcome.report.listed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
             keyOf={({ artifact }) => artifact}
             rowsMax={20}
           />

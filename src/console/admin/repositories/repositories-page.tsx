@@ -9,7 +9,7 @@ import { showBytes, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { SilentNodes } from '../components/silent-nodes.tsx'
 import { StateBadge } from '../components/state-badge.tsx'
-import { UsageBar } from '../components/usage-bar.tsx'
+import { HostedSize } from './hosted-size.tsx'
 import { AddRepositoryButton } from './repository-forms.tsx'
 import { CLEANUP_RULES, textOf } from './settings.ts'
 import { showHitRatio } from './upstream-card.tsx'
@@ -87,13 +87,7 @@ const HOSTED: readonly Column<Repository>[] = [
     ),
   },
   { title: 'Clean-up', isOptional: true, cell: cleanupOf },
-  {
-    title: 'Size',
-    kind: 'number',
-    sortBy: ({ usedBytes = 0 }) => usedBytes,
-    cell: ({ usedBytes, quota }) =>
-      usedBytes === undefined ? '–' : <UsageBar usedBytes={usedBytes} bytesMax={quota} />,
-  },
+  { title: 'Size', kind: 'number', cell: (it) => <HostedSize repository={it} /> },
 ]
 
 const UPSTREAMS: readonly Column<UpstreamSummary>[] = [

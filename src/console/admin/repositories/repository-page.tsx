@@ -9,8 +9,8 @@ import { href, NODE_URL } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { StateBadge } from '../components/state-badge.tsx'
-import { UsageBar } from '../components/usage-bar.tsx'
 import { CleanupCard } from './cleanup-card.tsx'
+import { HostedSize } from './hosted-size.tsx'
 import { EditRepositoryButton } from './repository-forms.tsx'
 import { SETTINGS, textOf } from './settings.ts'
 import { UpstreamCard } from './upstream-card.tsx'
@@ -50,7 +50,10 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                 <Notice>It is declared in the nodes’ aether.toml, and is changed there.</Notice>
               )}
               {upstream && <UpstreamCard upstream={upstream} />}
-              <Card title="Settings">
+              <Card
+                title="Settings"
+                actions={<Link href={href`/browse?repository=${name}`}>Browse its files</Link>}
+              >
                 <Facts facts={factsOf(repository)} />
               </Card>
               {repository.type === 'hosted' && (
@@ -65,7 +68,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
 }
 
 function factsOf(repository: Repository) {
-  const { name, type, usedBytes, quota } = repository
+  const { name, type } = repository
   const url = NODE_URL + href`/repository/${name}`
   const settings = SETTINGS[type].map((setting) => {
     const text = textOf(setting, repository)
@@ -78,10 +81,7 @@ function factsOf(repository: Repository) {
         <code class="breakable">{url}</code> <CopyButton text={url} label="the address" />
       </>
     ),
-    Size:
-      type !== 'hosted' || usedBytes === undefined ? undefined : (
-        <UsageBar usedBytes={usedBytes} bytesMax={quota} />
-      ),
+    Size: type === 'hosted' ? <HostedSize repository={repository} /> : undefined,
     ...Object.fromEntries(settings),
     Quota: undefined,
   }

@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest'
+import { timesOf, valuesOf } from '../../src/console/admin/cluster/request-series.ts'
+import { changesOf, SETTINGS } from '../../src/console/admin/repositories/settings.ts'
+import { belongsTo, fixedInput, valueAt } from '../../src/console/admin/services/panel-values.ts'
+
+const HOUR_MS = 3_600_000
+
+test('a plot has gaps before a node started, and zeros while it was idle', () => {
+  const nowMs = 10 * HOUR_MS + 10_000
+  const steps = [
+    { timeMs: 10 * HOUR_MS - 30_000, requests: 30, errors: 0, p95Ms: 4 },
+    { timeMs: 10 * HOUR_MS, requests: 30, errors: 0, p95Ms: 8 },
+  ]
+  const restarted = { node: 'n1', sinceMs: steps[0].timeMs + 1, steps }
+  const nodes = [restarted, { node: 'n2', sinceMs: 0, steps: [] }]
+  const histories = { nowMs, stepMs: 15_000, windowMs: HOUR_MS, nodes }
+  expect(timesOf(histories)).toHaveLength(240)
+  expect(valuesOf(histories, restarted, 'requests').slice(-4)).toEqual([null, 2, 0, 3])
+  expect(valuesOf(histories, restarted, 'p95Ms').slice(-4)).toEqual([null, 4, null, 8])
+})
+
+test('a form sends only what was changed, so a rounded size stays exact', () => {
+  const repository = {
+    versions: 'any',
+    quota: 1_234_567_890,
+    snapshotBuildsMax: 3,
+    adminOnly: true,
+  }
+  const entered = { versions: 'any', quota: '1.1 GB', snapshotBuildsMax: '', adminOnly: '' }
+  expect(changesOf(SETTINGS.hosted, repository, (name) => entered[name])).toEqual({
+    snapshotBuildsMax: null,
+    adminOnly: false,
+  })
+})
+
+test('an action takes its input from the row, and a lone field keeps its type', () => {
+  const input = { id: '{id}', name: '{owner.name}/{name}', force: true }
+  const row = { id: 7, name: '{id}', owner: { name: 'shop' } }
+  expect(fixedInput({ input }, row)).toEqual({ id: 7, name: 'shop/{id}', force: true })
+})
+
+test('a field that an answer lacks is undefined', () => {
+  for (const path of ['a.b.c', 'constructor', 'text.length']) {
+    expect(valueAt({ a: null, text: 'x' }, path)).toBeUndefined()
+  }
+})
+
+test('a row belongs to the blueprint that it names, or with which its name begins', () => {
+  const rows = [
+    { blueprint: 'shop' },
+    { name: 'shop/a' },
+    { name: 'shop2/a' },
+    { blueprint: 'x', name: 'shop/a' },
+  ]
+  expect(rows.map((row) => belongsTo(row, 'shop'))).toEqual([true, true, false, false])
+})
