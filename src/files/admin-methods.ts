@@ -15,7 +15,7 @@ export type Administered = {
 
 const STARTING = err({ kind: 'unavailable', detail: 'The service files is starting.' })
 
-/** What `aether files` and the console call. `current` is undefined until the service has started. */
+/** What `aether files` and the console call. `current` is undefined while the service starts. */
 export function adminMethods(current: () => Administered | undefined): AdminMethod[] {
   return [
     defineAdminMethod(listBuckets, async () => {

@@ -138,10 +138,10 @@ const DEFAULTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['x-amz-bypass-governance-retention', ['true', 'True', 'false', 'False']],
 ])
 
-/** What the SDK for JavaScript puts into a presigned upload: the CRC-32 of the body that it lacks. */
+/** The SDK for JavaScript puts this, the CRC-32 of no bytes, into every presigned upload. */
 const EMPTY_CRC32 = 'AAAAAA=='
 
-/** Gives the request with the `x-amz-` parameters of a presigned URL as the headers they stand for. */
+/** In the request that it gives, the `x-amz-` parameters of a presigned URL are headers. */
 export function route(signed: Request): Outcome<{ route: Route; request: Request }> {
   const hoisted = withQueryHeaders(signed)
   if (!hoisted.ok) return hoisted

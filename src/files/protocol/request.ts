@@ -3,7 +3,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 
-/** Names are in lower case. A value has one character for each byte, as Node reads and writes it. */
+/** Names are in lower case. A value has one character for each byte, as in Node. */
 export type Headers = ReadonlyMap<string, string>
 
 export type RequestHead = {
@@ -70,8 +70,8 @@ export function isBucketName(name: string): boolean {
 
 export const INVALID_BUCKET_NAME = refuse(
   'InvalidBucketName',
-  'A bucket name has 3 to 63 lower-case letters, digits, dots and hyphens, begins and ends with a ' +
-    'letter or digit, and is no IP address.',
+  'A bucket name has 3 to 63 lower-case letters, digits, dots and hyphens, begins and ends ' +
+    'with a letter or digit, and is no IP address.',
 )
 
 export function isKeyTooLong(key: string): boolean {

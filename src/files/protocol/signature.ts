@@ -170,7 +170,8 @@ function claimOfQuery({ query, headers }: Request, nowMs: number): Outcome<Claim
   const signedMs = parseTime(time)
   const isValid = /^-?\d+$/.test(expires) && Number(expires) <= EXPIRES_SECONDS_MAX
   if (!credential || !signedHeaders || !signature || !isValid || Number.isNaN(signedMs)) {
-    const detail = `A presigned URL needs ${SIGNATURE_PARAMETERS.join(', ')}, and lasts a week at most.`
+    const names = SIGNATURE_PARAMETERS.join(', ')
+    const detail = `A presigned URL needs ${names}, and lasts a week at most.`
     return refuse('AuthorizationQueryParametersError', detail)
   }
   if (signedMs - nowMs > SKEW_MS_MAX) return refuse('AccessDenied', 'Request is not valid yet')

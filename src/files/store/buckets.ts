@@ -94,6 +94,6 @@ export class Buckets {
 }
 
 function notEmpty(name: string): Outcome<never> {
-  const detail = `The bucket is not empty. Delete it with its objects: aws s3 rb --force s3://${name}`
+  const detail = `The bucket is not empty. To delete all of it: aws s3 rb --force s3://${name}`
   return refuse('BucketNotEmpty', detail)
 }
