@@ -1,14 +1,8 @@
 import type { MapOperation } from 'aether/slice'
 import { ok } from '../base/result.ts'
 import type { Outcome } from './broker.ts'
-import {
-  decodeJson,
-  deletion,
-  encodeJson,
-  FencedKey,
-  HEAD,
-  OPERATIONS_MAX,
-} from './log/fenced-key.ts'
+import { decodeJson, encodeJson } from './log/entry.ts'
+import { deletion, FencedKey, HEAD, OPERATIONS_MAX } from './log/fenced-key.ts'
 import type { Stores, Term } from './log/stores.ts'
 import { Mutex } from './mutex.ts'
 

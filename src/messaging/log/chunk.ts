@@ -6,7 +6,7 @@ import type { MapOperation } from 'aether/slice'
 import { concat } from '../../base/bytes.ts'
 import { setBaseOffset } from '../records/index.ts'
 import { batchesOf } from './batches.ts'
-import { numberedKey } from './fenced-key.ts'
+import { numberedKey } from './entry.ts'
 
 export const SLOT_PREFIX = 't/'
 

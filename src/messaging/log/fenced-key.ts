@@ -1,9 +1,9 @@
 import type { MapOperation, Page, Version } from 'aether/slice'
-import { text, utf8 } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import type { Outcome } from '../broker.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
+import { decodeJson, encodeJson } from './entry.ts'
 import type { Stores, Term } from './stores.ts'
 
 export const HEAD = 'head'
@@ -109,19 +109,6 @@ export async function deleteEntries(
 
 export function deletion(sortKey: string): MapOperation {
   return { kind: 'delete', sortKey }
-}
-
-/** A sort key that ascends with `number`. */
-export function numberedKey(prefix: string, number: number): string {
-  return prefix + number.toString(16).padStart(14, '0')
-}
-
-export function encodeJson(value: unknown): Uint8Array {
-  return utf8(JSON.stringify(value))
-}
-
-export function decodeJson<T>(bytes: Uint8Array): T {
-  return JSON.parse(text(bytes)) as T
 }
 
 const DISK_FULL = refuse('quota-exceeded', 'The disk of a node is full: nothing was written.')

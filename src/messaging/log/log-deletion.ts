@@ -1,7 +1,8 @@
 import { ok } from '../../base/result.ts'
 import type { Outcome } from '../broker.ts'
 import { refuse } from '../refusal.ts'
-import { decodeJson, deleteEntries, OPERATIONS_MAX } from './fenced-key.ts'
+import { decodeJson } from './entry.ts'
+import { deleteEntries, OPERATIONS_MAX } from './fenced-key.ts'
 import { releaseSegments, SEGMENT_PREFIX, type Segment } from './segment.ts'
 import type { Stores } from './stores.ts'
 

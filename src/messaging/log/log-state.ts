@@ -3,7 +3,8 @@ import type { Outcome } from '../broker.ts'
 import { ProducerTable } from '../records/index.ts'
 import { batchesOf } from './batches.ts'
 import { type Chunk, chunksOf, SLOT_PREFIX } from './chunk.ts'
-import { decodeJson, type FencedKey, numberedKey } from './fenced-key.ts'
+import { decodeJson, numberedKey } from './entry.ts'
+import type { FencedKey } from './fenced-key.ts'
 import { SEGMENT_PREFIX, type Segment } from './segment.ts'
 
 /** The entry `head` of a log. Appends do not change it. */

@@ -4,7 +4,7 @@ import { ok } from '../../base/result.ts'
 import type { Outcome } from '../broker.ts'
 import { refuse } from '../refusal.ts'
 import { batchesOf } from './batches.ts'
-import { encodeJson, numberedKey } from './fenced-key.ts'
+import { encodeJson, numberedKey } from './entry.ts'
 
 export const SEGMENT_PREFIX = 's/'
 
