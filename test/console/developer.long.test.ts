@@ -44,11 +44,12 @@ test('finds an artifact while it is typed, and opens it, by keyboard alone', asy
 
 test('finds by a pasted dependency, a checksum and a class', async () => {
   const page = await open(developer)
+  const sha1 = await developer.get(`releases/${stemOf(`${LEDGER}:1.10.0`)}.jar.sha1`)
   const xml = `<dependency>\n  <groupId>com.acme.payments</groupId>\n  <artifactId>ledger-client</artifactId>\n  <version>1.9.3</version>\n</dependency>`
   for (const [text, found] of [
     [xml, 'ledger-client/1.9.3'],
     [`implementation("${LEDGER}:1.2.0")`, 'ledger-client/1.2.0'],
-    [hash('sha1', await ledgerJar('1.10.0')), 'ledger-client/1.10.0'],
+    [sha1.text, 'ledger-client/1.10.0'],
     ['com.acme.commons.Money', 'money/3.4.1'],
   ]) {
     await page.getByRole('searchbox').fill(text)
@@ -148,7 +149,7 @@ test('shows and offers a reader only what the token allows', async () => {
     .getByRole('navigation', { name: 'Pages' })
     .getByRole('link')
     .allTextContents()
-  expect(links).toEqual(['Home', 'Browse', 'My tokens', 'API'])
+  expect(links).toEqual(['Home', 'Browse', 'My tokens', 'API', 'Blocks'])
   await page.goto(`${admin.url}/console${LEDGER_PAGE}`)
   await see(page, 'This artifact is not here')
   await page.goto(`${admin.url}/console/upload`)
@@ -199,6 +200,7 @@ test('says why an upload is refused, and keeps the form', async () => {
   await see(page, 'Drop a jar here')
 
   await drop(page, { 'tool-1.0.jar': 'no zip' })
+  await expect.poll(() => page.getByLabel('Repository').inputValue()).toBe('releases')
   await page.getByLabel('Group').fill('org.other')
   await page.keyboard.press('Enter')
   await page

@@ -73,7 +73,7 @@ test('an artifact of an upstream says where it came from', async () => {
   const admin = new Actor(server.url, server.token)
   const path = `${stemOf('org.other:lib:2.0')}.pom`
   upstream.answer(path, { body: pomOf('org.other:lib:2.0') })
-  await admin.ok(`repo add partner ${upstream.url}`)
+  await admin.ok(`repo add partner --url ${upstream.url}`)
   expect(await admin.status(`public/${path}`)).toBe(200)
   const { host } = new URL(upstream.url)
   await upstream.close()

@@ -41,20 +41,24 @@ export function Browse({ params }: PageProps<'rest'>) {
       actions={<RepositoryFilter />}
     >
       <IndexingNotice isIndexing={first?.isIndexing === true} />
-      <Loaded from={listing}>
-        {(pages) => (
-          <Card>
-            <Table
-              label="Contents"
-              columns={columnsOf(repository)}
-              rows={pages.flatMap(({ entries }) => entries)}
-              keyOf={({ kind, path }) => `${kind} ${path}`}
-              rowsMax={Infinity}
-              empty={none}
-            />
-          </Card>
-        )}
-      </Loaded>
+      {listing.problem?.status === 404 ? (
+        <Card>{none}</Card>
+      ) : (
+        <Loaded from={listing}>
+          {(pages) => (
+            <Card>
+              <Table
+                label="Contents"
+                columns={columnsOf(repository)}
+                rows={pages.flatMap(({ entries }) => entries)}
+                keyOf={({ kind, path }) => `${kind} ${path}`}
+                rowsMax={Infinity}
+                empty={none}
+              />
+            </Card>
+          )}
+        </Loaded>
+      )}
       <MoreButton more={listing.more} />
     </Page>
   )

@@ -38,13 +38,18 @@ export function Files({ version }: { readonly version: VersionDetails }) {
       cell: ({ name, sha256 }) => <Checksum sum={sha256} label={`the SHA-256 of ${name}`} />,
     },
   ]
+  // The main file comes first. Files of a SNAPSHOT stay in the order of their builds.
+  const isSnapshot = version.version.endsWith('SNAPSHOT')
+  const rows = isSnapshot
+    ? files
+    : files.toSorted((a, b) => (a.classifier ?? '').localeCompare(b.classifier ?? ''))
   const cut = `The newest ${showNumber(files.length)} of ${showNumber(totalFiles)}`
   return (
     <Card title="Files" actions={totalFiles > files.length && <span class="faint">{cut}</span>}>
       <Table
         label="Files"
         columns={columns}
-        rows={files}
+        rows={rows}
         keyOf={({ repository, name }) => `${repository}/${name}`}
         rowsMax={FILES_FIRST}
       />

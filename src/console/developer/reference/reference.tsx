@@ -29,7 +29,7 @@ export function Reference() {
     <Page
       title="API"
       status={loading.value && <Badge>{loading.value.info.version}</Badge>}
-      description="All that the console and the aether command do, they do with these requests. Refusals come as application/problem+json."
+      description="The management API, which the console and the aether command use. Refusals come as application/problem+json."
       actions={
         <DownloadLink class="button" path={DOCUMENT} fileName="openapi.json">
           <Icon name="download" /> OpenAPI

@@ -4,6 +4,7 @@ import { ApiError } from '../../api/api-error.ts'
 import { sendForm } from '../../api/send-form.ts'
 import { useSession } from '../../api/session.ts'
 import { useAction } from '../../api/use-action.ts'
+import type { Loading } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
 import { ProblemNotice } from '../../components/feedback.tsx'
 import { Checkbox, Field, Form, type FormValues, Select } from '../../components/form.tsx'
@@ -13,7 +14,7 @@ import { toast } from '../../components/toast.tsx'
 import { showBytes, showCount } from '../../format.ts'
 import { href } from '../../location.ts'
 import { artifactHref } from '../links.ts'
-import { useRepositories } from '../repositories.tsx'
+import { useRepositories, type VisibleRepository } from '../repositories.tsx'
 import { DropZone } from './drop-zone.tsx'
 import { readFileName } from './file-name.ts'
 import { type Guess, guessProject, isSameProject, type Project } from './project.ts'
@@ -26,6 +27,7 @@ type Row = Asset & { readonly content: File }
 
 export function Upload() {
   const [chosen, setChosen] = useState<readonly Chosen[]>([])
+  const repositories = useRepositories()
   const [guess, setGuess] = useState<Guess>()
   const [typed, setTyped] = useState<Partial<Project>>({})
   const choose = useAction(async (next: readonly Chosen[]) => {
@@ -65,6 +67,7 @@ export function Upload() {
           <Card>
             <Target
               project={project}
+              repositories={repositories}
               rows={rows}
               embeddedPom={isSameProject(project, guess?.project) ? guess?.embeddedPom : undefined}
               onChange={(change) => setTyped({ ...typed, ...change })}
@@ -118,16 +121,16 @@ function columnsOf(
 
 type TargetProps = {
   readonly project: Project
+  readonly repositories: Loading<readonly VisibleRepository[]>
   readonly rows: readonly Row[]
   readonly embeddedPom: Blob | undefined
   readonly onChange: (change: Partial<Project>) => void
 }
 
 /** Where the files go, and the button that sends them. */
-function Target({ project, rows, embeddedPom, onChange }: TargetProps) {
+function Target({ project, repositories, rows, embeddedPom, onChange }: TargetProps) {
   const [, navigate] = useLocation()
   const { maySomewhere } = useSession()
-  const repositories = useRepositories()
   const [picked, pick] = useState<string>()
   const [sentShare, setSentShare] = useState<number>()
   const writable = (repositories.value ?? [])
