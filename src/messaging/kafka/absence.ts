@@ -12,18 +12,18 @@ export class Absence {
     this.#broker = broker
   }
 
-  /** `refusal`, if this process is still the owner. */
-  async confirm(refusal: Refusal): Promise<Refusal> {
-    this.#confirmed ??= this.#broker.confirm()
-    const confirmed = await this.#confirmed
-    return confirmed.ok ? refusal : { kind: 'unavailable', detail: confirmed.error.detail }
-  }
-
   ofTopic(name: string): Promise<Refusal> {
-    return this.confirm({ kind: 'unknown-topic', detail: `there is no topic ${name}` })
+    return this.#confirm(`there is no topic ${name}`)
   }
 
   ofPartition(topic: string, index: number): Promise<Refusal> {
-    return this.confirm({ kind: 'unknown-topic', detail: `${topic} has no partition ${index}` })
+    return this.#confirm(`${topic} has no partition ${index}`)
+  }
+
+  async #confirm(detail: string): Promise<Refusal> {
+    this.#confirmed ??= this.#broker.confirm()
+    const confirmed = await this.#confirmed
+    if (confirmed.ok) return { kind: 'unknown-topic', detail }
+    return { kind: 'unavailable', detail: confirmed.error.detail }
   }
 }

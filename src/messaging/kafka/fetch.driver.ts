@@ -1,4 +1,6 @@
+import { ok } from '../../base/result.ts'
 import type { Broker, Partition, Refusal } from '../broker.ts'
+import { batchHeader, splitBatches } from '../records/index.ts'
 import { Absence } from './absence.ts'
 import { answerInTurn } from './answers.ts'
 import { sizeOf } from './codec.ts'
@@ -20,7 +22,8 @@ type FetchedTopic = NonNullable<Response<'Fetch'>['responses']>[number]
 type FetchedPartition = NonNullable<FetchedTopic['partitions']>[number]
 
 /**
- * Answers once `minBytes` are there, a partition has an error, the time is up, or `signal` aborts.
+ * Answers once `minBytes` are there or more waits than fits, a partition has an error, the time is
+ * up, or `signal` aborts.
  * Fetch sessions are declined, so every request names all its partitions.
  */
 export async function fetchRecords(
@@ -74,7 +77,7 @@ class FetchAttempt {
 
   async #read(from: WantedTopic, wanted: WantedPartition): Promise<FetchedPartition> {
     const broker = this.#broker
-    const index = wanted.partition
+    const { partition: index, fetchOffset } = wanted
     const topic = this.#usesIds ? broker.topicById(from.topicId) : broker.topic(from.topic)
     const partition = topic?.partitions[index]
     if (partition === undefined) {
@@ -85,22 +88,14 @@ class FetchAttempt {
     }
     this.endOffsets.set(partition, partition.endOffset)
     const roomBytes = Math.min(wanted.partitionMaxBytes, this.#bytesMax - this.#sizeBytes)
-    let records: readonly Uint8Array[] = []
-    if (roomBytes > 0 || this.#sizeBytes === 0) {
-      const read = await partition.read(wanted.fetchOffset, Math.max(roomBytes, 1))
-      if (!read.ok) {
-        const isOutOfRange = read.error.kind === 'offset-out-of-range'
-        return this.#fail(
-          index,
-          isOutOfRange ? await this.#absence.confirm(read.error) : read.error,
-        )
-      }
-      // Only the first batch of the whole answer may exceed the limits, so that a consumer advances.
-      if (this.#sizeBytes === 0 || sizeOf(read.value) <= roomBytes) records = read.value
-      else this.#isFinal = true
-    } else {
-      this.#isFinal = true
-    }
+    // Only the first batch of the whole answer may exceed the limits, so that a consumer advances.
+    const isFirst = this.#sizeBytes === 0
+    const read =
+      isFirst || roomBytes > 0 ? await partition.read(fetchOffset, Math.max(roomBytes, 1)) : ok([])
+    if (!read.ok) return this.#fail(index, read.error)
+    const records = isFirst || sizeOf(read.value) <= roomBytes ? read.value : []
+    // Waiting for `minBytes` is of no use to a consumer that is behind.
+    this.#isFinal ||= read.value.length > 0 && offsetAfter(records) < partition.endOffset
     this.#sizeBytes += sizeOf(records)
     return {
       partitionIndex: index,
@@ -116,6 +111,12 @@ class FetchAttempt {
     const { errorCode } = failureOf(refusal, ERROR.notLeaderOrFollower)
     return { partitionIndex, errorCode, highWatermark: -1 }
   }
+}
+
+/** Of the record after the last batch in `pieces`. */
+function offsetAfter(pieces: readonly Uint8Array[]): number {
+  const last = pieces.slice(-1).flatMap(splitBatches).at(-1)
+  return last === undefined ? 0 : batchHeader(last).lastOffset + 1
 }
 
 /** Resolves when a partition has grown beyond its offset, or after `waitMs`, or on `signal`. */

@@ -7,6 +7,9 @@ import { ERROR, type Failure, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 import { NO_TRANSACTIONS } from './unsupported.ts'
 
+/** Batches are unpacked on the event loop, which all blueprints share. */
+const REQUEST_UNPACKED_BYTES_MAX = 128 * 1024 * 1024
+
 type Batch = Request<'Produce'>['topicData'][number]['partitionData'][number]
 type Appended = { readonly baseOffset: number; readonly logStartOffset: number }
 
@@ -18,13 +21,13 @@ export async function produce(
   broker: Broker,
   request: Request<'Produce'>,
 ): Promise<Response<'Produce'>> {
-  const absence = new Absence(broker)
+  const shared = { absence: new Absence(broker), budget: { unpackedBytes: REQUEST_UNPACKED_BYTES_MAX } }
   const refusal = refuseRequest(request)
   const responses = await answerEach(request.topicData, async ({ name, partitionData }) => ({
     name,
     partitionResponses: await answerEach(partitionData, async (batch) => {
       const { index } = batch
-      const stored = refusal ?? (await store(broker, name, batch, absence))
+      const stored = refusal ?? (await store(broker, name, batch, shared))
       // The definition's default is offset 0, which some clients take for success.
       return stored.ok ? { index, ...stored.value } : { index, baseOffset: -1, ...stored.error }
     }),
@@ -45,7 +48,7 @@ async function store(
   broker: Broker,
   name: string,
   { index, records }: Batch,
-  absence: Absence,
+  { absence, budget }: { absence: Absence; budget: { unpackedBytes: number } },
 ): Promise<Result<Appended, Failure>> {
   const topic = broker.topic(name)
   const partition = topic?.partitions[index]
@@ -53,7 +56,7 @@ async function store(
     return err(failureOf(await absence.ofPartition(name, index)))
   }
   const batch = records ?? new Uint8Array()
-  const checked = validateBatch(batch, rulesOf(topic))
+  const checked = validateBatch(batch, { ...rulesOf(topic), budget })
   if (!checked.ok) return err(batchFailureOf(checked.error))
   const appended = await partition.append(batch)
   if (!appended.ok) return err(failureOf(appended.error))

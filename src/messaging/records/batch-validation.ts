@@ -22,7 +22,10 @@ export type BatchRefusal = {
   readonly message: string
 }
 
-type BatchRules = { readonly requireKeys?: boolean; readonly bytesMax?: number | undefined }
+type BatchRules = { readonly requireKeys?: boolean; readonly bytesMax?: number | undefined
+  /** Shared by the batches of one request; is reduced by what this one unpacks to. */
+  readonly budget?: { unpackedBytes: number }
+}
 
 /**
  * Checks that `bytes` from a producer are exactly one batch, every record of which any consumer can
@@ -31,13 +34,21 @@ type BatchRules = { readonly requireKeys?: boolean; readonly bytesMax?: number |
  */
 export function validateBatch(
   bytes: Uint8Array,
-  { requireKeys = false, bytesMax = BATCH_BYTES_MAX }: BatchRules = {},
+  { requireKeys = false, bytesMax = BATCH_BYTES_MAX, budget = { unpackedBytes: Infinity } }: BatchRules = {},
 ): Result<BatchHeader, BatchRefusal> {
   const refusal = refuseHeader(bytes, bytesMax)
   if (refusal !== undefined) return err(refusal)
+  if (budget.unpackedBytes <= 0) {
+    return err({ kind: 'too-large', message: 'the request has too many bytes uncompressed' })
+  }
+  const { compression, recordCount } = batchHeader(bytes)
   let latestDeltaMs: number
   try {
-    latestDeltaMs = checkRecords(bytes, requireKeys)
+    // A batch that cannot be unpacked may have cost as much as the largest.
+    budget.unpackedBytes -= UNPACKED_BYTES_MAX
+    const records = decompress(compression, bytes.subarray(BATCH_HEADER_BYTES))
+    budget.unpackedBytes += UNPACKED_BYTES_MAX - records.length
+    latestDeltaMs = checkRecords(new WireReader(records), recordCount, requireKeys)
   } catch (error) {
     if (error instanceof MalformedError) return err({ kind: 'invalid', message: error.message })
     if (!(error instanceof OutputLimitError)) throw error
@@ -86,9 +97,7 @@ function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undef
 }
 
 /** Walks through the records without building them. Gives their largest timestamp delta. */
-function checkRecords(batch: Uint8Array, requireKeys: boolean): number {
-  const { compression, recordCount } = batchHeader(batch)
-  const reader = new WireReader(decompress(compression, batch.subarray(BATCH_HEADER_BYTES)))
+function checkRecords(reader: WireReader, recordCount: number, requireKeys: boolean): number {
   let latestDeltaMs = Number.NEGATIVE_INFINITY
   for (let index = 0; index < recordCount; index++) {
     const end = reader.varint() + reader.position

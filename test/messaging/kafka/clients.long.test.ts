@@ -1,10 +1,10 @@
 /** librdkafka and Kafka's own tools, against one real node. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { batchHeader } from '../../../src/messaging/records/index.ts'
 import { isInstalled, missingMaven, run } from '../../clients/maven.ts'
-import { KafkaTools, kafkaClassPath } from './apache-kafka.ts'
+import { endProgram, KafkaTools, kafkaClassPath, SHORT_LIVED } from './apache-kafka.ts'
 import { KafkaSite } from './kafka-site.ts'
 import { WireClient } from './wire-client.ts'
 
@@ -107,7 +107,16 @@ describe.skipIf(missingMaven() !== undefined && !isRequired)("Kafka's tools", ()
     )
     const consume = 'consumer.ConsoleConsumer --topic t --max-messages 1'
     expect(await tool(consume, 'group.protocol=consumer')).toContain('group.protocol=classic')
-    const share = 'consumer.ConsoleShareConsumer --topic t --max-messages 1'
-    expect(await tool(share)).toMatch(/does not support the share group protocol/i)
+  })
+
+  test('the share consumer logs that it is not supported', async () => {
+    const jvmFlags = [...SHORT_LIVED, '-Dorg.slf4j.simpleLogger.logFile=System.out']
+    const tools = new KafkaTools(classPath, aether.site.directory, [aether.access()], { jvmFlags })
+    const lines: string[] = []
+    const child = tools.start('consumer.ConsoleShareConsumer --topic t', (line) => lines.push(line))
+    onTestFinished(() => endProgram(child, 'SIGKILL'))
+    await expect
+      .poll(() => lines.join(), { timeout: 120_000 })
+      .toContain('does not support the share group protocol')
   })
 })

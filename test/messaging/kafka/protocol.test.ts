@@ -143,6 +143,18 @@ test('beyond the quota a producer is refused with the reason, or closed with ack
   await client.closed
 })
 
+test('a consumer that is behind does not wait for more bytes than fit', async () => {
+  const client = await loggedIn()
+  const { topics } = await client.ask('Metadata', { topics: [{ name: 'behind' }] })
+  for (const value of ['a', 'b']) await client.ask('Produce', produceOf('behind', batchOf([value])))
+  const wanted = [{ topicId: topics[0].topicId, partitions: [{ partitionMaxBytes: 100 }] }]
+  let answer: unknown
+  void client.ask('Fetch', { minBytes: 100, maxWaitMs: 30_000, topics: wanted }).then((fetched) => {
+    answer = fetched
+  })
+  await expect.poll(() => answer).toMatchObject({ responses: [{ partitions: [{ errorCode: 0 }] }] })
+})
+
 test('transactions are refused by name', async () => {
   const request = { keyType: 1, coordinatorKeys: ['payments'] }
   const { coordinators } = await (await loggedIn()).ask('FindCoordinator', request)

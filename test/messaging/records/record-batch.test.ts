@@ -104,6 +104,13 @@ test.each(COMPRESSIONS.slice(1))('refuses a small %s batch that unpacks to too m
   expect(validateBatch(batch).error).toMatchObject({ kind: 'too-large' })
 })
 
+test('unpacks no more batches when those of one request have used up its budget', () => {
+  const batch = encodeBatch([record(new Uint8Array(1_000))], { compression: 'zstd' })
+  const budget = { unpackedBytes: 1_500 }
+  const kinds = [1, 2, 3].map(() => validateBatch(batch, { budget }).error?.kind)
+  expect(kinds).toEqual([undefined, undefined, 'too-large'])
+})
+
 test('says why a batch is refused', () => {
   const batch = () => encodeBatch([record(utf8('a'))])
   const changed = (at, byte) => batch().fill(byte, at, at + 1)
