@@ -21,7 +21,10 @@ export async function produce(
   broker: Broker,
   request: Request<'Produce'>,
 ): Promise<Response<'Produce'>> {
-  const shared = { absence: new Absence(broker), budget: { unpackedBytes: REQUEST_UNPACKED_BYTES_MAX } }
+  const shared = {
+    absence: new Absence(broker),
+    budget: { unpackedBytes: REQUEST_UNPACKED_BYTES_MAX },
+  }
   const refusal = refuseRequest(request)
   const responses = await answerEach(request.topicData, async ({ name, partitionData }) => ({
     name,

@@ -18,9 +18,6 @@ export type BatchHeader = {
 
 export const BATCH_HEADER_BYTES = 61
 
-/** Kafka's default `message.max.bytes`, which the defaults of its clients stay below. */
-export const BATCH_BYTES_MAX = 1024 * 1024 + 12
-
 /** Where each field begins. The length counts from `leaderEpoch`, the CRC from `attributes`. */
 export const FIELD_AT = {
   baseOffset: 0,

@@ -1,7 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import {
   ATTRIBUTE,
-  BATCH_BYTES_MAX,
   BATCH_HEADER_BYTES,
   type BatchHeader,
   batchHeader,
@@ -22,7 +21,9 @@ export type BatchRefusal = {
   readonly message: string
 }
 
-type BatchRules = { readonly requireKeys?: boolean; readonly bytesMax?: number | undefined
+type BatchRules = {
+  readonly requireKeys?: boolean
+  readonly bytesMax?: number | undefined
   /** Shared by the batches of one request; is reduced by what this one unpacks to. */
   readonly budget?: { unpackedBytes: number }
 }
@@ -34,7 +35,11 @@ type BatchRules = { readonly requireKeys?: boolean; readonly bytesMax?: number |
  */
 export function validateBatch(
   bytes: Uint8Array,
-  { requireKeys = false, bytesMax = BATCH_BYTES_MAX, budget = { unpackedBytes: Infinity } }: BatchRules = {},
+  {
+    requireKeys = false,
+    bytesMax = Infinity,
+    budget = { unpackedBytes: Infinity },
+  }: BatchRules = {},
 ): Result<BatchHeader, BatchRefusal> {
   const refusal = refuseHeader(bytes, bytesMax)
   if (refusal !== undefined) return err(refusal)

@@ -1,13 +1,10 @@
 export {
-  BATCH_BYTES_MAX,
-  BATCH_HEADER_BYTES,
   type BatchHeader,
   batchHeader,
   setBaseOffset,
   splitBatches,
 } from './batch-header.ts'
 export { type BatchRefusal, validateBatch } from './batch-validation.ts'
-export type { Compression } from './compression.ts'
 export { partitionOfKey } from './partitioner.ts'
 export { ProducerTable } from './producer-table.ts'
 export {

@@ -4,7 +4,6 @@ import { concat, utf8 } from '../../../src/base/bytes.ts'
 import { FIELD_AT, headerView } from '../../../src/messaging/records/batch-header.ts'
 import { COMPRESSIONS, UNPACKED_BYTES_MAX } from '../../../src/messaging/records/compression.ts'
 import {
-  BATCH_BYTES_MAX,
   batchHeader,
   decodeRecords,
   encodeBatch,
@@ -100,7 +99,7 @@ test('a damaged batch with a right checksum is refused, or can be read', () => {
 
 test.each(COMPRESSIONS.slice(1))('refuses a small %s batch that unpacks to too much', (name) => {
   const batch = encodeBatch([record(new Uint8Array(UNPACKED_BYTES_MAX))], { compression: name })
-  expect(batch.length).toBeLessThan(BATCH_BYTES_MAX)
+  expect(batch.length).toBeLessThan(2 ** 20)
   expect(validateBatch(batch).error).toMatchObject({ kind: 'too-large' })
 })
 
@@ -120,7 +119,7 @@ test('says why a batch is refused', () => {
   expect(kindOf(withChecksum(changed(FIELD_AT.attributes + 1, 16)))).toBe('transactional')
   expect(kindOf(concat([batch(), batch()]))).toBe('invalid')
   expect(kindOf(batch(), { requireKeys: true })).toBe('invalid')
-  expect(kindOf(encodeBatch([record(new Uint8Array(BATCH_BYTES_MAX))]))).toBe('too-large')
+  expect(kindOf(batch(), { bytesMax: 60 })).toBe('too-large')
   expect(kindOf(new Uint8Array())).toBe('invalid')
 })
 
