@@ -32,6 +32,7 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   }
   await arena.until('n1', ({ members }) => members.every(({ state }) => state === 'up'))
   const before = await counts()
+  await adminAt('n2').get('/health/ready')
   for (let version = 0; version < 20; version++)
     await adminAt('n3').deploy(`com.acme:app:${version}`)
   expect(await counts()).toMatchObject({ n2: before.n2, n3: before.n3 + 20, silent: [] })

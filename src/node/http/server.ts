@@ -311,7 +311,10 @@ export class HttpServer {
     const status = response.writableFinished ? response.statusCode : 0
     const method = request.method ?? ''
     this.#connections.ended(exchange)
-    this.#parts.metrics.request(method, status, durationMs)
+    const { metrics } = this.#parts
+    metrics.request(method, status, durationMs)
+    // The 503 with which a starting node answers its load balancer is no error of a build.
+    if (!request.url?.startsWith('/health/')) metrics.history.record(status, durationMs, Date.now())
     if (!this.#server.listening) this.#server.closeIdleConnections()
     if (status === DISK_FULL) this.#warnOfFullDisk()
     if (!this.#parts.requestLog) return

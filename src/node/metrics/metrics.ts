@@ -54,7 +54,6 @@ export class NodeMetrics {
    * read, or for many requests at a time.
    */
   request(method: string, status: number, durationMs: number): void {
-    this.history.record(status, durationMs, Date.now())
     const known = KNOWN_METHODS.has(method) ? method : 'OTHER'
     let byStatus = this.#counts.get(known)
     if (byStatus === undefined) {

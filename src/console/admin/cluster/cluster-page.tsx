@@ -122,5 +122,5 @@ function missingCopies({ partitions, copies }: ClusterStatus): string {
     partitions?.underReplicated ? showCount(partitions.underReplicated, 'partition') : [],
     chunks > 0 ? showCount(chunks, 'chunk') : [],
   ].flat()
-  return lacking.length === 0 ? 'of all data' : `but fewer of ${lacking.join(' and ')}`
+  return lacking.length === 0 ? 'of all data' : `some missing for ${lacking.join(' and ')}`
 }
