@@ -1,0 +1,38 @@
+package dev.aether.slice;
+
+import java.time.Duration;
+import java.util.Objects;
+
+/**
+ * How messages are consumed.
+ *
+ * @param concurrency how many threads handle messages
+ * @param prefetch how many messages each of them takes at a time
+ * @param maxAttempts after so many failures a message of a queue or topic is a dead letter; that of
+ *     a stream comes again until it is handled
+ * @param backoff the wait before the second attempt, which grows with further ones
+ */
+public record ConsumerOptions(int concurrency, int prefetch, int maxAttempts, Duration backoff) {
+  /** One thread, 16 messages at a time, five attempts, one second. */
+  public static final ConsumerOptions DEFAULT =
+      new ConsumerOptions(1, 16, 5, Duration.ofSeconds(1));
+
+  /** Refuses numbers below 1, and a prefetch above 1,000. */
+  public ConsumerOptions {
+    if (concurrency < 1 || maxAttempts < 1 || prefetch < 1 || prefetch > 1_000) {
+      throw new IllegalArgumentException(
+          "concurrency and maxAttempts are at least 1, and prefetch is from 1 to 1000");
+    }
+    Objects.requireNonNull(backoff, "backoff");
+  }
+
+  /** The same with another number of threads. */
+  public ConsumerOptions withConcurrency(int threads) {
+    return new ConsumerOptions(threads, prefetch, maxAttempts, backoff);
+  }
+
+  /** The same with other attempts. */
+  public ConsumerOptions withRetries(int attempts, Duration firstBackoff) {
+    return new ConsumerOptions(concurrency, prefetch, attempts, firstBackoff);
+  }
+}

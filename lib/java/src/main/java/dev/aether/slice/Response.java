@@ -1,0 +1,93 @@
+package dev.aether.slice;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.aether.slice.internal.HttpHead;
+import dev.aether.slice.internal.Json;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What a handler returns when it needs a status, headers, or a body that is not JSON. Immutable.
+ */
+public final class Response {
+  /** Writes a body piece by piece. */
+  @FunctionalInterface
+  public interface BodyWriter {
+    /** What is flushed goes to the client at once. */
+    void writeTo(OutputStream out) throws Exception;
+  }
+
+  private final int status;
+  private final List<Map.Entry<String, String>> headers;
+  private final BodyWriter body;
+  private final long length;
+
+  private Response(
+      int status, List<Map.Entry<String, String>> headers, BodyWriter body, long length) {
+    this.status = status;
+    this.headers = headers;
+    this.body = body;
+    this.length = length;
+  }
+
+  /** A response without headers and body. */
+  public static Response status(int status) {
+    if (status < 200 || status > 599) {
+      throw new IllegalArgumentException("a status is from 200 to 599, not " + status);
+    }
+    return new Response(status, List.of(), out -> {}, 0);
+  }
+
+  /** With one more header. A name may be given several times. */
+  public Response header(String name, String value) {
+    HttpHead.checkHeader(name, value);
+    var more = new ArrayList<>(headers);
+    more.add(Map.entry(name, value));
+    return new Response(status, Collections.unmodifiableList(more), body, length);
+  }
+
+  /** With a value as JSON. */
+  public Response json(Object value) {
+    return bytes("application/json", Json.bytes(value));
+  }
+
+  /** With a text in UTF-8. */
+  public Response text(String text) {
+    return bytes("text/plain; charset=utf-8", text.getBytes(UTF_8));
+  }
+
+  /** With these bytes, which must not change afterwards. */
+  public Response bytes(String contentType, byte[] bytes) {
+    return new Response(status, headers, out -> out.write(bytes), bytes.length)
+        .header("Content-Type", contentType);
+  }
+
+  /** With a body of unknown length, such as server-sent events. */
+  public Response stream(String contentType, BodyWriter writer) {
+    return new Response(status, headers, writer, -1).header("Content-Type", contentType);
+  }
+
+  /** The status code. */
+  public int status() {
+    return status;
+  }
+
+  /** Names and values, in their order. */
+  public List<Map.Entry<String, String>> headers() {
+    return headers;
+  }
+
+  /** Writes the body. */
+  public BodyWriter body() {
+    return body;
+  }
+
+  /** The size of the body in bytes; -1 for a stream. */
+  public long length() {
+    return length;
+  }
+}

@@ -1,0 +1,73 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.AetherClient;
+import dev.aether.slice.ArtifactRepository;
+import dev.aether.slice.CacheService;
+import dev.aether.slice.DurableMap;
+import dev.aether.slice.EventStream;
+import dev.aether.slice.MessageQueue;
+import dev.aether.slice.SliceInvoker;
+import dev.aether.slice.Topic;
+import java.util.Objects;
+
+/** The typed clients of a {@link Platform}. */
+public class Clients implements AetherClient {
+  private final Platform platform;
+  private final Messaging messaging;
+
+  public Clients(Platform platform) {
+    this.platform = platform;
+    this.messaging = new Messaging(platform);
+  }
+
+  @Override
+  public SliceInvoker invoker() {
+    return new Invoker(platform);
+  }
+
+  @Override
+  public <V> DurableMap<V> map(String name, Class<V> valueType) {
+    return new TypedMap<>(name, platform, valueType);
+  }
+
+  @Override
+  public CacheService caches() {
+    return new TypedCache.Service(platform);
+  }
+
+  @Override
+  public ArtifactRepository artifacts() {
+    return new Artifacts(platform.artifacts(null));
+  }
+
+  @Override
+  public ArtifactRepository artifacts(String repository) {
+    return new Artifacts(platform.artifacts(Objects.requireNonNull(repository)));
+  }
+
+  @Override
+  public <T> MessageQueue<T> queue(String name, Class<T> type) {
+    return new TypedQueue<>(new Destination<>(messaging, "queue", name, type));
+  }
+
+  @Override
+  public <T> Topic<T> topic(String name, Class<T> type) {
+    return new TypedTopic<>(new Destination<>(messaging, "topic", name, type));
+  }
+
+  @Override
+  public <T> EventStream<T> stream(String name, Class<T> type) {
+    return new TypedStream<>(new Destination<>(messaging, "stream", name, type));
+  }
+
+  /** Returns when the messages that are being handled are done. */
+  public void endConsumers() {
+    messaging.endConsumers();
+  }
+
+  @Override
+  public void close() {
+    endConsumers();
+    platform.close();
+  }
+}

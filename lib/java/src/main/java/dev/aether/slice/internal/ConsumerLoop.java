@@ -1,0 +1,160 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.CallException;
+import dev.aether.slice.ConsumerOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** Receives messages, handles them, and acknowledges them or has them come again. */
+final class ConsumerLoop {
+  /** A receive that is cut off would hold its messages back, so ending waits for it. */
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  /** After this the messages of an instance that has died go to another one. */
+  private static final int ACK_TIMEOUT_MS = 30_000;
+
+  private static final int RETRY_MS = 500;
+
+  /** What is consumed. */
+  enum Mode {
+    /** A queue or durable subscription: each message succeeds or fails by itself. */
+    SHARED,
+    /** The same, for a subscription that the service deletes when nobody receives any more. */
+    TEMPORARY,
+    /** A group of a stream: a failure holds back the messages after it. */
+    ORDERED
+  }
+
+  /** Handles one message. */
+  interface Work {
+    void handle(Messaging.Received message) throws Exception;
+  }
+
+  private final Messaging messaging;
+  private final String path;
+  private final Mode mode;
+  private final ConsumerOptions options;
+  private final Work work;
+  private final List<Thread> threads = new CopyOnWriteArrayList<>();
+  private volatile boolean isStopped;
+
+  ConsumerLoop(Messaging messaging, String path, Mode mode, ConsumerOptions options, Work work) {
+    this.messaging = messaging;
+    this.path = path;
+    this.mode = mode;
+    this.options = options;
+    this.work = work;
+  }
+
+  void start() {
+    for (int i = 0; i < options.concurrency(); i++) {
+      threads.add(Threads.start("aether-consumer", this::run));
+    }
+  }
+
+  void stop() {
+    isStopped = true;
+  }
+
+  void await(long endNanos) {
+    try {
+      for (Thread thread : threads) {
+        if (thread != Thread.currentThread()) {
+          thread.join(Math.max(1, Threads.msUntil(endNanos)));
+        }
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void run() {
+    boolean isFailing = false;
+    while (!isStopped) {
+      try {
+        List<Messaging.Received> messages = receive();
+        if (!messages.isEmpty()) {
+          handle(messages);
+        }
+        isFailing = false;
+      } catch (CallException failure) {
+        if (!isFailing && !isStopped) {
+          Log.warn("the consumer of " + path + " keeps trying: " + failure.getMessage());
+        }
+        isFailing = true;
+        Threads.sleep(isStopped ? 0 : RETRY_MS);
+      }
+    }
+  }
+
+  private List<Messaging.Received> receive() {
+    var request = new HashMap<String, Object>();
+    request.put("max", options.prefetch());
+    request.put("waitMs", POLL.toMillis());
+    request.put("ackTimeoutMs", ACK_TIMEOUT_MS);
+    if (mode != Mode.ORDERED) {
+      request.put("maxAttempts", options.maxAttempts());
+      request.put("backoffMs", options.backoff().toMillis());
+    }
+    if (mode == Mode.TEMPORARY) {
+      request.put("temporary", true);
+    }
+    return messaging.ask(path + "/receive", request, POLL).messages();
+  }
+
+  private void handle(List<Messaging.Received> messages) {
+    var held = new CopyOnWriteArrayList<>(messages.stream().map(it -> it.receipt()).toList());
+    Runnable extend = () -> Threads.run(path, () -> tell("/extend", List.copyOf(held)));
+    long periodMs = ACK_TIMEOUT_MS / 3;
+    Future<?> extending =
+        Threads.TIMER.scheduleAtFixedRate(extend, periodMs, periodMs, TimeUnit.MILLISECONDS);
+    var done = new ArrayList<String>();
+    try {
+      for (Messaging.Received message : messages) {
+        String error = errorOf(message);
+        if (error == null) {
+          done.add(message.receipt());
+          continue;
+        }
+        tell("/ack", done);
+        done.clear();
+        held.remove(message.receipt());
+        messaging.ask(
+            path + "/nack", Map.of("receipts", List.of(message.receipt()), "error", error));
+        if (mode == Mode.ORDERED) {
+          return;
+        }
+      }
+      tell("/ack", done);
+    } finally {
+      extending.cancel(false);
+    }
+  }
+
+  /** Null when the message was handled. */
+  private String errorOf(Messaging.Received message) {
+    try {
+      work.handle(message);
+      return null;
+    } catch (Exception | LinkageError | AssertionError | StackOverflowError thrown) {
+      Throwable failure = Threads.unwrap(thrown);
+      Log.failure("the consumer of " + path, failure);
+      return failure.toString();
+    } finally {
+      // An interrupt that a handler leaves behind would close the next connection.
+      Thread.interrupted();
+    }
+  }
+
+  private void tell(String action, List<String> receipts) {
+    if (!receipts.isEmpty()) {
+      messaging.ask(path + action, Map.of("receipts", receipts));
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package dev.aether.slice.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.aether.slice.ConsumerOptions;
+import dev.aether.slice.Message;
+import dev.aether.slice.Subscription;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/** What queues, topics and streams have in common: a path, and typed values. */
+final class Destination<T> {
+  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,200}");
+
+  final Messaging messaging;
+  final String source;
+  final String path;
+  private final Class<T> type;
+
+  Destination(Messaging messaging, String kind, String name, Class<T> type) {
+    this.messaging = messaging;
+    this.source = kind + " '" + name + "'";
+    this.path = "/" + kind + "s/" + checked(name);
+    this.type = type;
+  }
+
+  static String checked(String name) {
+    if (!NAME.matcher(name).matches()) {
+      throw new IllegalArgumentException(
+          "a name has at most 200 letters, digits, dots, _ and -, unlike '" + name + "'");
+    }
+    return name;
+  }
+
+  static Messaging.Sent sent(String key, Object value, Map<String, String> headers) {
+    return new Messaging.Sent(Json.text(value), key, Map.copyOf(headers));
+  }
+
+  /** Asks in the background; {@code action} is below the path. */
+  <R> CompletableFuture<R> ask(
+      String action, Map<String, Object> request, Function<Messaging.Answer, R> read) {
+    return Threads.async(source, () -> read.apply(messaging.ask(path + action, request)));
+  }
+
+  CompletableFuture<Void> tell(String action, Map<String, Object> request) {
+    return ask(action, request, answer -> null);
+  }
+
+  List<Message<T>> messagesIn(Messaging.Answer answer) {
+    return answer.messages().stream().map(this::typed).toList();
+  }
+
+  Message<T> typed(Messaging.Received message) {
+    return new Message<>(
+        valueOf(message, type),
+        Optional.ofNullable(message.key()),
+        Objects.requireNonNullElse(message.headers(), Map.of()),
+        message.partition(),
+        message.offset(),
+        Instant.ofEpochMilli(message.timestampMs()),
+        Objects.requireNonNullElse(message.attempt(), 1));
+  }
+
+  <V> V valueOf(Messaging.Received message, Class<V> valueType) {
+    String json = message.value();
+    return json == null ? null : Json.stored(source, json.getBytes(UTF_8), valueType);
+  }
+
+  /** Starts a consumer at {@code consumer} below the path. */
+  Subscription consume(
+      String consumer,
+      ConsumerLoop.Mode mode,
+      ConsumerOptions options,
+      Message.Handler<T> handler) {
+    ConsumerLoop.Work work = message -> handler.handle(typed(message));
+    return messaging.start(new ConsumerLoop(messaging, path + consumer, mode, options, work));
+  }
+}

@@ -1,0 +1,79 @@
+package dev.aether.slice.internal;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Sends frames without making their senders wait for a slow receiver. */
+final class FrameWriter {
+  /** What the buffers of a socket take at once, many times over. */
+  private static final int DIRECT_BYTES_MAX = 1_024;
+
+  private final Connection connection;
+  private List<byte[]> queue = new ArrayList<>();
+  private long queuedBytes;
+  private boolean isWriting;
+
+  FrameWriter(Connection connection) {
+    this.connection = connection;
+  }
+
+  synchronized long queuedBytes() {
+    return queuedBytes;
+  }
+
+  /**
+   * A small frame that {@code isAlone} is written by this thread, which saves waking another one.
+   * Otherwise frames gather, and leave with one write.
+   */
+  void send(Frame frame, boolean isAlone) {
+    byte[] bytes = frame.encode();
+    boolean isDirect = isAlone && bytes.length <= DIRECT_BYTES_MAX;
+    synchronized (this) {
+      if (isWriting || !isDirect) {
+        queue.add(bytes);
+        queuedBytes += bytes.length;
+      }
+      if (isWriting) {
+        return;
+      }
+      isWriting = true;
+    }
+    if (isDirect) {
+      write(List.of(bytes));
+    }
+    if (!endIfEmpty()) {
+      Threads.CALLBACKS.execute(this::drain);
+    }
+  }
+
+  private void drain() {
+    do {
+      write(takeAll());
+    } while (!endIfEmpty());
+  }
+
+  private synchronized List<byte[]> takeAll() {
+    List<byte[]> frames = queue;
+    queue = new ArrayList<>();
+    queuedBytes = 0;
+    return frames;
+  }
+
+  private synchronized boolean endIfEmpty() {
+    isWriting = !queue.isEmpty();
+    return !isWriting;
+  }
+
+  private void write(List<byte[]> frames) {
+    try {
+      for (byte[] frame : frames) {
+        connection.out.write(frame);
+      }
+      connection.out.flush();
+    } catch (IOException lost) {
+      // The reader of the connection notices, and ends the calls under way.
+      connection.close();
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.Artifact;
+import dev.aether.slice.CallException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * A repository of the node. Files travel by Maven's protocol, which has no limit of size.
+ *
+ * @param repository null for the usual ones
+ */
+record HttpArtifacts(NodePlatform platform, String repository) implements Platform.ArtifactStore {
+  /** A proxy repository may have to fetch the file first. */
+  private static final Duration TRANSFER = Duration.ofMinutes(2);
+
+  @Override
+  public void deploy(Artifact artifact, byte[] content) {
+    String usual = artifact.version().endsWith("-SNAPSHOT") ? "snapshots" : "releases";
+    transfer("PUT", usual, artifact, content);
+  }
+
+  @Override
+  public byte[] resolve(Artifact artifact) {
+    return transfer("GET", "public", artifact, null);
+  }
+
+  @Override
+  public List<String> versions(String groupId, String artifactId) {
+    return List.of(call("versions", groupId + ":" + artifactId, String[].class));
+  }
+
+  @Override
+  public boolean exists(Artifact artifact) {
+    return call("exists", artifact.toString(), Boolean.class);
+  }
+
+  private byte[] transfer(String method, String usual, Artifact artifact, byte[] content) {
+    String classifier = artifact.classifier().isEmpty() ? "" : "-" + artifact.classifier();
+    String name = artifact.artifactId() + "-" + artifact.version() + classifier;
+    var parts = new ArrayList<>(List.of("repository", repository == null ? usual : repository));
+    parts.addAll(List.of(artifact.groupId().split("\\.")));
+    parts.addAll(
+        List.of(artifact.artifactId(), artifact.version(), name + "." + artifact.extension()));
+    String path = parts.stream().map(HttpClient::encode).collect(Collectors.joining("/", "/", ""));
+    var ask = new HttpClient.Ask(Artifacts.SOURCE, method, path, content);
+    HttpClient.Answer answer = platform.node.ask(ask, CurrentCall.endOf(TRANSFER));
+    if (answer.status() >= 300) {
+      throw answer.failure(Artifacts.SOURCE);
+    }
+    return answer.body();
+  }
+
+  private <T> T call(String method, String artifact, Class<T> resultType) {
+    var input =
+        Map.of("artifact", artifact, "repository", repository == null ? "public" : repository);
+    long endNanos = CurrentCall.endOf(HttpClient.WAIT);
+    Outcome outcome = platform.post(Artifacts.SOURCE, method, Json.bytes(input), endNanos);
+    if (outcome.failure() != null) {
+      throw new CallException(outcome.failure(), Artifacts.SOURCE, outcome.reason());
+    }
+    return Json.read(outcome.body(), resultType);
+  }
+}

@@ -1,0 +1,111 @@
+package dev.aether.slice.internal;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.ProtocolException;
+import java.util.List;
+
+/** The body of an HTTP message, which ends where its length or its last chunk says. */
+final class HttpBody extends InputStream {
+  /** A size with some extensions, or a trailer. */
+  private static final int LINE_LENGTH_MAX = 4_096;
+
+  private final InputStream in;
+  private boolean hasMoreChunks;
+  private boolean isAfterChunk;
+  private long left;
+
+  HttpBody(HttpHead head, InputStream in) throws ProtocolException {
+    this.in = in;
+    List<String> coding = head.headers().getOrDefault("transfer-encoding", List.of());
+    List<String> length = head.headers().getOrDefault("content-length", List.of());
+    // Whoever has passed it on may have taken the other one for the length.
+    if (coding.size() + length.size() > 1) {
+      throw new ProtocolException("the length of the body is ambiguous");
+    }
+    hasMoreChunks = !coding.isEmpty();
+    if (hasMoreChunks && !coding.get(0).equalsIgnoreCase("chunked")) {
+      throw new ProtocolException("the only transfer coding is chunked");
+    }
+    left = length.isEmpty() ? 0 : size(length.get(0), 10);
+  }
+
+  boolean isAtEnd() {
+    return left == 0 && !hasMoreChunks;
+  }
+
+  @Override
+  public int read() throws IOException {
+    var one = new byte[1];
+    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+  }
+
+  @Override
+  public int read(byte[] bytes, int offset, int length) throws IOException {
+    if (length == 0) {
+      return 0;
+    }
+    if (left == 0 && hasMoreChunks) {
+      beginChunk();
+    }
+    if (left == 0) {
+      return -1;
+    }
+    int count = in.read(bytes, offset, (int) Math.min(length, left));
+    if (count < 0) {
+      throw new EOFException("the body has ended early");
+    }
+    left -= count;
+    return count;
+  }
+
+  private void beginChunk() throws IOException {
+    if (isAfterChunk && !HttpHead.readLine(in, 1).isEmpty()) {
+      throw new ProtocolException("a chunk is longer than its size");
+    }
+    isAfterChunk = true;
+    left = size(HttpHead.readLine(in, LINE_LENGTH_MAX).split(";", 2)[0].trim(), 16);
+    while (left == 0 && hasMoreChunks) {
+      hasMoreChunks = !HttpHead.readLine(in, LINE_LENGTH_MAX).isEmpty();
+    }
+  }
+
+  private static long size(String text, int radix) throws ProtocolException {
+    try {
+      if (!text.startsWith("+") && !text.startsWith("-")) {
+        return Long.parseLong(text, radix);
+      }
+    } catch (NumberFormatException malformed) {
+      // Refused below.
+    }
+    throw new ProtocolException("the length of the body is no number");
+  }
+
+  /** Sends what is written as chunks. Closing it does nothing. */
+  static OutputStream chunked(OutputStream out) {
+    return new OutputStream() {
+      @Override
+      public void write(int one) throws IOException {
+        write(new byte[] {(byte) one});
+      }
+
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        if (length > 0) {
+          out.write((Integer.toHexString(length) + "\r\n").getBytes(US_ASCII));
+          out.write(bytes, offset, length);
+          out.write(new byte[] {'\r', '\n'});
+        }
+      }
+
+      @Override
+      public void flush() throws IOException {
+        out.flush();
+      }
+    };
+  }
+}

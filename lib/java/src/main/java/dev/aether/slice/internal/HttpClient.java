@@ -1,0 +1,196 @@
+package dev.aether.slice.internal;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.aether.slice.CallException;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Requests to a node or service, which may restart at any time. The JDK's clients are not used: one
+ * repeats writes whose outcome is unknown, the other is slow to load, and neither can upgrade.
+ */
+final class HttpClient {
+  /** A node that restarts is back after a second or two. */
+  static final Duration WAIT = Duration.ofSeconds(10);
+
+  private static final int RETRY_MS = 50;
+
+  /** A request; {@code source} names it in exceptions. */
+  record Ask(String source, String method, String path, Map<String, String> headers, byte[] body) {
+    Ask(String source, String method, String path, byte[] body) {
+      this(source, method, path, Map.of(), body);
+    }
+  }
+
+  /** A complete response. */
+  record Answer(int status, HttpHead head, byte[] body) {
+    /** The exception for an answer that was not expected. */
+    CallException failure(String source) {
+      Map<?, ?> problem = problem();
+      CallException.Kind byStatus =
+          switch (status) {
+            case 401, 403 -> CallException.Kind.FORBIDDEN;
+            case 404 -> CallException.Kind.UNKNOWN;
+            case 429, 503 -> CallException.Kind.OVERLOADED;
+            case 504 -> CallException.Kind.OUTCOME_UNKNOWN;
+            case 507 -> CallException.Kind.REFUSED_INPUT;
+            default -> status < 500 ? CallException.Kind.REFUSED_INPUT : CallException.Kind.FAILED;
+          };
+      return new CallException(Outcome.kindOf(problem.get("kind"), byStatus), source, detail());
+    }
+
+    String detail() {
+      return problem().get("detail") instanceof String text ? text : "it answers with " + status;
+    }
+
+    private Map<?, ?> problem() {
+      try {
+        return Json.read(body, Object.class) instanceof Map<?, ?> problem ? problem : Map.of();
+      } catch (IllegalArgumentException noJson) {
+        return Map.of();
+      }
+    }
+  }
+
+  /** A connection with the head of its response, after which the new protocol begins on 101. */
+  record Upgrade(Connection connection, int status, HttpHead head) {}
+
+  private final URI url;
+  private final String token;
+  private final boolean isOwnNode;
+  private final IdleConnections idle = new IdleConnections();
+
+  HttpClient(URI url, String token, boolean isOwnNode) {
+    if (url.getHost() == null || !List.of("http", "https").contains(url.getScheme())) {
+      throw new IllegalArgumentException("'" + url + "' is not like http://127.0.0.1:8080");
+    }
+    this.url = url;
+    this.token = token == null ? "" : token.strip();
+    this.isOwnNode = isOwnNode;
+    HttpHead.checkHeader("Authorization", this.token);
+  }
+
+  /** Percent-encodes a part of a path or query. */
+  static String encode(String text) {
+    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+  }
+
+  Answer ask(Ask ask) {
+    return ask(ask, CurrentCall.endOf(WAIT));
+  }
+
+  /** Only what was not sent, was answered with 503, or only reads is sent again. */
+  Answer ask(Ask ask, long endNanos) {
+    while (true) {
+      boolean isLastTry = Threads.msUntil(endNanos) <= RETRY_MS;
+      Connection connection = idle.take();
+      try {
+        connection = connection == null ? Connection.open(url, isOwnNode) : connection;
+        Answer answer = exchange(connection, ask, endNanos);
+        if (answer.status() != 503 || isLastTry) {
+          return answer;
+        }
+      } catch (IOException failure) {
+        boolean wasSent = connection != null;
+        if (wasSent) {
+          connection.close();
+        }
+        boolean isLasting = !wasSent && !(failure instanceof SocketException);
+        if (isLastTry || isLasting || (wasSent && !ask.method().equals("GET"))) {
+          throw lost(ask, wasSent, failure);
+        }
+      }
+      Threads.sleep(RETRY_MS);
+    }
+  }
+
+  private CallException lost(Ask ask, boolean wasSent, IOException cause) {
+    CallException.Kind kind = CallException.Kind.NO_INSTANCE;
+    if (wasSent) {
+      boolean isLate = cause instanceof SocketTimeoutException;
+      kind = isLate ? CallException.Kind.TIMEOUT : CallException.Kind.OUTCOME_UNKNOWN;
+    }
+    return new CallException(kind, ask.source(), url + " does not answer: " + cause);
+  }
+
+  private Answer exchange(Connection connection, Ask ask, long endNanos) throws IOException {
+    connection.readTimeout(Math.max(1, Threads.msUntil(endNanos)));
+    write(connection, ask);
+    HttpHead head = HttpHead.read(connection.in);
+    int status = statusOf(head);
+    boolean hasLength =
+        status == 204
+            || head.header("content-length") != null
+            || head.header("transfer-encoding") != null;
+    byte[] body = (hasLength ? new HttpBody(head, connection.in) : connection.in).readAllBytes();
+    if (hasLength && !head.isLast()) {
+      idle.give(connection);
+    } else {
+      connection.close();
+    }
+    return new Answer(status, head, body);
+  }
+
+  /** Asks for frames. The connection is closed unless the status is 101. */
+  Upgrade upgrade(String method, String path) throws IOException {
+    Connection connection = Connection.open(url, isOwnNode);
+    try {
+      var headers = Map.of("Connection", "Upgrade", "Upgrade", Link.PROTOCOL);
+      write(connection, new Ask("", method, path, headers, null));
+      HttpHead head = HttpHead.read(connection.in);
+      connection.readTimeout(0);
+      if (statusOf(head) != 101) {
+        connection.close();
+      }
+      return new Upgrade(connection, statusOf(head), head);
+    } catch (IOException failure) {
+      connection.close();
+      throw failure;
+    }
+  }
+
+  private void write(Connection connection, Ask ask) throws IOException {
+    String base = url.getRawPath();
+    String prefix = base.endsWith("/") ? base.substring(0, base.length() - 1) : base;
+    var head = new StringBuilder(ask.method() + " " + prefix + ask.path() + " HTTP/1.1\r\n");
+    head.append("Host: ").append(url.getRawAuthority()).append("\r\n");
+    if (!token.isEmpty()) {
+      head.append("Authorization: Bearer ").append(token).append("\r\n");
+    }
+    for (Map.Entry<String, String> header : ask.headers().entrySet()) {
+      HttpHead.checkHeader(header.getKey(), header.getValue());
+      head.append(header.getKey()).append(": ").append(header.getValue()).append("\r\n");
+    }
+    if (ask.body() != null) {
+      boolean isFile = ask.path().startsWith("/repository/");
+      head.append("Content-Type: application/").append(isFile ? "octet-stream" : "json");
+      head.append("\r\nContent-Length: ").append(ask.body().length).append("\r\n");
+    }
+    connection.out.write(head.append("\r\n").toString().getBytes(ISO_8859_1));
+    if (ask.body() != null) {
+      connection.out.write(ask.body());
+    }
+    connection.out.flush();
+  }
+
+  private static int statusOf(HttpHead head) throws ProtocolException {
+    try {
+      return Integer.parseInt(head.line().get(1));
+    } catch (NumberFormatException malformed) {
+      throw new ProtocolException("the answer is not HTTP");
+    }
+  }
+
+  void close() {
+    idle.close();
+  }
+}

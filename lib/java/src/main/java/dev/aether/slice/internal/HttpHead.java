@@ -1,0 +1,89 @@
+package dev.aether.slice.internal;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ProtocolException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The first line and the headers of an HTTP/1.1 message (RFC 9112).
+ *
+ * @param line the three parts of the first line
+ * @param headers by their names in lowercase
+ */
+public record HttpHead(List<String> line, Map<String, List<String>> headers) {
+  /** Twice what the router lets through. */
+  private static final int BYTES_MAX = 128 << 10;
+
+  static HttpHead read(InputStream in) throws IOException {
+    String first = readLine(in, BYTES_MAX);
+    int left = BYTES_MAX - first.length();
+    var headers = new HashMap<String, List<String>>();
+    for (String line = readLine(in, left); !line.isEmpty(); line = readLine(in, left)) {
+      left -= line.length() + 2;
+      int colon = line.indexOf(':');
+      if (colon < 0 || !isToken(line.substring(0, colon))) {
+        throw new ProtocolException("a header is malformed");
+      }
+      String name = line.substring(0, colon).toLowerCase(Locale.ROOT);
+      headers.computeIfAbsent(name, it -> new ArrayList<>(1)).add(line.substring(colon + 1).trim());
+    }
+    String[] parts = first.split(" ", 3);
+    if (parts.length < 2) {
+      throw new ProtocolException("the first line is malformed");
+    }
+    return new HttpHead(List.of(parts[0], parts[1], parts.length > 2 ? parts[2] : ""), headers);
+  }
+
+  /** Without its end. */
+  static String readLine(InputStream in, int lengthMax) throws IOException {
+    var line = new StringBuilder();
+    for (int next = in.read(); next != '\n'; next = in.read()) {
+      if (next < 0) {
+        throw new EOFException("the connection was closed");
+      }
+      if (line.length() >= lengthMax) {
+        throw new ProtocolException("the head is too large");
+      }
+      line.append((char) next);
+    }
+    int end = line.length();
+    return line.substring(0, end > 0 && line.charAt(end - 1) == '\r' ? end - 1 : end);
+  }
+
+  /** Null when there is none. */
+  String header(String lowercaseName) {
+    List<String> values = headers.get(lowercaseName);
+    return values == null ? null : values.get(0);
+  }
+
+  boolean isLast() {
+    return "close".equalsIgnoreCase(header("connection")) || line.contains("HTTP/1.0");
+  }
+
+  /** Refuses what would end the header early, or cannot be sent. */
+  public static void checkHeader(String name, String value) {
+    boolean isValid = isToken(name);
+    for (char next : value.toCharArray()) {
+      isValid &= next == '\t' || (next >= ' ' && next <= 0xff);
+    }
+    if (!isValid) {
+      throw new IllegalArgumentException(
+          "the header '" + name + "' has a character that HTTP forbids");
+    }
+  }
+
+  private static boolean isToken(String text) {
+    for (char next : text.toCharArray()) {
+      if (next <= ' ' || next >= 0x7f || "\"(),/:;<=>?@[\\]{}".indexOf(next) >= 0) {
+        return false;
+      }
+    }
+    return !text.isEmpty();
+  }
+}

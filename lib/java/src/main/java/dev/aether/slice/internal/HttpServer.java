@@ -1,0 +1,166 @@
+package dev.aether.slice.internal;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import dev.aether.slice.CallException;
+import dev.aether.slice.Response;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The port of a slice: requests, calls over HTTP, and connections that go on in frames. The JDK's
+ * server cannot upgrade a connection. Each connection has a thread, on which its handlers run.
+ */
+final class HttpServer {
+  /** Each takes a thread and about 100 KB. The router has one for each request under way. */
+  private static final int CONNECTIONS_MAX = 2_048;
+
+  /** Longer than the router and the node keep an idle connection. */
+  private static final int IDLE_MS = 300_000;
+
+  /** How long, and how much of it, a client may go on sending a body that nobody has read. */
+  private static final int LINGER_MS = 1_000;
+
+  private static final int LINGER_BYTES_MAX = 16 << 20;
+
+  private final ServerSocket listener = new ServerSocket();
+  private final Router router;
+  private final Callee callee;
+  private final Semaphore places = new Semaphore(CONNECTIONS_MAX);
+  private final Set<ServedLink> links = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger underWay = new AtomicInteger();
+
+  HttpServer(InetSocketAddress address, Router router, Callee callee) throws IOException {
+    this.router = router;
+    this.callee = callee;
+    listener.setReuseAddress(true);
+    listener.bind(address, CONNECTIONS_MAX);
+  }
+
+  int port() {
+    return listener.getLocalPort();
+  }
+
+  /** Accepts connections until {@link #close}. */
+  void run() {
+    while (!listener.isClosed()) {
+      try {
+        Socket socket = listener.accept();
+        var connection = new Connection(socket, socket);
+        if (places.tryAcquire()) {
+          Threads.start("aether-http", () -> serve(connection));
+        } else {
+          refuse(connection);
+        }
+      } catch (IOException failure) {
+        // Closed, or out of file descriptors for now.
+        Threads.sleep(10);
+      }
+    }
+  }
+
+  /** Takes no more connections, and waits for what is under way. */
+  void close(long endNanos) throws IOException {
+    listener.close();
+    links.forEach(ServedLink::leave);
+    while (underWay.get() > 0 && Threads.msUntil(endNanos) > 0) {
+      Threads.sleep(10);
+    }
+  }
+
+  private static void refuse(Connection connection) throws IOException {
+    try (connection) {
+      String reason = CONNECTIONS_MAX + " connections are open";
+      HttpReply.write(
+          connection.out, Problem.of(CallException.Kind.OVERLOADED, reason), false, true);
+    }
+  }
+
+  private void serve(Connection connection) {
+    try (connection) {
+      connection.readTimeout(IDLE_MS);
+      try {
+        boolean goesOn = true;
+        while (goesOn) {
+          goesOn = serve(connection, HttpHead.read(connection.in));
+        }
+      } catch (ProtocolException malformed) {
+        HttpReply.write(connection.out, Problem.of(400, malformed.getMessage()), false, true);
+      }
+      connection.shutdownOutput();
+      connection.readTimeout(LINGER_MS);
+      connection.in.skipNBytes(LINGER_BYTES_MAX);
+    } catch (IOException ended) {
+      // The client has gone, which is how most connections end.
+    } finally {
+      places.release();
+    }
+  }
+
+  /** Whether the connection can take another request. */
+  private boolean serve(Connection connection, HttpHead head) throws IOException {
+    underWay.incrementAndGet();
+    try {
+      if (Link.PROTOCOL.equals(head.header("upgrade"))) {
+        serveFrames(connection);
+        return false;
+      }
+      var body = new HttpBody(head, connection.in);
+      if ("100-continue".equalsIgnoreCase(head.header("expect"))) {
+        connection.out.write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(US_ASCII));
+        connection.out.flush();
+      }
+      boolean isCall = head.header("aether-call") != null;
+      Response response = isCall ? call(head, body) : router.answer(head, body);
+      boolean isLast =
+          head.isLast()
+              || listener.isClosed()
+              || !body.isAtEnd()
+              || response.headers().contains(Map.entry("Connection", "close"));
+      HttpReply.write(connection.out, response, head.line().get(0).equals("HEAD"), isLast);
+      return !isLast;
+    } finally {
+      underWay.decrementAndGet();
+    }
+  }
+
+  private void serveFrames(Connection connection) throws IOException {
+    var link = new ServedLink(connection, callee);
+    links.add(link);
+    try {
+      if (listener.isClosed()) {
+        link.leave();
+      }
+      link.run();
+    } finally {
+      links.remove(link);
+    }
+  }
+
+  private Response call(HttpHead head, HttpBody body) throws IOException {
+    byte[] input = body.readNBytes(Outcome.BYTES_MAX + 1);
+    String deadline = Objects.requireNonNullElse(head.header("aether-deadline-ms"), "10000");
+    if (input.length > Outcome.BYTES_MAX || !deadline.matches("\\d{1,18}")) {
+      String reason = "a call has at most 4 MiB, and a deadline in milliseconds";
+      return Problem.of(CallException.Kind.REFUSED_INPUT, reason);
+    }
+    long endNanos = CurrentCall.endOf(Duration.ofMillis(Long.parseLong(deadline)));
+    Outcome outcome = callee.callInTime(head.header("aether-call"), input, endNanos).join();
+    if (outcome.failure() != null) {
+      return Problem.of(outcome.failure(), outcome.reason());
+    }
+    return outcome.body().length == 0
+        ? Response.status(204)
+        : Response.status(200).bytes("application/json", outcome.body());
+  }
+}

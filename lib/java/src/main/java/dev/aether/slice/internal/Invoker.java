@@ -1,0 +1,109 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.CallException;
+import dev.aether.slice.SliceInvoker;
+import java.lang.invoke.MethodHandles;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Turns the methods of an interface into calls. */
+final class Invoker implements SliceInvoker {
+  private final Platform platform;
+
+  Invoker(Platform platform) {
+    this.platform = platform;
+  }
+
+  @Override
+  public <T> T service(String name, Class<T> type, Duration timeout) {
+    Map<String, Signature> signatures = Signature.allOf(type);
+    InvocationHandler handler =
+        (proxy, method, args) -> {
+          if (method.isDefault()) {
+            return runDefault(proxy, method, args);
+          }
+          if (method.getDeclaringClass() == Object.class) {
+            return switch (method.getName()) {
+              case "equals" -> proxy == args[0];
+              case "hashCode" -> System.identityHashCode(proxy);
+              default -> type.getSimpleName() + " of the slice " + name;
+            };
+          }
+          Signature signature = signatures.get(method.getName());
+          var call = new Call(name, method.getName(), args == null ? null : args[0], timeout);
+          Function<byte[], Object> read = json -> Json.read(json, signature.result());
+          return signature.isAsync() ? start(call, read) : await(call, read);
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
+  @Override
+  public <R> CompletableFuture<R> invoke(
+      String service, String method, Object input, Class<R> resultType) {
+    var call = new Call(service, method, input, DEFAULT_TIMEOUT);
+    return start(call, json -> Json.read(json, resultType));
+  }
+
+  /** {@link InvocationHandler#invokeDefault} refuses interfaces that are not public. */
+  private static Object runDefault(Object proxy, Method method, Object[] args) throws Throwable {
+    Class<?> owner = method.getDeclaringClass();
+    return MethodHandles.privateLookupIn(owner, MethodHandles.lookup())
+        .unreflectSpecial(method, owner)
+        .asFixedArity()
+        .bindTo(proxy)
+        .invokeWithArguments(args);
+  }
+
+  private record Call(String service, String method, Object input, Duration timeout) {}
+
+  private <R> CompletableFuture<R> start(Call call, Function<byte[], R> read) {
+    CurrentCall current = CurrentCall.get();
+    var result = new CompletableFuture<R>();
+    send(call, outcome -> Threads.complete(result, current, () -> resultOf(call, outcome, read)));
+    return result;
+  }
+
+  private <R> R await(Call call, Function<byte[], R> read) {
+    var outcome = new CompletableFuture<Outcome>();
+    send(call, outcome::complete);
+    return resultOf(call, outcome.join(), read);
+  }
+
+  private void send(Call call, Consumer<Outcome> answer) {
+    byte[] json;
+    try {
+      json = call.input() == null ? new byte[0] : Json.bytes(call.input());
+    } catch (IllegalArgumentException refused) {
+      answer.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, refused.getMessage()));
+      return;
+    }
+    if (json.length > Outcome.BYTES_MAX) {
+      String reason = "the input has " + json.length + " bytes, " + Outcome.BYTES_MAX + " at most";
+      answer.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, reason));
+      return;
+    }
+    platform.call(call.service(), call.method(), json, CurrentCall.endOf(call.timeout()), answer);
+  }
+
+  private static <R> R resultOf(Call call, Outcome outcome, Function<byte[], R> read) {
+    if (outcome.failure() != null) {
+      throw failure(call, outcome.failure(), outcome.reason());
+    }
+    try {
+      return read.apply(outcome.body());
+    } catch (IllegalArgumentException unfit) {
+      String reason = "its result does not fit the type: " + unfit.getMessage();
+      throw failure(call, CallException.Kind.FAILED, reason);
+    }
+  }
+
+  private static CallException failure(Call call, CallException.Kind kind, String reason) {
+    return new CallException(kind, call.service() + "." + call.method(), reason);
+  }
+}

@@ -1,0 +1,260 @@
+package dev.aether.slice.internal;
+
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.lang.reflect.GenericArrayType;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.TypeVariable;
+import java.lang.reflect.WildcardType;
+import java.math.BigDecimal;
+import java.time.DateTimeException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Makes Java values of what {@link JsonParser} gives. Messages begin with the path of the field.
+ */
+final class JsonBinder {
+  /** For JSON, where "7" is no number and 7 no string. */
+  static final JsonBinder STRICT = new JsonBinder(false, Map.of());
+
+  /** For the parameters of a URL, which are all strings. */
+  static final JsonBinder TEXTS = new JsonBinder(true, Map.of());
+
+  /** The argument of a type variable, with the binder in whose scope it was written. */
+  private record Argument(Type type, JsonBinder scope) {}
+
+  private final boolean isText;
+  private final Map<Type, Argument> variables;
+
+  private JsonBinder(boolean isText, Map<Type, Argument> variables) {
+    this.isText = isText;
+    this.variables = variables;
+  }
+
+  Object bind(Object json, Type type, String path) {
+    Argument argument = type instanceof TypeVariable ? variables.get(type) : null;
+    if (argument != null) {
+      return argument.scope().bind(json, argument.type(), path);
+    }
+    if (type instanceof WildcardType wildcard) {
+      return bind(json, wildcard.getUpperBounds()[0], path);
+    }
+    Class<?> raw = rawOf(type);
+    if (raw == void.class || raw == Void.class) {
+      return null;
+    }
+    if (raw == Optional.class) {
+      return json == null
+          ? Optional.empty()
+          : Optional.ofNullable(bind(json, argumentOf(type, 0), path));
+    }
+    if (json == null) {
+      if (raw.isPrimitive()) {
+        throw refusal(path, "is missing");
+      }
+      return null;
+    }
+    if (raw == Object.class) {
+      return untyped(json, path);
+    }
+    if (Collection.class.isAssignableFrom(raw)) {
+      return collection(items(json, argumentOf(type, 0), path), raw);
+    }
+    if (Map.class.isAssignableFrom(raw)) {
+      return map(json, type, path);
+    }
+    if (raw.isArray() && raw != byte[].class) {
+      return array(json, type, path);
+    }
+    return scalarOrObject(json, type, path);
+  }
+
+  private Object scalarOrObject(Object json, Type type, String path) {
+    Class<?> raw = rawOf(type);
+    if (raw == String.class) {
+      return expect(json, String.class, "a string", path);
+    }
+    if (raw == boolean.class || raw == Boolean.class) {
+      return expect(parsedIfText(json), Boolean.class, "true or false", path);
+    }
+    if (raw == char.class || raw == Character.class) {
+      if (json instanceof String text && text.length() == 1) {
+        return text.charAt(0);
+      }
+      throw refusal(path, "expected one character");
+    }
+    if (raw.isPrimitive() || Number.class.isAssignableFrom(raw)) {
+      return number(expect(parsedIfText(json), Number.class, "a number", path), raw, path);
+    }
+    if (raw.isEnum()) {
+      return constant(json, raw, path);
+    }
+    Function<String, Object> parser = raw.isRecord() ? null : TextTypes.PARSERS.get(raw);
+    if (parser == null) {
+      return object(expect(json, Map.class, "an object", path), type, path);
+    }
+    String text = expect(json, String.class, "a string", path);
+    try {
+      return parser.apply(text);
+    } catch (IllegalArgumentException | DateTimeException malformed) {
+      throw refusal(path, "is not a valid " + raw.getSimpleName());
+    }
+  }
+
+  private Object untyped(Object json, String path) {
+    if (json instanceof BigDecimal number) {
+      return number.scale() == 0 ? number.toBigInteger() : number(number, Double.class, path);
+    }
+    if (json instanceof List) {
+      return items(json, Object.class, path);
+    }
+    return json instanceof Map ? map(json, Map.class, path) : json;
+  }
+
+  private Object parsedIfText(Object json) {
+    try {
+      return isText && json instanceof String text ? JsonParser.parse(text) : json;
+    } catch (IllegalArgumentException malformed) {
+      return json;
+    }
+  }
+
+  private static Object number(Number json, Class<?> type, String path) {
+    BigDecimal exact = json instanceof BigDecimal it ? it : BigDecimal.valueOf(json.longValue());
+    if (Double.isInfinite(json.doubleValue()) && (type == double.class || type == Double.class)) {
+      throw refusal(path, "is too large for a double");
+    }
+    try {
+      return switch (type.getSimpleName()) {
+        case "int", "Integer" -> exact.intValueExact();
+        case "long", "Long" -> exact.longValueExact();
+        case "short", "Short" -> exact.shortValueExact();
+        case "byte", "Byte" -> exact.byteValueExact();
+        case "double", "Double" -> json.doubleValue();
+        case "float", "Float" -> json.floatValue();
+        case "BigInteger" -> exact.toBigIntegerExact();
+        default -> type.cast(exact);
+      };
+    } catch (ArithmeticException inexact) {
+      throw refusal(path, "expected a whole number that fits " + type.getSimpleName());
+    }
+  }
+
+  private static Object constant(Object json, Class<?> type, String path) {
+    var names = new ArrayList<String>();
+    for (Object constant : type.getEnumConstants()) {
+      names.add(((Enum<?>) constant).name());
+    }
+    int index = names.indexOf(json);
+    if (index < 0) {
+      throw refusal(path, "expected one of " + String.join(", ", names));
+    }
+    return type.getEnumConstants()[index];
+  }
+
+  private List<Object> items(Object json, Type itemType, String path) {
+    List<?> given =
+        isText && json instanceof String ? List.of(json) : expect(json, List.class, "a list", path);
+    var items = new ArrayList<Object>(given.size());
+    for (Object item : given) {
+      items.add(bind(item, itemType, below(path, items.size())));
+    }
+    return items;
+  }
+
+  private static Object collection(List<Object> items, Class<?> type) {
+    return type.cast(type.isInstance(items) ? items : new LinkedHashSet<>(items));
+  }
+
+  private Object array(Object json, Type type, String path) {
+    Class<?> component = rawOf(type).getComponentType();
+    Type itemType = type instanceof GenericArrayType it ? it.getGenericComponentType() : component;
+    List<Object> items = items(json, itemType, path);
+    Object array = Array.newInstance(component, items.size());
+    for (int i = 0; i < items.size(); i++) {
+      Array.set(array, i, items.get(i));
+    }
+    return array;
+  }
+
+  private Object map(Object json, Type type, String path) {
+    Map<?, ?> given = expect(json, Map.class, "an object", path);
+    var keys = new JsonBinder(true, variables);
+    var map = new LinkedHashMap<Object, Object>();
+    for (Map.Entry<?, ?> entry : given.entrySet()) {
+      String at = below(path, entry.getKey());
+      Object key = keys.bind(entry.getKey(), argumentOf(type, 0), at);
+      map.put(key, bind(entry.getValue(), argumentOf(type, 1), at));
+    }
+    return rawOf(type).cast(map);
+  }
+
+  private Object object(Map<?, ?> json, Type type, String path) {
+    Class<?> raw = rawOf(type);
+    Shape shape = Shape.of(raw);
+    JsonBinder inner = type instanceof ParameterizedType generic ? within(generic) : this;
+    var values = new Object[shape.fields.size()];
+    for (int i = 0; i < values.length; i++) {
+      Field field = shape.fields.get(i);
+      Object given = json.get(field.getName());
+      if (given != null || raw.isRecord() || field.getType() == Optional.class) {
+        values[i] = inner.bind(given, field.getGenericType(), below(path, field.getName()));
+      }
+    }
+    try {
+      return shape.create(values);
+    } catch (InvocationTargetException refused) {
+      Throwable cause = refused.getCause();
+      throw refusal(path, Objects.requireNonNullElse(cause.getMessage(), "a field is missing"));
+    }
+  }
+
+  private JsonBinder within(ParameterizedType type) {
+    var arguments = new HashMap<Type, Argument>();
+    Type[] parameters = rawOf(type).getTypeParameters();
+    for (int i = 0; i < parameters.length; i++) {
+      arguments.put(parameters[i], new Argument(argumentOf(type, i), this));
+    }
+    return new JsonBinder(isText, arguments);
+  }
+
+  static Class<?> rawOf(Type type) {
+    if (type instanceof ParameterizedType generic) {
+      return (Class<?>) generic.getRawType();
+    }
+    if (type instanceof GenericArrayType array) {
+      return rawOf(array.getGenericComponentType()).arrayType();
+    }
+    return type instanceof Class<?> plain ? plain : Object.class;
+  }
+
+  static Type argumentOf(Type type, int index) {
+    return type instanceof ParameterizedType it ? it.getActualTypeArguments()[index] : Object.class;
+  }
+
+  private static <T> T expect(Object json, Class<T> type, String what, String path) {
+    if (!type.isInstance(json)) {
+      throw refusal(path, "expected " + what);
+    }
+    return type.cast(json);
+  }
+
+  private static String below(String path, Object key) {
+    return path.isEmpty() ? key.toString() : path + "." + key;
+  }
+
+  private static IllegalArgumentException refusal(String path, String reason) {
+    return new IllegalArgumentException(path.isEmpty() ? reason : path + ": " + reason);
+  }
+}

@@ -1,0 +1,100 @@
+package dev.aether.slice.internal;
+
+import java.lang.reflect.Array;
+import java.time.ZonedDateTime;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+
+/** Writes Java values as JSON. Fields that are null or an empty Optional are left out. */
+final class JsonWriter {
+  private final StringBuilder out = new StringBuilder();
+
+  static String write(Object value) {
+    var writer = new JsonWriter();
+    writer.value(value, 0);
+    return writer.out.toString();
+  }
+
+  private void value(Object value, int depth) {
+    if (depth > Json.DEPTH_MAX) {
+      throw new IllegalArgumentException("the value contains itself, or is nested too deeply");
+    }
+    if (value instanceof CharSequence || value instanceof Character) {
+      string(value.toString());
+    } else if (value == null || value instanceof Boolean) {
+      out.append(value);
+    } else if (value instanceof Number number) {
+      number(number);
+    } else if (value instanceof Optional<?> optional) {
+      value(optional.orElse(null), depth);
+    } else if (value instanceof Map<?, ?> map) {
+      object(map, depth);
+    } else if (value instanceof Collection<?> items) {
+      array(items.toArray(), depth);
+    } else if (value instanceof byte[] bytes) {
+      string(Base64.getEncoder().encodeToString(bytes));
+    } else if (value.getClass().isArray()) {
+      array(value, depth);
+    } else if (value instanceof Enum<?> constant) {
+      string(constant.name());
+    } else if (value instanceof ZonedDateTime time) {
+      // JavaScript cannot read the name of a zone.
+      string(time.toOffsetDateTime().toString());
+    } else if (!(value instanceof Record) && TextTypes.PARSERS.containsKey(value.getClass())) {
+      string(value.toString());
+    } else {
+      object(Shape.of(value.getClass()).valuesOf(value), depth);
+    }
+  }
+
+  private void number(Number number) {
+    boolean isFloating = number instanceof Double || number instanceof Float;
+    if (isFloating && !Double.isFinite(number.doubleValue())) {
+      throw new IllegalArgumentException("JSON has no number " + number);
+    }
+    out.append(number);
+  }
+
+  private void object(Map<?, ?> map, int depth) {
+    out.append('{');
+    String separator = "";
+    for (Map.Entry<?, ?> entry : map.entrySet()) {
+      out.append(separator);
+      Object key = entry.getKey();
+      string(key instanceof Enum<?> constant ? constant.name() : String.valueOf(key));
+      out.append(':');
+      value(entry.getValue(), depth + 1);
+      separator = ",";
+    }
+    out.append('}');
+  }
+
+  private void array(Object array, int depth) {
+    out.append('[');
+    for (int i = 0; i < Array.getLength(array); i++) {
+      out.append(i == 0 ? "" : ",");
+      value(Array.get(array, i), depth + 1);
+    }
+    out.append(']');
+  }
+
+  private void string(String text) {
+    out.append('"');
+    int i = 0;
+    while (i < text.length()) {
+      int point = text.codePointAt(i);
+      if (point == '"' || point == '\\') {
+        out.append('\\').append((char) point);
+      } else if (point < ' ' || (point >= 0xd800 && point <= 0xdfff)) {
+        // UTF-8 has no bytes for half of a surrogate pair.
+        out.append("\\u").append(Integer.toHexString(0x10000 | point), 1, 5);
+      } else {
+        out.appendCodePoint(point);
+      }
+      i += Character.charCount(point);
+    }
+    out.append('"');
+  }
+}

@@ -1,0 +1,88 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.Metrics;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The metrics of a slice. */
+public final class MetricValues implements Metrics {
+  /** As many as the node takes. */
+  private static final int VALUES_MAX = 1_000;
+
+  private record Metric(String help, String type, Map<Map<String, String>, Double> values) {}
+
+  private final Map<String, Metric> metrics = new ConcurrentHashMap<>();
+  private final AtomicInteger valueCount = new AtomicInteger();
+
+  @Override
+  public Counter counter(String name, String help) {
+    Metric metric = metric(name, help, "counter");
+    return (amount, labels) -> {
+      if (admits(metric, labels, amount) && amount >= 0) {
+        metric.values().merge(Map.copyOf(labels), amount, Double::sum);
+      }
+    };
+  }
+
+  @Override
+  public Gauge gauge(String name, String help) {
+    Metric metric = metric(name, help, "gauge");
+    return (value, labels) -> {
+      if (admits(metric, labels, value)) {
+        metric.values().put(Map.copyOf(labels), value);
+      }
+    };
+  }
+
+  /** Zero when there is none. */
+  public double value(String name, Map<String, String> labels) {
+    Metric metric = metrics.get(name);
+    return metric == null ? 0 : metric.values().getOrDefault(labels, 0.0);
+  }
+
+  /** As the protocol has them. */
+  List<Object> report() {
+    var report = new ArrayList<Object>();
+    metrics.forEach(
+        (name, metric) -> {
+          var values = new ArrayList<Object>();
+          metric
+              .values()
+              .forEach((labels, it) -> values.add(Map.of("labels", labels, "value", it)));
+          report.add(
+              Map.of("name", name, "help", metric.help(), "type", metric.type(), "values", values));
+        });
+    return report;
+  }
+
+  private Metric metric(String name, String help, String type) {
+    if (!name.matches("(?!aether_|nodejs_|process_)[a-zA-Z_]\\w*")) {
+      throw new IllegalArgumentException(
+          "'"
+              + name
+              + "' cannot name a metric: use letters, digits and _, as in orders_total,"
+              + " and not the node's prefixes aether_, nodejs_ and process_");
+    }
+    Metric metric =
+        metrics.computeIfAbsent(name, it -> new Metric(help, type, new ConcurrentHashMap<>()));
+    if (!metric.type().equals(type)) {
+      throw new IllegalArgumentException(name + " is a " + metric.type() + " already");
+    }
+    return metric;
+  }
+
+  /** Measuring must not fail the work that is measured, so what cannot be kept is dropped. */
+  private boolean admits(Metric metric, Map<String, String> labels, double value) {
+    if (!Double.isFinite(value) || metric.values().containsKey(labels)) {
+      return Double.isFinite(value);
+    }
+    int before = valueCount.getAndUpdate(count -> Math.min(count + 1, VALUES_MAX + 1));
+    if (before == VALUES_MAX) {
+      Log.warn("the metrics have " + VALUES_MAX + " values; further labels are dropped");
+    }
+    return before < VALUES_MAX;
+  }
+}

@@ -1,0 +1,145 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.CacheConfig;
+import dev.aether.slice.CallException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/** The platform behind a node. */
+public final class NodePlatform implements Platform {
+  /** Messaging waits this long for another node to take over. */
+  private static final Duration FAILOVER = Duration.ofSeconds(15);
+
+  /** The node's description of an instance. */
+  record Self(String name, String artifact, String digest, Map<String, Object> configuration) {}
+
+  final HttpClient node;
+
+  /** Null for a program that Aether does not run: its calls are plain requests. */
+  final CallClient calls;
+
+  private final Map<String, String> env;
+  private final HttpClient messaging;
+  private final Map<List<Object>, RedisCache> caches = new ConcurrentHashMap<>();
+  private Self self;
+
+  /** With the variables that an instance gets. */
+  public static NodePlatform of(Map<String, String> env) {
+    if (!env.containsKey("AETHER_URL")) {
+      throw new IllegalStateException(
+          "AETHER_URL is not set, so Aether does not run this program: use connect(node, token)");
+    }
+    URI url = URI.create(env.get("AETHER_URL"));
+    boolean isLoopback = String.valueOf(url.getHost()).matches("127(\\.\\d+){3}|\\[::1]|localhost");
+    return new NodePlatform(url, env.get("AETHER_TOKEN"), env, isLoopback);
+  }
+
+  public static NodePlatform remote(URI url, String token) {
+    return new NodePlatform(url, token, Map.of(), false);
+  }
+
+  private NodePlatform(URI url, String token, Map<String, String> env, boolean isOwnNode) {
+    this.env = env;
+    this.node = new HttpClient(url, token, isOwnNode);
+    this.calls = isOwnNode ? new CallClient(node) : null;
+    String broker = env.get("MESSAGING_URL");
+    this.messaging =
+        broker == null
+            ? null
+            : new HttpClient(URI.create(broker), env.get("MESSAGING_TOKEN"), true);
+  }
+
+  String selfPath() {
+    return "/api/v1/self/" + env.get("PORT");
+  }
+
+  synchronized Self self() {
+    if (self == null) {
+      HttpClient.Answer answer = node.ask(new HttpClient.Ask("the node", "GET", selfPath(), null));
+      if (answer.status() != 200) {
+        throw answer.failure("the node");
+      }
+      self = Json.read(answer.body(), Self.class);
+    }
+    return self;
+  }
+
+  @Override
+  public void call(
+      String service, String method, byte[] input, long endNanos, Consumer<Outcome> answer) {
+    if (calls != null) {
+      calls.call(service, method, input, endNanos, answer);
+    } else {
+      Threads.IO.execute(() -> answer.accept(post(service, method, input, endNanos)));
+    }
+  }
+
+  /** A call as a plain request, which passes any proxy. */
+  Outcome post(String service, String method, byte[] input, long endNanos) {
+    String name = HttpClient.encode(service).replace("%2F", "/") + "/" + HttpClient.encode(method);
+    var headers = Map.of("Aether-Deadline-Ms", Integer.toString(Threads.msUntil(endNanos)));
+    try {
+      var ask = new HttpClient.Ask("the node", "POST", "/api/v1/call/" + name, headers, input);
+      HttpClient.Answer answer = node.ask(ask, endNanos);
+      return answer.status() < 300
+          ? new Outcome(null, answer.body(), false)
+          : Outcome.failed(answer.failure("").kind(), answer.detail(), false);
+    } catch (CallException lost) {
+      return Outcome.failed(lost.kind(), lost.getMessage(), false);
+    }
+  }
+
+  @Override
+  public MapStore map(String name) {
+    return new HttpMap(node, name);
+  }
+
+  @Override
+  public CacheStore cache(String name, CacheConfig config) {
+    String url = env.get("REDIS_URL");
+    if (url == null) {
+      throw notRequired("caching");
+    }
+    return caches.computeIfAbsent(
+        List.of(name, config), it -> new RedisCache(URI.create(url), name, config, self()));
+  }
+
+  @Override
+  public ArtifactStore artifacts(String repository) {
+    return new HttpArtifacts(this, repository);
+  }
+
+  @Override
+  public byte[] messaging(String path, Map<String, Object> request, Duration wait) {
+    if (messaging == null) {
+      throw notRequired("messaging");
+    }
+    var ask = new HttpClient.Ask("messaging", "POST", "/v1" + path, Json.bytes(request));
+    HttpClient.Answer answer = messaging.ask(ask, CurrentCall.endOf(wait.plus(FAILOVER)));
+    if (answer.status() != 200) {
+      throw answer.failure("messaging");
+    }
+    return answer.body();
+  }
+
+  private static CallException notRequired(String service) {
+    String reason = "the blueprint needs requires = [\"" + service + "\"]";
+    return new CallException(CallException.Kind.FORBIDDEN, service, reason);
+  }
+
+  @Override
+  public void close() {
+    if (calls != null) {
+      calls.close();
+    }
+    if (messaging != null) {
+      messaging.close();
+    }
+    caches.values().forEach(RedisCache::close);
+    node.close();
+  }
+}

@@ -1,0 +1,200 @@
+package dev.aether.slice.internal;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.aether.slice.CacheConfig;
+import dev.aether.slice.CallException;
+import java.io.IOException;
+import java.net.URI;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** A cache of the service {@code caching}, over the Redis protocol (RESP2). */
+final class RedisCache implements Platform.CacheStore {
+  /** As in the service; persistent caches rely on it, so it never changes. */
+  private static final int PARTITION_COUNT = 32;
+
+  private static final int RETRY_MS = 50;
+  private static final int LINE_LENGTH_MAX = 16_384;
+
+  /** An error reply, whose first word is its code. */
+  private record Refusal(String code, String reason) {}
+
+  private final URI url;
+  private final String name;
+  private final Object[] openRequest;
+
+  /** By the name that they have selected: that of the cache, or of a partition. */
+  private final Map<String, IdleConnections> idle = new ConcurrentHashMap<>();
+
+  /** The blueprint decides it, and the service refuses a client that is wrong about it. */
+  private volatile boolean isPartitioned;
+
+  RedisCache(URI url, String name, CacheConfig config, NodePlatform.Self self) {
+    this.url = url;
+    this.name = name;
+    String[] coordinates = self.artifact().split(":");
+    String slice = coordinates[0] + ":" + coordinates[1];
+    this.openRequest = new Object[] {"aether.open", name, settingsOf(config), slice, self.digest()};
+    // Refused settings show now, and not at the first use.
+    ask("", "exists", "");
+  }
+
+  /** Defaults are left out, so that they do not contradict the blueprint. */
+  private static String settingsOf(CacheConfig config) {
+    var settings = new LinkedHashMap<String, Object>();
+    if (config.replicas() != CacheConfig.DEFAULT.replicas()) {
+      settings.put("replicas", config.replicas());
+    }
+    if (config.writeQuorum() != CacheConfig.DEFAULT.writeQuorum()) {
+      settings.put("writeQuorum", config.writeQuorum());
+    }
+    if (!config.defaultTtl().isZero()) {
+      settings.put("defaultTtl", Math.max(1, config.defaultTtl().toMillis()));
+    }
+    if (config.eviction() != CacheConfig.DEFAULT.eviction()) {
+      settings.put("eviction", config.eviction().name().toLowerCase(Locale.ROOT));
+    }
+    return Json.text(settings);
+  }
+
+  @Override
+  public Optional<byte[]> get(String key) {
+    return Optional.ofNullable((byte[]) ask(key, "get", key));
+  }
+
+  @Override
+  public void put(String key, byte[] value, long ttlMs) {
+    if (ttlMs == 0) {
+      ask(key, "set", key, value);
+    } else {
+      ask(key, "set", key, value, "px", ttlMs);
+    }
+  }
+
+  @Override
+  public boolean remove(String key) {
+    return "1".equals(ask(key, "del", key));
+  }
+
+  @Override
+  public void clear() {
+    askPartition(0, "flushdb");
+    for (int partition = 1; isPartitioned && partition < PARTITION_COUNT; partition++) {
+      askPartition(partition, "flushdb");
+    }
+  }
+
+  /** The 32-bit FNV-1a hash of the key's UTF-16 units, mixed, and cut to its highest bits. */
+  static int partitionOf(String key) {
+    int hash = 0x811c9dc5;
+    for (char unit : key.toCharArray()) {
+      hash = (hash ^ unit) * 0x01000193;
+    }
+    return (hash * 0x9e3779b1) >>> Integer.numberOfLeadingZeros(PARTITION_COUNT - 1);
+  }
+
+  private Object ask(String key, Object... request) {
+    return askPartition(partitionOf(key), request);
+  }
+
+  /** Only what has not run, or only reads, is sent again. */
+  private Object askPartition(int partition, Object... request) {
+    long endNanos = CurrentCall.endOf(HttpClient.WAIT);
+    while (true) {
+      Object reply = send(isPartitioned ? name + "." + partition : name, request, endNanos);
+      if (!(reply instanceof Refusal refusal)) {
+        return reply;
+      }
+      CallException.Kind kind =
+          switch (refusal.code()) {
+            case "PARTITIONED", "UNPARTITIONED", "UNSENT" -> CallException.Kind.NO_INSTANCE;
+            case "LOST", "UNKNOWN", "TRYAGAIN" -> CallException.Kind.OUTCOME_UNKNOWN;
+            default -> CallException.Kind.REFUSED_INPUT;
+          };
+      if (refusal.code().endsWith("PARTITIONED")) {
+        isPartitioned = refusal.code().equals("PARTITIONED");
+      }
+      boolean isRead = request[0].equals("get") || request[0].equals("exists");
+      boolean mayRepeat =
+          kind == CallException.Kind.NO_INSTANCE
+              || (kind == CallException.Kind.OUTCOME_UNKNOWN && isRead);
+      if (!mayRepeat || Threads.msUntil(endNanos) <= RETRY_MS) {
+        throw new CallException(kind, "cache '" + name + "'", refusal.reason());
+      }
+      Threads.sleep(RETRY_MS);
+    }
+  }
+
+  private Object send(String selected, Object[] request, long endNanos) {
+    IdleConnections pool = idle.computeIfAbsent(selected, it -> new IdleConnections());
+    Connection connection = pool.take();
+    boolean isOpened = connection != null;
+    try {
+      connection = isOpened ? connection : Connection.open(url, true);
+      connection.readTimeout(Math.max(1, Threads.msUntil(endNanos)));
+      Refusal refusal = isOpened ? null : open(connection, selected);
+      if (refusal != null) {
+        connection.close();
+        return refusal;
+      }
+      isOpened = true;
+      Object reply = exchange(connection, request);
+      pool.give(connection);
+      return reply;
+    } catch (IOException failure) {
+      if (connection != null) {
+        connection.close();
+      }
+      return new Refusal(isOpened ? "LOST" : "UNSENT", "the caches do not answer: " + failure);
+    }
+  }
+
+  /** Null when the connection is ready. */
+  private Refusal open(Connection connection, String selected) throws IOException {
+    String[] user = url.getUserInfo().split(":", 2);
+    Object[][] requests = {{"auth", user[0], user[1]}, openRequest, {"select", selected}};
+    for (Object[] request : requests) {
+      if (exchange(connection, request) instanceof Refusal refusal) {
+        return refusal;
+      }
+    }
+    return null;
+  }
+
+  /** Gives bytes, null, a {@link Refusal}, or the text of a status or number. */
+  private static Object exchange(Connection connection, Object[] request) throws IOException {
+    connection.out.write(("*" + request.length + "\r\n").getBytes(US_ASCII));
+    for (Object argument : request) {
+      byte[] bytes = argument instanceof byte[] raw ? raw : argument.toString().getBytes(UTF_8);
+      connection.out.write(("$" + bytes.length + "\r\n").getBytes(US_ASCII));
+      connection.out.write(bytes);
+      connection.out.write(new byte[] {'\r', '\n'});
+    }
+    connection.out.flush();
+    String line = HttpHead.readLine(connection.in, LINE_LENGTH_MAX);
+    if (line.startsWith("-")) {
+      String[] words = new String(line.getBytes(ISO_8859_1), UTF_8).substring(1).split(" ", 2);
+      return new Refusal(words[0], words[words.length - 1]);
+    }
+    if (!line.startsWith("$")) {
+      return line.substring(1);
+    }
+    int length = Integer.parseInt(line.substring(1));
+    if (length < 0) {
+      return null;
+    }
+    byte[] value = connection.in.readNBytes(length);
+    HttpHead.readLine(connection.in, 1);
+    return value;
+  }
+
+  void close() {
+    idle.values().forEach(IdleConnections::close);
+  }
+}

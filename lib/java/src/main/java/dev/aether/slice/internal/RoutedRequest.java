@@ -1,0 +1,181 @@
+package dev.aether.slice.internal;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.aether.slice.HttpException;
+import dev.aether.slice.Request;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URLDecoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** A request as its handler sees it. */
+final class RoutedRequest implements Request {
+  private static final Pattern JSON_TYPE =
+      Pattern.compile("application/(?:[\\w.-]+\\+)?json\\s*(?:;.*)?", Pattern.CASE_INSENSITIVE);
+
+  private final HttpHead head;
+  private final Map<String, String> params = new HashMap<>();
+  private final InputStream body;
+  private final Long maxBodyBytes;
+
+  RoutedRequest(HttpHead head, Map<String, String> encoded, InputStream body, Long maxBodyBytes) {
+    this.head = head;
+    this.maxBodyBytes = maxBodyBytes;
+    this.body = maxBodyBytes == null ? body : new Limited(body, maxBodyBytes);
+    encoded.forEach((name, value) -> params.put(name, decode(value.replace("+", "%2B"))));
+  }
+
+  @Override
+  public String method() {
+    return head.line().get(0);
+  }
+
+  @Override
+  public String path() {
+    return head.line().get(1).split("\\?", 2)[0];
+  }
+
+  @Override
+  public String param(String name) {
+    if (!params.containsKey(name)) {
+      throw new IllegalArgumentException(
+          "the route has no {" + name + "}, only " + params.keySet());
+    }
+    return params.get(name);
+  }
+
+  @Override
+  public List<String> query(String name) {
+    return query().getOrDefault(name, List.of());
+  }
+
+  private Map<String, List<String>> query() {
+    String[] target = head.line().get(1).split("\\?", 2);
+    var query = new HashMap<String, List<String>>();
+    for (String pair : target.length < 2 ? new String[0] : target[1].split("&")) {
+      String[] parts = pair.split("=", 2);
+      String value = parts.length < 2 ? "" : decode(parts[1]);
+      query.computeIfAbsent(decode(parts[0]), it -> new ArrayList<>()).add(value);
+    }
+    return query;
+  }
+
+  @Override
+  public <T> T params(Class<T> type) {
+    var all = new HashMap<String, Object>();
+    query().forEach((name, values) -> all.put(name, values.size() == 1 ? values.get(0) : values));
+    all.putAll(params);
+    try {
+      return type.cast(JsonBinder.TEXTS.bind(all, type, ""));
+    } catch (IllegalArgumentException refused) {
+      throw new HttpException(400, refused.getMessage());
+    }
+  }
+
+  @Override
+  public Optional<String> header(String name) {
+    return Optional.ofNullable(head.header(name.toLowerCase(Locale.ROOT)));
+  }
+
+  @Override
+  public Optional<String> cookie(String name) {
+    return head.headers().getOrDefault("cookie", List.of()).stream()
+        .flatMap(line -> Stream.of(line.split(";")))
+        .map(pair -> pair.split("=", 2))
+        .filter(pair -> pair.length == 2 && pair[0].trim().equals(name))
+        .map(pair -> cookieValue(pair[1].trim()))
+        .findFirst();
+  }
+
+  private static String cookieValue(String sent) {
+    boolean isQuoted = sent.length() > 1 && sent.startsWith("\"") && sent.endsWith("\"");
+    String value = isQuoted ? sent.substring(1, sent.length() - 1) : sent;
+    try {
+      return decode(value.replace("+", "%2B"));
+    } catch (HttpException notEncoded) {
+      return value;
+    }
+  }
+
+  @Override
+  public InputStream body() {
+    return body;
+  }
+
+  @Override
+  public String text() throws IOException {
+    InputStream limited = maxBodyBytes == null ? new Limited(body, Outcome.BYTES_MAX) : body;
+    return utf8(limited.readAllBytes(), "The body");
+  }
+
+  @Override
+  public <T> T json(Class<T> type) throws IOException {
+    if (!JSON_TYPE.matcher(header("content-type").orElse("")).matches()) {
+      throw new HttpException(415, "Send JSON, with Content-Type: application/json.");
+    }
+    try {
+      Object tree = JsonParser.parse(text());
+      if (tree == null && type != Object.class) {
+        throw new HttpException(400, "body: is null");
+      }
+      return Json.cast(type, JsonBinder.STRICT.bind(tree, type, "body"));
+    } catch (IllegalArgumentException refused) {
+      throw new HttpException(400, refused.getMessage());
+    }
+  }
+
+  private static String decode(String encoded) {
+    try {
+      return utf8(URLDecoder.decode(encoded, ISO_8859_1).getBytes(ISO_8859_1), "The URL");
+    } catch (IllegalArgumentException malformed) {
+      throw new HttpException(400, "The URL has a % without two hexadecimal digits.");
+    }
+  }
+
+  private static String utf8(byte[] bytes, String what) {
+    try {
+      return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+    } catch (CharacterCodingException malformed) {
+      throw new HttpException(400, what + " is not valid UTF-8.");
+    }
+  }
+
+  /** Refuses the request when more than the limit has been read. */
+  private static final class Limited extends InputStream {
+    private final InputStream in;
+    private final long bytesMax;
+    private long bytesRead;
+
+    Limited(InputStream in, long bytesMax) {
+      this.in = in;
+      this.bytesMax = bytesMax;
+    }
+
+    @Override
+    public int read() throws IOException {
+      var one = new byte[1];
+      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      int count = in.read(bytes, offset, length);
+      bytesRead += Math.max(0, count);
+      if (bytesRead > bytesMax) {
+        throw new HttpException(413, "The body has more than " + bytesMax + " bytes.");
+      }
+      return count;
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package dev.aether.slice.internal;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import dev.aether.slice.CallException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The callee's side of a connection that carries frames. */
+final class ServedLink {
+  private final Connection connection;
+  private final Callee callee;
+  private final FrameWriter writer;
+  private final AtomicInteger underWay = new AtomicInteger();
+
+  /** Accepts the upgrade. */
+  ServedLink(Connection connection, Callee callee) throws IOException {
+    this.connection = connection;
+    this.callee = callee;
+    this.writer = new FrameWriter(connection);
+    String names = String.join(", ", callee.idempotent());
+    String head =
+        "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n"
+            + ("Upgrade: " + Link.PROTOCOL + "\r\n")
+            + (names.isEmpty() ? "" : "Aether-Idempotent: " + names + "\r\n");
+    connection.out.write((head + "\r\n").getBytes(US_ASCII));
+    connection.out.flush();
+    connection.readTimeout(0);
+  }
+
+  /** Answers calls until the caller closes the connection, or sends what is no call. */
+  void run() {
+    try (connection) {
+      while (true) {
+        Frame frame = Frame.read(connection.in);
+        if (frame.kind() == Frame.CALL) {
+          serve(frame);
+        }
+      }
+    } catch (IOException ended) {
+      // Answers that are still to come go nowhere.
+    }
+  }
+
+  /** Has the caller go elsewhere. It closes the connection when it has all answers. */
+  void leave() {
+    writer.send(new Frame(Frame.END, 0, 0, "", new byte[0]), false);
+  }
+
+  private void serve(Frame call) throws IOException {
+    if (writer.queuedBytes() > 4 * Link.QUEUED_BYTES_MAX) {
+      throw new IOException("the caller does not read its answers");
+    }
+    underWay.incrementAndGet();
+    long number = call.number();
+    if (writer.queuedBytes() > Link.QUEUED_BYTES_MAX) {
+      answer(number, Outcome.unsent(CallException.Kind.OVERLOADED, "too many answers are waiting"));
+      return;
+    }
+    long endNanos = CurrentCall.endOf(Duration.ofMillis(call.detail()));
+    callee.call(call.name(), call.body(), endNanos, outcome -> answer(number, outcome));
+  }
+
+  private void answer(long number, Outcome outcome) {
+    boolean isResult = outcome.failure() == null;
+    int kind = isResult ? Frame.RESULT : Frame.FAILURE;
+    String name = isResult ? "" : outcome.failure().id();
+    var frame = new Frame(kind, number, outcome.mayRepeat() ? 1 : 0, name, outcome.body());
+    writer.send(frame, underWay.decrementAndGet() == 0);
+  }
+}

@@ -1,0 +1,55 @@
+package dev.aether.slice.internal;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+
+/**
+ * A method of an interface as the protocol sees it: one input, one result.
+ *
+ * @param input null without a parameter
+ * @param result for a future, the type of its value
+ */
+record Signature(Method method, Type input, Type result, boolean isAsync) {
+  private static final Pattern NAME = Pattern.compile("\\w{1,128}");
+
+  /** The abstract methods of an interface, by name. */
+  static Map<String, Signature> allOf(Class<?> type) {
+    if (!type.isInterface()) {
+      throw new IllegalArgumentException(type.getName() + " is not an interface");
+    }
+    var signatures = new TreeMap<String, Signature>();
+    for (Method method : type.getMethods()) {
+      if (Modifier.isAbstract(method.getModifiers())
+          && signatures.put(method.getName(), of(method)) != null) {
+        throw refusal(method, "is overloaded, but a call names a method by its name alone");
+      }
+    }
+    return signatures;
+  }
+
+  private static Signature of(Method method) {
+    if (method.getParameterCount() > 1) {
+      throw refusal(method, "has several parameters, but a call has one input: use a record");
+    }
+    if (!NAME.matcher(method.getName()).matches()) {
+      throw refusal(method, "needs a name of at most 128 ASCII letters, digits and _");
+    }
+    Type input = method.getParameterCount() == 0 ? null : method.getGenericParameterTypes()[0];
+    Type returned = method.getGenericReturnType();
+    Class<?> raw = method.getReturnType();
+    boolean isAsync = raw == CompletableFuture.class || raw == CompletionStage.class;
+    Type result = isAsync ? JsonBinder.argumentOf(returned, 0) : returned;
+    return new Signature(method, input, result, isAsync);
+  }
+
+  private static IllegalArgumentException refusal(Method method, String reason) {
+    String name = method.getDeclaringClass().getSimpleName() + "." + method.getName();
+    return new IllegalArgumentException(name + " " + reason);
+  }
+}

@@ -1,0 +1,149 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.CallException;
+import java.lang.reflect.InvocationTargetException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** The threads of the library. All are daemons, start when needed, and end when idle. */
+final class Threads {
+  /** Runs exported methods, which may block. As many as Tomcat has; further calls queue. */
+  static final Executor METHODS = pool("aether-method", 200);
+
+  /** Waits for the node. Each thread takes a connection; further operations queue. */
+  static final Executor IO = pool("aether-io", 64);
+
+  /** Waits for the replies of queues, without taking the threads that their responders need. */
+  static final Executor REQUESTS = pool("aether-request", 200);
+
+  /**
+   * Completes futures, and writes frames. It has no queue, since what users chain to a future may
+   * wait for another one; the limits on operations under way bound it.
+   */
+  static final Executor CALLBACKS = Executors.newCachedThreadPool(named("aether-callback"));
+
+  static final ScheduledThreadPoolExecutor TIMER =
+      new ScheduledThreadPoolExecutor(1, named("aether-timer"));
+
+  /** More operations would only wait for each other. */
+  private static final int OPERATIONS_MAX = 8_192;
+
+  private static final Semaphore OPERATIONS = new Semaphore(OPERATIONS_MAX);
+
+  static {
+    TIMER.setRemoveOnCancelPolicy(true);
+  }
+
+  private Threads() {}
+
+  /** Runs a blocking operation in the background, within the deadline of the current call. */
+  static <T> CompletableFuture<T> async(String source, Supplier<T> operation) {
+    return async(IO, source, operation);
+  }
+
+  /** The same for an operation without a result. */
+  static CompletableFuture<Void> run(String source, Runnable operation) {
+    return async(
+        source,
+        () -> {
+          operation.run();
+          return null;
+        });
+  }
+
+  static <T> CompletableFuture<T> async(Executor pool, String source, Supplier<T> operation) {
+    if (!OPERATIONS.tryAcquire()) {
+      String detail = OPERATIONS_MAX + " operations are under way";
+      return CompletableFuture.failedFuture(
+          new CallException(CallException.Kind.OVERLOADED, source, detail));
+    }
+    CurrentCall call = CurrentCall.get();
+    var result = new CompletableFuture<T>();
+    pool.execute(
+        () -> {
+          var done = new CompletableFuture<T>();
+          CurrentCall.within(call, () -> fill(done, operation));
+          OPERATIONS.release();
+          complete(result, call, done::join);
+        });
+    return result;
+  }
+
+  /** Completes a user's future on a thread that may block, and that knows the user's deadline. */
+  static <T> void complete(CompletableFuture<T> future, CurrentCall call, Supplier<T> value) {
+    CALLBACKS.execute(() -> CurrentCall.within(call, () -> fill(future, value)));
+  }
+
+  private static <T> void fill(CompletableFuture<T> future, Supplier<T> value) {
+    try {
+      future.complete(value.get());
+    } catch (RuntimeException | Error failure) {
+      future.completeExceptionally(unwrap(failure));
+    }
+  }
+
+  /** The exception inside those that futures and reflection wrap around it. */
+  static Throwable unwrap(Throwable failure) {
+    boolean isWrapper =
+        failure instanceof CompletionException
+            || failure instanceof ExecutionException
+            || failure instanceof InvocationTargetException;
+    return isWrapper && failure.getCause() != null ? unwrap(failure.getCause()) : failure;
+  }
+
+  static Thread start(String name, Runnable work) {
+    Thread thread = named(name).newThread(work);
+    thread.start();
+    return thread;
+  }
+
+  /** Nothing interrupts the threads of the library, so an interrupt is a user's wish to give up. */
+  static void sleep(long ms) {
+    try {
+      Thread.sleep(ms);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new CompletionException(interrupted);
+    }
+  }
+
+  /** Rounded up; zero when the time, by {@link System#nanoTime}, has passed. */
+  static int msUntil(long endNanos) {
+    long ms = (endNanos - System.nanoTime() + 999_999) / 1_000_000;
+    return (int) Math.max(0, Math.min(ms, Integer.MAX_VALUE));
+  }
+
+  /** Prefers an idle thread to a new one, and a new one to the queue. */
+  private static Executor pool(String name, int threadsMax) {
+    var queue = new HandOverQueue();
+    return new ThreadPoolExecutor(
+        1, threadsMax, 60, TimeUnit.SECONDS, queue, named(name), (task, full) -> queue.put(task));
+  }
+
+  private static final class HandOverQueue extends LinkedTransferQueue<Runnable> {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public boolean offer(Runnable task) {
+      return tryTransfer(task);
+    }
+  }
+
+  private static ThreadFactory named(String name) {
+    return work -> {
+      var thread = new Thread(work, name);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+}

@@ -1,0 +1,60 @@
+package dev.aether.slice.internal;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
+
+/** TLS for connections to a node. A class of its own, since loading the JDK's part is slow. */
+final class Tls {
+  private static SSLContext unchecked;
+
+  private Tls() {}
+
+  static Socket over(Socket plain, URI url, boolean isOwnNode) throws IOException {
+    try {
+      boolean isTrusted = isOwnNode && plain.getInetAddress().isLoopbackAddress();
+      SSLSocketFactory factory =
+          (isTrusted ? unchecked() : SSLContext.getDefault()).getSocketFactory();
+      var socket = (SSLSocket) factory.createSocket(plain, url.getHost(), plain.getPort(), true);
+      if (!isTrusted) {
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        socket.setSSLParameters(parameters);
+      }
+      socket.startHandshake();
+      return socket;
+    } catch (GeneralSecurityException cause) {
+      throw new IOException(cause);
+    }
+  }
+
+  private static synchronized SSLContext unchecked() throws GeneralSecurityException {
+    if (unchecked == null) {
+      unchecked = SSLContext.getInstance("TLS");
+      unchecked.init(null, new TrustManager[] {new LoopbackTrust()}, null);
+    }
+    return unchecked;
+  }
+
+  /** Accepts any certificate. Only for an instance's own node, over the loopback interface. */
+  private static final class LoopbackTrust implements X509TrustManager {
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType) {}
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType) {}
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return new X509Certificate[0];
+    }
+  }
+}

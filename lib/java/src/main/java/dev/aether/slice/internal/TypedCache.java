@@ -1,0 +1,70 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.Cache;
+import dev.aether.slice.CacheConfig;
+import dev.aether.slice.CacheService;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** A cache with typed keys and values. */
+record TypedCache<K, V>(String source, Platform.CacheStore store, Class<V> type)
+    implements Cache<K, V> {
+
+  /** Opens caches. */
+  record Service(Platform platform) implements CacheService {
+    @Override
+    public <K, V> CompletableFuture<Cache<K, V>> cache(
+        String name, CacheConfig config, Class<K> keyType, Class<V> valueType) {
+      String source = "cache '" + name + "'";
+      return Threads.async(
+          source, () -> new TypedCache<>(source, platform.cache(name, config), valueType));
+    }
+  }
+
+  @Override
+  public CompletableFuture<Optional<V>> get(K key) {
+    String text = textOf(key);
+    return Threads.async(source, () -> store.get(text).map(it -> Json.stored(source, it, type)));
+  }
+
+  @Override
+  public CompletableFuture<Void> put(K key, V value) {
+    return put(key, value, 0);
+  }
+
+  @Override
+  public CompletableFuture<Void> putWithTtl(K key, V value, Duration ttl) {
+    if (ttl.isNegative() || ttl.isZero()) {
+      throw new IllegalArgumentException("a ttl is longer than zero, unlike " + ttl);
+    }
+    return put(key, value, Math.max(1, ttl.toMillis()));
+  }
+
+  private CompletableFuture<Void> put(K key, V value, long ttlMs) {
+    String text = textOf(key);
+    byte[] json = Json.bytes(Objects.requireNonNull(value, "value"));
+    return Threads.run(source, () -> store.put(text, json, ttlMs));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> remove(K key) {
+    String text = textOf(key);
+    return Threads.async(source, () -> store.remove(text));
+  }
+
+  @Override
+  public CompletableFuture<Void> clear() {
+    return Threads.run(source, store::clear);
+  }
+
+  /** What is a string in JSON, such as a UUID, has no quotes: other languages use the same key. */
+  private static String textOf(Object key) {
+    if (key instanceof String text) {
+      return text;
+    }
+    String json = Json.text(Objects.requireNonNull(key, "key"));
+    return json.startsWith("\"") ? (String) JsonParser.parse(json) : json;
+  }
+}

@@ -1,0 +1,103 @@
+package dev.aether.slice.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.aether.slice.CallException;
+import dev.aether.slice.DurableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** A durable map with typed values. It checks the limits, so that unit tests meet them too. */
+final class TypedMap<V> implements DurableMap<V> {
+  private static final int KEY_BYTES_MAX = 1_024;
+  private static final int VALUE_BYTES_MAX = 256 << 10;
+  private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]*");
+
+  private final String source;
+  private final Platform.MapStore store;
+  private final Class<V> type;
+
+  TypedMap(String name, Platform platform, Class<V> type) {
+    if (!NAME.matcher(name).matches()) {
+      throw new IllegalArgumentException(
+          "the name of a map has lowercase letters, digits and dashes, unlike '" + name + "'");
+    }
+    this.source = "map '" + name + "'";
+    this.store = platform.map(name);
+    this.type = type;
+  }
+
+  @Override
+  public CompletableFuture<Optional<V>> get(String key) {
+    return Threads.async(source, () -> store.get(checked(key)).map(it -> typed(it).value()));
+  }
+
+  @Override
+  public CompletableFuture<Optional<Entry<V>>> entry(String key) {
+    return Threads.async(source, () -> store.get(checked(key)).map(this::typed));
+  }
+
+  @Override
+  public CompletableFuture<String> put(String key, V value) {
+    byte[] json = Json.bytes(value);
+    return Threads.async(source, () -> write(key, json, null).orElseThrow());
+  }
+
+  @Override
+  public CompletableFuture<Optional<String>> putIfAbsent(String key, V value) {
+    return replace(key, Platform.MapStore.ABSENT, value);
+  }
+
+  @Override
+  public CompletableFuture<Optional<String>> replace(String key, String version, V value) {
+    Objects.requireNonNull(version, "version");
+    byte[] json = Json.bytes(value);
+    return Threads.async(source, () -> write(key, json, version));
+  }
+
+  @Override
+  public CompletableFuture<Void> remove(String key) {
+    return Threads.run(source, () -> store.remove(checked(key), null));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> remove(String key, String version) {
+    Objects.requireNonNull(version, "version");
+    return Threads.async(source, () -> store.remove(checked(key), version));
+  }
+
+  @Override
+  public Stream<Entry<V>> list(String prefix) {
+    return Stream.iterate(
+            store.list(prefix, null),
+            Objects::nonNull,
+            page -> page.next() == null ? null : store.list(prefix, page.next()))
+        .flatMap(page -> page.entries().stream())
+        .map(this::typed);
+  }
+
+  private Optional<String> write(String key, byte[] json, String condition) {
+    if (json.length > VALUE_BYTES_MAX) {
+      throw refusal("the value has " + json.length + " bytes, " + VALUE_BYTES_MAX + " at most");
+    }
+    return store.put(checked(key), json, condition);
+  }
+
+  private Entry<V> typed(Entry<byte[]> entry) {
+    return new Entry<>(entry.key(), Json.stored(source, entry.value(), type), entry.version());
+  }
+
+  private String checked(String key) {
+    if (key == null || key.isEmpty() || key.getBytes(UTF_8).length > KEY_BYTES_MAX) {
+      throw refusal("a key is text of 1 to " + KEY_BYTES_MAX + " bytes");
+    }
+    return key;
+  }
+
+  private CallException refusal(String reason) {
+    return new CallException(CallException.Kind.REFUSED_INPUT, source, reason);
+  }
+}

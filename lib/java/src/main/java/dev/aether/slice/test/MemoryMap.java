@@ -1,0 +1,54 @@
+package dev.aether.slice.test;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.aether.slice.DurableMap;
+import dev.aether.slice.internal.Platform;
+import java.util.Arrays;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** A durable map of a unit test. */
+final class MemoryMap implements Platform.MapStore {
+  /** A node orders keys by their bytes. */
+  private final NavigableMap<String, DurableMap.Entry<byte[]>> entries =
+      new TreeMap<>((a, b) -> Arrays.compareUnsigned(a.getBytes(UTF_8), b.getBytes(UTF_8)));
+
+  private long lastVersion;
+
+  @Override
+  public synchronized Optional<DurableMap.Entry<byte[]>> get(String key) {
+    return Optional.ofNullable(entries.get(key));
+  }
+
+  @Override
+  public synchronized Optional<String> put(String key, byte[] value, String condition) {
+    if (!holds(key, condition)) {
+      return Optional.empty();
+    }
+    String version = Long.toString(++lastVersion);
+    entries.put(key, new DurableMap.Entry<>(key, value, version));
+    return Optional.of(version);
+  }
+
+  @Override
+  public synchronized boolean remove(String key, String condition) {
+    boolean holds = holds(key, condition);
+    if (holds) {
+      entries.remove(key);
+    }
+    return holds;
+  }
+
+  @Override
+  public synchronized Page list(String prefix, String after) {
+    var found =
+        entries.tailMap(prefix).values().stream().takeWhile(it -> it.key().startsWith(prefix));
+    return new Page(found.toList(), null);
+  }
+
+  private boolean holds(String key, String condition) {
+    return condition == null || condition.equals(get(key).map(it -> it.version()).orElse(ABSENT));
+  }
+}

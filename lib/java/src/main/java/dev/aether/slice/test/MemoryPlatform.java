@@ -1,0 +1,82 @@
+package dev.aether.slice.test;
+
+import dev.aether.slice.CacheConfig;
+import dev.aether.slice.CallException;
+import dev.aether.slice.internal.Callee;
+import dev.aether.slice.internal.Json;
+import dev.aether.slice.internal.Outcome;
+import dev.aether.slice.internal.Platform;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/** The platform of a unit test. */
+final class MemoryPlatform implements Platform {
+  final MemoryBroker broker = new MemoryBroker();
+  private final Map<String, Callee> slices = new ConcurrentHashMap<>();
+  private final Map<String, MapStore> maps = new ConcurrentHashMap<>();
+  private final Map<String, MemoryCache> caches = new ConcurrentHashMap<>();
+  private final Map<String, ArtifactStore> repositories = new ConcurrentHashMap<>();
+  private final AtomicLong skippedMs = new AtomicLong();
+
+  void add(String name, Callee callee) {
+    if (slices.putIfAbsent(name, callee) != null) {
+      throw new IllegalArgumentException("a slice with the name " + name + " runs already");
+    }
+  }
+
+  void advance(Duration time) {
+    skippedMs.addAndGet(time.toMillis());
+  }
+
+  @Override
+  public void call(
+      String service, String method, byte[] input, long endNanos, Consumer<Outcome> answer) {
+    Callee callee = slices.get(service.substring(service.indexOf('/') + 1));
+    if (callee == null) {
+      String reason = "there is no such slice; the test has " + new TreeSet<>(slices.keySet());
+      answer.accept(Outcome.unsent(CallException.Kind.UNKNOWN, reason));
+    } else {
+      callee.callInTime(method, input, endNanos).thenAccept(answer);
+    }
+  }
+
+  @Override
+  public MapStore map(String name) {
+    return maps.computeIfAbsent(name, it -> new MemoryMap());
+  }
+
+  @Override
+  public CacheStore cache(String name, CacheConfig config) {
+    MemoryCache cache = caches.computeIfAbsent(name, it -> new MemoryCache(config, this::nowMs));
+    if (!cache.config.equals(config)) {
+      String reason = "it is used with " + cache.config + ", not with " + config;
+      throw new CallException(CallException.Kind.REFUSED_INPUT, "cache '" + name + "'", reason);
+    }
+    return cache;
+  }
+
+  private long nowMs() {
+    return System.currentTimeMillis() + skippedMs.get();
+  }
+
+  /** The usual repositories are one, as through the group {@code public}. */
+  @Override
+  public ArtifactStore artifacts(String repository) {
+    boolean isUsual = repository == null || repository.matches("public|releases|snapshots");
+    return repositories.computeIfAbsent(isUsual ? "" : repository, it -> new MemoryArtifacts());
+  }
+
+  @Override
+  public byte[] messaging(String path, Map<String, Object> request, Duration wait) {
+    return Json.bytes(broker.answer(path, Json.convert(request, MemoryBroker.Ask.class)));
+  }
+
+  @Override
+  public void close() {
+    broker.endPolls();
+  }
+}

@@ -1,0 +1,128 @@
+package dev.aether.slice.test;
+
+import dev.aether.slice.Response;
+import dev.aether.slice.Slice;
+import dev.aether.slice.SliceContext;
+import dev.aether.slice.internal.Clients;
+import dev.aether.slice.internal.HttpHead;
+import dev.aether.slice.internal.Json;
+import dev.aether.slice.internal.Router;
+import dev.aether.slice.internal.RunningSlice;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedDeque;
+
+/**
+ * Runs slices in a unit test, as one blueprint whose maps, caches, artifacts and messages are in
+ * memory. Values pass through JSON as they do on a node.
+ *
+ * <pre>{@code
+ * try (var platform = new TestPlatform()) {
+ *   platform.stub("inventory", Inventory.class, wanted -> new Stock(1));
+ *   platform.start("place-order", new PlaceOrder());
+ *   var response = platform.request("POST", "/api/orders", new Order("book"));
+ *   assertEquals(200, response.status());
+ * }
+ * }</pre>
+ */
+public final class TestPlatform extends Clients {
+  private record Started(Slice slice, RunningSlice context) {}
+
+  private final MemoryPlatform platform;
+  private final Router router = new Router(routes -> {});
+  private final Deque<Started> started = new ConcurrentLinkedDeque<>();
+
+  /** Begins without slices and without data. */
+  public TestPlatform() {
+    this(new MemoryPlatform());
+  }
+
+  private TestPlatform(MemoryPlatform platform) {
+    super(platform);
+    this.platform = platform;
+  }
+
+  /** Starts a slice without configuration, under the name by which others call it. */
+  public void start(String name, Slice slice) {
+    start(name, slice, Map.of());
+  }
+
+  /** The same, with a map or record that stands for its {@code config} in the blueprint. */
+  public void start(String name, Slice slice, Object configuration) {
+    var identity = new SliceContext.Identity(name, "test:" + name + ":0", "0".repeat(64));
+    var context = new RunningSlice(platform, identity, configuration, router);
+    started.push(new Started(slice, context));
+    try {
+      slice.start(context);
+    } catch (Exception failure) {
+      throw new IllegalStateException(name + " does not start: " + failure, failure);
+    }
+    platform.add(name, context.callee());
+  }
+
+  /** Lets an object stand in for a slice that the test does not need. */
+  public <T> void stub(String name, Class<T> type, T implementation) {
+    start(name, context -> context.export(type, implementation));
+  }
+
+  /** Sends a request without a body to the routes of the slices. */
+  public TestResponse request(String method, String target) {
+    return request(method, target, Map.of(), new byte[0]);
+  }
+
+  /** Sends a value as JSON. */
+  public TestResponse request(String method, String target, Object body) {
+    return request(method, target, Map.of("Content-Type", "application/json"), Json.bytes(body));
+  }
+
+  /** Sends any request. {@code target} is the path with the query. */
+  public TestResponse request(
+      String method, String target, Map<String, String> headers, byte[] body) {
+    var byName = new HashMap<String, List<String>>();
+    headers.forEach((name, value) -> byName.put(name.toLowerCase(Locale.ROOT), List.of(value)));
+    var line = List.of(method, URI.create(target).toASCIIString(), "HTTP/1.1");
+    Response response = router.answer(new HttpHead(line, byName), new ByteArrayInputStream(body));
+    var written = new ByteArrayOutputStream();
+    try {
+      if (!method.equals("HEAD")) {
+        response.body().writeTo(written);
+      }
+    } catch (Exception failure) {
+      throw new IllegalStateException("the body of the response has failed", failure);
+    }
+    return new TestResponse(response.status(), response.headers(), written.toByteArray());
+  }
+
+  /** The value of a counter or gauge with these labels, summed over all slices. */
+  public double metric(String name, Map<String, String> labels) {
+    return started.stream().mapToDouble(it -> it.context().metrics().value(name, labels)).sum();
+  }
+
+  /** Lets time pass for the entries of caches, without waiting. */
+  public void advanceCacheTime(Duration time) {
+    platform.advance(time);
+  }
+
+  /** Ends all consumers, and stops the slices in the reverse order of their starts. */
+  @Override
+  public void close() {
+    platform.broker.endPolls();
+    endConsumers();
+    started.forEach(it -> it.context().endConsumers());
+    for (Started next = started.poll(); next != null; next = started.poll()) {
+      try {
+        next.slice().stop();
+      } catch (Exception failure) {
+        throw new IllegalStateException(
+            next.context().identity().name() + " does not stop", failure);
+      }
+    }
+  }
+}

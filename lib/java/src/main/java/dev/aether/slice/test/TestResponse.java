@@ -1,0 +1,35 @@
+package dev.aether.slice.test;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.aether.slice.internal.Json;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The answer to a request of a test.
+ *
+ * @param status its status code
+ * @param headers names and values, in their order
+ * @param body all its bytes
+ */
+public record TestResponse(int status, List<Map.Entry<String, String>> headers, byte[] body) {
+  /** The first header of this name, in any letter case. */
+  public Optional<String> header(String name) {
+    return headers.stream()
+        .filter(header -> header.getKey().equalsIgnoreCase(name))
+        .map(Map.Entry::getValue)
+        .findFirst();
+  }
+
+  /** The body as UTF-8. */
+  public String text() {
+    return new String(body, UTF_8);
+  }
+
+  /** The JSON of the body. */
+  public <T> T json(Class<T> type) {
+    return Json.read(body, type);
+  }
+}
