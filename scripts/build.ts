@@ -23,6 +23,7 @@ import {
 } from '../src/slice/index.ts'
 import { DESCRIPTOR_PATH, parseDescriptor } from '../src/slice/service/index.ts'
 import { buildConsole } from './build-console.ts'
+import { buildJava, JAVA_OUTPUT, NO_JDK } from './build-java.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const quiet = process.argv.includes('--quiet')
@@ -56,6 +57,10 @@ type File = { readonly name: string; readonly contents: Uint8Array }
 
 const { version } = JSON.parse(await readFile(`${root}package.json`, 'utf8')) as { version: string }
 await fill('lib/infra', await Promise.all(SERVICES.map(jarOf)))
+
+const java = await buildJava(root, version)
+await fill(JAVA_OUTPUT, java ?? [])
+if (java === undefined && (isRelease || !quiet)) process.stderr.write(`${NO_JDK}\n`)
 
 // A file of its own, since its process outlives the one that starts it, and is small.
 await fill('dist/runner', (await bundle('src/runner/main.driver.ts')).slice(-1))

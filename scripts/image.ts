@@ -125,7 +125,9 @@ function placeProgram(to: string): void {
   const files = [
     'package.json',
     'LICENSE',
-    ...globSync(['dist/*/{*.js,*.gz,manifest.json,LICENSES}', 'lib/infra/*.jar'], { cwd: ROOT }),
+    ...globSync(['dist/*/{*.js,*.gz,manifest.json,LICENSES}', 'lib/infra/*.jar', 'lib/maven/*'], {
+      cwd: ROOT,
+    }),
   ]
   for (const path of files) place(join(ROOT, path), join(home, path))
   const launcher = readFileSync(join(ROOT, 'bin/aether.mjs'), 'utf8')

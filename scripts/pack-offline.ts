@@ -19,6 +19,7 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { stageProgram } from '../src/cli/own-package.ts'
+import { JAVA_OUTPUT, NO_JDK } from './build-java.ts'
 import { type Locked, neededPackages, pinnedNodes, ROOT, UNUSED, VERSION } from './packages.ts'
 
 /**
@@ -48,6 +49,8 @@ async function packAll(platforms: readonly string[]): Promise<void> {
   const work = mkdtempSync(join(tmpdir(), 'aether-pack-offline-'))
   const program = await stageProgram()
   try {
+    // Nobody could add it in a closed network.
+    if (globSync('*.jar', { cwd: join(program, JAVA_OUTPUT) }).length === 0) return fail(NO_JDK)
     for (const platform of platforms) {
       try {
         process.stdout.write(`${pack(platform, program, join(work, platform))}\n`)

@@ -21,7 +21,19 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-web</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.aether</groupId>
+      <artifactId>aether-slice</artifactId>
+      <version>0.3.0</version>
+    </dependency>
   </dependencies>
+
+  <repositories>
+    <repository>
+      <id>aether</id>
+      <url>http://127.0.0.1:8080/repository/public</url>
+    </repository>
+  </repositories>
 
   <build>
     <plugins>

@@ -17,6 +17,7 @@ import { createBackend, methodsForOlderNodes } from './admin/backend.ts'
 import { Mirror } from './bundles/index.ts'
 import { recorded } from './bundles/recorder.http.ts'
 import { ArtifactCatalog, catalogMethods } from './catalog.driver.ts'
+import { BundledLibrary } from './deploy/bundled-library.ts'
 import { Deployer } from './deploy/deployer.ts'
 import { ComponentHttp } from './http/component.http.ts'
 import { MavenHttp } from './http/http.ts'
@@ -131,7 +132,6 @@ export const slice = defineSlice({
     void storage.run()
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks })
-    const reader = new Reader({ store, tree, facts, proxies, blocks })
     const deployer = new Deployer({
       store,
       tree,
@@ -143,6 +143,9 @@ export const slice = defineSlice({
       downloads,
       uploadBytesMax,
     })
+    const { javaLibrary: library } = context
+    const bundled = library && new BundledLibrary({ library, repositories, store, deployer })
+    const reader = new Reader({ store, tree, facts, proxies, blocks, bundled })
     service = new ArtifactService({ repositories, reader, deployer, store, tree })
     jsonService = new JsonService(service, repositories)
     const adoption = new Adoption({ repositories, store, storage, tree, uploadBytesMax })

@@ -24,6 +24,7 @@ import { hostingFor } from './hosting.ts'
 import { lazyHandler } from './http/lazy-handler.ts'
 import { HttpServer } from './http/server.ts'
 import { TlsIdentity } from './http/tls.ts'
+import { BUNDLED_JAVA_LIBRARY } from './java-library.ts'
 import { consensusMeter, showCluster } from './metrics/cluster-metrics.ts'
 import { showInstances } from './metrics/instance-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
@@ -353,6 +354,7 @@ function slicePlatform(
       blobs: cluster.blobs,
       http,
       remotes: REMOTES,
+      javaLibrary: BUNDLED_JAVA_LIBRARY,
       audit: auditor,
       hosting: hostingFor(identity.name, { cluster, data, newRequestId }),
       ...host(),

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { BlobStore, DistributedMap, SliceContext } from 'aether/slice'
+import type { JavaLibrary } from '../base/java-library.ts'
 import type { AuditRecorder } from './audit.ts'
 import type { Hosting } from './hosting.ts'
 import type { Principal } from './principal.ts'
@@ -24,6 +25,8 @@ export type InlineContext = Pick<SliceContext, 'identity' | 'clock' | 'newReques
     /** These two are absent on nodes of 0.2.0. */
     readonly audit?: AuditRecorder
     readonly hosting?: Hosting
+    /** Absent on nodes of 0.2.0. */
+    readonly javaLibrary?: JavaLibrary
   }
 
 /** Structured logging; fields are logged as they are, so never pass a secret. */

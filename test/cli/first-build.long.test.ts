@@ -62,7 +62,15 @@ function installFromGit(): string {
   chmodSync(root, 0o755)
   const installed = join(root, 'node_modules/aether')
   mkdirSync(installed, { recursive: true })
-  for (const name of ['bin', 'lib/slice', 'scripts', 'src', 'package.json']) {
+  for (const name of [
+    'bin',
+    'lib/java',
+    'lib/slice',
+    'scripts',
+    'src',
+    'package.json',
+    'LICENSE',
+  ]) {
     cpSync(join(ROOT, name), join(installed, name), { recursive: true })
   }
   for (const name of readdirSync(join(ROOT, 'node_modules'))) {

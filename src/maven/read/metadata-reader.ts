@@ -1,5 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Blocks } from '../blocks/blocks.ts'
+import type { BundledLibrary } from '../deploy/bundled-library.ts'
 import { Derived } from '../metadata/derived.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
 import {
@@ -10,7 +11,7 @@ import {
   parseTime,
 } from '../metadata/metadata.ts'
 import { renderMetadata } from '../metadata/metadata-xml.ts'
-import type { LayoutPath, MetadataPath } from '../model/layout.ts'
+import { type LayoutPath, METADATA_FILE, type MetadataPath } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
 import type { ProxyCache } from '../proxy/index.ts'
@@ -25,6 +26,8 @@ export type ReaderParts = {
   readonly blocks: Blocks
   /** Absent where there are no `proxy` repositories. */
   readonly proxies?: ProxyCache
+  /** Absent on nodes that bring no Java library. */
+  readonly bundled?: BundledLibrary | undefined
 }
 
 /**
@@ -49,6 +52,8 @@ export class MetadataReader {
     const { level, home } = layout
     const blocked = this.#parts.blocks.check(layout)
     if (blocked !== undefined) return err(blocked)
+    // What is there is listed, also when this fails.
+    if (this.#parts.bundled?.has(layout.path)) await this.#parts.bundled.supply()
     if (level.kind === 'version') {
       const others = (await this.#parts.proxies?.builds(repository, layout, level)) ?? ok([])
       if (!others.ok) return others
@@ -66,6 +71,8 @@ export class MetadataReader {
     artifact: { readonly groupId: string; readonly artifactId: string },
   ): Promise<Result<readonly string[], Refusal>> {
     const directory = `${artifact.groupId.replaceAll('.', '/')}/${artifact.artifactId}`
+    if (this.#parts.bundled?.has(`${directory}/${METADATA_FILE}`))
+      await this.#parts.bundled.supply()
     const parts: Metadata[] = []
     for (const member of hostedOf(repository)) {
       const facts = await this.#parts.facts.of(member.name, directory)

@@ -96,9 +96,10 @@ export class Reader {
   ): Promise<Result<FoundFile | Arriving, Refusal>> {
     const blocked = this.#parts.blocks.check(layout)
     if (blocked !== undefined) return err(blocked)
+    const { proxies, bundled } = this.#parts
+    const supplied = bundled?.has(layout.path) ? await bundled.supply() : undefined
     const found = await this.#search(repository, layout)
     if (!found.ok) return found
-    const { proxies } = this.#parts
     if ('place' in found.value) {
       const isRefreshed =
         layout.kind === 'other' && (await proxies?.refresh(repository, layout, found.value))
@@ -115,7 +116,7 @@ export class Reader {
       if (!fetched.ok) return fetched
       if (fetched.value !== undefined) return ok({ ...fetched.value, isFetched: true })
     }
-    return notFound(repository, layout)
+    return supplied?.ok === false ? supplied : notFound(repository, layout)
   }
 
   /** What a member has, or the name of the file that it may get from another server. */

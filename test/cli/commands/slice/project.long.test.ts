@@ -55,7 +55,16 @@ test('a new project has a green test and no errors, and its program makes the sa
 
 test('an installation from Git packs itself too', async () => {
   const installed = join(temporaryDirectory(), 'node_modules/aether')
-  for (const name of ['bin', 'lib/slice', 'scripts', 'src', 'package.json', 'LICENSE', 'README.md'])
+  for (const name of [
+    'bin',
+    'lib/java',
+    'lib/slice',
+    'scripts',
+    'src',
+    'package.json',
+    'LICENSE',
+    'README.md',
+  ])
     cpSync(join(ROOT, name), join(installed, name), { recursive: true })
   for (const name of readdirSync(join(ROOT, 'node_modules')))
     symlinkSync(join(ROOT, 'node_modules', name), join(installed, '..', name))

@@ -1,0 +1,29 @@
+/** The library for slices in Java, which comes with the program and has its version. */
+export const JAVA_LIBRARY = {
+  groupId: 'dev.aether',
+  artifactId: 'aether-slice',
+  /** In a Maven repository. */
+  directory: 'dev/aether/aether-slice',
+  javaLeast: 17,
+} as const
+
+/** The names of its files, in the order of a deploy: a version is complete with its POM. */
+export function libraryFileNames(version: string) {
+  const name = `${JAVA_LIBRARY.artifactId}-${version}`
+  return {
+    jar: `${name}.jar`,
+    sources: `${name}-sources.jar`,
+    javadoc: `${name}-javadoc.jar`,
+    pom: `${name}.pom`,
+  }
+}
+
+/** The library of this program. */
+export type JavaLibrary = {
+  readonly version: string
+  /** One of `libraryFileNames`; undefined when the program was built without a JDK. */
+  read(name: string): Promise<Uint8Array | undefined>
+}
+
+/** For those who miss the library. */
+export const BUILT_WITHOUT_JDK = `This Aether was built without a JDK, so it has no Java library. Install JDK ${JAVA_LIBRARY.javaLeast} or newer, then run npm run compile in its checkout, or install Aether again.`
