@@ -9,12 +9,19 @@ export function defineSliceCommands(
   run: (work: (session: Session) => Outcome) => Promise<void>,
   runHere: (work: (place: Omit<Session, 'server' | 'repository'>) => Outcome) => Promise<void>,
 ): void {
-  const slice = program.command('slice').description('write slices in TypeScript or JavaScript')
+  const slice = program
+    .command('slice')
+    .description('write slices in Java, TypeScript or JavaScript')
   slice
     .command('new <name>')
     .description('make a project with a slice and its test')
-    .action((name: string) =>
-      runHere(async ({ surroundings }) => (await import('./new.ts')).newSlice(name, surroundings)),
+    .option('--java', 'a Maven project, instead of one in TypeScript')
+    .action((name: string, { java }: { readonly java?: boolean }) =>
+      java
+        ? run(async (session) => (await import('./new-java.ts')).newJavaSlice(name, session))
+        : runHere(async ({ surroundings }) =>
+            (await import('./new.ts')).newSlice(name, surroundings),
+          ),
     )
   slice
     .command('update [folder]')

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { stringify } from 'smol-toml'
 import { readBlueprintTable } from '../../../blueprint/index.ts'
-import type { SliceProject } from './project.ts'
+import type { Project } from './project.ts'
 
 /**
  * The blueprint of `slice dev`: the slices in these folders, and what a blueprint beside them
@@ -12,7 +12,7 @@ export type DevBlueprint = {
   readonly name: string
   /** The file that says so; undefined when there is none. */
   readonly file: string | undefined
-  readonly projects: readonly SliceProject[]
+  readonly projects: readonly Project[]
   readonly text: string
 }
 
@@ -34,14 +34,14 @@ type Table = {
  */
 export function devBlueprint(
   folder: string,
-  own: readonly SliceProject[],
-  neighbours: readonly SliceProject[],
+  own: readonly Project[],
+  neighbours: readonly Project[],
 ): DevBlueprint {
   for (const place of new Set([folder, dirname(folder)])) {
     for (const file of readdirSync(place).filter((name) => name.endsWith('.toml'))) {
       const read = readBlueprintTable(readFileSync(join(place, file)))
       const table: Table = read.ok ? read.value.table : {}
-      const named = ({ groupId, artifactId }: SliceProject) =>
+      const named = ({ groupId, artifactId }: Project) =>
         Object.keys(table.slices ?? {}).some((key) => key.startsWith(`${groupId}:${artifactId}:`))
       if (table.blueprint === undefined || !own.some(named)) continue
       const known = [...own, ...neighbours.filter((it) => own.every(isOther(it)))]
@@ -72,12 +72,12 @@ export function usefulUrls(
   return registered.length > 0 ? registered : urls
 }
 
-function isOther({ folder }: SliceProject) {
-  return (other: SliceProject) => other.folder !== folder
+function isOther({ folder }: Project) {
+  return (other: Project) => other.folder !== folder
 }
 
 /** With one instance of each slice, and the sources in the place of their releases. */
-function adapted(table: Table, projects: readonly SliceProject[]): Omit<DevBlueprint, 'file'> {
+function adapted(table: Table, projects: readonly Project[]): Omit<DevBlueprint, 'file'> {
   const name = devName(table.blueprint?.name ?? '')
   const slices = Object.entries(table.slices ?? {}).map(([key, given]) => {
     const project = projects.find(({ groupId, artifactId }) =>
@@ -98,7 +98,7 @@ function settingsOf(settings: { readonly env?: object }): object {
   return { ...settings, instances: 1, env }
 }
 
-function devArtifact({ artifactId }: SliceProject): string {
+function devArtifact({ artifactId }: Project): string {
   return `${DEV_GROUP}:${artifactId}:${DEV_VERSION}`
 }
 

@@ -5,12 +5,12 @@ import { targetOf } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { linesOf } from '../blueprint/logs.ts'
-import type { SliceProject } from './project.ts'
+import type { Project } from './project.ts'
 
 /** Prints what the instances of a blueprint write, from now on until `signal`. */
 export async function followLog(
   blueprint: string,
-  projects: readonly SliceProject[],
+  projects: readonly Project[],
   { server, surroundings }: Session,
   signal: AbortSignal,
 ): Promise<void> {
@@ -37,7 +37,7 @@ export async function followLog(
 const RETRY_MS = 100
 
 /** `place-order | message field=value`: lines of a slice's `context.log` are JSON. */
-function readable({ instance, text }: LogLine, projects: readonly SliceProject[]): string {
+function readable({ instance, text }: LogLine, projects: readonly Project[]): string {
   const slice = instance.split('.')[1] ?? instance
   const folder = projects.find(({ artifactId }) => artifactId === slice)?.folder
   const lines = messageIn(text).split('\n')

@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import type { BuildContext } from 'esbuild'
 import { DEFAULT_SERVER } from '../../../base/default-server.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
@@ -20,9 +19,11 @@ import {
   devBlueprint,
   usefulUrls,
 } from './dev-blueprint.ts'
+import { JavaWatch, type StoreBuild } from './dev-java.ts'
 import { followLog } from './dev-log.ts'
 import { type DevNode, openNode } from './dev-node.ts'
-import { findSlices, type SliceProject } from './project.ts'
+import { findJavaSlices } from './java-project.ts'
+import { findSlices, type Project, type SliceProject } from './project.ts'
 import { type Build, watchSlice } from './watch.ts'
 
 /**
@@ -32,15 +33,15 @@ import { type Build, watchSlice } from './watch.ts'
 export async function developSlices(folder: string, session: Session): Outcome {
   const { cwd } = session.surroundings
   const home = resolve(cwd, folder)
-  const own = findSlices(home, folder)
+  const own = findProjects(home, folder)
   if (!own.ok) return own
-  const service = own.value.find(({ groupId }) => groupId === SERVICE_GROUP)
+  const service = own.value.filter(isModule).find(({ groupId }) => groupId === SERVICE_GROUP)
   if (service !== undefined) {
     const { artifactId, version } = service
     const next = `Run: aether slice build, then aether infra install ${artifactId}-${version}.jar`
     return err(refused(`${artifactId} is a service, which no blueprint can run as a slice`, next))
   }
-  const beside = findSlices(dirname(home), folder)
+  const beside = findProjects(dirname(home), folder)
   const blueprint = devBlueprint(home, own.value, beside.ok ? beside.value : [])
   const node = await openNode(join(home, '.aether'), session)
   if (!node.ok) return node
@@ -54,6 +55,22 @@ export async function developSlices(folder: string, session: Session): Outcome {
   return ok({ data: undefined, text: '' })
 }
 
+/** The slices of all languages in a folder, or in those right below it. */
+function findProjects(folder: string, shown: string): Result<readonly Project[], Failure> {
+  const modules = findSlices(folder, shown)
+  const java = findJavaSlices(folder)
+  if (!java.ok) return modules.ok && modules.value[0]?.folder === folder ? modules : java
+  if (java.value.length === 0) return modules
+  if (java.value[0]?.folder === folder) return java
+  // Bad usage means that there is none.
+  if (!modules.ok) return modules.error.kind === 'bad-usage' ? java : modules
+  return ok([...modules.value, ...java.value])
+}
+
+function isModule(project: Project): project is SliceProject {
+  return 'entry' in project
+}
+
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 class Development {
@@ -61,10 +78,10 @@ class Development {
   readonly #session: Session
   readonly #blueprint: DevBlueprint
   readonly #directory = mkdtempSync(join(tmpdir(), 'aether-slice-'))
-  readonly #waiting = new Map<SliceProject, Build>()
-  readonly #broken = new Set<SliceProject>()
+  readonly #waiting = new Map<Project, StoreBuild>()
+  readonly #broken = new Set<Project>()
   readonly #ending = new AbortController()
-  #watched: readonly BuildContext[] = []
+  #watched: readonly { dispose(): Promise<void> }[] = []
   #wake = () => {}
   /** The last one that was applied. */
   #revision = 0
@@ -84,9 +101,7 @@ class Development {
     const names = projects.map(({ artifactId }) => artifactId).join(', ')
     this.#say(`building ${names}${file === undefined ? '' : `, for ${relative('', file)}`}`)
     for (const project of projects) this.#broken.add(project)
-    this.#watched = await Promise.all(
-      projects.map((project) => watchSlice(project, (build) => this.#take(project, build))),
-    )
+    this.#watched = await Promise.all(projects.map((project) => this.#watch(project)))
     for (;;) {
       const isComplete = this.#broken.size === 0 && this.#waiting.size > 0
       if (isComplete) await this.#update()
@@ -107,14 +122,29 @@ class Development {
     rmSync(this.#directory, { recursive: true })
   }
 
-  #take(project: SliceProject, build: Build): void {
-    if (build.errors.length > 0) {
+  async #watch(project: Project): Promise<{ dispose(): Promise<void> }> {
+    if (isModule(project)) {
+      return watchSlice(project, (build) => {
+        const isBroken = build.errors.length > 0
+        if (isBroken) void this.#showErrors(project, build)
+        this.#take(project, isBroken ? undefined : () => this.#store(project, build))
+      })
+    }
+    const built = (build: Result<StoreBuild, Failure>) => {
+      if (!build.ok) this.#show(build)
+      this.#take(project, build.ok ? build.value : undefined)
+    }
+    return new JavaWatch({ project, session: this.#session, directory: this.#directory, built })
+  }
+
+  /** `store` is undefined when the build has failed. */
+  #take(project: Project, store: StoreBuild | undefined): void {
+    if (store === undefined) {
       this.#broken.add(project)
-      void this.#showErrors(project, build)
       return
     }
     this.#broken.delete(project)
-    this.#waiting.set(project, build)
+    this.#waiting.set(project, store)
     this.#wake()
   }
 
@@ -135,8 +165,8 @@ class Development {
     const startMs = performance.now()
     const changed = [...this.#waiting]
     this.#waiting.clear()
-    for (const [project, build] of changed) {
-      const stored = await this.#store(project, build)
+    for (const [, store] of changed) {
+      const stored = await store()
       if (!stored.ok) {
         this.#show(stored)
         return
@@ -152,7 +182,7 @@ class Development {
     this.#revision = revision
     const names = changed.map(([{ artifactId }]) => artifactId).join(', ')
     void this.#report(revision, names, startMs)
-    void this.#check(changed.map(([project]) => project))
+    void this.#check(changed.map(([project]) => project).filter(isModule))
   }
 
   /** Says how a change has ended, unless there is a later one. */

@@ -11,21 +11,41 @@ import { projectFiles } from './template.ts'
 /**
  * `aether slice new place-order`: a project with a slice and its test, in a new or empty folder.
  */
-export async function newSlice(path: string, { cwd }: Surroundings): Outcome {
+export function newSlice(path: string, { cwd }: Surroundings): Outcome {
+  return newProject(path, cwd, async (name, folder) => ({
+    files: projectFiles(name, await placeProgram(folder)),
+    testCommand: 'npm install && npm test',
+  }))
+}
+
+export type NewProject = {
+  /** By their paths. */
+  readonly files: Readonly<Record<string, string>>
+  readonly testCommand: string
+  readonly note?: string
+}
+
+/** Checks the name and the folder, then writes the project that `prepare` gives. */
+export async function newProject(
+  path: string,
+  cwd: string,
+  prepare: (name: string, folder: string) => Promise<NewProject>,
+): Outcome {
   const folder = resolve(cwd, path)
   const name = basename(folder)
   if (!SLICE_NAME.test(name)) {
     const rule = 'A name takes lowercase letters, digits and -, at most 40.'
     return err(badUsage(`"${name}" cannot name a slice`, rule))
   }
+  let project: NewProject
   try {
     mkdirSync(folder, { recursive: true })
     const found = readdirSync(folder).filter((it) => !it.startsWith('.'))
     if (found.length > 0) {
       return err(refused(`${path} is not empty: it has ${found[0]}`, 'Choose another name.'))
     }
-    const program = await placeProgram(folder)
-    for (const [file, text] of Object.entries(projectFiles(name, program))) {
+    project = await prepare(name, folder)
+    for (const [file, text] of Object.entries(project.files)) {
       mkdirSync(dirname(join(folder, file)), { recursive: true })
       writeFileSync(join(folder, file), text, { flag: 'wx' })
     }
@@ -36,10 +56,11 @@ export async function newSlice(path: string, { cwd }: Surroundings): Outcome {
   }
   const steps = [
     ...(folder === cwd ? [] : [`cd ${path}`]),
-    'npm install && npm test',
+    project.testCommand,
     'aether slice dev        # runs it, again after each change',
   ]
-  const text = [`${name} is ready:`, ...steps.map((step) => `  ${step}`)].join('\n')
+  const notes = project.note === undefined ? [] : [project.note]
+  const text = [`${name} is ready:`, ...steps.map((step) => `  ${step}`), ...notes].join('\n')
   return ok({ data: { name, folder }, text })
 }
 

@@ -3,11 +3,15 @@ import { join, relative } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 
-/** A folder with the source of a slice, as its `package.json` describes it. */
-export type SliceProject = {
+/** A folder with the source of a slice, in any language. */
+export type Project = {
   readonly folder: string
   readonly groupId: string
   readonly artifactId: string
+}
+
+/** One in TypeScript or JavaScript, as its `package.json` describes it. */
+export type SliceProject = Project & {
   readonly version: string
   /** The module, relative to the folder. */
   readonly entry: string
@@ -56,7 +60,9 @@ export function findSlices(
   })
   if (found.length > 0) return all(found)
   if (manifest.value !== undefined) return all([sliceIn(folder, manifest.value)])
-  const next = 'Make one with: aether slice new my-slice'
+  const next = existsSync(join(folder, 'pom.xml'))
+    ? 'A slice in Java has a Slice-Class in its pom.xml, and is built with: mvn package'
+    : 'Make one with: aether slice new my-slice'
   return err(badUsage(`there is no slice in ${shown}: it has no package.json`, next))
 }
 

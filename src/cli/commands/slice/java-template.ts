@@ -1,0 +1,225 @@
+import { JAVA_LIBRARY } from '../../../base/java-library.ts'
+
+export type JavaTemplate = {
+  /** Of the slice. */
+  readonly name: string
+  /** Of the library. */
+  readonly version: string
+  readonly serverUrl: string
+}
+
+const GROUP = 'org.example'
+const VERSION = '1.0.0-SNAPSHOT'
+
+/** The files of a new Maven project, by their paths. Its sample takes orders. */
+export function javaProjectFiles(template: JavaTemplate): Readonly<Record<string, string>> {
+  const { name } = template
+  const words = name.replace(/^(?=\d)/, 'run-').replace(/(?:^|-+)(.)/g, (_, it) => it.toUpperCase())
+  // With its suffix it is no keyword, and no name that the sample uses.
+  const type = `${words}Slice`
+  return {
+    'pom.xml': pom(template, type),
+    'orders.toml': blueprint(name),
+    '.gitignore': 'target/\n.aether/\n',
+    'README.md': readme(name),
+    'src/main/java/org/example/Orders.java': ORDERS,
+    [`src/main/java/org/example/${type}.java`]: slice(name, type),
+    [`src/test/java/org/example/${type}Test.java`]: sliceTest(name, type),
+  }
+}
+
+function pom({ name, version, serverUrl }: JavaTemplate, type: string): string {
+  const url = serverUrl.replaceAll('&', '&amp;')
+  return `<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+
+  <groupId>${GROUP}</groupId>
+  <artifactId>${name}</artifactId>
+  <version>${VERSION}</version>
+
+  <properties>
+    <aether.url>${url}</aether.url>
+    <maven.compiler.release>${JAVA_LIBRARY.javaLeast}</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>${JAVA_LIBRARY.groupId}</groupId>
+      <artifactId>${JAVA_LIBRARY.artifactId}</artifactId>
+      <version>${version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <version>5.14.5</version>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <version>3.4.2</version>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Slice-Class>${GROUP}.${type}</Slice-Class>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.14.1</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <version>3.5.6</version>
+      </plugin>
+    </plugins>
+  </build>
+
+  <repositories>
+    <repository>
+      <id>aether</id>
+      <url>\${aether.url}/repository/public</url>
+    </repository>
+  </repositories>
+
+  <distributionManagement>
+    <repository>
+      <id>aether</id>
+      <url>\${aether.url}/repository/releases</url>
+    </repository>
+    <snapshotRepository>
+      <id>aether</id>
+      <url>\${aether.url}/repository/snapshots</url>
+    </snapshotRepository>
+  </distributionManagement>
+</project>
+`
+}
+
+function blueprint(name: string): string {
+  return `[blueprint]
+name = "${name}"
+requires = ["http-routing"]
+
+[slices."${GROUP}:${name}:${VERSION}"]
+instances = 1
+memory = "128MB"
+`
+}
+
+const ORDERS = `package ${GROUP};
+
+import java.util.concurrent.CompletableFuture;
+
+/** What other slices can call. */
+public interface Orders {
+  CompletableFuture<Placed> placeOrder(Order order);
+
+  record Order(String item) {
+    /** What the constructor refuses never reaches the slice. */
+    public Order {
+      if (item == null || item.isBlank()) {
+        throw new IllegalArgumentException("item is missing");
+      }
+    }
+  }
+
+  record Placed(String id, String item) {}
+}
+`
+
+function slice(name: string, type: string): string {
+  return `package ${GROUP};
+
+import dev.aether.slice.DurableMap;
+import dev.aether.slice.Route;
+import dev.aether.slice.Slice;
+import dev.aether.slice.SliceContext;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+public class ${type} implements Slice, Orders {
+  private DurableMap<Order> orders;
+
+  @Override
+  public void start(SliceContext context) {
+    orders = context.map("orders", Order.class);
+    context.export(Orders.class, this);
+    Route route = Route.post("/api/${name}").handler(this::placeOrder).binding(Order.class);
+    context.http().register(route);
+  }
+
+  @Override
+  public CompletableFuture<Placed> placeOrder(Order order) {
+    String id = UUID.randomUUID().toString();
+    return orders.put(id, order).thenApply(version -> new Placed(id, order.item()));
+  }
+}
+`
+}
+
+function sliceTest(name: string, type: string): string {
+  return `package ${GROUP};
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.aether.slice.test.TestPlatform;
+import java.util.Map;
+import java.util.Optional;
+import org.example.Orders.Order;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ${type}Test {
+  private final TestPlatform platform = new TestPlatform();
+
+  @BeforeEach
+  void start() {
+    platform.start("${name}", new ${type}());
+  }
+
+  @AfterEach
+  void stop() {
+    platform.close();
+  }
+
+  @Test
+  void keepsAnOrder() {
+    var placed = platform.service("${name}", Orders.class).placeOrder(new Order("book")).join();
+
+    var kept = platform.map("orders", Order.class).get(placed.id()).join();
+    assertEquals(Optional.of(new Order("book")), kept);
+  }
+
+  @Test
+  void refusesAnOrderWithoutAnItem() {
+    assertEquals(400, platform.request("POST", "/api/${name}", Map.of()).status());
+  }
+}
+`
+}
+
+function readme(name: string): string {
+  return `# ${name}
+
+A slice for Aether.
+
+\`\`\`sh
+mvn verify                  # needs JDK ${JAVA_LIBRARY.javaLeast} or newer
+aether slice dev            # runs it on this machine, again after each change
+curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${name}
+aether call ${name} placeOrder '{"item":"book"}'
+mvn deploy && aether blueprint apply orders.toml
+\`\`\`
+
+The library \`${JAVA_LIBRARY.artifactId}\` comes from the node that \`aether.url\` names in \`pom.xml\`, and \`mvn deploy\` stores the jar there.
+`
+}

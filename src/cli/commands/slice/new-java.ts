@@ -1,0 +1,59 @@
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { BUILT_WITHOUT_JDK, JAVA_LIBRARY, libraryFileNames } from '../../../base/java-library.ts'
+import { parseXml, textOf } from '../../../maven/index.ts'
+import { BUNDLED_JAVA_LIBRARY } from '../../../node/java-library.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { homeOf, type Variables } from '../../local-tools/installations.ts'
+import { javaProjectFiles } from './java-template.ts'
+import { newProject } from './new.ts'
+
+/** `aether slice new place-order --java`: a Maven project that deploys to the session's server. */
+export function newJavaSlice(path: string, { server, surroundings }: Session): Outcome {
+  const { cwd, env } = surroundings
+  return newProject(path, cwd, async (name) => ({
+    files: javaProjectFiles({ name, version: BUNDLED_JAVA_LIBRARY.version, serverUrl: server.url }),
+    testCommand: 'mvn verify',
+    note: await installLibrary(env),
+  }))
+}
+
+/**
+ * Copies the library to Maven's local repository, so that the first build needs no running node.
+ * Gives what the user should know about it.
+ */
+async function installLibrary(env: Variables): Promise<string> {
+  const { version, read } = BUNDLED_JAVA_LIBRARY
+  const library = `${JAVA_LIBRARY.groupId}:${JAVA_LIBRARY.artifactId}:${version}`
+  const repository = await localRepository(env)
+  const directory = join(repository, JAVA_LIBRARY.directory, version)
+  try {
+    for (const name of Object.values(libraryFileNames(version))) {
+      const bytes = await read(name)
+      if (bytes === undefined) return `Maven needs a node that has ${library}. ${BUILT_WITHOUT_JDK}`
+      await mkdir(directory, { recursive: true })
+      await writeFile(join(directory, name), bytes)
+    }
+    return `${library} is in ${repository}; other machines get it from the node.`
+  } catch (cause) {
+    return `Maven needs a running node for ${library}: ${(cause as Error).message}`
+  }
+}
+
+/** Far more than anybody writes by hand. */
+const SETTINGS_BYTES_MAX = 1_024 * 1_024
+
+async function localRepository(env: Variables): Promise<string> {
+  const options = `${env['MAVEN_ARGS'] ?? ''} ${env['MAVEN_OPTS'] ?? ''}`
+  const [, given] = /-Dmaven\.repo\.local=(\S+)/.exec(options) ?? []
+  if (given !== undefined) return resolve(given)
+  const home = homeOf(env)
+  const bytes = await readFile(join(home, '.m2/settings.xml')).catch(() => new Uint8Array())
+  const children = ['localRepository']
+  const settings = parseXml(bytes, { root: 'settings', bytesMax: SETTINGS_BYTES_MAX, children })
+  const named = settings.ok ? textOf(settings.value, 'localRepository') : undefined
+  const path = named
+    ?.replace(/\$\{user\.home\}/g, () => home)
+    .replace(/\$\{env\.(\w+)\}/g, (_, name) => env[name] ?? '')
+  return path || join(home, '.m2/repository')
+}
