@@ -33,7 +33,8 @@ export function sendTo(address: string, url: string, init?: RequestInit): Promis
 
 const JSON_TYPE = { 'Content-Type': 'application/json' }
 
-export function describeRoutes(send: Send): void {
+/** Without schemas, as in Java, a handler is told of the first field that does not fit. */
+export function describeRoutes(send: Send, { hasSchemas = true } = {}): void {
   const get = async (path: string, init?: RequestInit) => {
     const answer = await send(`http://localhost${path}`, init)
     const text = await answer.text()
@@ -61,20 +62,22 @@ export function describeRoutes(send: Send): void {
     ])
   })
 
-  it('answers 400 with each field that a schema refuses', async () => {
-    const init = { method: 'POST', headers: JSON_TYPE, body: '{"item":7}' }
-    const [status, refusal] = await get('/parts/x/y?page=z', init)
-    expect([status, refusal.status, refusal.title]).toEqual([400, 400, 'Bad Request'])
-    const fields = refusal.errors.map(({ field }: { readonly field: string }) => field)
-    expect(fields).toEqual([
-      'params.id',
-      'query.page',
-      'headers.x-tenant',
-      'cookies.session',
-      'body.item',
-    ])
-    expect(refusal.detail).toMatch(/body\.item: .*string/)
-  })
+  if (hasSchemas) {
+    it('answers 400 with each field that a schema refuses', async () => {
+      const init = { method: 'POST', headers: JSON_TYPE, body: '{"item":7}' }
+      const [status, refusal] = await get('/parts/x/y?page=z', init)
+      expect([status, refusal.status, refusal.title]).toEqual([400, 400, 'Bad Request'])
+      const fields = refusal.errors.map(({ field }: { readonly field: string }) => field)
+      expect(fields).toEqual([
+        'params.id',
+        'query.page',
+        'headers.x-tenant',
+        'cookies.session',
+        'body.item',
+      ])
+      expect(refusal.detail).toMatch(/body\.item: .*string/)
+    })
+  }
 
   it('refuses a body that is no JSON or too large', async () => {
     const put = (body: string, headers = JSON_TYPE, path = '/limited') =>

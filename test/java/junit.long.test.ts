@@ -1,0 +1,21 @@
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { missingMaven, run } from '../clients/maven.ts'
+import { SEED } from '../fixture/seed.ts'
+import { temporaryDirectory } from '../fixture/server.ts'
+import { localRepository, SHORT_LIVED } from './fixture.ts'
+
+const isMissing = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'
+
+test.skipIf(isMissing)('the Java library passes its own tests', async () => {
+  const cwd = temporaryDirectory()
+  cpSync(join(import.meta.dirname, '../../lib/java'), cwd, { recursive: true })
+  const args = ['-B', 'test', `-Dmaven.repo.local=${localRepository('library')}`, `-Dseed=${SEED}`]
+  const { output, code } = await run('mvn', args, {
+    cwd,
+    env: { MAVEN_OPTS: SHORT_LIVED.join(' ') },
+  })
+  expect(output).toMatch(/Tests run: \d\d+, Failures: 0, Errors: 0, Skipped: 0\n/)
+  expect(code).toBe(0)
+})
