@@ -1,10 +1,11 @@
-/** Slices in TypeScript and a service in Java, on three nodes, with the commands of their pages. */
-import { cpSync, readFileSync, symlinkSync } from 'node:fs'
+/** Slices in TypeScript and Java, and a Spring Boot service, on three nodes, with the commands of their pages. */
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { missingMaven, run } from '../../clients/maven.ts'
 import { sendRequest } from '../../fixture/cluster.ts'
+import { localRepository, SHORT_LIVED } from '../../java/fixture.ts'
 import { sharedSite } from './shared-site.ts'
 import { NODES, until } from './site.ts'
 
@@ -27,7 +28,10 @@ function example(name: string) {
     expect(page).toContain(command)
     const [program = '', ...args] = command.split(' ')
     if (program !== 'aether') {
-      const { code, output } = await run(program, ['-B', '-q', ...args], { cwd: folder })
+      const { code, output } = await run(program, [...mavenFlags(), ...args], {
+        cwd: folder,
+        env: { MAVEN_OPTS: SHORT_LIVED.join(' ') },
+      })
       expect([output, code]).toEqual([expect.any(String), 0])
       return
     }
@@ -35,6 +39,16 @@ function example(name: string) {
     const { exitCode, stdout, stderr } = await site.run(given, { cwd: folder })
     expect([stdout + stderr, exitCode]).toEqual([expect.any(String), 0])
   }
+}
+
+/** With these Maven uses the first node in the place of the one at the usual address. */
+function mavenFlags(): readonly string[] {
+  const { origin } = site.arena.node('n1')
+  const settings = join(site.directory, 'settings.xml')
+  const mirror = `<id>aether</id><mirrorOf>aether</mirrorOf><url>${origin}/repository/public</url>`
+  writeFileSync(settings, `<settings><mirrors><mirror>${mirror}</mirror></mirrors></settings>`)
+  const properties = [`-Daether.url=${origin}`, `-Dmaven.repo.local=${localRepository('examples')}`]
+  return ['-B', '-q', '-s', settings, ...properties]
 }
 
 function post(url: string, input: object) {
@@ -61,8 +75,9 @@ async function routedTo(path: string, input: object): Promise<string> {
 describe('the order system', () => {
   beforeAll(async () => {
     const follow = example('order-system')
+    await follow('mvn -f place-order deploy')
     await follow('aether slice build')
-    const jars = ['place-order', 'inventory', 'get-order-status'].map((it) => `${it}-1.0.0.jar`)
+    const jars = ['inventory', 'get-order-status'].map((it) => `${it}-1.0.0.jar`)
     await follow('aether deploy *.jar', jars)
     await follow('aether blueprint apply order-system.toml')
   }, 600_000)

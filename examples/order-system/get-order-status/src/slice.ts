@@ -1,5 +1,7 @@
 import { defineSlice, HttpError, route } from 'aether/slice'
-import type { StoredOrder } from '../../place-order/src/slice.ts'
+
+/** As `place-order` writes it. */
+type StoredOrder = { readonly item: string; readonly count: number; readonly status: 'placed' }
 
 export const slice = defineSlice({
   async start(context) {

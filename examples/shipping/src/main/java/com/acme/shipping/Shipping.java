@@ -1,32 +1,37 @@
 package com.acme.shipping;
 
-import java.util.Map;
+import dev.aether.slice.AetherClient;
+import dev.aether.slice.CallException;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
-import org.springframework.http.ResponseEntity;
+import org.springframework.http.ProblemDetail;
+import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.client.RestClient;
 
-/** A service that other slices call, and that calls one, over plain HTTP and JSON. */
+/** A service that other slices call over plain HTTP and JSON, and that calls one. */
 @SpringBootApplication
 @RestController
 public class Shipping {
-  /** Where the platform takes calls of slices. */
-  private final RestClient slices =
-      RestClient.builder()
-          .baseUrl(System.getenv("AETHER_URL") + "/api/v1/call")
-          .defaultHeader("Authorization", "Bearer " + System.getenv("AETHER_TOKEN"))
-          .build();
-
-  public static void main(String[] args) {
-    SpringApplication.run(Shipping.class, args);
+  /** The methods of the slice {@code parcels}. */
+  interface Parcels {
+    Tracked find(Wanted wanted);
   }
+
+  record Wanted(String id) {}
+
+  record Tracked(String id, String to, int grams, int cents) {}
 
   record Parcel(int grams) {}
 
   record Price(int cents) {}
+
+  private final Parcels parcels = AetherClient.connect().service("parcels", Parcels.class);
+
+  public static void main(String[] args) {
+    SpringApplication.run(Shipping.class, args);
+  }
 
   /** In TypeScript: {@code await context.service('shipping').price({ grams: 500 })}. */
   @PostMapping("/price")
@@ -34,15 +39,16 @@ public class Shipping {
     return new Price(390 + parcel.grams() / 10);
   }
 
-  /** Asks the slice {@code parcels}, and passes on its answer, errors too. */
   @PostMapping("/track")
-  ResponseEntity<?> track(@RequestBody Map<String, String> wanted) {
-    return slices
-        .post()
-        .uri("/parcels/find")
-        .body(wanted)
-        .exchange(
-            (request, answer) ->
-                ResponseEntity.status(answer.getStatusCode()).body(answer.bodyTo(Map.class)));
+  Tracked track(@RequestBody Wanted wanted) {
+    return parcels.find(wanted);
+  }
+
+  /** Passes on what {@code parcels} has refused. */
+  @ExceptionHandler
+  ProblemDetail explain(CallException failure) {
+    ProblemDetail problem = ProblemDetail.forStatus(failure.kind().status());
+    problem.setDetail(failure.getMessage());
+    return problem;
   }
 }
