@@ -47,10 +47,6 @@ final class HttpServer {
     listener.bind(address, CONNECTIONS_MAX);
   }
 
-  int port() {
-    return listener.getLocalPort();
-  }
-
   /** Accepts connections until {@link #close}. */
   void run() {
     while (!listener.isClosed()) {
