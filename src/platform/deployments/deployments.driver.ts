@@ -388,8 +388,8 @@ export class Deployments {
   /** Removes versions and their jars. */
   async #forget(versions: readonly Past[]): Promise<void> {
     for (const { name, revision, slices } of versions) {
-      await this.#options.history.forget(name, revision)
-      await this.#kept.release(slices)
+      // A version that stays in the history can be rolled back to, and needs its jars.
+      if (await this.#options.history.forget(name, revision)) await this.#kept.release(slices)
     }
   }
 

@@ -25,11 +25,13 @@ export class PlatformHistory {
     return this.#all(`blueprint ${name}`)
   }
 
-  async forget(name: string, revision: number): Promise<void> {
+  /** Whether the version is gone for certain. */
+  async forget(name: string, revision: number): Promise<boolean> {
     const sortKey = String(revision).padStart(9, '0')
-    await this.#space.write(`blueprint ${name}`, [{ kind: 'delete', sortKey }], {
+    const written = await this.#space.write(`blueprint ${name}`, [{ kind: 'delete', sortKey }], {
       requestId: this.#newRequestId(),
     })
+    return written.ok
   }
 
   async #put(partitionKey: string, sortKey: string, value: object): Promise<boolean> {
