@@ -20,7 +20,7 @@ import {
 import type { NodeLoad } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { coolDownMsOf, decideScale, withSample } from './decision-tree.ts'
-import { type Sample, sampleOf } from './sample.ts'
+import { type Loads, type Sample, sampleOf } from './sample.ts'
 import { scaledSlices, withDecision } from './scaled.ts'
 
 export type AutoscalerOptions = {
@@ -108,22 +108,22 @@ export class Autoscaler {
     }
   }
 
-  async #askNodes(): Promise<ReadonlyMap<NodeId, NodeLoad>> {
+  async #askNodes(): Promise<Loads> {
     const { members, peers, ownLoad } = this.#options
     const { self, members: all } = members.status()
-    const loads = new Map([[self, ownLoad()]])
+    const loads = new Map<NodeId, NodeLoad | undefined>([[self, ownLoad()]])
     const others = all.filter(({ id, state }) => id !== self && state !== 'down')
     await Promise.all(
       others.map(async ({ id }) => {
         const answer = await peers.ask<NodeLoad>(id, { kind: 'load' })
-        if (answer.ok) loads.set(id, answer.value)
+        loads.set(id, answer.ok ? answer.value : undefined)
       }),
     )
     return loads
   }
 
   /** A missing figure discards the earlier samples, so that no rule reads across it. */
-  #samplesOf(candidate: Candidate, loads: ReadonlyMap<NodeId, NodeLoad>): readonly Sample[] {
+  #samplesOf(candidate: Candidate, loads: Loads): readonly Sample[] {
     const { state, statusReports } = this.#options
     const { slice, autoscaling } = candidate
     const blueprint = candidate.blueprint.record.desired.name

@@ -59,9 +59,9 @@ export class LoadMeter {
     })
     return {
       instances: heardMs.every((atMs) => nowMs - atMs <= FRESH_MS) ? instances : undefined,
-      figures: figures
-        .filter(({ ageMs }) => ageMs <= FRESH_MS)
-        .map(({ blueprint, name, value }) => ({ blueprint, name, value })),
+      figures: figures.map(({ blueprint, name, value, ageMs }) => {
+        return { blueprint, name, value: ageMs <= FRESH_MS ? value : undefined }
+      }),
     }
   }
 }

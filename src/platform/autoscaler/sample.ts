@@ -28,10 +28,13 @@ export type Observed = {
   }[]
 }
 
+/** The answers of the nodes that are up; undefined for one that has given none. */
+export type Loads = ReadonlyMap<NodeId, NodeLoad | undefined>
+
 /** Adds up what the nodes have just answered. Undefined when a figure is missing or stale. */
 export function sampleOf(
   { blueprint, autoscaling, desired, instances }: Observed,
-  loads: ReadonlyMap<NodeId, NodeLoad>,
+  loads: Loads,
   atMs: number,
 ): Sample | undefined {
   let cpuCores = 0
@@ -47,12 +50,15 @@ export function sampleOf(
     cpuCores += own.cpuCores
     warm++
   }
-  const figures = [...loads.values()].flatMap(({ figures }) => figures)
+  const answers = [...loads.values()]
+  const figures = answers.flatMap((answer) => answer?.figures ?? [])
   const load: [string, number][] = []
   for (const name of Object.keys(autoscaling.load ?? {})) {
     const parts = figures.filter((it) => it.blueprint === blueprint && it.name === name)
-    if (parts.length === 0) return undefined
-    load.push([name, parts.reduce((sum, { value }) => sum + value, 0)])
+    // Any node may have a part of the figure.
+    const isPartial = answers.includes(undefined) || parts.some((it) => it.value === undefined)
+    if (parts.length === 0 || isPartial) return undefined
+    load.push([name, parts.reduce((sum, { value = 0 }) => sum + value, 0)])
   }
   return { atMs, cpuCores, requests, load: Object.fromEntries(load), isSettled: warm === desired }
 }

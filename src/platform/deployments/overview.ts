@@ -127,7 +127,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       own.filter(({ isCanary = false }) => isCanary),
     )
     const latest = canary?.version ?? desired
-    const isWhole = slices.every(({ healthy, wanted }) => healthy >= wanted)
+    const isWhole = slices.every((slice) => slice.healthy + addedTo(slice, own) >= slice.wanted)
     const { revision, appliedMs, by, requires, routes } = desired
     const waitingFor = requires.flatMap(({ service }) => (view.isActive(service) ? [] : service))
     return {
@@ -158,6 +158,16 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       state: state === 'healthy' && !isWhole ? 'degraded' : state,
     }
   })
+}
+
+/** Instances that the autoscaler is starting above the slice's minimum are no sign of a fault. */
+function addedTo(
+  { name, healthy, autoscaling }: SliceSummary,
+  instances: readonly Instance[],
+): number {
+  if (autoscaling === undefined || healthy < autoscaling.min) return 0
+  return instances.filter((it) => it.slice === name && it.state === 'starting' && it.restarts === 0)
+    .length
 }
 
 function summariesOf(

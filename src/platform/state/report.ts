@@ -53,8 +53,8 @@ export type HostReport = ReleasedHostFields & {
 export type NodeLoad = {
   /** Undefined when they are stale. */
   readonly instances?: readonly InstanceLoad[] | undefined
-  /** What the processes of services there have reported. */
-  readonly figures: readonly LoadFigure[]
+  /** What the processes of services there have reported. A stale one has no value. */
+  readonly figures: readonly (Omit<LoadFigure, 'value'> & { readonly value?: number | undefined })[]
 }
 
 /** Averages over the last few seconds. */

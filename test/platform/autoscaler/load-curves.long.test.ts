@@ -59,8 +59,9 @@ test('nothing is decided while a node with an instance has stale figures', async
   expect(stepsOf(cluster)).toEqual([expect.stringMatching(/^3→[45]$/)])
 })
 
-test('consumers are scaled by their lag, but not by an old report of it', async () => {
+test('consumers are scaled by their lag, but not while a part of it is stale', async () => {
   const cluster = await VirtualCluster.running(web({ max: 4, load: { lag_messages: 1_000 } }))
+  cluster.reportLoad('n2', 'lag_messages', 50_000)
   cluster.reportLoad('n3', 'lag_messages', 50_000, 60_000)
   await offer(cluster, 0, 25)
   expect(stepsOf(cluster)).toEqual([])
