@@ -46,6 +46,10 @@ export class BackupDirectory {
     this.path = storage.location
   }
 
+  [Symbol.dispose](): void {
+    this.storage.close()
+  }
+
   /** Makes the directory and its folders. Refuses one that holds anything else. */
   async prepare(): Promise<void> {
     const names = await this.storage.names('')

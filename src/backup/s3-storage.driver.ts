@@ -61,4 +61,8 @@ export class S3Storage implements BackupStorage {
   async modifiedMs(file: string): Promise<number | undefined> {
     return (await this.#store.stat(file))?.modifiedMs
   }
+
+  close(): void {
+    this.#store.close()
+  }
 }

@@ -80,6 +80,8 @@ export class DiskStorage implements BackupStorage {
     return (await unlessMissing(stat(this.#path(file))))?.mtimeMs
   }
 
+  close(): void {}
+
   #path(name: string): string {
     return join(this.location, name)
   }

@@ -25,4 +25,6 @@ export interface BackupStorage {
   touch(file: string, text: string, mustExist: boolean): Promise<boolean>
   /** By the clock of the storage. Undefined when the file does not exist. */
   modifiedMs(file: string): Promise<number | undefined>
+  /** Ends the calls that wait for another server. */
+  close(): void
 }

@@ -143,6 +143,42 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     expect(await world.has('n3', blob)).toBe(true)
   })
 
+  test('the same bytes again replace an object whose loss nobody has noticed', async () => {
+    const world = await openWorld()
+    const blob = blobOf(1, MIB)
+    await world.put(blob)
+    await world.untilOffloaded()
+    const [Key] = await world.keys()
+    await store.s3.deleteObject({ Bucket: BUCKET, Key })
+    await world.put(blob)
+    await world.untilOffloaded()
+    expect(await world.has('n3', blob)).toBe(true)
+  })
+
+  test('a node with another prefix offloads nothing, until the cluster has moved back', async () => {
+    const world = await openWorld({}, ['n1'])
+    const { prefix } = world.settings
+    const [old, fresh] = [blobOf(1, MIB), blobOf(2, MIB)]
+    const status = () => world.node('n1').upkeep.offload.status
+    const restartWith = (settings) => Object.assign(world.settings, settings) && world.restart('n1')
+    await world.put(old)
+    await world.untilOffloaded()
+    await restartWith({ prefix: `new-${prefix}` })
+    await world.put(fresh)
+    await expect.poll(() => status().failure).toMatch(/keeps its content in .* move_back/)
+    expect(await store.keys(`new-${prefix}`)).toEqual([])
+
+    await restartWith({ prefix, isMovingBack: true })
+    await expect.poll(status).toMatchObject({ offloadedBytes: 0, localBytes: 2 * MIB })
+    store.link.cut()
+    await world.node('n1').upkeep.offload.reads.cache.add(old.digest, Buffer.alloc(MIB))
+    expect(await world.has('n1', old)).toBe(true)
+    store.link.heal()
+    await restartWith({ prefix: `new-${prefix}`, isMovingBack: false })
+    await world.untilOffloaded()
+    expect(await store.keys(`new-${prefix}`)).toHaveLength(2)
+  })
+
   test('a damaged copy on the disk does not reach the store', async () => {
     const world = await openWorld()
     const blob = blobOf(1, MIB)
@@ -189,7 +225,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     await world.untilOffloaded()
     world.settings.prefix = 'elsewhere/'
     await world.restart('n2')
-    await expect(world.has('n2', blob)).rejects.toThrow(/unavailable.*no object of this cluster/)
+    await expect(world.has('n2', blob)).rejects.toThrow(/unavailable.*keeps its content in/)
     world.settings.prefix = undefined
     await world.restart('n3')
     await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*no s3 in \[storage\]/)

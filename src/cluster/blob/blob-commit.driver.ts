@@ -26,6 +26,7 @@ export type BlobCommit = {
   readonly blob: Blob
   readonly pages: readonly Uint8Array[]
   readonly reference: BlobReference
+  readonly hasObjectStore: boolean
 }
 
 /** False: a blob with the same bytes was stored or deleted meanwhile, so try again. */
@@ -50,10 +51,12 @@ export async function commitBlob(commit: BlobCommit): Promise<Result<void, Manif
 }
 
 async function storeIndexed(
-  { manifests, upload, blob: { digest }, pages, reference }: BlobCommit,
+  commit: BlobCommit,
   index: ChunkIndex,
   chunks: readonly ChunkEntry[],
 ): Attempt {
+  const { manifests, upload, pages, reference } = commit
+  const { digest } = commit.blob
   const generation = newGeneration()
   const set = { blob: digest, generation, chunks }
   const [published, added] = await Promise.all([upload.publish(), index.add(set)])
@@ -67,15 +70,33 @@ async function storeIndexed(
     return created
   }
   if (created.value) return created
+  const renewed = await renewObjects(commit)
   const attached = await index.attach(set)
+  if (!renewed.ok) return renewed
   return attached.ok ? manifests.retain(digest, [reference]) : attached
 }
 
 /** The blob has its references. Its chunks are stored anyway, which repairs damaged ones. */
-async function storeAgain({ manifests, upload, blob, reference }: BlobCommit): Attempt {
+async function storeAgain(commit: BlobCommit): Attempt {
+  const { manifests, upload, blob, reference } = commit
   const published = await upload.publish()
-  const confirmed = published.ok ? await upload.confirm(new Map()) : published
+  const renewed = published.ok ? await renewObjects(commit) : published
+  const confirmed = renewed.ok ? await upload.confirm(new Map()) : renewed
   return confirmed.ok ? manifests.retain(blob.digest, [reference]) : confirmed
+}
+
+/**
+ * The objects of an existing blob may be lost without anybody knowing yet. So this upload's chunks
+ * stay on the disks until they have been offloaded themselves.
+ */
+async function renewObjects({
+  index,
+  blob,
+  pages,
+  hasObjectStore,
+}: BlobCommit): Promise<Result<void, ManifestRefusal>> {
+  if (!hasObjectStore || index === undefined) return ok(undefined)
+  return index.clearOffloaded(blob.digest, distinctEntries(pages))
 }
 
 async function storeUnindexed({ manifests, upload, blob, pages, reference }: BlobCommit): Attempt {

@@ -9,6 +9,15 @@ import type { OffloadedReads } from './offload/offloaded-reads.driver.ts'
 import type { ChunkIndex } from './references/chunk-index.driver.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
 
+/** The chunk is on no node, and may be in the object store. `error` stands if it is not. */
+type OnNoNode = {
+  readonly kind: 'on-no-node'
+  readonly entry: ChunkEntry
+  readonly error: Corrupt | Unavailable
+}
+
+type Filled = Result<Uint8Array, Missing | Corrupt | Unavailable | OnNoNode>
+
 type Piece = Result<Uint8Array | undefined, Missing | Corrupt | Unavailable>
 
 const NO_STORE = 'the content is in an object store, and this node has no s3 in [storage]'
@@ -104,12 +113,13 @@ export class ChunkReader implements BlobReader {
     if (this.#position >= this.#options.range.end) return ok(undefined)
     const { memory } = this.#options
     this.#memory ??= memory.take()
-    const piece = await (this.#memory === undefined ? this.#readCopy() : this.#fill(this.#memory))
+    const filled = await (this.#memory === undefined ? this.#readCopy() : this.#fill(this.#memory))
+    const piece = filled.ok ? filled : await this.#readObject(filled.error)
     if (piece.ok) this.#position += piece.value.length
     return piece
   }
 
-  async #readCopy(): Promise<Result<Uint8Array, Missing | Corrupt | Unavailable>> {
+  async #readCopy(): Promise<Filled> {
     const { memory } = this.#options
     const segment = await memory.borrow()
     try {
@@ -123,7 +133,7 @@ export class ChunkReader implements BlobReader {
   }
 
   /** Fills `memory` with the next bytes and returns the requested part. */
-  async #fill(memory: Uint8Array): Promise<Result<Uint8Array, Missing | Corrupt | Unavailable>> {
+  async #fill(memory: Uint8Array): Promise<Filled> {
     const chunkIndex = Math.floor(this.#position / CHUNK_BYTES)
     const found = await this.#entryOf(chunkIndex)
     if (!found.ok) return found
@@ -136,8 +146,10 @@ export class ChunkReader implements BlobReader {
     const segments = memory.subarray(0, Math.min(wholeBytes, entry.sizeBytes - start))
     const { chunks, offloaded } = this.#options
     const isCached = offloaded && (await offloaded.cache.read(entry.digest, segments, start))
-    const filled = isCached ? ok(undefined) : await chunks.read(entry.digest, segments, start)
-    let goodBytes = filled.ok ? intactBytes(segments, entry, start) : 0
+    const cachedBytes = isCached ? intactBytes(segments, entry, start) : 0
+    const filled =
+      cachedBytes > 0 ? ok(undefined) : await chunks.read(entry.digest, segments, start)
+    let goodBytes = cachedBytes || (filled.ok ? intactBytes(segments, entry, start) : 0)
     if (goodBytes === 0) {
       const segment = segments.subarray(0, SEGMENT_BYTES)
       const damage = filled.ok ? damageAt(entry, start) : refusal(filled.error, entry)
@@ -153,22 +165,35 @@ export class ChunkReader implements BlobReader {
     segment: Uint8Array,
     segmentIndex: number,
     damage: Corrupt,
-  ): Promise<Result<void, Corrupt | Unavailable>> {
-    const { blob, replication, offloaded, suspect } = this.#options
-    if (offloaded === undefined) suspect?.(entry)
+  ): Promise<Result<void, OnNoNode>> {
+    const { replication, suspect } = this.#options
     const copy =
       (await replication?.read(entry, segment, segmentIndex, damage.reason)) ?? err(damage)
-    if (offloaded === undefined) return copy.ok ? copy : err(await this.#explain(entry, copy.error))
-    // A chunk leaves the disks only after it is in the store, so this order cannot miss it.
-    const object = copy.ok ? ok(undefined) : await offloaded.download(blob.digest, entry)
+    if (!copy.ok) return err({ kind: 'on-no-node', entry, error: copy.error })
+    suspect?.(entry)
+    return copy
+  }
+
+  /**
+   * The last resort after a refusal. A chunk leaves the disks only after it is in the store, so this
+   * order cannot miss it. No memory that readers share is held while the store takes its time.
+   */
+  async #readObject(
+    refused: Missing | Corrupt | Unavailable | OnNoNode,
+  ): Promise<Result<Uint8Array, Missing | Corrupt | Unavailable>> {
+    if (refused.kind !== 'on-no-node') return err(refused)
+    const { blob, offloaded, suspect } = this.#options
+    const { entry, error } = refused
+    const object = (await offloaded?.download(blob.digest, entry)) ?? ok(undefined)
     if (!object.ok) return object
     if (object.value === undefined) {
       suspect?.(entry)
-      return copy
+      return err(offloaded === undefined ? await this.#explain(entry, error) : error)
     }
-    const start = segmentIndex * SEGMENT_BYTES
-    segment.set(object.value.subarray(start, start + segment.length))
-    return ok(undefined)
+    // A copy, so that a slow client does not keep the whole chunk in memory.
+    const offset = this.#position % CHUNK_BYTES
+    const end = offset + Math.min(SEGMENT_BYTES, this.#remainingBytes())
+    return ok(new Uint8Array(object.value.subarray(offset, end)))
   }
 
   /** On a node without an object store, a chunk that is in one is no damage. */

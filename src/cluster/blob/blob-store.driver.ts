@@ -297,7 +297,8 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
       // From here on the manifest may become durable, even if this call fails.
       outcome = 'unknown'
       const { blob, pages } = received.value
-      const parts = { manifests: this.#manifests, index: this.#index }
+      const hasObjectStore = this.#offloaded !== undefined
+      const parts = { manifests: this.#manifests, index: this.#index, hasObjectStore }
       const added = await commitBlob({ ...parts, upload, blob, pages, reference })
       if (added.ok) outcome = 'kept'
       else if (added.error.kind !== 'outcome-unknown') outcome = 'dropped'

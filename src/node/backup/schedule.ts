@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import type { ScheduleStatus } from '../../api-types/backup-status.ts'
@@ -60,7 +61,7 @@ const LISTED_MAX = 50
 
 /** The newest backups of a schedule, without those whose table of contents is damaged. */
 export async function listBackups(schedule: BackupSchedule): Promise<ScheduleStatus['backups']> {
-  const directory = await openBackups(schedule.directory, '.')
+  using directory = await openBackups(schedule.directory, '.')
   const ids = (await directory.ids()).slice(-LISTED_MAX).reverse()
   const read = await Promise.all(ids.map((id) => directory.readBackup(id)))
   return read.flatMap((backup) => {
@@ -74,7 +75,9 @@ export async function listBackups(schedule: BackupSchedule): Promise<ScheduleSta
 async function backUpIfDue(options: ScheduleOptions): Promise<number> {
   const { schedule, parts, log, signal } = options
   const { directory, keyFile, keep, every } = schedule
-  const backups = await openBackups(directory, '.')
+  using backups = await openBackups(directory, '.')
+  // A store that does not answer must not hold up the end of the node.
+  using _ = addAbortListener(signal, () => backups.storage.close())
   const ageMs = await newestAgeMs(backups)
   if (ageMs < every) return every - ageMs
   const { backup, addedBytes, removed, damage, isNewKey } = await createBackup({

@@ -200,11 +200,12 @@ export class BlobWorld {
   #controlView() {
     return {
       get: async (key) => ok(this.control.get(key)),
-      write: async ([{ key, value }], { preconditions = [] }) => {
+      write: async ([{ kind, key, value }], { preconditions = [] }) => {
         const isTaken = preconditions.some(
           (it) => it.revision === 'absent' && this.control.has(it.key),
         )
         if (isTaken) return err({ kind: 'conflict' })
+        if (kind === 'delete') return ok(Number(this.control.delete(key)))
         return ok(this.control.set(key, { value, revision: 1 }).size)
       },
     }

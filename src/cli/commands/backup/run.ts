@@ -27,7 +27,8 @@ export async function runBackupCommand(
     shown.progress.show(doneBytes)
   }
   try {
-    return await work(await openBackups(given, session.surroundings.cwd), onProgress)
+    using directory = await openBackups(given, session.surroundings.cwd)
+    return await work(directory, onProgress)
   } catch (error) {
     if (error instanceof RequestFailed) return err(error.failure)
     if (error instanceof AetherError) return err(refused(plain(error.message), plain(error.next)))

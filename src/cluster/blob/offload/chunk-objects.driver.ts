@@ -11,13 +11,16 @@ import { randomBytes, randomUUID, subtle } from 'node:crypto'
 import { hex } from '../../../base/bytes.ts'
 import { AetherError } from '../../../base/fault.ts'
 import type { Digest, RequestId } from '../../../base/ids.ts'
-import type { ControlStore, Unavailable } from '../../../base/port.ts'
+import type { ControlOperation, ControlStore, Revision, Unavailable } from '../../../base/port.ts'
 import type { Result } from '../../../base/result.ts'
 import type { ObjectStore } from '../../../object-store/index.ts'
 import { CHUNK_BYTES } from '../../../storage/index.ts'
 import type { ReferenceName } from '../references/chunk-index.driver.ts'
 
 const INSTALLATION_KEY = 'cluster/object-store'
+
+/** The store that has the objects; absent before the first one, and after a move back has begun. */
+const URL_KEY = 'cluster/object-store-url'
 
 const OBJECT_KEY = /^[0-9a-f]+\/([0-9a-f]{64})\/([0-9a-f]{32})\/([0-9a-f]{64})$/
 
@@ -26,6 +29,7 @@ export class ChunkObjects {
   readonly #store: ObjectStore
   readonly #control: Pick<ControlStore, 'get' | 'write'>
   #installation: string | undefined
+  #isUrlRecorded = false
 
   constructor(store: ObjectStore, control: Pick<ControlStore, 'get' | 'write'>) {
     this.#store = store
@@ -39,8 +43,33 @@ export class ChunkObjects {
   /** False, and nothing is written, when the bytes are not those of the chunk. */
   async put(name: ReferenceName, bytes: Uint8Array): Promise<boolean> {
     if ((await sha256Of(bytes)) !== name.chunk) return false
+    if (!this.#isUrlRecorded) await this.checkUrl()
     await this.#store.put(await this.#keyOf(name), bytes, name.chunk)
+    // Only now, so that a store which takes nothing is never the cluster's.
+    while (!this.#isUrlRecorded) {
+      await this.#write({ kind: 'put', key: URL_KEY, value: this.url }, 'absent')
+      await this.checkUrl()
+    }
     return true
+  }
+
+  /** Rejects when the cluster keeps its objects in another store than this node's settings name. */
+  async checkUrl(): Promise<void> {
+    const recorded = answerOf(await this.#control.get(URL_KEY))?.value
+    this.#isUrlRecorded = recorded === this.url
+    if (recorded === undefined || this.#isUrlRecorded) return
+    throw new AetherError(
+      'object-store-failed',
+      `this cluster keeps its content in ${recorded}, not in ${this.url}`,
+      'Correct s3 in [storage]. To change the store, first set move_back = true with the old one.',
+    )
+  }
+
+  /** Lets the cluster choose another store later. */
+  async releaseUrl(): Promise<void> {
+    await this.checkUrl()
+    const found = answerOf(await this.#control.get(URL_KEY))
+    if (found !== undefined) await this.#write({ kind: 'delete', key: URL_KEY }, found.revision)
   }
 
   /** The chunk's bytes; undefined when the object is missing or has others. */
@@ -74,14 +103,18 @@ export class ChunkObjects {
     while (this.#installation === undefined) {
       this.#installation = answerOf(await this.#control.get(key))?.value
       if (this.#installation !== undefined) break
-      const value = randomBytes(8).toString('hex')
-      const written = await this.#control.write([{ kind: 'put', key, value }], {
-        preconditions: [{ key, revision: 'absent' }],
-        requestId: `objects-${randomUUID()}` as RequestId,
-      })
-      if (!written.ok && written.error.kind !== 'conflict') throw noAnswer(written.error.reason)
+      await this.#write({ kind: 'put', key, value: randomBytes(8).toString('hex') }, 'absent')
     }
     return this.#installation
+  }
+
+  /** Another node may have been first: callers read the key again. */
+  async #write(operation: ControlOperation, revision: Revision | 'absent'): Promise<void> {
+    const written = await this.#control.write([operation], {
+      preconditions: [{ key: operation.key, revision }],
+      requestId: `objects-${randomUUID()}` as RequestId,
+    })
+    if (!written.ok && written.error.kind !== 'conflict') throw noAnswer(written.error.reason)
   }
 }
 

@@ -52,6 +52,7 @@ export class Offload {
   readonly #collector: ObjectCollector
   readonly #tasks: readonly PeriodicTask[]
   #failure: string | undefined
+  #isUrlReleased = false
 
   constructor(options: OffloadOptions) {
     const { store, cache, control, catalog, index, isCoordinator, report, tickMs } = options
@@ -122,10 +123,14 @@ export class Offload {
 
   async #move(signal: AbortSignal): Promise<void> {
     try {
+      const { isMovingBack } = this.#options
+      if (isMovingBack && !this.#isUrlReleased) await this.#objects.releaseUrl()
+      this.#isUrlReleased = isMovingBack
+      const movedBefore = this.#offloader.moved
       await this.#offloader.advance(signal)
-      const { offloadedBytes, localBytes } = this.#offloader.totals
-      if ((this.#options.isMovingBack ? offloadedBytes : localBytes) === 0)
-        this.#failure = undefined
+      const { moved, totals } = this.#offloader
+      const leftBytes = isMovingBack ? totals.offloadedBytes : totals.localBytes
+      if (moved > movedBefore || leftBytes === 0) this.#failure = undefined
     } catch (cause) {
       const next = cause instanceof AetherError ? `. ${cause.next}` : ''
       this.#failure = `${(cause as Error).message}${next}`

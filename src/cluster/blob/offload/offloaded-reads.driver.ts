@@ -80,14 +80,15 @@ export class OffloadedReads {
   /**
    * The object of an offloaded reference is gone or damaged. The chunk counts as missing on the
    * disks from then on, so the status names its artifact and a new deploy of it repairs it.
+   * Resolves with whether that could be recorded.
    */
-  async markLost(name: ReferenceName): Promise<void> {
+  async markLost(name: ReferenceName): Promise<boolean> {
     const { index, objects, report } = this.#options
-    // A wrong bucket has none of the objects, and must not make them all count as lost.
+    await objects.checkUrl()
+    // A wrong server has none of the objects, and must not make them all count as lost.
     for await (const _ of objects.list()) {
       report('warn', LOST, { store: objects.url, sha256: name.blob, chunk: name.chunk })
-      await index.setOffloaded(name, false)
-      return
+      return index.setOffloaded(name, false)
     }
     throw new Error(`${objects.url} has no object of this cluster; check s3 in [storage]`)
   }

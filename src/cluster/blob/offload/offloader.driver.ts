@@ -23,7 +23,7 @@ export type OffloaderOptions = {
   /** Called with a chunk that is damaged on this node. */
   readonly suspect: (entry: ChunkEntry) => void
   /** As `OffloadedReads.markLost`. */
-  readonly markLost: (name: ReferenceName) => Promise<void>
+  readonly markLost: (name: ReferenceName) => Promise<boolean>
   /** `RETRY_MS` if absent. */
   readonly retryMs?: number | undefined
 }
@@ -50,6 +50,8 @@ export class Offloader {
   /** The partitions to go through, each with the time before which that is of no use. */
   readonly #due = new Map<PartitionId, number>()
   readonly #tallies = new Map<PartitionId, OffloadTally>()
+  #led = new Set<PartitionId>()
+  #moved = 0
 
   constructor(options: OffloaderOptions) {
     this.#options = options
@@ -58,7 +60,7 @@ export class Offloader {
   /** `isCounted`: the numbers are of all partitions that this node leads. */
   get totals(): OffloadTally & { readonly isCounted: boolean } {
     const totals = { offloadedBytes: 0, localBytes: 0, isCounted: true }
-    for (const partition of this.#led()) {
+    for (const partition of this.#led) {
       const tally = this.#tallies.get(partition)
       totals.offloadedBytes += tally?.offloadedBytes ?? 0
       totals.localBytes += tally?.localBytes ?? 0
@@ -72,11 +74,20 @@ export class Offloader {
     this.#due.set(partition, 0)
   }
 
+  /** How many references it has moved since the start. */
+  get moved(): number {
+    return this.#moved
+  }
+
+  /** What another primary has done meanwhile is unknown, so a gained partition is counted anew. */
   tableChanged(): void {
-    for (const partition of PARTITIONS) {
-      if (!this.#options.placement.leads(partition)) this.#tallies.delete(partition)
-      else if (!this.#tallies.has(partition)) this.changed(partition)
+    const led = new Set(PARTITIONS.filter((partition) => this.#options.placement.leads(partition)))
+    for (const partition of led) {
+      if (this.#led.has(partition)) continue
+      this.#tallies.delete(partition)
+      this.changed(partition)
     }
+    this.#led = led
   }
 
   /** Call it regularly. Rejects when the store fails; the rest is done by the next call. */
@@ -92,10 +103,6 @@ export class Offloader {
         if (!isDone) this.#due.set(partition, performance.now() + retryMs)
       }
     })
-  }
-
-  #led(): readonly PartitionId[] {
-    return PARTITIONS.filter((partition) => this.#options.placement.leads(partition))
   }
 
   /** Whether all chunks of the partition are where they belong. */
@@ -114,6 +121,7 @@ export class Offloader {
           // The rest is still counted, so that the status shows what waits.
           failure = cause
         }
+        if (isOffloaded !== reference.isOffloaded) this.#moved++
         tally[isOffloaded ? 'offloadedBytes' : 'localBytes'] += entry.sizeBytes
       }
     }
@@ -146,9 +154,9 @@ export class Offloader {
     const { objects, fetcher, index } = this.#options
     const name = { blob, generation, chunk: entry.digest }
     const bytes = await objects.get(name)
-    if (bytes === undefined) await this.#options.markLost(name)
-    else if (!(await fetcher.store(entry, bytes))) throw new Error(NO_ROOM)
-    return bytes === undefined || index.setOffloaded(name, false)
+    if (bytes === undefined) return this.#options.markLost(name)
+    if (!(await fetcher.store(entry, bytes))) throw new Error(NO_ROOM)
+    return index.setOffloaded(name, false)
   }
 }
 

@@ -52,6 +52,11 @@ const GRACE_MS = 600_000
 
 const RETRY_MS = 5_000
 
+const NOT_STORED: Unavailable = {
+  kind: 'unavailable',
+  reason: 'the references of chunks could not be stored',
+}
+
 /** Writes, checks and removes the references of chunks, wherever their partitions are. */
 export class ChunkIndex {
   readonly #options: ChunkIndexOptions
@@ -153,6 +158,20 @@ export class ChunkIndex {
     return (await references.write(chunk, [operation], { requestId })).ok
   }
 
+  /** Clears the marks of a blob's references, so that its chunks are kept and offloaded again. */
+  async clearOffloaded(blob: Digest, chunks: readonly ChunkEntry[]): Outcome<void> {
+    let isDone = true
+    await concurrently(chunks, Math.min(chunks.length, WRITES_AT_ONCE), async ({ digest }) => {
+      const references = await this.referencesOf(digest, blob)
+      if (!references.ok) isDone = false
+      for (const { generation, isOffloaded } of references.ok ? references.value : []) {
+        const name = { blob, generation, chunk: digest }
+        if (isOffloaded && !(await this.setOffloaded(name, false))) isDone = false
+      }
+    })
+    return isDone ? ok(undefined) : err(NOT_STORED)
+  }
+
   /**
    * Whether a reference that once existed is gone for good. One that a manifest still names was
    * lost to damage, and the scrub restores it.
@@ -218,7 +237,7 @@ export class ChunkIndex {
       const written = await this.#options.references.write(entry.digest, operations, { requestId })
       if (written.ok) epochs.set(entry.digest, written.value.version.epoch)
       else if (written.error.kind === 'no-space') refusal = written.error
-      else refusal = { kind: 'unavailable', reason: 'the references of chunks could not be stored' }
+      else refusal = NOT_STORED
     })
     return refusal === undefined ? ok(epochs) : err(refusal)
   }
