@@ -7,7 +7,7 @@ import { refused } from '../../output/failure.ts'
 export function defineSliceCommands(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
-  runHere: (work: (place: Omit<Session, 'server' | 'repository'>) => Outcome) => Promise<void>,
+  runHere: (work: (place: Pick<Session, 'surroundings' | 'json'>) => Outcome) => Promise<void>,
 ): void {
   const slice = program
     .command('slice')
