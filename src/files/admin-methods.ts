@@ -3,7 +3,7 @@ import { err, ok } from '../base/result.ts'
 import { type AdminMethod, defineAdminMethod } from '../slice/index.ts'
 import type { FileService } from './file-service.ts'
 import { REGION } from './operations/buckets.ts'
-import type { Refusal } from './refusal.ts'
+import { type Refusal, refuse } from './refusal.ts'
 import { chargedBytes } from './store/quota.ts'
 import { addUsage, type BucketUsage, NO_USAGE, readUsage } from './store/usage.ts'
 
@@ -14,6 +14,8 @@ export type Administered = {
 }
 
 const STARTING = err({ kind: 'unavailable', detail: 'The service files is starting.' })
+
+const STOPPED = refuse('ServiceUnavailable', 'The purge was stopped. Run it again.')
 
 /** What `aether files` and the console call. `current` is undefined while the service starts. */
 export function adminMethods(current: () => Administered | undefined): AdminMethod[] {
@@ -58,15 +60,15 @@ export function adminMethods(current: () => Administered | undefined): AdminMeth
       return unknown(blueprint, withKeys)
     }),
 
-    defineAdminMethod(purgeFiles, async ({ blueprint }) => {
+    defineAdminMethod(purgeFiles, async ({ blueprint }, { signal }) => {
       const service = current()?.service
       if (service === undefined) return STARTING
-      if (service.secretOf(blueprint) !== undefined) {
-        const next = `To delete it with its data: aether blueprint delete ${blueprint} --data`
-        return err({ kind: 'conflict', detail: `${blueprint} still requires files.`, next })
-      }
-      const purged = await service.storeOf(blueprint).purge()
-      return purged.ok ? ok({}) : unavailable(purged.error)
+      const isRequired = () => service.secretOf(blueprint) !== undefined
+      if (isRequired()) return stillRequired(blueprint)
+      const mayDelete = () => (isRequired() || signal.aborted ? STOPPED : ok(undefined))
+      const purged = await service.storeOf(blueprint).purge(mayDelete)
+      if (purged.ok) return ok({})
+      return isRequired() ? stillRequired(blueprint) : unavailable(purged.error)
     }),
   ]
 }
@@ -90,6 +92,11 @@ function unknown(blueprint: string, known: Iterable<string>) {
     detail: `No blueprint '${blueprint}' requires files; these do: ${[...known].join(', ')}.`,
     next: 'Add requires = ["files"] to the blueprint, and apply it.',
   })
+}
+
+function stillRequired(blueprint: string) {
+  const next = `To delete it with its data: aether blueprint delete ${blueprint} --data`
+  return err({ kind: 'conflict', detail: `${blueprint} still requires files.`, next })
 }
 
 function unavailable({ detail }: Refusal) {

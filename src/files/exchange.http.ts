@@ -111,14 +111,28 @@ export class Exchange {
       this.#writeHead(REPLY_STATUS[kind], headers)
       response.setTimeout(STALL_MS)
     }
-    const sent = await download((piece) => {
-      begin()
-      return this.#write(piece)
+    const sent = await download({
+      ready: () => this.#ownsSocket(),
+      send: (piece) => {
+        begin()
+        return this.#write(piece)
+      },
     })
     if (!sent.ok) return this.refuse(sent.error)
     begin()
     response.end()
     return undefined
+  }
+
+  /** A pipelined answer gets the socket after those before it. False when the connection is lost. */
+  #ownsSocket(): Promise<boolean> {
+    return new Promise((resolve) => {
+      if (this.#request.socket.destroyed) return resolve(false)
+      if (this.#response.socket !== null) return resolve(true)
+      this.#response.once('socket', () => resolve(true))
+      // A request that nobody reads closes only with its connection.
+      this.#request.once('close', () => resolve(false))
+    })
   }
 
   /** Resolves when the piece is no longer needed; with false when the connection is lost. */

@@ -31,6 +31,11 @@ test('makes an object of the listed parts, and serves ranges across them', async
   const { ETag } = await s3.completeMultipartUpload(upload)
   expect(ETag).toBe(`"${md5(Buffer.from(PARTS.map(md5).join(''), 'hex'))}-2"`)
   expect(await s3.completeMultipartUpload(upload)).toMatchObject({ ETag })
+  const [first] = upload.MultipartUpload.Parts
+  for (const Parts of [[first], [first, { PartNumber: 2, ETag: 'not hex' }], []]) {
+    const other = s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } })
+    expect(await outcomeOf(other)).toBe('404 NoSuchUpload')
+  }
   await files.cleanUpAfter(DAY_MS)
 
   // The SDK compares the checksum, which was combined from those of the parts.

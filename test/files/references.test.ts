@@ -154,7 +154,7 @@ test.each(seeds(rounds(2, 40)))(
       ])
     }
 
-    expect(await store.purge()).toEqual({ ok: true })
+    expect(await store.purge(ALWAYS)).toEqual({ ok: true })
     expect(await rowsOf({ prefix: '', decode: String })).toEqual([])
     expect(await held()).toEqual([])
   },
@@ -178,7 +178,7 @@ test('a bucket is not deleted while another node writes to it', async () => {
   expect([...outcomes]).toEqual(['stored BucketNotEmpty'])
 })
 
-test('a download keeps its content after the object was deleted', async () => {
+test('the content of a deleted object stays readable for a short time', async () => {
   const files = await FilesFixture.open()
   onTestFinished(() => files.close())
   const store = files.service.storeOf('shop')
@@ -187,20 +187,7 @@ test('a download keeps its content after the object was deleted', async () => {
   const { value: object } = await store.objects.open(name)
   await store.objects.delete(name)
 
-  let extend = () => {}
-  store.partition.host.every = (_, callback) => {
-    extend = callback
-    return { cancel() {} }
-  }
   await files.cleanUpAfter(20_000)
-  expect(await readBytes(store, object)).toEqual(BODIES[3])
-  const dueMs = async () =>
-    (await store.partition.get(GARBAGE, object.record.content.id)).value.dueMs
-  const before = await dueMs()
-  files.aheadMs = DAY_MS
-  extend()
-  await expect.poll(dueMs).toBeGreaterThan(before + DAY_MS / 2)
-  await files.cleanUpAfter(0)
   expect(await readBytes(store, object)).toEqual(BODIES[3])
   await files.cleanUpAfter(DAY_MS)
   await expect(readBytes(store, object)).rejects.toThrow('replaced while it was read')

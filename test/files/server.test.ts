@@ -70,6 +70,19 @@ test.each([10, 2 * MIB])('stores nothing of %i bytes that are not as announced',
   expect(await signer.send('HEAD', '/box/wrong')).toBe('404')
 })
 
+test('refuses the headers of a copy where they would be ignored', async () => {
+  await signer.send('PUT', '/box/source', {}, 'text')
+  const source = { 'x-amz-copy-source': 'box/source' }
+  const answers = await Promise.all([
+    signer.send('PUT', '/box/copy', { ...source, 'x-amz-copy-source-range': 'bytes=0-1' }),
+    signer.send('PUT', '/box/copy', { ...source, 'x-amz-checksum-crc32': 'AAAAAQ==' }),
+    signer.send('PUT', '/box/copy', { 'x-amz-copy-source-if-match': '*' }),
+    signer.send('PUT', '/box/', source),
+  ])
+  expect(answers).toEqual(answers.map(() => '501 NotImplemented'))
+  expect(await signer.send('PUT', '/box/copy', source)).toBe('200')
+})
+
 test('an upload that is cut leaves no object, and frees its share of the quota', async () => {
   const own = new Signer(files.endpoint, files.credentials('tight', { quota: 3 * MIB }))
   await files.bucket('box', 'tight')

@@ -41,6 +41,12 @@ export function assemble(
   return ok({ parts, etag: multipartEtag(parts.map(({ etag }) => etag)), checksum: checksum.value })
 }
 
+/** The ETag of an object of the listed parts. Undefined when one of theirs is no MD5. */
+export function listedEtag(document: XmlElement): string | undefined {
+  const etags = childrenOf(document, 'Part').map((part) => unquote(textOf(part, 'ETag') ?? ''))
+  return etags.every((etag) => /^[0-9a-f]{32}$/.test(etag)) ? multipartEtag(etags) : undefined
+}
+
 function listedParts(document: XmlElement, stored: readonly PartRecord[]): Outcome<PartRecord[]> {
   const byNumber = new Map(stored.map((part) => [part.number, part]))
   const parts: PartRecord[] = []

@@ -17,8 +17,14 @@ export type Call = {
 
 export type ReplyHeaders = Readonly<Record<string, string>>
 
-/** Writes the pieces to `send`, which resolves with false when the client is gone. */
-export type Download = (send: (piece: Uint8Array) => Promise<boolean>) => Promise<Outcome>
+/** The client of a download. Both methods resolve with false when it is gone. */
+export type Receiver = {
+  /** Waits until the answers to earlier requests on the same connection have been sent. */
+  ready(): Promise<boolean>
+  send(piece: Uint8Array): Promise<boolean>
+}
+
+export type Download = (receiver: Receiver) => Promise<Outcome>
 
 export type Reply = {
   readonly kind: 'ok' | 'no-content' | 'partial' | 'not-modified'
@@ -30,6 +36,9 @@ export type Operation = (call: Call) => Promise<Outcome<Reply>>
 
 /** 10,000 parts with their checksums, or 1,000 of the longest keys. */
 const XML_BYTES_MAX = 4 * 1_024 ** 2
+
+/** Every connection may hold this much. Larger bodies wait for a slot. */
+const SMALL_XML_BYTES_MAX = 16 * 1_024
 
 export const NO_CONTENT: Outcome<Reply> = ok({ kind: 'no-content' })
 
@@ -49,7 +58,10 @@ export async function readXml(
   ignoresChecksum = false,
 ): Promise<Outcome<XmlElement | undefined>> {
   const payload = call.payload({ bytesMax: XML_BYTES_MAX, needsSize: false, ignoresChecksum })
-  const bytes = payload.ok ? await readWhole(payload.value) : payload
+  if (!payload.ok) return payload
+  const read = () => readWhole(payload.value)
+  const isSmall = payload.value.bytesMax <= SMALL_XML_BYTES_MAX
+  const bytes = await (isSmall ? read() : call.store.transfers.document(read))
   if (!bytes.ok) return bytes
   return bytes.value.length === 0 ? ok(undefined) : parseXml(bytes.value, root)
 }

@@ -5,11 +5,12 @@ import { checkRead, httpDate, PRECONDITION_FAILED, rangeOf } from '../protocol/c
 import { overridesOf } from '../protocol/metadata.ts'
 import { type Request, readCount } from '../protocol/request.ts'
 import { type Outcome, refuse } from '../refusal.ts'
-import { type OpenObject, readObject } from '../store/object-reader.ts'
+import { type OpenObject, readObject, withGrace } from '../store/object-reader.ts'
 import {
   type Call,
   type Download,
   type Operation,
+  type Receiver,
   type Reply,
   type ReplyHeaders,
   xmlReply,
@@ -97,12 +98,17 @@ function rangeOfPart(request: Request, { record, layout }: OpenObject): Outcome<
 
 function bodyOf({ store }: Call, object: OpenObject, range: ByteRange): Uint8Array | Download {
   if (object.bytes !== undefined) return object.bytes.subarray(range.start, range.end)
-  return (send) =>
-    store.transfers.download(async () => {
-      for await (const piece of readObject(store.partition, object, range)) {
-        if (!piece.ok) return piece
-        if (!(await send(piece.value))) break
-      }
-      return ok(undefined)
+  const stream = async (receiver: Receiver) => {
+    for await (const piece of readObject(store.partition, object, range)) {
+      if (!piece.ok) return piece
+      if (!(await receiver.send(piece.value))) break
+    }
+    return ok(undefined)
+  }
+  return (receiver) =>
+    withGrace(store.partition, object, async () => {
+      // Pipelined downloads would otherwise hold the slots that those before them wait for.
+      if (!(await receiver.ready())) return ok(undefined)
+      return store.transfers.download(() => stream(receiver))
     })
 }

@@ -6,7 +6,7 @@ import { type Headers, type Request, readCount } from '../protocol/request.ts'
 import { malformedXml } from '../protocol/xml.ts'
 import { NO_SUCH_UPLOAD, notImplemented, type Outcome, refuse } from '../refusal.ts'
 import { PARTS, partKey, type UploadName } from '../store/records.ts'
-import { assemble } from './assembly.ts'
+import { assemble, listedEtag } from './assembly.ts'
 import {
   type Call,
   checksumField,
@@ -84,6 +84,7 @@ export const completeMultipartUpload: Operation = async (call) => {
     name.value,
     (upload, stored) => assemble(request.headers, document, upload, stored),
     preconditionOf(call),
+    listedEtag(document),
   )
   if (!object.ok) return object
   return xmlReply('CompleteMultipartUploadResult', {

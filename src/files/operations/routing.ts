@@ -24,6 +24,8 @@ export type Route = {
   /** Whether `x-amz-copy-source` selects it. */
   readonly isCopy?: true
   readonly parameters?: readonly string[]
+  /** The `x-amz-` headers that it honours besides those of its kind. */
+  readonly headers?: readonly string[]
 }
 
 const LISTING = ['prefix', 'delimiter', 'encoding-type']
@@ -82,7 +84,13 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
     { name: 'GetObject', run: downloads.getObject, parameters: DOWNLOAD },
   ],
   'PUT object': [
-    { name: 'UploadPartCopy', run: multipart.uploadPartCopy, isCopy: true, ...PART },
+    {
+      name: 'UploadPartCopy',
+      run: multipart.uploadPartCopy,
+      isCopy: true,
+      headers: ['x-amz-copy-source-range'],
+      ...PART,
+    },
     { name: 'UploadPart', run: multipart.uploadPart, ...PART },
     { name: 'CopyObject', run: objects.copyObject, isCopy: true },
     { name: 'PutObject', run: objects.putObject },
@@ -106,7 +114,6 @@ const HEADERS: ReadonlySet<string> = new Set([
   'x-amz-date',
   'x-amz-content-sha256',
   'x-amz-decoded-content-length',
-  'x-amz-trailer',
   'x-amz-security-token',
   'x-amz-user-agent',
   'x-amz-api-version',
@@ -117,14 +124,21 @@ const HEADERS: ReadonlySet<string> = new Set([
   'x-amz-checksum-mode',
   'x-amz-checksum-type',
   'x-amz-sdk-checksum-algorithm',
-  'x-amz-copy-source',
-  'x-amz-copy-source-range',
   'x-amz-metadata-directive',
   'x-amz-tagging-directive',
+])
+
+const COPY_HEADERS: ReadonlySet<string> = new Set([
+  'x-amz-copy-source',
   'x-amz-copy-source-if-match',
   'x-amz-copy-source-if-modified-since',
   'x-amz-copy-source-if-none-match',
   'x-amz-copy-source-if-unmodified-since',
+])
+
+/** A copy has no body that these could be checked against. */
+const BODY_HEADERS: ReadonlySet<string> = new Set([
+  'x-amz-trailer',
   ...ALGORITHMS.map(checksumHeader),
 ])
 
@@ -160,10 +174,17 @@ export function route(signed: Request): Outcome<{ route: Route; request: Request
   if ((query.get('versionId') ?? 'null') !== 'null') return notImplemented('versions of objects')
   for (const [name, value] of headers) {
     if (!name.startsWith('x-amz-') || name.startsWith(USER_METADATA_PREFIX)) continue
-    if (HEADERS.has(name) || DEFAULTS.get(name)?.includes(value)) continue
-    return notImplemented(DEFAULTS.has(name) ? `${name}: ${value}` : `the header ${name}`)
+    if (honours(found, name) || DEFAULTS.get(name)?.includes(value)) continue
+    return notImplemented(
+      DEFAULTS.has(name) ? `${name}: ${value}` : `the header ${name} for ${found.name}`,
+    )
   }
   return ok({ route: found, request })
+}
+
+function honours({ isCopy, headers = [] }: Route, name: string): boolean {
+  const ofKind = isCopy ? COPY_HEADERS : BODY_HEADERS
+  return HEADERS.has(name) || ofKind.has(name) || headers.includes(name)
 }
 
 function withQueryHeaders(request: Request): Outcome<Request> {

@@ -72,6 +72,11 @@ export class Payload {
     return this.#expected.sizeBytes ?? 0
   }
 
+  /** The announced size, or without one the limit. */
+  get bytesMax(): number {
+    return this.#expected.sizeBytes ?? this.#expected.bytesMax
+  }
+
   /** On a failure they end early, and `verify` says why. */
   async *pieces(): AsyncGenerator<Uint8Array> {
     const { sizeBytes, bytesMax, algorithm } = this.#expected

@@ -4,7 +4,7 @@ import { Buckets } from './buckets.ts'
 import { abortAbandoned, collectGarbage } from './collector.ts'
 import type { Host } from './host.ts'
 import { Objects } from './objects.ts'
-import { allDone, Partition } from './partition.ts'
+import { allDone, type MayDelete, Partition } from './partition.ts'
 import { Quota } from './quota.ts'
 import { BUCKETS, OBJECTS } from './records.ts'
 import type { Transfers } from './transfers.ts'
@@ -45,25 +45,28 @@ export class BlueprintStore {
   }
 
   /** Deletes everything. After a refusal, another call goes on where this one has ended. */
-  async purge(): Promise<Outcome> {
+  async purge(mayDelete: MayDelete): Promise<Outcome> {
     const emptied = await this.partition.forEachPage(OBJECTS, '', (rows) => {
       const deletes = rows.map(({ key }) => {
         const slash = key.indexOf('/')
-        return this.objects.delete({ bucket: key.slice(0, slash), key: key.slice(slash + 1) })
+        const name = { bucket: key.slice(0, slash), key: key.slice(slash + 1) }
+        return this.objects.delete(name, mayDelete)
       })
       return allDone(deletes)
     })
     if (!emptied.ok) return emptied
     const deleted = await this.partition.forEachPage(BUCKETS, '', (rows) =>
-      allDone(rows.map(({ key }) => this.buckets.delete(key))),
+      allDone(rows.map(({ key }) => this.buckets.delete(key, mayDelete))),
     )
     if (!deleted.ok) return deleted
     // Removed parts leave their blobs as further garbage.
     for (;;) {
-      const collected = await collectGarbage(this.partition, Number.POSITIVE_INFINITY)
+      const collected = await collectGarbage(this.partition, Number.POSITIVE_INFINITY, mayDelete)
       if (!collected.ok) return collected
-      if (collected.value === 0) return this.#recordOwner('delete')
+      if (collected.value === 0) break
     }
+    const allowed = mayDelete()
+    return allowed.ok ? this.#recordOwner('delete') : allowed
   }
 
   async #recordOwner(kind: 'put' | 'delete'): Promise<Outcome> {

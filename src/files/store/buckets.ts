@@ -1,6 +1,6 @@
 import { ok } from '../../base/result.ts'
 import { noSuchBucket, type Outcome, refuse } from '../refusal.ts'
-import { allDone, type Partition } from './partition.ts'
+import { ALWAYS, allDone, type MayDelete, type Partition } from './partition.ts'
 import { BUCKETS, type BucketRecord, OBJECTS, type Table, UPLOADS, USAGE } from './records.ts'
 import type { Uploads } from './uploads.ts'
 
@@ -44,10 +44,10 @@ export class Buckets {
   }
 
   /** Deletes a bucket without objects, and aborts its uploads. */
-  async delete(name: string): Promise<Outcome> {
+  async delete(name: string, mayDelete = ALWAYS): Promise<Outcome> {
     const deletion = this.#partition.host.newId()
     const hasNoObjects = await this.#requireNone(OBJECTS, name)
-    const aborted = hasNoObjects.ok ? await this.#abortUploads(name) : hasNoObjects
+    const aborted = hasNoObjects.ok ? await this.#abortUploads(name, mayDelete) : hasNoObjects
     if (!aborted.ok) return aborted
 
     // A scan is no condition of a write. But the mark survives only if nothing was written since.
@@ -70,15 +70,19 @@ export class Buckets {
       const bucket = await transaction.get(BUCKETS, name)
       if (bucket === undefined) return noSuchBucket(name)
       if (bucket.deletion !== marked.value.deletion) return notEmpty(name)
+      const allowed = mayDelete()
+      if (!allowed.ok) return allowed
       transaction.delete(BUCKETS, name)
       for (const { key } of counters.value.rows) transaction.delete(USAGE, key)
       return ok(undefined)
     })
   }
 
-  #abortUploads(bucket: string): Promise<Outcome> {
+  #abortUploads(bucket: string, mayDelete: MayDelete): Promise<Outcome> {
     return this.#partition.forEachPage(UPLOADS, `${bucket}/`, (rows) => {
       const aborts = rows.map(async ({ value: { key, id } }) => {
+        const allowed = mayDelete()
+        if (!allowed.ok) return allowed
         const aborted = await this.#uploads.abort({ bucket, key, id })
         return aborted.ok || aborted.error.kind !== 'NoSuchUpload' ? aborted : ok(undefined)
       })

@@ -3,7 +3,7 @@ import { concurrently } from '../../base/concurrently.ts'
 import { ok } from '../../base/result.ts'
 import { type Outcome, storeFailure } from '../refusal.ts'
 import { giveUpBlob, removeUse } from './contents.ts'
-import type { Partition, Row } from './partition.ts'
+import { ALWAYS, type Partition, type Row } from './partition.ts'
 import { GARBAGE, type GarbageRecord, PARTS, UPLOADS } from './records.ts'
 import type { Uploads } from './uploads.ts'
 
@@ -14,12 +14,16 @@ const CONCURRENCY = 16
 export async function collectGarbage(
   partition: Partition,
   untilMs: number,
+  mayDelete = ALWAYS,
 ): Promise<Outcome<number>> {
   let count = 0
   const collected = await partition.forEachPage(GARBAGE, '', (rows) => {
     const due = rows.filter(({ value }) => value.dueMs <= untilMs)
     count += due.length
-    return forEach(due, ({ key }) => collect(partition, key, untilMs))
+    return forEach(due, async ({ key }) => {
+      const allowed = mayDelete()
+      return allowed.ok ? collect(partition, key, untilMs) : allowed
+    })
   })
   return collected.ok ? ok(count) : collected
 }

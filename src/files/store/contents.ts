@@ -76,6 +76,13 @@ export function giveUpBlob(partition: Partition, id: string): Promise<Outcome> {
   })
 }
 
+/** For a request that does not wait for the outcome. */
+export function giveUpBlobInBackground(partition: Partition, id: string): void {
+  giveUpBlob(partition, id).catch(() => {
+    // The collector gives it up after `PENDING_MS`.
+  })
+}
+
 export async function addUse(transaction: Transaction, id: string): Promise<Outcome> {
   const content = await transaction.get(CONTENTS, id)
   if (content === undefined) return NO_SUCH_KEY

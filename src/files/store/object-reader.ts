@@ -12,11 +12,32 @@ export type OpenObject = {
   readonly layout?: Layout
 }
 
-const GONE = refuse('ServiceUnavailable', 'The object was replaced while it was read. Try again.')
+export const GONE = refuse(
+  'ServiceUnavailable',
+  'The object was replaced while it was read. Try again.',
+)
+
+/** Keeps the object readable during `work`, also if it is replaced or deleted meanwhile. */
+export async function withGrace<Value>(
+  partition: Partition,
+  { record }: OpenObject,
+  work: () => Promise<Value>,
+): Promise<Value> {
+  const timer = partition.host.every(GRACE_MS / 3, () => {
+    extendGrace(partition, record.content.id).catch(() => {
+      // The next interval tries again, still in time.
+    })
+  })
+  try {
+    return await work()
+  } finally {
+    timer.cancel()
+  }
+}
 
 /**
  * The bytes of a range, up to the first refusal. A piece is valid until the next one is asked for.
- * They stay readable if the object is replaced or deleted meanwhile.
+ * Call it within `withGrace`.
  */
 export async function* readObject(
   partition: Partition,
@@ -27,18 +48,12 @@ export async function* readObject(
     yield ok(object.bytes.subarray(range.start, range.end))
     return
   }
-  const { id } = object.record.content
-  const timer = partition.host.every(GRACE_MS / 3, () => void extendGrace(partition, id))
-  try {
-    for await (const segment of segmentsOf(partition, object, range)) {
-      if (!segment.ok) return yield segment
-      for await (const piece of readSegment(partition, segment.value)) {
-        yield piece
-        if (!piece.ok) return
-      }
+  for await (const segment of segmentsOf(partition, object, range)) {
+    if (!segment.ok) return yield segment
+    for await (const piece of readSegment(partition, segment.value)) {
+      yield piece
+      if (!piece.ok) return
     }
-  } finally {
-    timer.cancel()
   }
 }
 

@@ -1,6 +1,6 @@
 import { ok } from '../../base/result.ts'
 import { NO_SUCH_KEY, noSuchBucket, type Outcome, refuse } from '../refusal.ts'
-import { addUse, giveUpBlob, putBlob, removeContent, takeBlob } from './contents.ts'
+import { addUse, giveUpBlobInBackground, putBlob, removeContent, takeBlob } from './contents.ts'
 import type { OpenObject } from './object-reader.ts'
 import type { Partition } from './partition.ts'
 import type { Quota } from './quota.ts'
@@ -174,7 +174,7 @@ export class Objects {
       const taken = await takeBlob(transaction, content.id)
       return taken.ok ? this.#store(transaction, name, source, content, options) : taken
     })
-    if (!stored.ok) void giveUpBlob(this.#partition, content.id)
+    if (!stored.ok) giveUpBlobInBackground(this.#partition, content.id)
     return stored
   }
 

@@ -10,6 +10,11 @@ export type Row<Value> = { readonly key: string; readonly value: Value }
 
 export type Rows<Value> = { readonly rows: readonly Row<Value>[]; readonly hasMore: boolean }
 
+/** Asked before each step of a deletion, which ends with its refusal. */
+export type MayDelete = () => Outcome
+
+export const ALWAYS: MayDelete = () => ok(undefined)
+
 /** The entries of one blueprint. Reads are linearizable. */
 export class Partition {
   readonly blueprint: string

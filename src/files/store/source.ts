@@ -1,4 +1,3 @@
-import { concat } from '../../base/bytes.ts'
 import { ok } from '../../base/result.ts'
 import type { Digests } from '../protocol/checksum.ts'
 import type { Outcome } from '../refusal.ts'
@@ -16,10 +15,20 @@ export type Source = {
 export async function readWhole(
   source: Pick<Source, 'pieces' | 'verify'>,
 ): Promise<Outcome<Uint8Array>> {
-  const pieces: Uint8Array[] = []
-  // A piece is valid until the next one, and may be a view of a far larger buffer.
-  for await (const piece of source.pieces()) pieces.push(new Uint8Array(piece))
+  // One buffer, since a client may send pieces of one byte each.
+  let buffer = new Uint8Array(0)
+  let sizeBytes = 0
+  for await (const piece of source.pieces()) {
+    const end = sizeBytes + piece.length
+    if (end > buffer.length) {
+      const larger = new Uint8Array(Math.max(end, 2 * buffer.length))
+      larger.set(buffer)
+      buffer = larger
+    }
+    buffer.set(piece, sizeBytes)
+    sizeBytes = end
+  }
   const verified = source.verify()
   if (!verified.ok) return verified
-  return ok(pieces.length === 1 && pieces[0] !== undefined ? pieces[0] : concat(pieces))
+  return ok(sizeBytes === buffer.length ? buffer : buffer.slice(0, sizeBytes))
 }

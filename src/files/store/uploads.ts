@@ -2,8 +2,8 @@ import type { ByteRange } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import { type ChecksumMethod, Digester, type Digests } from '../protocol/checksum.ts'
 import { NO_SUCH_UPLOAD, noSuchBucket, type Outcome, refuse } from '../refusal.ts'
-import { addUse, giveUpBlob, putBlob, removeUse, takeBlob } from './contents.ts'
-import { type OpenObject, readObject, segmentsOf } from './object-reader.ts'
+import { addUse, giveUpBlobInBackground, putBlob, removeUse, takeBlob } from './contents.ts'
+import { GONE, type OpenObject, readObject, segmentsOf, withGrace } from './object-reader.ts'
 import type { Objects, Precondition } from './objects.ts'
 import type { Partition } from './partition.ts'
 import type { Quota } from './quota.ts'
@@ -107,22 +107,29 @@ export class Uploads {
       const isShared = segments.length > 0 && segments.length <= SEGMENTS_MAX
       if (!isShared) return this.#putBlob(name, source)
       await discard(source)
-      return this.#store(name, source, segments, addUse)
+      return this.#store(name, source, segments, shareSegment)
     }
-    return this.#withinQuota(name, source.sizeBytes, () => this.#transfers.download(copy))
+    return withGrace(this.#partition, object, () =>
+      this.#withinQuota(name, source.sizeBytes, () => this.#transfers.download(copy)),
+    )
   }
 
-  /** Repeated after it has succeeded, it gives the same object, while that exists. */
+  /**
+   * Repeated after it has succeeded, it gives the same object, while that exists and has
+   * `listedEtag`, the ETag that follows from the parts that the client lists.
+   */
   async complete(
     name: UploadName,
     assemble: Assemble,
     precondition: Precondition,
+    listedEtag: string | undefined,
   ): Promise<Outcome<ObjectRecord>> {
     const completed = await this.#complete(name, assemble, precondition)
     if (completed.ok || completed.error.kind === 'NoSuchBucket') return completed
     const object = await this.#objects.head(name)
-    if (object.ok) return object.value.content.id === name.id ? object : completed
-    return object.error.kind === 'NoSuchKey' ? completed : object
+    if (!object.ok) return object.error.kind === 'NoSuchKey' ? completed : object
+    const { content, etag } = object.value
+    return content.id === name.id && etag === listedEtag ? object : completed
   }
 
   /** With `idleSinceMs`, only if no part was stored after that. */
@@ -188,7 +195,7 @@ export class Uploads {
     if (!blob.ok) return blob
     const segment = { ...blob.value, start: 0, end: source.sizeBytes }
     const stored = await this.#store(name, source, [segment], takeBlob)
-    if (!stored.ok) void giveUpBlob(this.#partition, segment.id)
+    if (!stored.ok) giveUpBlobInBackground(this.#partition, segment.id)
     return stored
   }
 
@@ -229,6 +236,12 @@ export class Uploads {
       return counted.ok ? ok(part) : counted
     })
   }
+}
+
+/** Content that has lost its last use since the source was opened cannot get another. */
+async function shareSegment(transaction: Transaction, id: string): Promise<Outcome> {
+  const added = await addUse(transaction, id)
+  return added.ok ? added : GONE
 }
 
 function sourceOf(
