@@ -1,5 +1,6 @@
 /** Connects what developers look things up with: search, browsing, details, Javadoc, badges. */
 import { randomBytes } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
 import * as api from '../api-types/catalog.ts'
 import type { SearchResult } from '../api-types/repositories.ts'
 import { ok, type Result } from '../base/result.ts'
@@ -69,7 +70,7 @@ export class ArtifactCatalog {
       nowMs: () => store.nowMs(),
     })
     this.#parts = parts
-    this.index = new SearchIndex({ ...parts, space, log: context.log })
+    this.index = new SearchIndex({ ...parts, space, log: context.log, isLoaded })
     const refresh = () => this.index.refresh()
     this.search = { store, space, blocks, refresh, catalog: new Catalog(space, sleep) }
     this.details = { store, blocks, tickets, hosting: context.hosting }
@@ -117,6 +118,16 @@ export class ArtifactCatalog {
       })
     return ok({ artifacts, isComplete: !hasMore && !isIndexing })
   }
+}
+
+/** A node that serves builds at speed is hardly idle for this long. */
+const PROBE_MS = 3
+const LOADED_SHARE = 0.8
+
+async function isLoaded(): Promise<boolean> {
+  const before = performance.eventLoopUtilization()
+  await setTimeout(PROBE_MS, undefined, { ref: false })
+  return performance.eventLoopUtilization(before).utilization > LOADED_SHARE
 }
 
 function readOnly(answer: (exchange: Exchange) => Promise<Refusal | undefined>): HttpHandler {

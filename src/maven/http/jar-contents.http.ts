@@ -58,7 +58,9 @@ export class JarContentsHttp {
     const repository =
       granted.value === undefined ? this.#readable(exchange, jar) : repositories.find(granted.value)
     if (!repository.ok) return repository.error
-    if (jar.version === LATEST) return this.#toLatest(exchange, repository.value, target.value)
+    if (jar.version === LATEST && granted.value === undefined) {
+      return this.#toLatest(exchange, repository.value, target.value)
+    }
     const file = await this.#fileOf(repository.value, jar)
     if (!file.ok) {
       const isHidden = !granted.value && this.#hidesMembers(exchange, repository.value)

@@ -13,13 +13,17 @@ export type IndexerParts = WriterParts & {
   readonly repositories: Repositories
   readonly log: Log
   readonly sleep: (ms: number) => Promise<void>
+  /** Waits a moment, and resolves with whether the process had other work meanwhile. */
+  readonly isLoaded: () => Promise<boolean>
 }
 
 /** The files of a version arrive within this time of each other, and are indexed together. */
 const QUIET_MS = 1_000
 
-/** While deploys go on, indexing is put off for this long, and then takes a tenth of the time. */
+/** While deploys go on, indexing is put off for this long. */
 const POSTPONED_MS_MAX = 30_000
+
+/** Beside deploys or downloads, indexing takes a tenth of the time. */
 const BUSY_PAUSE_FACTOR = 9
 
 /** Enough to share syncs. Deploys wait behind no more than these. */
@@ -27,6 +31,9 @@ export const UPDATES_AT_ONCE = 8
 
 /** What a search indexes before it answers: the modules of a large build. */
 const CAUGHT_UP_MAX = 32
+
+/** With more than that it cannot be complete anyway, and takes only the very latest. */
+const BEHIND_CAUGHT_UP_MAX = 2
 
 /** While another node writes the same artifact. */
 const BUSY_ATTEMPTS_MAX = 10
@@ -70,8 +77,8 @@ export class Indexer {
 
   /** Indexes the latest changes now, and waits for those under way. */
   async catchUp(): Promise<void> {
-    const room = CAUGHT_UP_MAX - this.#taken.size
-    if (room > 0) this.#begin(this.pending.take(room, 'newest'))
+    const count = this.pending.size > CAUGHT_UP_MAX ? BEHIND_CAUGHT_UP_MAX : CAUGHT_UP_MAX
+    if (this.#taken.size < CAUGHT_UP_MAX) this.#begin(this.pending.take(count, 'newest'))
     await Promise.all(this.#taken)
   }
 
@@ -92,10 +99,11 @@ export class Indexer {
     return updated
   }
 
-  /** Gives way to deploys after background work that began at `startMs`. */
+  /** Gives way to builds after background work that began at `startMs`. */
   async pause(startMs: number): Promise<void> {
-    const { store, sleep } = this.#parts
-    if (!this.#isQuiet()) await sleep(BUSY_PAUSE_FACTOR * Math.min(store.nowMs() - startMs, 1_000))
+    const { store, sleep, isLoaded } = this.#parts
+    const workedMs = Math.min(store.nowMs() - startMs, QUIET_MS)
+    if (!this.#isQuiet() || (await isLoaded())) await sleep(BUSY_PAUSE_FACTOR * workedMs)
   }
 
   /** Tries the request again later, if its failure may pass. Returns whether it will. */

@@ -36,6 +36,8 @@ export class SearchIndex {
   readonly #indexer: Indexer
   readonly #state: JsonEntry<SweepState>
   #checking: Promise<void> | undefined
+  /** Searches that come together wait for the same check. */
+  #searchCheck: Promise<void> | undefined
   #checkedMs = 0
   #sweeps = 0
   #isWriter = false
@@ -76,7 +78,8 @@ export class SearchIndex {
   /** Has all nodes index their latest changes. Resolves with whether indexing goes on. */
   async refresh(): Promise<boolean> {
     const isDue = this.#parts.store.nowMs() - this.#checkedMs >= SEARCH_CHECK_INTERVAL_MS
-    if (isDue && this.#checking === undefined) await this.#awhile(this.#check())
+    if (isDue && this.#checking === undefined) this.#searchCheck = this.#awhile(this.#check())
+    await this.#searchCheck
     const { reports } = await this.#askAll()
     return reports.some(({ isIndexing }) => isIndexing)
   }
