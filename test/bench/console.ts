@@ -1,0 +1,172 @@
+/**
+ * `npm run bench:console`: how fast a node with 200,000 files (`--files`) answers searches and the
+ * requests of the console's pages, and how much more memory it then has when idle.
+ * Exit code 1 when a bar is missed, 2 when the machine lacks something.
+ */
+import { hash } from 'node:crypto'
+import { mkdirSync } from 'node:fs'
+import { Agent, request } from 'node:http'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { concurrently } from '../../src/base/concurrently.ts'
+import { startAether } from './aether.ts'
+import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
+import { artifactAt, FILES_PER_VERSION, filesOf, LARGE, versionsFor } from './console-data.ts'
+import { describeMachine } from './machine.ts'
+import { cpuMsOf, residentBytesOf } from './process.ts'
+import { round, spreadOf, table, verdict } from './report.ts'
+import type { Server } from './server.ts'
+
+const ANSWER_MS_MAX = 200
+const GROWTH_MB_MAX = 20
+
+const { values: flags } = parseArgs({ options: { ...FLAGS, files: { type: 'string' } } })
+const files = Number(flags.files ?? (flags.quick ? 4_000 : 200_000))
+const rounds = flags.quick ? 3 : 9
+
+/** The node forgets the catalog after 40 s at the latest. */
+const IDLE_MS = flags.quick ? 3_000 : 50_000
+
+const agent = new Agent({ keepAlive: true })
+
+process.exitCode = await runBench({
+  flags,
+  packages: {},
+  lack: () => (files >= 1_000 ? undefined : '--files takes a number from 1000 on'),
+  machine: describeMachine,
+  measure,
+})
+
+async function measure(scratch: string, running: Running): Promise<Outcome> {
+  // A node keeps its administrator's token there.
+  process.env['XDG_CONFIG_HOME'] = scratch
+  running.push({ close: async () => agent.destroy() })
+  const start = async (name: string) => {
+    const directory = join(scratch, name)
+    mkdirSync(directory, { recursive: true })
+    const nodeFlags = flags['node-flag']
+    const node = await startAether({ directory, requestLog: false, core: 'any', nodeFlags })
+    running.push({ close: () => node.stop() })
+    return node
+  }
+  const empty = await start('empty')
+  const filled = await start('full')
+  const fill = await timed(filled, () => deployAll(filled))
+  const index = await timed(filled, () => untilIndexed(filled))
+  await filled.stop()
+  // What the deploys have left in memory is not the index's.
+  const node = await start('full')
+  const pages = await measurePages(node)
+  console.log(`idle for ${IDLE_MS / 1_000} s`)
+  await sleep(IDLE_MS)
+  const [emptyMB, fullMB] = [empty, node].map(({ process }) => residentBytesOf(process.pid) / 1e6)
+  const arePagesFast = pages.every(
+    ({ firstMs, medianMs }) => Math.max(firstMs, medianMs) <= ANSWER_MS_MAX,
+  )
+  const isSmall = fullMB - emptyMB <= GROWTH_MB_MAX
+  const rows = pages.map((it) => [it.name, ...[it.firstMs, it.medianMs, it.cpuMs].map(round)])
+  const took = ({ seconds, cpuSeconds }) => `${round(seconds)} s (${round(cpuSeconds)} s of CPU)`
+  const lines = [
+    `Deploying ${files} files: ${took(fill)}. Indexing what was left: ${took(index)}.`,
+    table(['after a restart', 'first, ms', 'median, ms', 'CPU, ms'], rows),
+    `Each within ${ANSWER_MS_MAX} ms: ${verdict(arePagesFast)}`,
+    `Idle after that: ${round(fullMB)} MB, an empty node ${round(emptyMB)} MB.`,
+    `At most ${GROWTH_MB_MAX} MB more: ${verdict(isSmall)}`,
+  ]
+  const report = { files, fill, index, pages, emptyMB, fullMB }
+  return { passed: arePagesFast && isSmall, text: lines.join('\n'), report }
+}
+
+async function timed({ process: { pid } }: Server, work: () => Promise<void>) {
+  const [startMs, startCpuMs] = [performance.now(), cpuMsOf(pid)]
+  await work()
+  const seconds = (performance.now() - startMs) / 1_000
+  return { seconds, cpuSeconds: (cpuMsOf(pid) - startCpuMs) / 1_000 }
+}
+
+async function deployAll(node: Server): Promise<void> {
+  let count = 0
+  await concurrently(versionsFor(files), 128, async (version) => {
+    for (const [path, body] of filesOf(version)) {
+      await send(node, 'PUT', `/repository/releases/${path}`, body)
+    }
+    count += FILES_PER_VERSION
+    if (count % (files / 10) < FILES_PER_VERSION) console.log(`deployed ${count} of ${files} files`)
+  })
+}
+
+async function untilIndexed(node: Server): Promise<void> {
+  for (;;) {
+    const { entries, isIndexing } = JSON.parse(await send(node, 'GET', '/api/v1/browse'))
+    const indexed = entries.reduce((sum, entry) => sum + entry.files, 0)
+    console.log(`indexed ${indexed} of ${files} files`)
+    if (!isIndexing) return
+    await sleep(flags.quick ? 1_000 : 5_000)
+  }
+}
+
+/** Each with its requests, which the console sends at once, and a text that the first answers. */
+function pagesOf() {
+  const { groupId, artifactId, className } = artifactAt(7)
+  const version = { ...artifactAt(7), version: '1.2' }
+  const sha1 = hash('sha1', filesOf(version)[0][1])
+  const search = (q: string) => [`/api/v1/search?${new URLSearchParams({ q })}`]
+  const artifactPage = (name: string) => [
+    `/api/v1/artifacts/${name}`,
+    `/api/v1/artifacts/${name}/versions/1.2`,
+    `/api/v1/artifacts/${name}/versions/1.2/pom`,
+    `/api/v1/artifacts/${name}/dependents`,
+    `/api/v1/services/artifact-repo/usage?artifact=${name}`,
+  ]
+  const large = `${LARGE.groupId}:${LARGE.artifactId}`
+  return [
+    ['start page: the latest artifacts', search(''), 'hits":[{'],
+    ['search: one letter', search('e'), 'hasMore":true'],
+    ['search: words', search('team7 billing'), 'team7'],
+    ['search: a Gradle line', search(`api("${groupId}:${artifactId}:1.2")`), artifactId],
+    ['search: SHA-1', search(sha1), artifactId],
+    ['search: a class', search(className), artifactId],
+    ['search: a class of all jars', search('Config'), 'hasMore":true'],
+    ['search: nothing', search('zzzz'), 'hits":[]'],
+    ['browse: the root', ['/api/v1/browse'], 'com'],
+    ['browse: all groups', ['/api/v1/browse?path=com/acme'], 'team1'],
+    ['artifact', artifactPage(`${groupId}:${artifactId}`), '1.4'],
+    ['artifact with most versions, used by all', artifactPage(large), '"next"'],
+    ['a source file', [`/sources/${groupId}/${artifactId}/1.2/Main.java`], 'class'],
+    ['Nexus: SHA-1', [`/service/rest/v1/search?sha1=${sha1}`], artifactId],
+    ['Nexus: a wildcard', ['/service/rest/v1/search?group=com.acme.team*'], 'downloadUrl'],
+  ] as const
+}
+
+async function measurePages(node: Server) {
+  // The console's first request, for which the node loads its API.
+  await send(node, 'GET', '/api/v1/status')
+  const measured = []
+  for (const [name, paths, expected] of pagesOf()) {
+    const times = []
+    const startCpuMs = cpuMsOf(node.process.pid)
+    for (let count = 0; count < rounds; count++) {
+      const startMs = performance.now()
+      const [answer] = await Promise.all(paths.map((path) => send(node, 'GET', path)))
+      times.push(performance.now() - startMs)
+      if (!answer.includes(expected))
+        throw new Error(`${name}: no ${expected} in ${answer.slice(0, 300)}`)
+    }
+    const cpuMs = (cpuMsOf(node.process.pid) - startCpuMs) / rounds
+    measured.push({ name, firstMs: times[0], medianMs: spreadOf(times).median, cpuMs })
+  }
+  return measured
+}
+
+function send(node: Server, method: string, path: string, body?: Buffer): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const outgoing = request(node.origin + path, { method, agent }, async (response) => {
+      const answer = await text(response).catch(String)
+      if (response.statusCode < 300) resolve(answer)
+      else reject(new Error(`${method} ${path}: ${response.statusCode} ${answer}`))
+    })
+    outgoing.on('error', reject).end(body)
+  })
+}
