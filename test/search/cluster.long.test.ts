@@ -8,13 +8,6 @@ import { found, publish, read, zipOf } from './fixture.ts'
 
 const EVENTUALLY = { timeout: 60_000, interval: 200 }
 
-/** A node that is too slow for a search makes it say so, and then hits may be missing. */
-async function expectFoundAtOnce(actor: Actor, q: string, artifactIds: readonly string[]) {
-  const { hits, isIndexing } = await read(actor, 'search', { q })
-  if (!isIndexing) expect(hits.map(({ artifactId }) => artifactId)).toEqual(artifactIds)
-  await expect.poll(() => found(actor, q), EVENTUALLY).toHaveLength(artifactIds.length)
-}
-
 test('each of three nodes finds what the others took, even if one dies', {
   tags: ['ci'],
 }, async () => {
@@ -27,12 +20,12 @@ test('each of three nodes finds what the others took, even if one dies', {
   await cluster.authorize()
   const token = cluster.credentials.Authorization.slice('Bearer '.length)
   const [a, b, c] = nodes.map(({ origin }) => new Actor(origin, token))
-  await expect.poll(async () => (await read(a, 'search', { q: '' })).isIndexing).toBe(false)
+  expect(await found(a, '')).toEqual([])
 
   const files = { '-javadoc.jar': await zipOf({ 'index.html': 'docs' }) }
   const jar = await publish(a, 'com.acme:first:1', { classes: ['com.acme.Pioneer'], files })
-  await expectFoundAtOnce(b, 'Pioneer', ['first'])
-  await expectFoundAtOnce(c, hex('sha256', jar), ['first'])
+  expect(await found(b, 'Pioneer')).toEqual(['com.acme:first:1'])
+  expect(await found(c, hex('sha256', jar))).toEqual(['com.acme:first:1'])
   const { javadocPath } = await read(b, 'artifacts/com.acme:first/versions/1')
   expect(await (await fetch(`${c.url}/${javadocPath}`)).text()).toBe('docs')
 

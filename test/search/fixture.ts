@@ -1,4 +1,5 @@
 import { buffer } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import { ZipFile } from 'yazl'
 import type { Actor } from '../access/fixture.ts'
@@ -46,12 +47,18 @@ export async function publish(actor: Actor, coordinates: string, options = {}): 
   return jar
 }
 
-/** The answer to a GET that has to succeed. A path without a slash in front is below `/api/v1/`. */
+/**
+ * The first answer to a GET that does not say that indexing goes on, as it may on a slow machine.
+ * A path without a slash in front is below `/api/v1/`.
+ */
 export async function read(actor: Actor, path: string, query = {}) {
   const url = `${path.startsWith('/') ? '' : '/api/v1/'}${path}?${new URLSearchParams(query)}`
-  const { status, text } = await actor.get(url)
-  expect(status, text).toBe(200)
-  return JSON.parse(text)
+  for (; ; await sleep(100)) {
+    const { status, text } = await actor.get(url)
+    expect(status, text).toBe(200)
+    const answer = JSON.parse(text)
+    if (!answer.isIndexing) return answer
+  }
 }
 
 /** The hits of a search as `g:a:v`. */

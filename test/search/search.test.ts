@@ -53,6 +53,7 @@ beforeAll(async () => {
     files: { '-javadoc.jar': 'no jar' },
   })
   await admin.send('PUT', 'releases/com/acme/payments/notes.txt', 'notes')
+  await found(admin, '')
 })
 
 afterAll(async () => {
@@ -331,6 +332,7 @@ describe('the search of Nexus', () => {
   test('goes through all components with continuation tokens', async () => {
     const all = Array.from({ length: 60 }, (_, index) => `org.paged:p${index % 2}:${index}`)
     await Promise.all(all.map((coordinates) => admin.deploy(coordinates)))
+    await found(admin, '')
     const first = await read(admin, SEARCH, { group: 'org.paged' })
     const { continuationToken } = first
     const second = await read(admin, SEARCH, { group: 'org.paged', continuationToken })
