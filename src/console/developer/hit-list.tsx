@@ -39,7 +39,7 @@ function Hit({ hit }: { readonly hit: SearchHit }) {
         <BlockedBadge blocked={hit.blocked} />
         {missingVersion && <Badge tone="warning">{missingVersion} is not here</Badge>}
       </div>
-      <div class="hit-facts faint small">
+      <div class="faint small">
         {showCount(versions, 'version')} in {hit.repositories.join(', ')} ·{' '}
         <Time ms={hit.updatedMs} />
       </div>
