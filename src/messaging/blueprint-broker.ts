@@ -112,6 +112,11 @@ export class BlueprintBroker implements Broker {
     return refuse('forbidden', `Only the blueprint '${owner}' can change or delete '${name}'.`)
   }
 
+  checkOwnership(name: string): Outcome<void> {
+    const place = this.ownPlace('stream', name)
+    return place.ok ? ok(undefined) : place
+  }
+
   topics(): Topic[] {
     const own = this.namespace.topics().map(({ record }) => record.name)
     return [...new Set([...own, ...this.#shared.keys()])].flatMap((name) => this.topic(name) ?? [])
@@ -204,8 +209,8 @@ export class BlueprintBroker implements Broker {
   }
 
   async #asOwner(name: string, change: () => Promise<Outcome<void>>): Promise<Outcome<void>> {
-    const place = this.ownPlace('stream', name)
-    return place.ok ? change() : place
+    const owned = this.checkOwnership(name)
+    return owned.ok ? change() : owned
   }
 }
 

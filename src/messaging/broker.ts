@@ -27,6 +27,8 @@ export interface Broker {
   ensureTopic(name: string): Promise<Outcome<Topic>>
   /** With `validateOnly` it creates nothing, and gives no topic. */
   createTopic(name: string, options?: TopicOptions): Promise<Outcome<Topic | undefined>>
+  /** Refuses a topic that another blueprint shares with this one. */
+  checkOwnership(name: string): Outcome<void>
   deleteTopic(name: string): Promise<Outcome<void>>
   /** `count` is the new total. */
   addPartitions(name: string, count: number, validateOnly?: boolean): Promise<Outcome<void>>

@@ -65,7 +65,8 @@ export class Brokers {
     const shared = sharedWith(blueprint, assignment).map(({ owner, name }) => {
       return { name, ...this.#open(owner) }
     })
-    const outcomes = await Promise.all([own, ...shared].map(({ opened }) => opened))
+    const owners = new Set([own, ...shared].map(({ namespace }) => namespace.blueprint))
+    const outcomes = await Promise.all([...owners].map((it) => this.#prepare(it, assignment)))
     for (const outcome of outcomes) if (!outcome.ok) return outcome
     if ([own, ...shared].some(({ namespace }) => namespace.isClosed)) return NOT_OWNER
     if (assignment !== this.#assignment || this.#brokers.has(blueprint)) return this.get(blueprint)
@@ -95,6 +96,19 @@ export class Brokers {
     this.#inBackground('clean', async () => {
       for (const { namespace } of this.all()) await namespace.clean()
     })
+  }
+
+  /** Opens a namespace for appends. The groups that read it are also in those it shares with. */
+  async #prepare(blueprint: string, { settings, shares }: Assignment): Promise<Outcome<void>> {
+    const own = this.#open(blueprint)
+    const users = shares.filter(({ owner, user }) => owner === blueprint && settings.has(user))
+    const readers = new Set([own, ...users.map(({ user }) => this.#open(user))])
+    for (const { namespace, opened } of readers) {
+      const outcome = await opened
+      const clamped = outcome.ok ? await own.namespace.clampOffsets(namespace.offsets) : outcome
+      if (!clamped.ok) return clamped
+    }
+    return ok(undefined)
   }
 
   #inBackground(name: string, work: () => Promise<void>): void {

@@ -8,6 +8,7 @@ import { adminMethods } from './api/admin-methods.ts'
 import { answerOf } from './api/reply.http.ts'
 import { ApiServer } from './api/server.http.ts'
 import { Brokers } from './brokers.ts'
+import { ReadAhead } from './consumers/read-ahead.ts'
 import type { Gateway } from './gateway.tcp.ts'
 import { KafkaServer } from './kafka/server.tcp.ts'
 import { Listener } from './listener.tcp.ts'
@@ -142,6 +143,7 @@ function storesOf({ map, blobs, clock, log, newRequestId }: SliceContext): Store
     blobs,
     blocks: new BlockCache(blobs),
     tails: new TailBudget(),
+    readAhead: new ReadAhead(),
     clock,
     timers: systemClock,
     logger: log,

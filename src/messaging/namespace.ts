@@ -63,9 +63,27 @@ export class Namespace implements TopicOwner {
     })
     if (this.#isClosed) return NOT_OWNER
     this.offsets.restore(recordsIn)
-    this.subscriptions.restore(recordsIn)
+    const restored = await this.subscriptions.restore(recordsIn)
+    if (!restored.ok) this.close(restored.error.detail)
     this.#usedBytes = this.sizeBytes
-    return ok(undefined)
+    return restored
+  }
+
+  /**
+   * In a backup, a log may be from an earlier moment than the offsets of its groups. Moves these
+   * back to its end, or the groups would skip what is appended next.
+   */
+  async clampOffsets(offsets: Offsets): Promise<Outcome<void>> {
+    const logs = new Map(this.topics().map(({ record, logs }) => [record.id, logs]))
+    const clamped = () =>
+      offsets.all().flatMap((record) => {
+        const offset = logs.get(record.topicId)?.[record.partition]?.endOffset ?? record.offset
+        return offset < record.offset ? { ...record, offset } : []
+      })
+    if (clamped().length === 0) return ok(undefined)
+    // The ends that a replaced owner knows are out of date.
+    const confirmed = await this.confirm()
+    return confirmed.ok ? offsets.commit(clamped()) : confirmed
   }
 
   get isClosed(): boolean {
@@ -92,9 +110,9 @@ export class Namespace implements TopicOwner {
     return this.#flights.of('confirm', () => this.#catalog.confirm())
   }
 
-  admit(sizeBytes: number): Outcome<void> {
+  admit(sizeBytes: number, quotaFactor: number): Outcome<void> {
     const { quota } = this.settings
-    if (this.#usedBytes + sizeBytes > quota) {
+    if (this.#usedBytes + sizeBytes > quota * quotaFactor) {
       const full = `The messages of '${this.blueprint}' fill its quota of ${showBytes(quota)}`
       const next = 'delete some, or raise quota in [services.messaging] of the blueprint'
       return refuse('quota-exceeded', `${full}: ${next}.`)

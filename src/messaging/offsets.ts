@@ -75,6 +75,10 @@ export class Offsets {
     return [...this.#groups.keys()]
   }
 
+  all(): OffsetRecord[] {
+    return this.groups().flatMap((group) => this.of(group))
+  }
+
   of(group: string): OffsetRecord[] {
     return [...(this.#groups.get(group)?.values() ?? [])]
   }
@@ -108,7 +112,7 @@ export class Offsets {
   }
 
   async delete(isMeant: (record: OffsetRecord) => boolean): Promise<Outcome<void>> {
-    const records = this.groups().flatMap((group) => this.of(group).filter(isMeant))
+    const records = this.all().filter(isMeant)
     const written = await this.#catalog.write(records.map((it): Change => [keyOf(it), undefined]))
     if (!written.ok) return written
     for (const record of records) {

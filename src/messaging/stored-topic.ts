@@ -18,6 +18,9 @@ import {
 /** Logs that are opened at a time, so that their writes share syncs. */
 const OPENING_MAX = 32
 
+/** A queue that has filled the quota must still get rid of messages that fail, by copying them. */
+const DEAD_LETTER_QUOTA_FACTOR = 2
+
 /**
  * A stream has its own name. Kafka allows no colon in one, so the other logs are called
  * `queue:<name>`, `topic:<name>`, and `dead:…` for dead letters.
@@ -32,7 +35,11 @@ export type TopicRecord = {
 }
 
 /** What a topic needs of its blueprint. */
-export type TopicOwner = Omit<LogOwner, 'batchBytesMax'> & { readonly settings: BlueprintSettings }
+export type TopicOwner = Omit<LogOwner, 'batchBytesMax' | 'admit'> & {
+  readonly settings: BlueprintSettings
+  /** Counts the bytes, and refuses beyond that many times the quota. */
+  admit(sizeBytes: number, quotaFactor: number): Outcome<void>
+}
 
 /** A topic and its open logs. */
 export class StoredTopic implements LogOwner {
@@ -76,9 +83,8 @@ export class StoredTopic implements LogOwner {
     this.#owner.close(reason)
   }
 
-  /** A queue that has filled the quota must still get rid of messages that fail. */
   admit(sizeBytes: number): Outcome<void> {
-    return this.#holdsDeadLetters ? ok(undefined) : this.#owner.admit(sizeBytes)
+    return this.#owner.admit(sizeBytes, this.#holdsDeadLetters ? DEAD_LETTER_QUOTA_FACTOR : 1)
   }
 
   confirm(): Promise<Outcome<void>> {

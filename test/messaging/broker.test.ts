@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { err } from '../../src/base/result.ts'
 import { reportLoad } from '../../src/messaging/load-report.ts'
 import { placementKeyOf, sharesOf } from '../../src/messaging/shares.ts'
-import { batchOf, call, got, logOf, World } from './fixture.ts'
+import { batchOf, call, got, logOf, messagesOf, receive, World } from './fixture.ts'
 
 let world: World
 beforeEach(async () => {
@@ -9,20 +10,11 @@ beforeEach(async () => {
 })
 afterEach(() => world.node.close())
 
-const messagesOf = (...values) => ({ messages: values.map((value) => ({ value })) })
-
-async function receive(broker, path: string, options = {}) {
-  const { messages } = await call(broker, `${path}/receive`, options)
-  return {
-    seen: messages.map(({ value, attempt }) => `${value}${attempt}`).join(' '),
-    receipts: messages.map(({ receipt }) => receipt),
-  }
-}
-
 test('topics, their settings and committed offsets outlive their owner', async () => {
   const first = await world.takeOver()
   got(await first.createTopic('t', { partitions: 2, config: { 'retention.ms': '5000' } }))
   got(await first.addPartitions('t', 70))
+  await Promise.all(first.topic('t').partitions.map((log) => log.append(batchOf(['a', 'b', 'c']))))
   const offsets = Array.from({ length: 70 }, (_, partition) => ({
     topic: 't',
     partition,
@@ -57,6 +49,17 @@ test.each([
   ['/queues/q/constructor', {}, 'unknown-operation'],
 ])('%s refuses %j', async (path, body, kind) => {
   expect(await call(await world.takeOver(), path, body)).toMatchObject({ kind })
+})
+
+test('the outcome of an append is unknown if it is in any partition', async () => {
+  const broker = await world.takeOver({ partitions: 2 })
+  await logOf(broker, 's')
+  const answers = [{ kind: 'no-space' }, { kind: 'outcome-unknown' }]
+  world.intercept = async () => err(answers.shift() ?? { kind: 'conflict' })
+  const messages = [0, 1].map((partition) => ({ value: 'a', partition }))
+  const answer = call(broker, '/streams/s/append', { messages })
+  await world.timers.until(() => broker.isClosed)
+  expect(await answer).toMatchObject({ kind: 'outcome-unknown' })
 })
 
 test('a message comes again after its time-out, with a back-off that doubles', async () => {

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { runOperation } from '../../src/messaging/api/routes.ts'
 import { Brokers } from '../../src/messaging/brokers.ts'
+import { ReadAhead } from '../../src/messaging/consumers/read-ahead.ts'
 import { BlockCache } from '../../src/messaging/log/block-cache.ts'
 import { TailBudget } from '../../src/messaging/log/tail-budget.ts'
 import { decodeRecords, encodeBatch, splitBatches } from '../../src/messaging/records/index.ts'
@@ -49,6 +50,7 @@ export class World {
       blobs,
       blocks: new BlockCache(blobs),
       tails: new TailBudget(),
+      readAhead: new ReadAhead(),
       clock: { nowMs: () => this.nowMs },
       timers: this.timers,
       logger: SILENT,
@@ -83,6 +85,17 @@ export function got(result) {
 export async function call(broker, path: string, body = {}) {
   const answer = await runOperation(broker, `/v1${path}`, body, STAYS)
   return answer.ok ? answer.value : answer.error
+}
+
+export const messagesOf = (...values) => ({ messages: values.map((value) => ({ value })) })
+
+/** `seen` has each message's value and attempt. */
+export async function receive(broker, path: string, options = {}) {
+  const { messages } = await call(broker, `${path}/receive`, options)
+  return {
+    seen: messages.map(({ value, attempt }) => `${value}${attempt}`).join(' '),
+    receipts: messages.map(({ receipt }) => receipt),
+  }
 }
 
 export async function logOf(broker, name = 't') {

@@ -16,6 +16,7 @@ import { type AdminMethod, type AdminRefusal, defineAdminMethod } from '../../sl
 import type { Kind } from '../blueprint-broker.ts'
 import type { Answer, ApiRefusal } from './operation.ts'
 import { LIST_PATH } from './routes.ts'
+import type { Details } from './statistics.ts'
 
 /** Only the processes of the service may ask for it. */
 export const PURGE_PATH = '/purge'
@@ -46,8 +47,31 @@ export function adminMethods(service: Administration): AdminMethod[] {
     const answer = await ask<T>(found.value, verb, body)
     return answer.ok ? ok({ name: fullName(found.value), ...answer.value }) : answer
   }
-  const below = (subscription: string | undefined) =>
-    subscription ? `subscriptions/${encodeURIComponent(subscription)}/` : ''
+  /** The dead letters of a shared topic are with each blueprint that subscribes to it. */
+  const askSubscribers = async <T>(
+    named: Named,
+    subscription: string | undefined,
+    verb: string,
+  ) => {
+    const found = await find(service, named)
+    if (!found.ok) return found
+    const details = await ask<Details>(found.value, 'stats')
+    if (!details.ok) return details
+    const { blueprint: owner, kind, name } = found.value
+    const all = kind === 'topic' ? details.value.consumers.map((it) => it.name) : []
+    const users = service.blueprints().filter((it) => all.some((of) => of.startsWith(`${it}/`)))
+    const user = users.find((it) => subscription?.startsWith(`${it}/`))
+    const own = user === undefined ? subscription : subscription?.slice(user.length + 1)
+    const below = own ? `subscriptions/${encodeURIComponent(own)}/` : ''
+    const answers: T[] = []
+    for (const blueprint of subscription ? [user ?? owner] : [owner, ...users]) {
+      const seenAs = blueprint === owner ? name : `${owner}.${name}`
+      const answer = await ask<T>({ blueprint, kind, name: seenAs }, below + verb)
+      if (!answer.ok) return answer
+      answers.push(answer.value)
+    }
+    return ok({ name: fullName(found.value), answers })
+  }
   return [
     defineAdminMethod(listDestinations, async () => {
       const { destinations, unavailable } = await list(service, service.blueprints())
@@ -67,15 +91,20 @@ export function adminMethods(service: Administration): AdminMethod[] {
       askNamed<never>(named, 'tail', { count, from }),
     ),
 
-    defineAdminMethod(listDeadLetters, ({ subscription, ...named }) =>
-      named.kind === 'stream'
-        ? Promise.resolve(ok({ messages: [] }))
-        : askNamed<never>(named, `${below(subscription)}dead-letters`),
-    ),
+    defineAdminMethod(listDeadLetters, async ({ subscription, ...named }) => {
+      if (named.kind === 'stream') return ok({ messages: [] })
+      const asked = await askSubscribers<{ messages: never[] }>(named, subscription, 'dead-letters')
+      if (!asked.ok) return asked
+      const { name, answers } = asked.value
+      return ok({ name, messages: answers.flatMap(({ messages }) => messages) })
+    }),
 
-    defineAdminMethod(redriveDeadLetters, ({ subscription, ...named }) =>
-      askNamed<{ count: number }>(named, `${below(subscription)}redrive`),
-    ),
+    defineAdminMethod(redriveDeadLetters, async ({ subscription, ...named }) => {
+      const asked = await askSubscribers<{ count: number }>(named, subscription, 'redrive')
+      if (!asked.ok) return asked
+      const { name, answers } = asked.value
+      return ok({ name, count: answers.reduce((sum, { count }) => sum + count, 0) })
+    }),
 
     defineAdminMethod(sendMessages, async ({ value, key, ...named }) => {
       const found = await find(service, named, { mayBeNew: true })

@@ -100,7 +100,11 @@ export const deadLetters = operation(
       const read = await subscription.deadLetters(max - messages.length)
       if (!read.ok) return read
       for (const record of read.value) {
-        messages.push({ ...messageOf(withoutFailure(record), 0), ...failureOf(record), subscription: name })
+        messages.push({
+          ...messageOf(withoutFailure(record), 0),
+          ...failureOf(record),
+          subscription: name,
+        })
       }
     }
     return ok({ messages })
@@ -157,7 +161,9 @@ async function subscriptionsOf(target: Target) {
   const found = subscriptionOf(target)
   if (!found.ok) return found
   const { subscriptions, id } = found.value
-  const isMeant = (name: string) => (target.consumer ? name === id.name : name.startsWith(id.name))
+  // Without a consumer, `id.name` is `<blueprint>/`, or empty for the owner.
+  const isOwn = (name: string) => name.slice(0, name.indexOf('/') + 1) === id.name
+  const isMeant = (name: string) => (target.consumer ? name === id.name : isOwn(name))
   const all = subscriptions.all().filter((it) => it.source === id.source && isMeant(it.name))
   const confirmed = all.length === 0 ? await target.broker.confirm() : undefined
   return confirmed?.ok === false ? confirmed : ok(all)

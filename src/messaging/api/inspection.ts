@@ -48,7 +48,9 @@ export const deleteDestination = operation({}, async ({ broker, kind, name }) =>
   if (!place.ok) return place
   const { namespace, name: stored } = place.value
   const unsubscribed = await namespace.subscriptions.deleteAll(({ source }) => source === stored)
-  return done(unsubscribed.ok ? await namespace.delete(stored) : unsubscribed)
+  const deleted = unsubscribed.ok ? await namespace.delete(stored) : unsubscribed
+  // A send or receive may have subscribed again meanwhile.
+  return done(deleted.ok ? await namespace.subscriptions.deleteOrphans() : deleted)
 })
 
 async function lastOf(logs: readonly Partition[], count: number) {

@@ -33,8 +33,10 @@ export const send = operation(
       return appended
     })
     if (!confirm) return ok({ positions: [] })
-    const refusal = (await Promise.all(appends)).find((appended) => !appended?.ok)
-    if (refusal === undefined || refusal.ok) return ok({ positions })
+    const refusals = (await Promise.all(appends)).flatMap((it) => (it?.ok === false ? it : []))
+    // Clients repeat the whole request after a refusal which says that nothing has happened.
+    const refusal = refusals.find(({ error }) => error.kind === 'outcome-unknown') ?? refusals[0]
+    if (refusal === undefined) return ok({ positions })
     if (positions.length === 0) return refusal
     return refuse('outcome-unknown', `Only some partitions took theirs. ${refusal.error.detail}`)
   },

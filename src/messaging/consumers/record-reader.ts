@@ -2,6 +2,7 @@ import { ok } from '../../base/result.ts'
 import type { Outcome, Partition } from '../broker.ts'
 import { batchesOf } from '../log/batches.ts'
 import { decodeRecords, type StoredRecord } from '../records/index.ts'
+import { ReadAhead, retainedBytesOf } from './read-ahead.ts'
 
 /** Bounds an answer, but for one batch that is larger. */
 const READ_BYTES = 512 * 1_024
@@ -9,21 +10,28 @@ const READ_BYTES = 512 * 1_024
 /** Reads single records. It keeps the rest of a batch, so that no batch is unpacked twice. */
 export class RecordReader {
   readonly #log: Partition
-  #ahead: { readonly offset: number; readonly records: readonly StoredRecord[] } | undefined
+  readonly #readAhead: ReadAhead
+  readonly #key = Symbol()
 
-  constructor(log: Partition) {
+  /** A reader that outlives a request has to use the `ReadAhead` of the process. */
+  constructor(log: Partition, readAhead = new ReadAhead()) {
     this.#log = log
+    this.#readAhead = readAhead
   }
 
   /** Up to `max` records from `offset` on; none only at the end of the log. */
   async read(offset: number, max: number): Promise<Outcome<readonly StoredRecord[]>> {
-    const ahead = this.#ahead?.offset === offset ? this.#ahead.records : []
-    const read = ahead.length > 0 ? ok(ahead) : await this.#unpack(offset, max)
+    const kept = this.#readAhead.take(this.#key)
+    const ahead = kept?.records[kept.at]?.offset === offset ? kept : undefined
+    const read = ahead === undefined ? await this.#unpack(offset, max) : ok(ahead.records)
     if (!read.ok) return read
-    const records = read.value.slice(0, max)
-    const next = (records.at(-1)?.offset ?? offset) + 1
-    this.#ahead = { offset: next, records: read.value.slice(max) }
-    return ok(records)
+    const records = read.value
+    const first = ahead?.at ?? 0
+    if (first + max < records.length) {
+      const sizeBytes = ahead?.sizeBytes ?? retainedBytesOf(records)
+      this.#readAhead.keep(this.#key, { records, at: first + max, sizeBytes })
+    }
+    return ok(records.slice(first, first + max))
   }
 
   async #unpack(offset: number, max: number): Promise<Outcome<readonly StoredRecord[]>> {

@@ -17,6 +17,7 @@ import {
   type RetryPolicy,
 } from './delivery.ts'
 import { longPoll } from './long-poll.ts'
+import type { ReadAhead } from './read-ahead.ts'
 import { RecordReader } from './record-reader.ts'
 
 export type Position = number | 'earliest' | 'latest' | { readonly timestampMs: number }
@@ -37,6 +38,7 @@ export class StreamGroup implements Consumable {
   usedMs: number
   readonly #timers: MonotonicClock
   readonly #newId: () => string
+  readonly #readAhead: ReadAhead
   readonly #offsets: Offsets
   readonly #topic: Topic
   readonly #group: string
@@ -49,6 +51,7 @@ export class StreamGroup implements Consumable {
   constructor(stores: Stores, offsets: Offsets, topic: Topic, group: string) {
     this.#timers = stores.timers
     this.#newId = stores.newId
+    this.#readAhead = stores.readAhead
     this.#offsets = offsets
     this.#topic = topic
     this.#group = group
@@ -131,7 +134,7 @@ export class StreamGroup implements Consumable {
       const before = this.#leases.get(partition)
       if (log === undefined || (before !== undefined && before.dueMs > this.usedMs)) continue
       const committed = Math.min(this.#committed(partition) ?? 0, log.endOffset)
-      const reader = this.#readers.get(partition) ?? new RecordReader(log)
+      const reader = this.#readers.get(partition) ?? new RecordReader(log, this.#readAhead)
       this.#readers.set(partition, reader)
       const read = await reader.read(Math.max(committed, log.startOffset), max)
       if (!read.ok) return read

@@ -11,6 +11,7 @@ import { Listeners } from '../listeners.ts'
 import { Mutex } from '../mutex.ts'
 import { encodeBatch, type StoredRecord } from '../records/index.ts'
 import { NOT_OWNER } from '../refusal.ts'
+import { withFailure, withoutFailure } from './dead-letter.ts'
 import {
   backoffMsAfter,
   type Consumable,
@@ -18,8 +19,8 @@ import {
   type Receive,
   type RetryPolicy,
 } from './delivery.ts'
-import { withFailure, withoutFailure } from './dead-letter.ts'
 import { longPoll } from './long-poll.ts'
+import type { ReadAhead } from './read-ahead.ts'
 import { RecordReader } from './record-reader.ts'
 import type { Replies } from './replies.ts'
 
@@ -45,6 +46,7 @@ export type Progress = {
 export type SubscriptionParts = {
   readonly log: Partition
   readonly timers: MonotonicClock
+  readonly readAhead: ReadAhead
   readonly replies: Replies
   /** The log of its dead letters, once there has been one. */
   deadLog(): Partition | undefined
@@ -64,6 +66,8 @@ type Unacked = {
 export class Subscription implements Consumable {
   /** When a consumer has asked last. */
   usedMs: number
+  /** In a backup, a log may be from an earlier moment than the progress, which is moved back. */
+  readonly wasAheadOfLog: boolean
   readonly #parts: SubscriptionParts
   readonly #reader: RecordReader
   readonly #unacked = new Map<number, Unacked>()
@@ -78,18 +82,19 @@ export class Subscription implements Consumable {
 
   constructor(parts: SubscriptionParts, progress: Progress) {
     this.#parts = parts
-    this.#reader = new RecordReader(parts.log)
+    this.#reader = new RecordReader(parts.log, parts.readAhead)
     this.usedMs = parts.timers.nowMs()
-    // In a backup, the log may be from an earlier moment than the catalog.
     this.#next = Math.min(progress.next, parts.log.endOffset)
     this.#redriveEnd = Math.min(progress.redriveEnd, parts.deadLog()?.endOffset ?? 0)
     this.#deadNext = Math.min(progress.deadNext, this.#redriveEnd)
+    this.wasAheadOfLog = this.#next < progress.next || this.#redriveEnd < progress.redriveEnd
     this.#policy = progress.policy
     this.#consumer = progress.consumer
     // Their consumers may still be at work, and acknowledge them here.
     const dueMs = this.usedMs + progress.policy.ackTimeoutMs
     for (const [id, attempts] of progress.unacked) {
-      if (id < this.#next) this.#unacked.set(id, { attempts, state: 'delivered', dueMs })
+      const isInLog = id >= 0 ? id < this.#next : -1 - id < this.#deadNext
+      if (isInLog) this.#unacked.set(id, { attempts, state: 'delivered', dueMs })
     }
   }
 
@@ -196,6 +201,9 @@ export class Subscription implements Consumable {
       if (found.value.length === 0) return ok([])
       const dueMs = timers.nowMs() + request.policy.ackTimeoutMs
       for (const [id, record] of found.value) {
+        // In one step with `#unacked`, so that `floors` and `save` never miss the message.
+        if (id >= 0) this.#next = Math.max(this.#next, id + 1)
+        else this.#deadNext = Math.max(this.#deadNext, -id)
         const attempt = (this.#unacked.get(id)?.attempts ?? 0) + 1
         const isAbandoned = replies.isAbandoned(record)
         if (isAbandoned || request.isAtMostOnce) this.#unacked.delete(id)
@@ -223,13 +231,11 @@ export class Subscription implements Consumable {
       const count = Math.min(room, this.#redriveEnd - deadFrom)
       const read = await new RecordReader(dead).read(deadFrom, count)
       if (!read.ok) return read
-      this.#deadNext = deadFrom + read.value.length
       return ok(read.value.map((record) => [-1 - record.offset, record]))
     }
     const from = Math.max(this.#next, this.#parts.log.startOffset)
     const read = await this.#reader.read(from, room)
     if (!read.ok) return read
-    this.#next = from + read.value.length
     return ok(read.value.map((record) => [record.offset, record]))
   }
 
@@ -265,20 +271,30 @@ export class Subscription implements Consumable {
 
   async #expire(): Promise<Outcome<void>> {
     const nowMs = this.#parts.timers.nowMs()
-    const readers = new Map<Partition, RecordReader>()
-    let hasBuried = false
+    const dead: [number, Unacked][] = []
     for (const [id, message] of this.#unacked) {
       if (message.state === 'delivered' && message.dueMs <= nowMs) {
         this.#fail(message, 'It was not acknowledged in time.')
       }
-      if (message.state !== 'dead') continue
+      if (message.state === 'dead') dead.push([id, message])
+    }
+    return this.#moveToDeadLetters(dead)
+  }
+
+  /** Stops at one that cannot be stored, which is the last to be tried the next time. */
+  async #moveToDeadLetters(dead: readonly [number, Unacked][]): Promise<Outcome<void>> {
+    const readers = new Map<Partition, RecordReader>()
+    for (const [index, [id, message]] of dead.entries()) {
+      if (!this.#unacked.has(id)) continue
       const record = await this.#recordOf(id, readers)
       const moved = record.ok ? await this.#appendDeadLetter(record.value, message) : record
-      if (!moved.ok) return moved
-      this.#unacked.delete(id)
-      hasBuried = true
+      const isUnacked = this.#unacked.delete(id)
+      if (moved.ok) continue
+      if (isUnacked) this.#unacked.set(id, message)
+      if (index > 0) await this.save()
+      return moved
     }
-    return hasBuried ? this.save() : ok(undefined)
+    return dead.length > 0 ? this.save() : ok(undefined)
   }
 
   async #appendDeadLetter(

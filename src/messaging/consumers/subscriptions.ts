@@ -2,6 +2,7 @@ import { ok } from '../../base/result.ts'
 import type { Outcome, Partition, TopicOptions } from '../broker.ts'
 import type { Catalog } from '../catalog.ts'
 import type { Stores } from '../log/stores.ts'
+import { Mutex } from '../mutex.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
 import type { StoredTopic } from '../stored-topic.ts'
 import { DEFAULT_POLICY } from './delivery.ts'
@@ -39,7 +40,10 @@ export type SubscriptionId = {
   readonly isTemporary?: boolean | undefined
 }
 
-export type Subscribed = SubscriptionId & { readonly subscription: Subscription }
+export type Subscribed = SubscriptionId & {
+  readonly subscription: Subscription
+  readonly log: Partition
+}
 
 /** The queues and the subscriptions to the topics of one blueprint. */
 export class Subscriptions {
@@ -48,6 +52,7 @@ export class Subscriptions {
   readonly #catalog: Catalog
   readonly #topics: Topics
   readonly #all = new Map<string, Subscribed>()
+  readonly #deletions = new Mutex()
 
   constructor(stores: Stores, catalog: Catalog, topics: Topics) {
     this.#stores = stores
@@ -55,11 +60,15 @@ export class Subscriptions {
     this.#topics = topics
   }
 
-  restore(recordsIn: <T>(prefix: string) => T[]): void {
-    for (const { id, progress } of recordsIn<SubscriptionRecord>(SUBSCRIPTION_PREFIX)) {
+  /** Stores what it corrects, since a log that has grown no longer shows what was wrong. */
+  async restore(recordsIn: <T>(prefix: string) => T[]): Promise<Outcome<void>> {
+    const writes = recordsIn<SubscriptionRecord>(SUBSCRIPTION_PREFIX).map(({ id, progress }) => {
       const log = this.#topics.topic(id.source)?.logs[0]
-      if (log !== undefined) this.#add(id, log, progress)
-    }
+      if (log === undefined) return this.#catalog.write([[keyOf(id), undefined]])
+      const subscription = this.#add(id, log, progress)
+      return subscription.wasAheadOfLog ? subscription.save() : ok(undefined)
+    })
+    return (await Promise.all(writes)).find((written) => !written.ok) ?? ok(undefined)
   }
 
   all(): Subscribed[] {
@@ -82,8 +91,12 @@ export class Subscriptions {
   async ensure(id: SubscriptionId, consumer: string): Promise<Outcome<Subscription>> {
     const log = await this.#ensureLog(id.source)
     if (!log.ok) return log
-    const known = this.find(id)
-    if (known !== undefined) return ok(known)
+    const known = this.#all.get(keyOf(id))
+    if (known !== undefined && !this.#isOrphan(known)) return ok(known.subscription)
+    if (known !== undefined) {
+      const deleted = await this.deleteOrphans()
+      return deleted.ok ? this.ensure(id, consumer) : deleted
+    }
     if (this.#all.size >= SUBSCRIPTIONS_MAX) {
       return refuse('quota-exceeded', `A blueprint has at most ${SUBSCRIPTIONS_MAX} subscriptions.`)
     }
@@ -91,21 +104,28 @@ export class Subscriptions {
     const progress = { next, deadNext: 0, redriveEnd: 0, unacked: [], policy: DEFAULT_POLICY }
     const subscription = this.#add(id, log.value, { ...progress, consumer })
     const saved = await subscription.save()
-    if (!saved.ok) this.#all.delete(keyOf(id))
+    if (!saved.ok && this.find(id) === subscription) this.#all.delete(keyOf(id))
     return saved.ok ? ok(subscription) : saved
   }
 
   /** Deletes subscriptions with their dead letters. */
-  async deleteAll(isMeant: (subscribed: Subscribed) => boolean): Promise<Outcome<void>> {
-    for (const subscribed of this.all().filter(isMeant)) {
-      const deadName = deadNameOf(subscribed)
-      const deleted = this.#topics.topic(deadName) && (await this.#topics.delete(deadName))
-      if (deleted?.ok === false) return deleted
-      this.#all.delete(keyOf(subscribed))
-      const written = await this.#catalog.write([[keyOf(subscribed), undefined]])
-      if (!written.ok) return written
-    }
-    return ok(undefined)
+  deleteAll(isMeant: (subscribed: Subscribed) => boolean): Promise<Outcome<void>> {
+    return this.#deletions.run(async () => {
+      for (const subscribed of this.all().filter(isMeant)) {
+        const deadName = deadNameOf(subscribed)
+        const deleted = this.#topics.topic(deadName) && (await this.#topics.delete(deadName))
+        if (deleted?.ok === false) return deleted
+        this.#all.delete(keyOf(subscribed))
+        const written = await this.#catalog.write([[keyOf(subscribed), undefined]])
+        if (!written.ok) return written
+      }
+      return ok(undefined)
+    })
+  }
+
+  /** Deletes the subscriptions whose log was deleted. */
+  deleteOrphans(): Promise<Outcome<void>> {
+    return this.deleteAll((it) => this.#isOrphan(it))
   }
 
   /** Handles time-outs, and deletes the messages that no subscription needs any more. */
@@ -114,7 +134,7 @@ export class Subscriptions {
     await this.deleteAll((it) => !!it.isTemporary && nowMs - it.subscription.usedMs > TEMPORARY_MS)
     for (const { subscription } of this.all()) await subscription.expire()
     const floors = new Map<string, number>()
-    for (const subscribed of this.all()) {
+    for (const subscribed of this.all().filter((it) => !this.#isOrphan(it))) {
       const { log, dead } = subscribed.subscription.floors
       floors.set(subscribed.source, Math.min(log, floors.get(subscribed.source) ?? log))
       floors.set(deadNameOf(subscribed), dead)
@@ -124,6 +144,10 @@ export class Subscriptions {
       return log !== undefined && offset > log.startOffset ? { log, offset } : []
     })
     await Promise.all(trims.map(({ log, offset }) => log.deleteBefore(offset)))
+  }
+
+  #isOrphan({ source, log }: Subscribed): boolean {
+    return this.#topics.topic(source)?.logs[0] !== log
   }
 
   #ensureLog(source: string): Promise<Outcome<Partition>> {
@@ -144,6 +168,7 @@ export class Subscriptions {
       {
         log,
         timers: this.#stores.timers,
+        readAhead: this.#stores.readAhead,
         replies: this.replies,
         deadLog: () => this.#topics.topic(deadNameOf(id))?.logs[0],
         createDeadLog: async () =>
@@ -154,7 +179,7 @@ export class Subscriptions {
       },
       progress,
     )
-    this.#all.set(key, { ...id, subscription })
+    this.#all.set(key, { ...id, subscription, log })
     return subscription
   }
 }

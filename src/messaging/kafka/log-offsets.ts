@@ -39,16 +39,20 @@ export async function deleteRecords(
   request: Request<'DeleteRecords'>,
 ): Promise<Response<'DeleteRecords'>> {
   const absence = new Absence(broker)
+  const deleteBefore = async (name: string, index: number, offset: number) => {
+    const partition = broker.topic(name)?.partitions[index]
+    if (partition === undefined) return err(await absence.ofPartition(name, index))
+    const owned = broker.checkOwnership(name)
+    if (!owned.ok) return owned
+    return partition.deleteBefore(offset === LATEST ? partition.endOffset : offset)
+  }
   const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
     name,
     partitions: await answerInTurn(partitions, async ({ partitionIndex, offset }) => {
-      const partition = broker.topic(name)?.partitions[partitionIndex]
-      const deleted = await partition?.deleteBefore(
-        offset === LATEST ? partition.endOffset : offset,
-      )
-      if (deleted?.ok) return { partitionIndex, lowWatermark: deleted.value }
-      const refusal = deleted?.error ?? (await absence.ofPartition(name, partitionIndex))
-      return { partitionIndex, lowWatermark: -1, ...failureOf(refusal, ERROR.notLeaderOrFollower) }
+      const deleted = await deleteBefore(name, partitionIndex, offset)
+      if (deleted.ok) return { partitionIndex, lowWatermark: deleted.value }
+      const failure = failureOf(deleted.error, ERROR.notLeaderOrFollower)
+      return { partitionIndex, lowWatermark: -1, ...failure }
     }),
   }))
   return { topics }

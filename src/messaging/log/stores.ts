@@ -1,5 +1,6 @@
 import type { BlobStore, Log, MapSpace, RequestId } from 'aether/slice'
 import type { Clock, MonotonicClock } from '../../base/clock.ts'
+import type { ReadAhead } from '../consumers/read-ahead.ts'
 import type { BlockCache } from './block-cache.ts'
 import type { TailBudget } from './tail-budget.ts'
 
@@ -9,6 +10,7 @@ export type Stores = {
   readonly blobs: BlobStore
   readonly blocks: BlockCache
   readonly tails: TailBudget
+  readonly readAhead: ReadAhead
   readonly clock: Clock
   readonly timers: MonotonicClock
   readonly logger: Log
