@@ -154,7 +154,7 @@ class Consumer {
 
   #extend() {
     const { ackTimeoutMs } = this.#request
-    if (this.#held.size > 0) this.#tell('extend', { receipts: [...this.#held], ackTimeoutMs })
+    if (this.#held.size > 0) void this.#tell('extend', { receipts: [...this.#held], ackTimeoutMs })
   }
 
   /** If this fails, the messages come again after their time-out. */

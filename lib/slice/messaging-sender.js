@@ -36,7 +36,7 @@ export class Sender {
     this.#waitingLength += length
     return new Promise((resolve, reject) => {
       this.#waiting.push({ message, confirm, length, transport, resolve, reject })
-      if (!this.#isSending) this.#drain()
+      if (!this.#isSending) void this.#drain()
     })
   }
 

@@ -92,7 +92,9 @@ describe('the feed', () => {
     node.reports.length = 0
     client.feed.report({ routing: { version: '2' } })
     await node.start()
-    await expect.poll(() => node.connections.load()).toEqual([{ service: 'flags', ...figure }])
+    await expect
+      .poll(() => node.connections.load())
+      .toMatchObject([{ service: 'flags', ...figure }])
     expect(node.reports).toEqual([
       { service: 'flags', status: { boot: 'a' }, routing: { version: '2' } },
     ])

@@ -86,7 +86,12 @@ export const BLOB_MUTANTS: readonly Mutant[] = [
     "if (arrival.hash.digest('hex') !== arrival.digest) return 'unexpected'",
     "if (arrival.hash.digest('hex') === '') return 'unexpected'",
   ),
-  mutant('leave what was found damaged', READER, '    suspect?.(entry)\n', ''),
+  mutant(
+    'leave what was found damaged',
+    READER,
+    '    suspect?.(entry)\n    return copy',
+    '    return copy',
+  ),
   mutant(
     'confirm chunks on the replicas of an outdated row',
     COPIES,

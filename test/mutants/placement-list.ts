@@ -57,8 +57,8 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   mutant(
     'leave a broken version running',
     COORDINATION,
-    'return { desired: restored, good, state, failure: found, failed: known }',
-    "return { desired, good, state: 'failed', failure: found, failed: known }",
+    'return { desired: restored, good, state, failure: found, failed: known, scaled }',
+    "return { desired, good, state: 'failed', failure: found, failed: known, scaled }",
   ),
   mutant(
     'fall silent too late for singletons',

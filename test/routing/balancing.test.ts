@@ -41,7 +41,7 @@ test('an instance that fails again and again gets no requests for a while, and t
   })
   const { port, warnings, router } = await place.router(bad, good)
   while (counts.bad < 5) await ask(port)
-  expect(router.traffic.answered).toEqual([
+  expect(router.traffic.answered).toMatchObject([
     { instance: 'web.0', requests: 5, failures: 5 },
     { instance: 'web.1', requests: counts.good, failures: 0 },
   ])

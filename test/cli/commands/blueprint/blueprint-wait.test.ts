@@ -63,5 +63,5 @@ test('a canary is awaited until it has stayed healthy', () => {
 test('a missing class is explained', () => {
   const log = ['Exception in thread "main" java.lang.NoClassDefFoundError: Lib']
   const failure = { revision: 2, slice: 'web', reason: 'ended with code 1', log }
-  expect(wait(() => ({ state: 'failed', failure })).next).toMatch(/dependencies in its POM/)
+  expect(wait(() => ({ state: 'failed', failure })).next).toMatch(/--classpath pom/)
 })
