@@ -36,7 +36,9 @@ test('more connections than the process may have files keep nobody from the node
       crowd.push(socket)
       await once(socket, 'connect')
     }
-    expect(await put(agent, port, 'second', 1_000_000)).toBe(201)
+    // The crowd may have made the node close the idle connection, which the client learns late.
+    const second = () => put(agent, port, 'second', 1_000_000)
+    expect(await second().catch(second)).toBe(201)
     // All places are taken by those who ask for nothing: the first newcomer gets none, and the next one does.
     const probe = () => fetch(`http://127.0.0.1:${port}/health/live`).then(({ status }) => status)
     expect(await probe().catch(probe)).toBe(200)
