@@ -1,5 +1,7 @@
+import { concurrently } from '../../base/concurrently.ts'
 import { sortVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
+import { Budget, OverBudget } from './budget.ts'
 import { type DeclaredPom, type Licence, parseDeclaredPom } from './declared-pom.ts'
 import { type Dependency, managementKey } from './dependency.ts'
 import { completed, withParent, withProfiles } from './inheritance.ts'
@@ -23,6 +25,8 @@ export type EffectivePom = Gav & {
   /** The direct ones of all scopes, completed by `managed`. */
   readonly dependencies: readonly Dependency[]
   readonly managed: readonly Dependency[]
+  /** The coordinates of all POMs that it is made of: its own, its parents, and BOMs at any depth. */
+  readonly sources: ReadonlySet<string>
   /** Clauses that say what could not be read. The rest is then incomplete. */
   readonly faults: readonly string[]
 }
@@ -33,6 +37,15 @@ const DEPTH_MAX = 20
 /** Spring Boot with Spring Cloud imports a hundred, with those that they import. */
 const IMPORTS_MAX = 1_000
 
+/** Of the BOMs that one POM imports. */
+const READS_AT_ONCE = 16
+
+/** A POM with its active profiles, or why it cannot be read. Undefined when there is none. */
+type Parsed = DeclaredPom | string | undefined
+
+/** What is noted while one POM is built. Its BOMs spend from the same budget. */
+type Build = { readonly budget: Budget; readonly faults: string[]; readonly sources: Set<string> }
+
 /**
  * Builds effective POMs in the steps of Maven 3's model builder. Each POM is read once and then
  * remembered, so an instance serves one request.
@@ -40,7 +53,7 @@ const IMPORTS_MAX = 1_000
 export class EffectivePoms {
   readonly #source: PomSource
   readonly #system: SystemProperties
-  readonly #declared = new Map<string, Promise<DeclaredPom | string | undefined>>()
+  readonly #declared = new Map<string, Promise<{ pom: Parsed; sizeBytes: number }>>()
   readonly #boms = new Map<string, Bom>()
 
   /** Without `system`, no profile for a JDK or an operating system is active. */
@@ -50,21 +63,42 @@ export class EffectivePoms {
   }
 
   /** Undefined when there is no such POM. Rejects only when the source does. */
-  of({ groupId, artifactId, version }: Gav): Promise<EffectivePom | undefined> {
-    return this.#build({ groupId, artifactId, version }, [])
+  async of({ groupId, artifactId, version }: Gav): Promise<EffectivePom | undefined> {
+    const gav = { groupId, artifactId, version }
+    try {
+      return await this.#build(gav, [], new Budget())
+    } catch (cause) {
+      if (!(cause instanceof OverBudget)) throw cause
+      const fault = `${formatGav(gav)} with its parents and BOMs has ${cause.message}`
+      return this.#resolve(gav, fault, [], new Budget())
+    }
   }
 
   /** `importers` are the POMs through whose imports this one was reached. */
-  async #build(gav: Gav, importers: readonly string[]): Promise<EffectivePom | undefined> {
-    const own = await this.#read(gav)
-    if (own === undefined) return undefined
+  async #build(
+    gav: Gav,
+    importers: readonly string[],
+    budget: Budget,
+  ): Promise<EffectivePom | undefined> {
+    const own = await this.#read(gav, budget)
+    return own === undefined ? undefined : this.#resolve(gav, own, importers, budget)
+  }
+
+  async #resolve(
+    gav: Gav,
+    own: DeclaredPom | string,
+    importers: readonly string[],
+    budget: Budget,
+  ): Promise<EffectivePom> {
     const faults = typeof own === 'string' ? [own] : []
-    const pom = typeof own === 'string' ? EMPTY : await this.#inherit(own, faults)
-    const values = new Interpolation(pom, this.#system)
+    const build = { budget, faults, sources: new Set([formatGav(gav)]) }
+    const pom = typeof own === 'string' ? EMPTY : await this.#inherit(own, build)
+    const values = new Interpolation(pom, this.#system, budget)
     const optional = (text: string | undefined) => text && values.text(text)
     const declared = pom.managed.map((each) => values.dependency(each))
-    const imports = declared.filter(isImport).map((each) => values.gav(each))
-    const imported = await this.#import(imports, [...importers, formatGav(gav)], faults)
+    const boms = declared.filter(isImport).map((each) => values.gav(each))
+    const imports = [...new Map(boms.map((each) => [formatGav(each), each])).values()]
+    const imported = await this.#import(imports, [...importers, formatGav(gav)], build)
     const managed =
       imports.length === 0
         ? declared
@@ -93,20 +127,24 @@ export class EffectivePoms {
         managed,
       ),
       managed,
-      faults,
+      sources: build.sources,
+      faults: [...new Set(build.faults)],
     }
   }
 
-  async #inherit(pom: DeclaredPom, faults: string[], depth = 0): Promise<DeclaredPom> {
+  async #inherit(pom: DeclaredPom, build: Build, depth = 0): Promise<DeclaredPom> {
+    const { budget, faults, sources } = build
+    budget.spend('dependencies and properties', entriesIn(pom))
     if (pom.parent === undefined) return pom
     if (depth >= DEPTH_MAX) {
       faults.push(`the parent ${formatGav(pom.parent)} inherits from itself`)
       return pom
     }
     const gav = await this.#newestIn(pom.parent)
-    const parent = (await this.#read(gav)) ?? describeMissing('parent', gav)
+    const parent = (await this.#read(gav, budget)) ?? describeMissing('parent', gav)
     if (typeof parent !== 'string') {
-      return withParent({ ...pom, parent: gav }, await this.#inherit(parent, faults, depth + 1))
+      sources.add(formatGav(gav))
+      return withParent({ ...pom, parent: gav }, await this.#inherit(parent, build, depth + 1))
     }
     faults.push(parent)
     return pom
@@ -124,52 +162,79 @@ export class EffectivePoms {
   async #import(
     imports: readonly Gav[],
     importers: readonly string[],
-    faults: string[],
+    { budget, faults, sources }: Build,
   ): Promise<readonly Dependency[]> {
     if (imports.length > IMPORTS_MAX) {
       faults.push(`${importers.at(-1)} imports more than ${IMPORTS_MAX} BOMs`)
       return []
     }
-    // All are fetched at once, but built in turn, so that each is built once.
-    await Promise.all(imports.map((gav) => this.#read(gav)))
-    const boms: Bom[] = []
-    for (const gav of imports) boms.push(await this.#bom(gav, importers))
-    faults.push(...new Set(boms.flatMap((bom) => bom.faults)))
-    return boms.flatMap((bom) => bom.managed)
+    // Several are fetched at once, but they are built in turn, so that each is built once.
+    await concurrently(imports, READS_AT_ONCE, async (gav) => {
+      await this.#read(gav, budget)
+    })
+    const managed: Dependency[] = []
+    for (const gav of imports) {
+      const bom = await this.#bom(gav, importers, budget)
+      const entries = bom.managed.length + bom.sources.size + bom.faults.length
+      budget.spend('dependencies and properties', entries)
+      for (const each of bom.managed) {
+        budget.spend('characters of text', managementKey(each).length)
+        managed.push(each)
+      }
+      for (const source of bom.sources) sources.add(source)
+      faults.push(...bom.faults)
+    }
+    return managed
   }
 
-  async #bom(gav: Gav, importers: readonly string[]): Promise<Bom> {
+  async #bom(gav: Gav, importers: readonly string[], budget: Budget): Promise<Bom> {
     const name = formatGav(gav)
     if (importers.includes(name) || importers.length > DEPTH_MAX) {
-      return { managed: [], faults: [`the BOM ${name} imports itself`] }
+      return faultyBom(`the BOM ${name} imports itself`)
     }
-    const bom = this.#boms.get(name) ??
-      (await this.#build(gav, importers)) ?? { managed: [], faults: [describeMissing('BOM', gav)] }
+    const bom =
+      this.#boms.get(name) ??
+      (await this.#build(gav, importers, budget)) ??
+      faultyBom(describeMissing('BOM', gav))
     this.#boms.set(name, bom)
     return bom
   }
 
-  /** The POM with its active profiles, or why it cannot be read. */
-  #read(gav: Gav): Promise<DeclaredPom | string | undefined> {
+  async #read(gav: Gav, budget: Budget): Promise<Parsed> {
     const name = formatGav(gav)
-    const known = this.#declared.get(name) ?? this.#parse(gav)
+    const known = this.#declared.get(name) ?? this.#fetch(gav)
     this.#declared.set(name, known)
-    return known
+    const { pom, sizeBytes } = await known
+    budget.spendOnPom(name, sizeBytes)
+    return pom
   }
 
-  async #parse(gav: Gav): Promise<DeclaredPom | string | undefined> {
+  async #fetch(gav: Gav): Promise<{ pom: Parsed; sizeBytes: number }> {
     const name = formatGav(gav)
-    if (!isValidGav(gav)) return describeInvalid(name)
+    if (!isValidGav(gav)) return { pom: describeInvalid(name), sizeBytes: 0 }
     const found = await this.#source.pom(gav)
-    if (found === undefined) return undefined
-    if ('reason' in found) return `${name} is refused: ${found.reason}`
-    const pom = parseDeclaredPom(found)
-    if (pom.ok) return withProfiles(pom.value, this.#system)
-    return `the POM of ${name} cannot be read: ${pom.error.detail.replace(/\.$/, '')}`
+    if (found === undefined || 'reason' in found) {
+      return { pom: found && `${name} is refused: ${found.reason}`, sizeBytes: 0 }
+    }
+    const parsed = parseDeclaredPom(found)
+    const pom = parsed.ok
+      ? withProfiles(parsed.value, this.#system)
+      : `the POM of ${name} cannot be read: ${parsed.error.detail.replace(/\.$/, '')}`
+    return { pom, sizeBytes: found.length }
   }
 }
 
-type Bom = Pick<EffectivePom, 'managed' | 'faults'>
+type Bom = Pick<EffectivePom, 'managed' | 'sources' | 'faults'>
+
+function faultyBom(fault: string): Bom {
+  return { managed: [], sources: new Set(), faults: [fault] }
+}
+
+function entriesIn({ properties, licences, dependencies, managed }: DeclaredPom): number {
+  const all = [...dependencies, ...managed]
+  const exclusions = all.reduce((sum, each) => sum + each.exclusions.length, 0)
+  return properties.size + licences.length + all.length + exclusions
+}
 
 function describeMissing(role: string, gav: Gav): string {
   return `no repository has the ${role} ${formatGav(gav)}`

@@ -1,3 +1,4 @@
+import type { Budget } from './budget.ts'
 import type { DeclaredDependency, DeclaredPom } from './declared-pom.ts'
 import type { Dependency } from './dependency.ts'
 import type { Gav } from './pom-source.ts'
@@ -16,15 +17,17 @@ const DEPTH_MAX = 50
 export class Interpolation {
   readonly #pom: DeclaredPom
   readonly #system: SystemProperties
+  readonly #budget: Budget
   /** The values of `project.…`, without that prefix. */
   readonly #model: ReadonlyMap<string, string | undefined>
   readonly #values = new Map<string, string | undefined>()
   #depth = 0
 
-  constructor(pom: DeclaredPom, system: SystemProperties) {
+  constructor(pom: DeclaredPom, system: SystemProperties, budget: Budget) {
     const { coordinates, parent, packaging = 'jar', name, description, url } = pom
     this.#pom = pom
     this.#system = system
+    this.#budget = budget
     this.#model = new Map(
       Object.entries({
         groupId: coordinates.groupId || parent?.groupId,
@@ -42,12 +45,15 @@ export class Interpolation {
   }
 
   text(written: string): string {
+    this.#budget.spend('characters of text', written.length)
     if (!written.includes('${')) return written
     let length = written.length
     return written.replace(/\$\{([^${}]+)\}/g, (expression, name: string) => {
       const value = this.#valueOf(name) ?? expression
       length += value.length
-      return length > TEXT_LENGTH_MAX ? expression : value
+      if (length > TEXT_LENGTH_MAX) return expression
+      this.#budget.spend('characters of text', value.length)
+      return value
     })
   }
 

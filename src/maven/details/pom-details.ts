@@ -13,6 +13,9 @@ import { blockOnVersion, readVersions } from './stored-versions.ts'
 /** More than any real POM has. Each is looked up. */
 const DEPENDENCIES_MAX = 1_000
 
+/** The POMs of bundles that list those of all their parts have a few dozen. */
+const LICENCES_MAX = 100
+
 /** Builds wait behind no more lookups than these. */
 const LOOKUPS_AT_ONCE = 16
 
@@ -45,7 +48,7 @@ export async function describePom(
     description: proseOf(pom.description),
     url: webUrlOf(pom.url),
     scmUrl: webUrlOf(pom.scmUrl),
-    licenses: pom.licences.map(({ name, url }) => ({
+    licenses: pom.licences.slice(0, LICENCES_MAX).map(({ name, url }) => ({
       name: proseOf(name ?? url) ?? 'unnamed',
       url: webUrlOf(url),
     })),
@@ -80,10 +83,14 @@ async function lookUp(
   })
 }
 
-function problemOf({ faults, dependencies }: EffectivePom): string | undefined {
-  const isCut = dependencies.length > DEPENDENCIES_MAX
-  const cut = `only the first ${DEPENDENCIES_MAX} dependencies are shown`
-  const clauses = isCut ? [cut, ...faults] : faults
+function problemOf({ faults, dependencies, licences }: EffectivePom): string | undefined {
+  const cut = (all: readonly unknown[], countMax: number, what: string) =>
+    all.length > countMax ? [`only the first ${countMax} ${what} are shown`] : []
+  const clauses = [
+    ...cut(dependencies, DEPENDENCIES_MAX, 'dependencies'),
+    ...cut(licences, LICENCES_MAX, 'licences'),
+    ...faults,
+  ]
   return clauses.length === 0 ? undefined : proseOf(`This is incomplete: ${clauses.join('; ')}.`)
 }
 

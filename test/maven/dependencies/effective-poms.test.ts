@@ -129,3 +129,35 @@ test('reads a damaged POM as far as it can, and never throws', async () => {
     }),
   )
 })
+
+test('imports a BOM once, and names all POMs that have a part in the result', async () => {
+  const pom = await effective({
+    'g:app:1': { imports: Array(1_001).fill('g:bom:1'), dependencies: ['g:a'] },
+    'g:bom:1': { parent: 'g:parent:1', imports: ['g:inner:1'] },
+    'g:parent:1': {},
+    'g:inner:1': { managed: ['g:a:2'] },
+  })
+  expect([...pom.imports, ...pom.dependencies].map(formatGav)).toEqual(['g:bom:1', 'g:a:2'])
+  expect([...pom.sources]).toEqual(['g:app:1', 'g:bom:1', 'g:parent:1', 'g:inner:1'])
+})
+
+const many = (count: number, each: (at: number) => unknown) =>
+  Array.from({ length: count }, (_, at) => each(at))
+
+test.each([
+  ['bytes of POMs', 100, 'x'.repeat(3_000_000)],
+  ['dependencies and properties', 600, { imports: ['g:long:1'] }],
+  ['characters of text', 10, { parent: 'g:wordy:1' }],
+])('gives up on BOMs with too many %s', async (unit, count, bom) => {
+  const imports = many(count, (at) => `g:bom${at}:1`)
+  const { faults } = await effective({
+    'g:app:1': { imports },
+    ...Object.fromEntries(imports.map((name) => [name, bom])),
+    'g:long:1': { managed: many(1_000, (at) => `g:a${at}:1`) },
+    'g:wordy:1': {
+      properties: { v: 'x'.repeat(9_000) },
+      managed: many(1_000, (at) => `g:a${at}:\${v}`),
+    },
+  })
+  expect(faults).toEqual([expect.stringMatching(`^g:app:1 .* more than \\d+ ${unit}$`)])
+})
