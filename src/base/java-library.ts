@@ -7,6 +7,9 @@ export const JAVA_LIBRARY = {
   javaLeast: 17,
 } as const
 
+/** Where a node deploys it, and under which name. */
+export const LIBRARY_DEPLOY = { repository: 'releases', publisher: 'aether' } as const
+
 /** The names of its files, in the order of a deploy: a version is complete with its POM. */
 export function libraryFileNames(version: string) {
   const name = `${JAVA_LIBRARY.artifactId}-${version}`

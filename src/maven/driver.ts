@@ -144,7 +144,7 @@ export const slice = defineSlice({
       uploadBytesMax,
     })
     const { javaLibrary: library } = context
-    const bundled = library && new BundledLibrary({ library, repositories, store, deployer })
+    const bundled = library && new BundledLibrary({ library, repositories, store, deployer, audit })
     const reader = new Reader({ store, tree, facts, proxies, blocks, bundled })
     service = new ArtifactService({ repositories, reader, deployer, store, tree })
     jsonService = new JsonService(service, repositories)

@@ -2,14 +2,21 @@ import {
   BUILT_WITHOUT_JDK,
   JAVA_LIBRARY,
   type JavaLibrary,
+  LIBRARY_DEPLOY,
   libraryFileNames,
 } from '../../base/java-library.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
+import type { AuditRecorder } from '../../slice/index.ts'
 import { renderMetadata } from '../metadata/metadata-xml.ts'
 import { METADATA_FILE } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import type { HostedRepository, Repositories } from '../repositories/repository.ts'
+import {
+  type HostedRepository,
+  hostedOf,
+  type Repositories,
+  type Repository,
+} from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Deployer } from './deployer.ts'
 
@@ -18,14 +25,16 @@ export type BundledLibraryParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
   readonly deployer: Deployer
+  readonly audit: AuditRecorder
 }
 
-const REPOSITORY = 'releases'
+const { repository: REPOSITORY, publisher } = LIBRARY_DEPLOY
 const { groupId, artifactId, directory } = JAVA_LIBRARY
 
 /**
  * Deploys the Java library that came with the node to `releases`, when somebody first asks for it.
  * From then on it is an artifact like any other, so builds keep their version after an upgrade.
+ * If the node's own version is deleted, the next request deploys it again.
  */
 export class BundledLibrary {
   readonly #parts: BundledLibraryParts
@@ -35,11 +44,13 @@ export class BundledLibrary {
     this.#parts = parts
   }
 
-  /** Whether a path is the list of its versions, or a file of this version. */
-  has(path: string): boolean {
+  /** Whether a request is for the list of its versions or one of its files, where they are stored. */
+  has(repository: Repository, path: string): boolean {
     if (!path.startsWith(directory)) return false
-    const rest = path.slice(directory.length)
-    return rest === `/${METADATA_FILE}` || rest.startsWith(`/${this.#parts.library.version}/`)
+    if (!hostedOf(repository).some(({ name }) => name === REPOSITORY)) return false
+    const { version } = this.#parts.library
+    const files = Object.values(libraryFileNames(version)).map((name) => `${version}/${name}`)
+    return [METADATA_FILE, ...files].some((file) => path === `${directory}/${file}`)
   }
 
   /** Stores the files that are missing. `not-found` when the node has none itself. */
@@ -62,6 +73,7 @@ export class BundledLibrary {
       if (bytes === undefined) return err(refusal('not-found', BUILT_WITHOUT_JDK))
       const stored = await this.#deploy(repository.value, path, bytes)
       if (!stored.ok) return stored
+      if (!isChanged) await this.#audit()
       isChanged = true
     }
     if (!isChanged) return ok(undefined)
@@ -71,12 +83,21 @@ export class BundledLibrary {
     return this.#deploy(repository.value, `${directory}/${METADATA_FILE}`, metadata)
   }
 
+  #audit(): Promise<void> {
+    return this.#parts.audit.record({
+      by: publisher,
+      action: 'deploy',
+      subject: `${REPOSITORY}/${directory}/${this.#parts.library.version}`,
+      detail: 'the Java library of this node was asked for, and was missing',
+    })
+  }
+
   async #deploy(
     repository: HostedRepository,
     path: string,
     bytes: Uint8Array,
   ): Promise<Result<void, Refusal>> {
-    const request = { repository, path, sizeBytes: bytes.length, publisher: 'aether' }
+    const request = { repository, path, sizeBytes: bytes.length, publisher }
     const upload = await this.#parts.deployer.begin(request)
     const stored = upload.ok ? await upload.value.receive(once(bytes)) : upload
     return stored.ok ? ok(undefined) : stored

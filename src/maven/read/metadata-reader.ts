@@ -53,7 +53,7 @@ export class MetadataReader {
     const blocked = this.#parts.blocks.check(layout)
     if (blocked !== undefined) return err(blocked)
     // What is there is listed, also when this fails.
-    if (this.#parts.bundled?.has(layout.path)) await this.#parts.bundled.supply()
+    if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.supply()
     if (level.kind === 'version') {
       const others = (await this.#parts.proxies?.builds(repository, layout, level)) ?? ok([])
       if (!others.ok) return others
@@ -71,7 +71,7 @@ export class MetadataReader {
     artifact: { readonly groupId: string; readonly artifactId: string },
   ): Promise<Result<readonly string[], Refusal>> {
     const directory = `${artifact.groupId.replaceAll('.', '/')}/${artifact.artifactId}`
-    if (this.#parts.bundled?.has(`${directory}/${METADATA_FILE}`))
+    if (this.#parts.bundled?.has(repository, `${directory}/${METADATA_FILE}`))
       await this.#parts.bundled.supply()
     const parts: Metadata[] = []
     for (const member of hostedOf(repository)) {

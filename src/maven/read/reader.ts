@@ -97,7 +97,7 @@ export class Reader {
     const blocked = this.#parts.blocks.check(layout)
     if (blocked !== undefined) return err(blocked)
     const { proxies, bundled } = this.#parts
-    const supplied = bundled?.has(layout.path) ? await bundled.supply() : undefined
+    const supplied = bundled?.has(repository, layout.path) ? await bundled.supply() : undefined
     const found = await this.#search(repository, layout)
     if (!found.ok) return found
     if ('place' in found.value) {

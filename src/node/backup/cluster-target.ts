@@ -9,8 +9,10 @@ import {
   type RestoreEnd,
   type RestoreTarget,
 } from '../../backup/index.ts'
+import { text } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
 import type { Digest, PartitionId } from '../../base/ids.ts'
+import { JAVA_LIBRARY, LIBRARY_DEPLOY } from '../../base/java-library.ts'
 import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
 import { LAST_USE_SPACE } from '../access/last-use.ts'
@@ -153,9 +155,21 @@ export class ClusterTarget implements RestoreTarget {
   }
 }
 
-/** A new cluster stores its bundled services in the repository `infra`, and keeps an audit log. */
-function isWrittenByNodes({ space, partitionKey }: Entry): boolean {
-  if (space === 'artifacts') return partitionKey.startsWith('infra/')
-  if (space === LAST_USE_SPACE) return true
+/**
+ * A new cluster stores its bundled services in the repository `infra` and the Java library in
+ * `releases`, counts downloads of that, and keeps an audit log.
+ */
+function isWrittenByNodes(entry: Entry): boolean {
+  const { space, partitionKey } = entry
+  if (space === 'artifacts') return partitionKey.startsWith('infra/') || isOfBundledLibrary(entry)
+  if (space === LAST_USE_SPACE || space === 'downloads') return true
   return space === 'audit' || (space === 'platform' && partitionKey.startsWith('audit '))
+}
+
+/** Keys with a colon are bodies, marks and trash. The others are the records of files. */
+function isOfBundledLibrary({ partitionKey, sortKey, value }: Entry): boolean {
+  if (partitionKey !== `${LIBRARY_DEPLOY.repository}/${JAVA_LIBRARY.directory}`) return false
+  if (sortKey.includes(':')) return true
+  const { publisher } = JSON.parse(text(value)) as { readonly publisher?: string }
+  return publisher === LIBRARY_DEPLOY.publisher
 }
