@@ -28,6 +28,7 @@ import { sendBadge } from './http/badge.http.ts'
 import type { NexusSearchParts } from './http/component-search.http.ts'
 import { JarContentsHttp } from './http/jar-contents.http.ts'
 import { refuse } from './http/problem.http.ts'
+import { JarReader } from './jar/stored-jar.ts'
 import { Tickets } from './jar/tickets.ts'
 import type { Refusal } from './model/refusal.ts'
 import type { Reader } from './read/reader.ts'
@@ -59,7 +60,7 @@ export class ArtifactCatalog {
   readonly search: SearchParts
   readonly details: DetailsParts
   readonly nexus: NexusSearchParts
-  readonly #parts: CatalogParts
+  readonly #parts: CatalogParts & { readonly jars: JarReader }
 
   constructor(parts: CatalogParts) {
     const { context, store, repositories, blocks, sleep } = parts
@@ -69,8 +70,8 @@ export class ArtifactCatalog {
       newKey: () => randomBytes(32).toString('hex'),
       nowMs: () => store.nowMs(),
     })
-    this.#parts = parts
-    this.index = new SearchIndex({ ...parts, space, log: context.log, isLoaded })
+    this.#parts = { ...parts, jars: new JarReader(store, sleep) }
+    this.index = new SearchIndex({ ...this.#parts, space, log: context.log, isLoaded })
     const refresh = () => this.index.refresh()
     this.search = { store, space, blocks, refresh, catalog: new Catalog(space, sleep) }
     this.details = { store, blocks, tickets, hosting: context.hosting }

@@ -144,6 +144,22 @@ test('a limited reader finds nothing of other groups', async () => {
   expect((await read(shop, '/service/rest/v1/search', { sha1 })).items).toEqual([])
 })
 
+test('a limited reader learns nothing from a parent that it may not read', async () => {
+  const parent = 'org.hidden:base:1'
+  const more = '<properties><password>sesame</password></properties>'
+  await publish(admin, parent, { more, needs: ['org.hidden:tool:7'] })
+  const child = 'com.acme.shop.spy:probe:1'
+  await publish(admin, child, { parent, more: '<description>${password}</description>' })
+  expect(await found(shop, 'probe')).toEqual([child])
+  expect(await found(shop, 'sesame')).toEqual([])
+  for (const query of [{}, { version: '7' }]) {
+    const path = 'artifacts/org.hidden:tool/dependents'
+    expect((await read(shop, path, query)).dependents).toEqual([])
+    expect((await read(admin, path, query)).dependents).toHaveLength(2)
+  }
+  await admin.ok(`delete ${child}`)
+})
+
 test('blocked versions are marked in the API, and left out where tools choose', async () => {
   await publish(admin, 'org.risky:lib:1')
   const bad = await publish(admin, 'org.risky:lib:2')
@@ -202,6 +218,13 @@ describe('details', () => {
     await publish(admin, 'org.orphan:child:1', { parent: 'org.orphan:gone:1' })
     const { problem } = await read(admin, 'artifacts/org.orphan:child/versions/1/pom')
     expect(problem).toContain('org.orphan:gone:1')
+  })
+
+  test('show no more than a hundred licences', async () => {
+    const more = `<licenses>${'<license><name>MIT</name></license>'.repeat(101)}</licenses>`
+    await publish(admin, 'org.legal:terms:1', { more })
+    const { licenses, problem } = await read(admin, 'artifacts/org.legal:terms/versions/1/pom')
+    expect([licenses.length, problem]).toEqual([100, expect.stringContaining('100 licences')])
   })
 
   test('list who depends on an artifact now, or on one version ever', async () => {
@@ -268,6 +291,18 @@ describe('the contents of jars', () => {
     expect(source.headers.get('Content-Type')).toMatch(/^text\/plain/)
     await expect.poll(() => server.output.stderr).toContain('/~/x.html')
     expect(server.output.stderr).not.toContain(javadocPath)
+  })
+
+  test('are kept from other sites when credentials have opened them', async () => {
+    const POLICY = 'Cross-Origin-Resource-Policy'
+    const path = '/javadoc/com.acme.shop/cart/1.10/index.html'
+    for (const each of [path, '/sources/com.acme.shop/cart/1.10/']) {
+      expect((await shop.get(each)).headers.get(POLICY)).toBe('same-origin')
+    }
+    const headers = { Authorization: `Bearer ${server.token}`, 'Upgrade-Insecure-Requests': '1' }
+    const page = await fetch(server.url + path, { headers })
+    expect([page.url, await page.text()]).toEqual([expect.stringContaining('/~'), '<h1>Cart</h1>'])
+    expect(page.headers.get(POLICY)).toBeNull()
   })
 
   test('need credentials without the ticket of that very jar', async () => {

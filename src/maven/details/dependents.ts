@@ -8,6 +8,7 @@ import { parseArtifactSelector } from '../model/selector.ts'
 import { compareVersions } from '../model/version.ts'
 import { dependencyTerm, type Posting, postingsOf } from '../search/index-store.ts'
 import type { SearchParts } from '../search/search.ts'
+import { placesIn } from '../search/version-terms.ts'
 import { parseArtifact } from './artifact-details.ts'
 import { FOREIGN_CURSOR, type Paging } from './paging.ts'
 import { idsOf, type Scope } from './scope.ts'
@@ -42,7 +43,8 @@ export async function listDependents(
   for await (const posting of postingsOf(parts.space, prefix, after && prefix + after + BEHIND)) {
     if (!posting.ok) return posting
     if (!scope.sees(posting.value)) continue
-    const { home, repository, detail } = posting.value
+    const { home, repository, detail, value } = posting.value
+    if (!placesIn(value).every((place) => scope.principal.may('read', place))) continue
     const key = `${home}:${repository}`
     const known = highest.get(key)
     if (known === undefined && highest.size === limit) {
@@ -67,7 +69,7 @@ async function dependentOf(
   wanted: string | undefined,
 ): Promise<Result<Dependent | undefined, Refusal>> {
   const { home, repository, detail, value } = posting
-  const [scope = '', version = detail, requires = wanted] = value.split(':')
+  const [, scope = '', version = detail, requires = wanted] = value.split(':')
   const files = await readVersion(store, posting, version)
   if (!files.ok) return files
   if (files.value.length === 0) return ok(undefined)

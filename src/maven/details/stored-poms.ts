@@ -1,23 +1,39 @@
 /** The POMs that this server has. No upstream is asked. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type EffectivePom, EffectivePoms } from '../dependencies/effective-poms.ts'
+import { formatGav } from '../dependencies/pom-source.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom } from '../model/pom.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'
+import type { ArtifactKey } from '../search/index-store.ts'
 import { bytesOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { homeOf, idsOf } from './scope.ts'
 import { fileOfKind, readVersion } from './stored-versions.ts'
 
+/** Where a POM is stored, as far as the right to read it depends on that. */
+export type PomPlace = { readonly repository: string; readonly groupId: string }
+
+/** With the places of all POMs that it is made of. */
+export type PlacedPom = EffectivePom & { readonly places: readonly PomPlace[] }
+
 /** Remembers the POMs that it has read, and its failures. */
 export class StoredPoms {
   readonly #store: ArtifactStore
   readonly #repositoriesOf: (home: string) => readonly string[]
+  /** By coordinates. */
+  readonly #places = new Map<string, PomPlace>()
   readonly #effective = new EffectivePoms({
     pom: async (gav) => {
-      const bytes = await this.#read(homeOf(gav), baseVersionOf(gav.version))
-      if (!bytes.ok) throw new StoreFailure(bytes.error)
-      return bytes.value
+      const home = homeOf(gav)
+      for (const repository of this.#repositoriesOf(home)) {
+        const bytes = await this.#read({ repository, home }, baseVersionOf(gav.version))
+        if (!bytes.ok) throw new StoreFailure(bytes.error)
+        if (bytes.value === undefined) continue
+        this.#places.set(formatGav(gav), { repository, groupId: idsOf(home).groupId })
+        return bytes.value
+      }
+      return undefined
     },
   })
 
@@ -28,12 +44,11 @@ export class StoredPoms {
   }
 
   /** With its parents and BOMs, as far as they are here. */
-  async effective(
-    home: string,
-    version: string,
-  ): Promise<Result<EffectivePom | undefined, Refusal>> {
+  async effective(home: string, version: string): Promise<Result<PlacedPom | undefined, Refusal>> {
     try {
-      return ok(await this.#effective.of({ ...idsOf(home), version }))
+      const pom = await this.#effective.of({ ...idsOf(home), version })
+      const places = [...(pom?.sources ?? [])].flatMap((name) => this.#places.get(name) ?? [])
+      return ok(pom && { ...pom, places })
     } catch (cause) {
       if (cause instanceof StoreFailure) return err(cause.refusal)
       throw cause
@@ -42,10 +57,10 @@ export class StoredPoms {
 
   /** What the POM itself says, without texts that are made of properties. */
   async declared(
-    home: string,
+    key: ArtifactKey,
     version: string,
   ): Promise<Result<Pick<PomFacts, 'name' | 'description'> | undefined, Refusal>> {
-    const bytes = await this.#read(home, version)
+    const bytes = await this.#read(key, version)
     if (!bytes.ok) return bytes
     const pom = bytes.value && parsePom(bytes.value)
     if (!pom?.ok) return ok(undefined)
@@ -53,17 +68,14 @@ export class StoredPoms {
     return ok({ name: literal(pom.value.name), description: literal(pom.value.description) })
   }
 
-  async #read(home: string, version: string): Promise<Result<Uint8Array | undefined, Refusal>> {
-    for (const repository of this.#repositoriesOf(home)) {
-      const files = await readVersion(this.#store, { repository, home }, version)
-      if (!files.ok) return files
-      const pom = fileOfKind(files.value, 'pom')
-      if (pom === undefined || pom.stored.record.sizeBytes > POM_BYTES_MAX) continue
-      const source = await this.#store.sourceOf(pom.place, pom.stored)
-      const bytes = source.ok ? await bytesOf(this.#store.blobs, source.value) : source
-      if (bytes.ok || bytes.error.kind !== 'corrupt') return bytes
-    }
-    return ok(undefined)
+  async #read(key: ArtifactKey, version: string): Promise<Result<Uint8Array | undefined, Refusal>> {
+    const files = await readVersion(this.#store, key, version)
+    if (!files.ok) return files
+    const pom = fileOfKind(files.value, 'pom')
+    if (pom === undefined || pom.stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
+    const source = await this.#store.sourceOf(pom.place, pom.stored)
+    const bytes = source.ok ? await bytesOf(this.#store.blobs, source.value) : source
+    return bytes.ok || bytes.error.kind !== 'corrupt' ? bytes : ok(undefined)
   }
 }
 

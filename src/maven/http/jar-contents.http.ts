@@ -5,6 +5,7 @@ import { needsCredentials } from '../access/readable.ts'
 import { homeOf, scopeOf } from '../details/scope.ts'
 import { latestOf } from '../details/stored-versions.ts'
 import { OpenJars } from '../jar/open-jars.ts'
+import type { JarReader } from '../jar/stored-jar.ts'
 import { contentsPath, type JarName, TICKET, type Tickets } from '../jar/tickets.ts'
 import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
@@ -20,6 +21,7 @@ export type JarContentsParts = {
   readonly repositories: Repositories
   readonly reader: Reader
   readonly store: ArtifactStore
+  readonly jars: JarReader
   readonly tickets: Tickets
   readonly sleep: (ms: number) => Promise<void>
 }
@@ -43,7 +45,7 @@ export class JarContentsHttp {
 
   constructor(parts: JarContentsParts) {
     this.#parts = parts
-    this.#jars = new OpenJars(parts.store, parts.sleep)
+    this.#jars = new OpenJars(parts.jars, parts.sleep)
   }
 
   /** Answers, or returns why not. The jar is read like any file: blocks apply, and proxies fetch. */
@@ -55,6 +57,10 @@ export class JarContentsHttp {
     const { jar, ticket, entry } = target.value
     const granted = ticket === undefined ? ok(undefined) : await tickets.verify(jar, ticket)
     if (!granted.ok) return granted.error
+    const usesCredentials = granted.value === undefined && !principal.isAnonymous
+    // Otherwise another site could load a script of the jar with the credentials that a browser
+    // remembers. Sandboxed pages count as another site too, so they are opened with a ticket.
+    if (usesCredentials) exchange.response.setHeader('Cross-Origin-Resource-Policy', 'same-origin')
     const repository =
       granted.value === undefined ? this.#readable(exchange, jar) : repositories.find(granted.value)
     if (!repository.ok) return repository.error
@@ -66,8 +72,7 @@ export class JarContentsHttp {
       const isHidden = !granted.value && this.#hidesMembers(exchange, repository.value)
       return isHidden && file.error.kind === 'not-found' ? forbidden() : file.error
     }
-    const isBrowser = request.headers['sec-fetch-mode'] === 'navigate'
-    if (granted.value === undefined && isBrowser && !principal.isAnonymous) {
+    if (usesCredentials && isNavigation(exchange)) {
       const [name = ''] = file.value.place.partitionKey.split('/')
       const issued = await tickets.issue(jar, name)
       return issued.ok
@@ -118,6 +123,11 @@ export class JarContentsHttp {
     if (this.#hidesMembers(exchange, repository)) return forbidden()
     return refusal('not-found', `No hosted repository has ${jar.groupId}:${jar.artifactId}.`)
   }
+}
+
+/** Whether a browser opens a page. Over plain HTTP it sends only the second header. */
+function isNavigation({ request: { headers } }: Exchange): boolean {
+  return headers['sec-fetch-mode'] === 'navigate' || headers['upgrade-insecure-requests'] === '1'
 }
 
 function redirect({ response }: Exchange, target: Target): undefined {

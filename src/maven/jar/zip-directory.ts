@@ -43,11 +43,10 @@ export function locateDirectory(tail: Uint8Array, sizeBytes: number): DirectoryP
   return undefined
 }
 
-/** The files by name, up to the first record that is damaged. */
-export function parseDirectory(bytes: Uint8Array, prefix: number): Map<string, ZipEntry> {
+/** The files with their names, up to the first record that is damaged. */
+export function* parseDirectory(bytes: Uint8Array, prefix: number): Generator<[string, ZipEntry]> {
   const view = viewOf(bytes)
   const decoder = new TextDecoder('utf-8')
-  const entries = new Map<string, ZipEntry>()
   let at = 0
   while (at + ENTRY.bytes <= bytes.length && view.getUint32(at, true) === ENTRY.signature) {
     const extra = at + ENTRY.bytes + view.getUint16(at + 28, true)
@@ -61,10 +60,9 @@ export function parseDirectory(bytes: Uint8Array, prefix: number): Map<string, Z
     )
     const method = methodOf(view.getUint16(at + 8, true), view.getUint16(at + 10, true))
     const entry = { offset: offset + prefix, storedBytes, sizeBytes, method }
-    if (!name.endsWith('/')) entries.set(name, entry)
+    if (!name.endsWith('/')) yield [name, entry]
     at = comment + view.getUint16(at + 32, true)
   }
-  return entries
 }
 
 /** How far an entry's data lies behind its local header; undefined when this is none. */

@@ -1,9 +1,9 @@
 /** Makes the index of one artifact agree with its records. */
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { EffectivePom } from '../dependencies/effective-poms.ts'
-import type { StoredPoms } from '../details/stored-poms.ts'
+import type { PlacedPom, StoredPoms } from '../details/stored-poms.ts'
 import { filesOf, latestOf } from '../details/stored-versions.ts'
+import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { decodeRecord, isQuarantined } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
@@ -38,6 +38,7 @@ export type UpdateParts = WriterParts & {
   /** Classes and dependencies are indexed only for hosted repositories. */
   readonly isHosted: boolean
   readonly poms: StoredPoms
+  readonly jars: JarReader
 }
 
 type Summary = {
@@ -142,12 +143,15 @@ class ArtifactUpdate {
       bytes: records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       updatedMs: records.reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
       ...(isPartial && { isPartial }),
-      terms: version === LOOSE ? [] : [...checksumTerms(records), ...dependencyTerms(pom.value)],
+      terms:
+        version === LOOSE
+          ? []
+          : [...checksumTerms(records), ...dependencyTerms(this.#key, pom.value)],
     }
     return this.#replace(version, entry, entries)
   }
 
-  async #pomOf(version: string): Promise<Result<EffectivePom | undefined, Refusal>> {
+  async #pomOf(version: string): Promise<Result<PlacedPom | undefined, Refusal>> {
     const { isHosted, poms } = this.#parts
     return isHosted && version !== LOOSE ? poms.effective(this.#key.home, version) : ok(undefined)
   }
@@ -194,12 +198,13 @@ class ArtifactUpdate {
     const latest = latestOf(versions) ?? LOOSE
     const pom = await this.#pomOf(latest)
     if (!pom.ok) return pom
-    const isDescribed = pom.value !== undefined || latest === LOOSE
-    const about = isDescribed ? pom : await this.#parts.poms.declared(this.#key.home, latest)
+    // All who may read the artifact see its name and description, so no parent has a part in them.
+    const about =
+      latest === LOOSE ? ok(undefined) : await this.#parts.poms.declared(this.#key, latest)
     if (!about.ok) return about
     const classes = (await this.#classes?.operations(versions, this.#isRebuilt)) ?? ok([])
     if (!classes.ok) return classes
-    const terms = { before: this.#writer.terms, after: latestDependencyTerms(pom.value) }
+    const terms = { before: this.#writer.terms, after: latestDependencyTerms(this.#key, pom.value) }
     const operations: MapOperation[] = postingChanges(this.#key, '', terms, this.#isRebuilt)
     const added = await this.#writer.add([...operations, ...classes.value])
     if (!added.ok) return added

@@ -21,9 +21,12 @@ const TOP_LEVEL_CLASS = /^([\p{L}\d_/]{1,254}[\p{L}\d_])\.class$/u
 
 /** The top-level classes among the entries of a jar. */
 export function classesIn(entryNames: Iterable<string>): string[] {
-  return [...entryNames].flatMap((name) => {
-    return TOP_LEVEL_CLASS.exec(name.replace(CLASS_ROOT, ''))?.[1]?.replaceAll('/', '.') ?? []
-  })
+  const classes: string[] = []
+  for (const name of entryNames) {
+    const path = TOP_LEVEL_CLASS.exec(name.replace(CLASS_ROOT, ''))?.[1]
+    if (path !== undefined && classes.push(path.replaceAll('/', '.')) === CLASSES_MAX) break
+  }
+  return classes
 }
 
 export function simpleNameOf(className: string): string {

@@ -2,7 +2,7 @@
 import type { MapOperation, MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { newestBuild, readVersion, type VersionFile } from '../details/stored-versions.ts'
-import { readJar } from '../jar/stored-jar.ts'
+import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -24,25 +24,28 @@ const OLDER_VERSIONS_MAX = 20
 
 const NO_VALUE = new Uint8Array()
 
+type ClassParts = {
+  readonly store: ArtifactStore
+  readonly space: MapSpace
+  readonly jars: JarReader
+}
+
 export class ClassUpdate {
-  readonly #store: ArtifactStore
+  readonly #parts: ClassParts
   readonly #key: ArtifactKey
   readonly #before: ClassList
   /** The classes of the versions that were read. */
   readonly #found: ClassList = new Map()
   readonly #read = new Set<string>()
 
-  static async open(
-    { store, space }: { readonly store: ArtifactStore; readonly space: MapSpace },
-    key: ArtifactKey,
-  ): Promise<Result<ClassUpdate, Refusal>> {
-    const packed = await space.get(bucketOf(key.home), entryKey('classes', key))
+  static async open(parts: ClassParts, key: ArtifactKey): Promise<Result<ClassUpdate, Refusal>> {
+    const packed = await parts.space.get(bucketOf(key.home), entryKey('classes', key))
     if (!packed.ok) return err(storeRefusal(packed.error))
-    return ok(new ClassUpdate(store, key, unpackClasses(packed.value?.value)))
+    return ok(new ClassUpdate(parts, key, unpackClasses(packed.value?.value)))
   }
 
-  private constructor(store: ArtifactStore, key: ArtifactKey, before: ClassList) {
-    this.#store = store
+  private constructor(parts: ClassParts, key: ArtifactKey, before: ClassList) {
+    this.#parts = parts
     this.#key = key
     this.#before = before
   }
@@ -51,7 +54,7 @@ export class ClassUpdate {
   async change(version: string, files: readonly VersionFile[]): Promise<Result<void, Refusal>> {
     this.#read.add(version)
     for (const file of newestBuild(files).filter(hasClasses).slice(0, JARS_PER_VERSION_MAX)) {
-      const jar = await readJar(this.#store, file)
+      const jar = await this.#parts.jars.read(file)
       // What is no jar, or is damaged, has no classes.
       if (!jar.ok && jar.error.kind === 'unavailable') return jar
       if (jar.ok) addClasses(this.#found, version, classesIn(jar.value.entries.keys()))
@@ -69,7 +72,7 @@ export class ClassUpdate {
     const older = sortVersions(versions.filter((version) => !this.#read.has(version)))
     for (const version of older.slice(-OLDER_VERSIONS_MAX).reverse()) {
       if (lost.every((name) => this.#found.has(name))) break
-      const files = await readVersion(this.#store, this.#key, version)
+      const files = await readVersion(this.#parts.store, this.#key, version)
       const changed = files.ok ? await this.change(version, files.value) : files
       if (!changed.ok) return changed
     }

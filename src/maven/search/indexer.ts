@@ -3,6 +3,7 @@ import type { MapOperation } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import { StoredPoms } from '../details/stored-poms.ts'
+import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { type UpdateRequest, updateArtifact } from './artifact-update.ts'
@@ -11,6 +12,7 @@ import { PendingChanges } from './pending-changes.ts'
 
 export type IndexerParts = WriterParts & {
   readonly repositories: Repositories
+  readonly jars: JarReader
   readonly log: Log
   readonly sleep: (ms: number) => Promise<void>
   /** Waits a moment, and resolves with whether the process had other work meanwhile. */
@@ -146,11 +148,14 @@ export class Indexer {
   }
 
   async #attempt(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
-    const { store, space, serverId, repositories, sleep, log } = this.#parts
+    const { store, space, serverId, repositories, jars, sleep, log } = this.#parts
     const isHosted = repositories.hosted().some(({ name }) => name === request.repository)
     for (let attempt = 1; !this.#isClosed; attempt++) {
       const poms = this.#pomsFor(request.repository)
-      const updated = await updateArtifact({ store, space, serverId, isHosted, poms }, request)
+      const updated = await updateArtifact(
+        { store, space, serverId, isHosted, poms, jars },
+        request,
+      )
       if (updated.ok) return updated
       // They remember their failures.
       this.#poms.clear()
@@ -162,7 +167,7 @@ export class Indexer {
     return err(refusal('unavailable', 'This node is stopping.'))
   }
 
-  /** Parents and BOMs may be in any repository. */
+  /** Parents and BOMs may be in any repository. Postings name those, and readers' rights apply. */
   #pomsFor(repository: string): StoredPoms {
     const { store, repositories } = this.#parts
     if (++this.#pomUses % POM_USES_MAX === 0) this.#poms.clear()

@@ -4,6 +4,8 @@ import { utf8 } from '../../base/bytes.ts'
 import type { MapOperation } from '../../base/port.ts'
 import type { EffectivePom } from '../dependencies/effective-poms.ts'
 import type { Gav } from '../dependencies/pom-source.ts'
+import { idsOf } from '../details/scope.ts'
+import type { PlacedPom } from '../details/stored-poms.ts'
 import type { FileRecord } from '../store/record.ts'
 import {
   type ArtifactKey,
@@ -16,6 +18,10 @@ import {
 /** With these limits the terms of a version fit into one value. A SNAPSHOT's newest files count. */
 const FILES_MAX = 2_000
 const DEPENDENCIES_MAX = 500
+const DEPENDENCY_TERMS_LENGTH_MAX = 120_000
+
+/** Each posting repeats the places. Longer lists name whole repositories in place of groups. */
+const PLACES_LENGTH_MAX = 120
 
 /** No part has a colon or a property that is undefined. The version may be a range, or missing. */
 const INDEXABLE = /^(?=.{0,200}$)[\w.-]+:[\w.-]+:[\w.,+()[\] -]*$/
@@ -33,22 +39,57 @@ export function checksumTerms(records: readonly FileRecord[]): Term[] {
   )
 }
 
-/** Each has the scope as its value. */
-export function dependencyTerms(pom: EffectivePom | undefined): Term[] {
-  return needsOf(pom)
+/** Each value is `places:scope`. */
+export function dependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): Term[] {
+  if (pom === undefined) return []
+  const places = formatPlaces(key, pom)
+  const terms = needsOf(pom)
     .filter(({ version }) => version !== '')
-    .map((it) => [dependencyTerm(it.groupId, it.artifactId, it.version), it.scope])
+    .map(
+      (it): Term => [
+        dependencyTerm(it.groupId, it.artifactId, it.version),
+        `${places}:${it.scope}`,
+      ],
+    )
+  return fitting(terms)
 }
 
-/** For the latest version of an artifact. Each value is `scope:version:required version`. */
-export function latestDependencyTerms(pom: EffectivePom | undefined): Term[] {
-  return needsOf(pom).map(({ groupId, artifactId, version, scope }) => {
-    return [dependencyTerm(groupId, artifactId), `${scope}:${pom?.version}:${version}`]
+/** For the latest version of an artifact. Each value is `places:scope:version:required version`. */
+export function latestDependencyTerms(key: ArtifactKey, pom: PlacedPom | undefined): Term[] {
+  if (pom === undefined) return []
+  const places = formatPlaces(key, pom)
+  const terms = needsOf(pom).map(({ groupId, artifactId, version, scope }): Term => {
+    return [dependencyTerm(groupId, artifactId), `${places}:${scope}:${pom.version}:${version}`]
+  })
+  return fitting(terms)
+}
+
+/** What a reader must be allowed to read, besides the artifact, to be shown such a posting. */
+export function placesIn(value: string): { repository: string; groupId: string | undefined }[] {
+  const [places = ''] = value.split(':')
+  return (places === '' ? [] : places.split(',')).map((place) => {
+    const [repository = '', groupId] = place.split('/')
+    return { repository, groupId: groupId && decodeURIComponent(groupId) }
   })
 }
 
-function needsOf(pom: EffectivePom | undefined): readonly (Gav & { readonly scope: string })[] {
-  if (pom === undefined) return []
+function formatPlaces({ repository, home }: ArtifactKey, { places }: PlacedPom): string {
+  const { groupId } = idsOf(home)
+  const others = places.filter((it) => it.repository !== repository || it.groupId !== groupId)
+  const listOf = (names: string[]) => [...new Set(names)].sort().join()
+  const groups = listOf(others.map((it) => `${it.repository}/${encodeURIComponent(it.groupId)}`))
+  return groups.length <= PLACES_LENGTH_MAX ? groups : listOf(others.map((it) => it.repository))
+}
+
+function fitting(terms: readonly Term[]): Term[] {
+  let length = 0
+  return terms.filter(([term, value]) => {
+    length += term.length + value.length
+    return length <= DEPENDENCY_TERMS_LENGTH_MAX
+  })
+}
+
+function needsOf(pom: EffectivePom): readonly (Gav & { readonly scope: string })[] {
   const all = [
     ...(pom.parent === undefined ? [] : [{ ...pom.parent, scope: 'parent' }]),
     ...pom.dependencies.map((it) => ({ ...it, scope: /^\w{1,16}$/.exec(it.scope)?.[0] ?? '' })),

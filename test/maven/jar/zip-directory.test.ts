@@ -23,7 +23,7 @@ function zipOf({ forceZip64Format = false, comment = '' }): Promise<Buffer> {
 function filesIn(zip: Buffer) {
   const place = locateDirectory(zip, zip.length)
   if (place === undefined) return undefined
-  const entries = parseDirectory(zip.subarray(place.start, place.end), place.prefix)
+  const entries = new Map(parseDirectory(zip.subarray(place.start, place.end), place.prefix))
   return Object.fromEntries(
     Array.from(entries, ([name, { offset, storedBytes }]) => {
       const start = offset + (localHeaderLength(zip.subarray(offset)) ?? 0)

@@ -1,6 +1,8 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { StoredPoms } from '../../../src/maven/details/stored-poms.ts'
+import { JarReader } from '../../../src/maven/jar/stored-jar.ts'
 import { updateArtifact } from '../../../src/maven/search/artifact-update.ts'
 import { withLines } from '../../../src/maven/search/catalog.ts'
 import { bucketOf } from '../../../src/maven/search/index-store.ts'
@@ -18,7 +20,8 @@ async function openIndex() {
   const { store, put, map } = opened
   const partsFor = (name: string, serverId = 'a') => {
     const poms = new StoredPoms(store, () => ['r'])
-    return { store, space: map.space(name), serverId, isHosted: true, poms }
+    const jars = new JarReader(store, sleep)
+    return { store, space: map.space(name), serverId, isHosted: true, poms, jars }
   }
   const deploy = async (version: string, classes: readonly string[], needs = ['x:y:1']) => {
     const stem = `${KEY.home}/${version}/app-${version}`
