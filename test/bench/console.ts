@@ -15,7 +15,7 @@ import { startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
 import { artifactAt, FILES_PER_VERSION, filesOf, LARGE, versionsFor } from './console-data.ts'
 import { describeMachine } from './machine.ts'
-import { cpuMsOf, residentBytesOf } from './process.ts'
+import { cpuMsOf, mappedBytesOf, residentBytesOf } from './process.ts'
 import { round, spreadOf, table, verdict } from './report.ts'
 import type { Server } from './server.ts'
 
@@ -57,26 +57,45 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   const index = await timed(filled, () => untilIndexed(filled))
   await filled.stop()
   // What the deploys have left in memory is not the index's.
+  const restarted = await start('full')
+  const [emptyMemory, unusedMemory] = await idleMemoryOf([empty, restarted])
+  await restarted.stop()
   const node = await start('full')
   const pages = await measurePages(node)
-  console.log(`idle for ${IDLE_MS / 1_000} s`)
-  await sleep(IDLE_MS)
-  const [emptyMB, fullMB] = [empty, node].map(({ process }) => residentBytesOf(process.pid) / 1e6)
+  const [usedMemory] = await idleMemoryOf([node])
   const arePagesFast = pages.every(
     ({ firstMs, medianMs }) => Math.max(firstMs, medianMs) <= ANSWER_MS_MAX,
   )
-  const isSmall = fullMB - emptyMB <= GROWTH_MB_MAX
+  const isSmall = ({ residentMB }) => residentMB - emptyMemory.residentMB <= GROWTH_MB_MAX
+  const memoryRows = Object.entries({
+    'an empty node': emptyMemory,
+    'after a restart, no requests': unusedMemory,
+    'after the requests above': usedMemory,
+  }).map(([name, { residentMB, mappedMB }]) => [name, round(residentMB), round(mappedMB)])
   const rows = pages.map((it) => [it.name, ...[it.firstMs, it.medianMs, it.cpuMs].map(round)])
   const took = ({ seconds, cpuSeconds }) => `${round(seconds)} s (${round(cpuSeconds)} s of CPU)`
   const lines = [
     `Deploying ${files} files: ${took(fill)}. Indexing what was left: ${took(index)}.`,
     table(['after a restart', 'first, ms', 'median, ms', 'CPU, ms'], rows),
     `Each within ${ANSWER_MS_MAX} ms: ${verdict(arePagesFast)}`,
-    `Idle after that: ${round(fullMB)} MB, an empty node ${round(emptyMB)} MB.`,
-    `At most ${GROWTH_MB_MAX} MB more: ${verdict(isSmall)}`,
+    table(['idle', 'resident, MB', 'of that mapped files, MB'], memoryRows),
+    `At most ${GROWTH_MB_MAX} MB more after a restart: ${verdict(isSmall(unusedMemory))}`,
+    `At most ${GROWTH_MB_MAX} MB more after the requests: ${verdict(isSmall(usedMemory))}`,
   ]
-  const report = { files, fill, index, pages, emptyMB, fullMB }
-  return { passed: arePagesFast && isSmall, text: lines.join('\n'), report }
+  const report = { files, fill, index, pages, emptyMemory, unusedMemory, usedMemory }
+  return {
+    passed: arePagesFast && isSmall(unusedMemory) && isSmall(usedMemory),
+    text: lines.join('\n'),
+    report,
+  }
+}
+
+async function idleMemoryOf(nodes: readonly Server[]) {
+  console.log(`idle for ${IDLE_MS / 1_000} s`)
+  await sleep(IDLE_MS)
+  return nodes.map(({ process: { pid } }) => {
+    return { residentMB: residentBytesOf(pid) / 1e6, mappedMB: mappedBytesOf(pid) / 1e6 }
+  })
 }
 
 async function timed({ process: { pid } }: Server, work: () => Promise<void>) {

@@ -101,6 +101,11 @@ export function residentBytesOf(pid: number): number {
   return sum(treeOf(pid).map((each) => statusBytes(each, 'VmRSS')))
 }
 
+/** The part of that which is mapped files: the program's code, and LevelDB's tables. */
+export function mappedBytesOf(pid: number): number {
+  return sum(treeOf(pid).map((each) => statusBytes(each, 'RssFile')))
+}
+
 export function residentPeakBytesOf(pid: number): number {
   return sum(treeOf(pid).map((each) => statusBytes(each, 'VmHWM')))
 }
@@ -127,7 +132,7 @@ function cpuMs(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS
 }
 
-function statusBytes(pid: number, key: 'VmRSS' | 'VmHWM'): number {
+function statusBytes(pid: number, key: 'VmRSS' | 'VmHWM' | 'RssFile'): number {
   const found = new RegExp(`^${key}:\\s+(\\d+) kB`, 'm').exec(
     readFileSync(`/proc/${pid}/status`, 'utf8'),
   )

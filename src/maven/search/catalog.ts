@@ -60,6 +60,11 @@ export class Catalog {
     return ok(selected)
   }
 
+  /** Reads it unless it is in memory. A failure is left to the next `select`. */
+  async preload(): Promise<void> {
+    if (this.#buckets.size === 0) await this.select(() => false)
+  }
+
   async #read(name: string): Promise<Result<Bucket, Refusal>> {
     const version = await this.#space.version(name)
     if (!version.ok) return err(storeRefusal(version.error))

@@ -66,3 +66,10 @@ export function unpackClasses(packed: Uint8Array | undefined): ClassList {
   }
   return list
 }
+
+/** The version of one class, without building the list of all. */
+export function versionOfClass(packed: Uint8Array | undefined, name: string): string | undefined {
+  const rows = packed === undefined ? '' : `\n${text(gunzipSync(packed, UNPACKED))}\n`
+  const start = rows.indexOf(`\n${name}:`)
+  return start < 0 ? undefined : rows.slice(start + name.length + 2, rows.indexOf('\n', start + 1))
+}

@@ -78,8 +78,9 @@ export function dependencyTerm(groupId: string, artifactId: string, version = ''
   return `needs:${groupId}:${artifactId}:${version}`
 }
 
-/** Read from each bucket at a time. Most lookups end within the first page. */
-const PAGE_ENTRIES = 100
+/** Read from each bucket at a time. Most lookups end within the first page; later ones grow. */
+const FIRST_PAGE_ENTRIES = 8
+const PAGE_ENTRIES_MAX = 128
 
 /** The postings of all buckets whose key begins with `prefix` and follows `after`, ascending. */
 export async function* postingsOf(
@@ -87,7 +88,9 @@ export async function* postingsOf(
   prefix: string,
   after?: string,
 ): Stream<Posting> {
-  const cursors = BUCKETS.map((bucket): Cursor => ({ bucket, left: [], after, isLast: false }))
+  const cursors = BUCKETS.map((bucket): Cursor => {
+    return { bucket, left: [], after, limit: FIRST_PAGE_ENTRIES, isLast: false }
+  })
   for (;;) {
     const empty = cursors.filter(({ left, isLast }) => left.length === 0 && !isLast)
     for (const read of await Promise.all(empty.map((it) => advance(space, prefix, it)))) {
@@ -101,15 +104,21 @@ export async function* postingsOf(
 }
 
 /** `left` is descending. */
-type Cursor = { readonly bucket: string; left: Entry[]; after: string | undefined; isLast: boolean }
+type Cursor = {
+  readonly bucket: string
+  left: Entry[]
+  after: string | undefined
+  limit: number
+  isLast: boolean
+}
 
 async function advance(
   space: MapSpace,
   prefix: string,
   cursor: Cursor,
 ): Promise<Result<void, Refusal>> {
-  const { bucket, after } = cursor
-  const limit = PAGE_ENTRIES
+  const { bucket, after, limit } = cursor
+  cursor.limit = Math.min(4 * limit, PAGE_ENTRIES_MAX)
   const page = await space.scan(bucket, prefix, after === undefined ? { limit } : { after, limit })
   if (!page.ok) return err(storeRefusal(page.error))
   cursor.left = page.value.entries.toReversed()

@@ -36,7 +36,7 @@ export class SearchIndex {
   readonly #indexer: Indexer
   readonly #state: JsonEntry<SweepState>
   #checking: Promise<void> | undefined
-  /** Searches that come together wait for the same check. */
+  /** Searches that come together wait for the same check, and for a sweep only if it is the first. */
   #searchCheck: Promise<void> | undefined
   #checkedMs = 0
   #sweeps = 0
@@ -78,7 +78,10 @@ export class SearchIndex {
   /** Has all nodes index their latest changes. Resolves with whether indexing goes on. */
   async refresh(): Promise<boolean> {
     const isDue = this.#parts.store.nowMs() - this.#checkedMs >= SEARCH_CHECK_INTERVAL_MS
-    if (isDue && this.#checking === undefined) this.#searchCheck = this.#awhile(this.#check())
+    if (isDue && this.#checking === undefined) {
+      const { promise: isRepeated, resolve } = Promise.withResolvers<void>()
+      this.#searchCheck = this.#awhile(Promise.race([this.#check(resolve), isRepeated]))
+    }
     await this.#searchCheck
     const { reports } = await this.#askAll()
     return reports.some(({ isIndexing }) => isIndexing)
@@ -142,8 +145,9 @@ export class SearchIndex {
     }
   }
 
-  #check(): Promise<void> {
-    this.#checking ??= this.#sweepIfDue()
+  /** `onRepeated` is called when a sweep begins over records that were swept before. */
+  #check(onRepeated?: () => void): Promise<void> {
+    this.#checking ??= this.#sweepIfDue(onRepeated)
       .catch(this.#logFailure)
       .finally(() => {
         this.#checking = undefined
@@ -153,9 +157,11 @@ export class SearchIndex {
   }
 
   /** After a failure the state is still due for the next check. */
-  async #sweepIfDue(): Promise<void> {
+  async #sweepIfDue(onRepeated?: () => void): Promise<void> {
     const { serverId } = this.#parts
-    if (!(await this.#claim())) return
+    const claimed = await this.#claim()
+    if (claimed === undefined) return
+    if (claimed === 'repeated') onRepeated?.()
     this.#indexer.pending.hasOverflowed = false
     const swept = await this.sweep({ isRebuilt: false, isCancelled: () => false })
     if (!swept.ok) return
@@ -166,14 +172,14 @@ export class SearchIndex {
     )
   }
 
-  async #claim(): Promise<boolean> {
+  async #claim(): Promise<'first' | 'repeated' | undefined> {
     const { serverId: self, store, context } = this.#parts
     // Others may have taken this node for dead.
     if (this.#isWriter) await this.#register()
     // Read before the nodes are asked, so that one which starts meanwhile is not taken for dead.
     const before = await this.#state.read()
     const restore = (await context.hosting?.restoreState()) ?? ok(undefined)
-    if (!before.ok || !restore.ok) return false
+    if (!before.ok || !restore.ok) return undefined
     const { reports, hasSilentNodes } = await this.#askAll()
     const claimed = claimSweep(before.value ?? NO_STATE, {
       self,
@@ -183,11 +189,13 @@ export class SearchIndex {
       restore: restore.value,
       hasDroppedChanges: this.#indexer.pending.hasOverflowed,
     })
-    if (claimed === undefined) return false
+    if (claimed === undefined) return undefined
     const isUnchanged = (state?: SweepState) =>
       JSON.stringify(state) === JSON.stringify(before.value)
     const after = await this.#state.update((state) => (isUnchanged(state) ? claimed : undefined))
-    return after.ok && after.value === claimed
+    if (!after.ok || after.value !== claimed) return undefined
+    const last = before.value?.sweep
+    return last?.isDone && last.restore === restore.value ? 'repeated' : 'first'
   }
 
   /** If this node dies with changes that are not indexed, its name in the state causes a sweep. */

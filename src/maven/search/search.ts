@@ -18,7 +18,7 @@ import { compareVersions } from '../model/version.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { pagesIn } from '../store/walk.ts'
 import type { Catalog, Listed } from './catalog.ts'
-import { unpackClasses } from './class-list.ts'
+import { versionOfClass } from './class-list.ts'
 import { bucketOf, entryKey, versionKey } from './index-store.ts'
 import { type Match, matchClasses, rankByIds, rankByWords, withChecksum } from './matches.ts'
 import { parseQuery, type Query } from './query.ts'
@@ -45,7 +45,7 @@ export async function search(
   { text, limit }: { readonly text: string; readonly limit: number },
 ): Promise<Result<SearchAnswer, Refusal>> {
   const query = parseQuery(text)
-  const isIndexing = await parts.refresh()
+  const [isIndexing] = await Promise.all([parts.refresh(), parts.catalog.preload()])
   const found = await matchesOf(parts, scope, query, limit)
   if (!found.ok) return found
   const left = found.value.slice(0, limit + SPARE_MATCHES)
@@ -218,9 +218,7 @@ async function versionWithClass(
   { repository, names: [name = ''] }: NonNullable<Match['classes']>,
 ): Promise<Result<string | undefined, Refusal>> {
   const packed = await space.get(bucketOf(home), entryKey('classes', { repository, home }))
-  return packed.ok
-    ? ok(unpackClasses(packed.value?.value).get(name))
-    : err(storeRefusal(packed.error))
+  return packed.ok ? ok(versionOfClass(packed.value?.value, name)) : err(storeRefusal(packed.error))
 }
 
 /** A version that several repositories have counts once. */

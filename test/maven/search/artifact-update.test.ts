@@ -5,7 +5,7 @@ import { StoredPoms } from '../../../src/maven/details/stored-poms.ts'
 import { JarReader } from '../../../src/maven/jar/stored-jar.ts'
 import { updateArtifact } from '../../../src/maven/search/artifact-update.ts'
 import { withLines } from '../../../src/maven/search/catalog.ts'
-import { bucketOf } from '../../../src/maven/search/index-store.ts'
+import { bucketOf, postingsOf } from '../../../src/maven/search/index-store.ts'
 import { BUSY } from '../../../src/maven/search/index-writer.ts'
 import { PendingChanges } from '../../../src/maven/search/pending-changes.ts'
 import { pagesIn } from '../../../src/maven/store/walk.ts'
@@ -94,6 +94,17 @@ test('another node completes the index of a writer that has died halfway', async
   const entries = await entriesOf('kept')
   expect(entries.filter((entry) => entry.startsWith('class:'))).toHaveLength(150)
   expect(entries).toEqual(await entriesOf('fresh'))
+})
+
+test('a lookup reads all postings in order while its pages grow', async () => {
+  const { partsFor, deploy, close } = await openIndex()
+  onTestFinished(close)
+  const classes = Array.from({ length: 200 }, (_, index) => `Class${index + 100}`)
+  await deploy('1', classes)
+  const parts = partsFor('kept')
+  await updateArtifact(parts, KEY)
+  const postings = await Array.fromAsync(postingsOf(parts.space, 'class:'))
+  expect(postings.map(({ value }) => value.detail)).toEqual(classes.map((it) => `com.acme.${it}`))
 })
 
 test('writes nothing for an artifact that has not changed', async () => {
