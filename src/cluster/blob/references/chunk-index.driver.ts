@@ -7,12 +7,13 @@ import {
   type ChunkReference,
   decodeReference,
   encodeReference,
+  isOffloadedValue,
   type ReferencedChunk,
   referenceKey,
   withOffloaded,
 } from '../chunk-reference.ts'
 import { type ChunkEntry, distinctEntries, type Generation } from '../manifest.ts'
-import type { ManifestRefusal, Manifests } from '../manifests.driver.ts'
+import { ATTEMPTS_MAX, type ManifestRefusal, type Manifests } from '../manifests.driver.ts'
 
 /** The references of one generation of a blob. */
 export type ReferenceSet = {
@@ -150,12 +151,18 @@ export class ChunkIndex {
   ): Promise<boolean> {
     const { references } = this.#options
     const sortKey = referenceKey(blob, generation)
-    const found = await references.get(chunk, sortKey)
-    if (!found.ok || found.value === undefined) return found.ok
-    const value = withOffloaded(found.value.value, isOffloaded)
-    const operation = { kind: 'put', sortKey, value, condition: found.value.version } as const
-    const requestId = `chunk-${randomUUID()}` as RequestId
-    return (await references.write(chunk, [operation], { requestId })).ok
+    // Uploads of the same bytes, and the offloader, may change it at the same time.
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const found = await references.get(chunk, sortKey)
+      if (!found.ok || found.value === undefined) return found.ok
+      if (isOffloadedValue(found.value.value) === isOffloaded) return true
+      const value = withOffloaded(found.value.value, isOffloaded)
+      const operation = { kind: 'put', sortKey, value, condition: found.value.version } as const
+      const requestId = `chunk-${randomUUID()}` as RequestId
+      const written = await references.write(chunk, [operation], { requestId })
+      if (written.ok || written.error.kind !== 'conflict') return written.ok
+    }
+    return false
   }
 
   /** Clears the marks of a blob's references, so that its chunks are kept and offloaded again. */
