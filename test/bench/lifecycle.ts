@@ -125,7 +125,9 @@ async function measureCleanup(node: Server) {
 async function admin(node: Server, method: string, input: object) {
   const path = `/api/v1/services/artifact-repo/${method}`
   const lines = (await send(node, 'POST', path, JSON.stringify(input))).trim().split('\n')
-  const { result, problem } = JSON.parse(lines.at(-1)!)
+  const last = JSON.parse(lines.at(-1)!)
+  // A method that ends before its first progress answers with its result alone.
+  const { result = last, problem } = last
   if (problem !== undefined) throw new Error(`${method}: ${problem.detail}`)
   return result
 }
