@@ -38,7 +38,8 @@ export async function buildConsole(root: string) {
 
 function manifestOf({ outputs }: Metafile): ConsoleManifest {
   const outputOf = (entry: string) => {
-    const name = Object.keys(outputs).find((each) => outputs[each]?.entryPoint === entry)
+    // esbuild names the real file, which lies elsewhere when `src` is a link.
+    const name = Object.keys(outputs).find((each) => outputs[each]?.entryPoint?.endsWith(entry))
     if (name === undefined) throw new Error(`${entry} gave no output`)
     return name
   }
