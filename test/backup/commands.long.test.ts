@@ -155,7 +155,7 @@ test('has the files that are deleted while it runs, whose space comes back after
   const slow = await through(node, async (line) => {
     // The records have been read, the directories and blobs have not.
     if (!line.includes('/cursors') || ++groups !== 2) return
-    for (const path of jars.keys()) expect((await node.send('DELETE', path)).status).toBe(204)
+    for (const name of ['jar0', 'jar1']) await node.json('delete', `com.acme:${name}`, '--purge')
     await node.deploy(jarPath('late'), late)
   })
   await slow.json('backup', 'create', 'out')
