@@ -80,7 +80,7 @@ export class Indexer {
   /** Indexes the latest changes now, and waits for those under way. */
   async catchUp(): Promise<void> {
     const count = this.pending.size > CAUGHT_UP_MAX ? BEHIND_CAUGHT_UP_MAX : CAUGHT_UP_MAX
-    if (this.#taken.size < CAUGHT_UP_MAX) this.#begin(this.pending.take(count, 'newest'))
+    if (this.#taken.size < CAUGHT_UP_MAX) void this.#begin(this.pending.take(count, 'newest'))
     await Promise.all(this.#taken)
   }
 
