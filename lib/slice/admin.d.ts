@@ -48,6 +48,8 @@ export type Principal = {
   /** The name of a token or user; never the token. */
   readonly name: string
   readonly isAnonymous: boolean
+  /** The one blueprint that a release token may update. */
+  readonly releases?: string | undefined
   /** Whether the action is allowed on `target`, by default on everything. */
   may(action: Action, target?: { readonly repository?: string; readonly groupId?: string }): boolean
 }

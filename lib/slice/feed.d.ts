@@ -12,8 +12,8 @@ export type Feed = {
   /** Sent at once, and again to a node that has restarted. */
   report(report: ServiceReport): void
   /**
-   * Whose token this is, by the latest view of `watch`; undefined for an unknown one. It needs no
-   * request, so applications can connect while the node restarts.
+   * Whose token this is, by the latest view of `watch`; undefined for an unknown one, and for one
+   * that expires. It needs no request, so applications can connect while the node restarts.
    */
   identify(token: string): TokenOwner | undefined
   /**
@@ -79,8 +79,10 @@ export type ServiceView = {
   readonly settings: SettingValues
   /** The blueprints that require the service, by name. */
   readonly blueprints: Readonly<Record<string, ServiceClient>>
-  /** With `subscribe = ["tokens"]`. */
+  /** With `subscribe = ["tokens"]`: those that never expire. */
   readonly tokens?: readonly ServiceToken[] | undefined
+  /** The others, apart so that a service which does not look at `expiresMs` accepts none. */
+  readonly expiringTokens?: readonly ServiceToken[] | undefined
   /** With `placement = true`, in a cluster, once it has been committed. */
   readonly placement?: Placement | undefined
   /** With `subscribe = ["routes"]`. */
@@ -122,6 +124,8 @@ export type ServiceToken = {
   readonly name: string
   /** The blueprint to which it is bound; undefined for an administrator's. */
   readonly blueprint?: string | undefined
+  /** Since 1970. Refuse the token from then on. */
+  readonly expiresMs?: number | undefined
 }
 
 /** What a process tells the processes of other nodes, and the placement. */

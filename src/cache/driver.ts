@@ -1,5 +1,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Slice, SliceContext } from 'aether/slice'
+import { systemClock } from '../base/system-clock.driver.ts'
+import { TokenCheck } from '../slice/service/index.ts'
 import { CacheMetrics } from './cache-metrics.ts'
 import { Caches } from './caches.ts'
 import { adminMethods } from './control/admin-methods.ts'
@@ -42,9 +44,8 @@ export const slice: Slice = {
       seed: [randomBytes(4).readInt32LE(), randomBytes(4).readInt32LE()],
     })
     files.restore(caches)
-    // Other nodes may have revoked tokens while this one is away.
-    const areTokensOutdated = () => group !== undefined && feed.disconnectedMs > AWAY_MS
-    const users = new Users(environment.isLocal, areTokensOutdated)
+    const tokens = new TokenCheck({ feed, clock: { nowMs: Date.now }, timers: systemClock })
+    const users = new Users(environment.isLocal, tokens)
     const service = new Service({
       caches,
       valueBytesMax: VALUE_BYTES_MAX,
@@ -61,8 +62,8 @@ export const slice: Slice = {
       nowMs,
     })
     await feed.watch((view) => {
-      const { tokens, declared, cluster } = configOf(view)
-      users.use({ tokens })
+      const { declared, cluster } = configOf(view)
+      users.use(view)
       server?.useTls(view.tls)
       caches.registry.declare({ ...declared, [NOBODY]: {} })
       if (cluster === undefined) {
@@ -127,5 +128,3 @@ const VALUE_BYTES_MAX = 16 * 1_024 ** 2
 const TICK_MS = 100
 /** As often as the node hears of them. */
 const METRICS_MS = 5_000
-/** Longer than a restart of the node. */
-const AWAY_MS = 60_000

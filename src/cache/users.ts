@@ -1,24 +1,24 @@
-import { hash } from 'node:crypto'
-import { utf8 } from '../base/bytes.ts'
-import type { CacheServiceConfig, KnownToken } from './control/service-config.ts'
-import type { User } from './redis/index.ts'
+import type { ServiceView } from 'aether/slice'
+import type { TokenCheck } from '../slice/service/index.ts'
+import type { Unchecked, User } from './redis/index.ts'
 
 /** The tokens that may use caches, and which ones. */
 export class Users {
   readonly #isOpen: boolean
-  readonly #isOutdated: () => boolean
-  #tokens: ReadonlyMap<string, KnownToken> = new Map()
+  readonly #tokens: TokenCheck
+  #blueprints: readonly string[] = []
 
   /**
    * Where it is open, everybody on this machine may use the databases that belong to no blueprint.
    */
-  constructor(isOpen: boolean, isOutdated = () => false) {
-    this.#isOutdated = isOutdated
+  constructor(isOpen: boolean, tokens: TokenCheck) {
     this.#isOpen = isOpen
+    this.#tokens = tokens
   }
 
-  use({ tokens }: Pick<CacheServiceConfig, 'tokens'>): void {
-    this.#tokens = new Map(tokens.map((token) => [token.digest, token]))
+  use(view: ServiceView): void {
+    this.#tokens.use(view)
+    this.#blueprints = Object.keys(view.blueprints)
   }
 
   anonymous(address: string): User | undefined {
@@ -27,26 +27,26 @@ export class Users {
   }
 
   /** An administrator names the blueprint as the user; others have one. A text says why not. */
-  find(name: string, token: string): User | string {
-    // By a digest, so that the time reveals nothing about the tokens.
-    const known = this.#tokens.get(hash('sha256', utf8(token), 'hex'))
-    if (known === undefined) return WANTS_TOKEN
-    const space = known.blueprint ?? name
+  find(name: string, token: string): User | Unchecked | string {
+    const checked = this.#tokens.check(token)
+    if (!checked.ok) {
+      const refusal = checked.error
+      if (refusal.kind === 'unknown') return WANTS_TOKEN
+      return refusal.kind === 'expired' ? refusal.detail : refusal
+    }
+    const holder = checked.value
+    const space = holder.kind === 'administrator' ? name : holder.blueprint
     if (name !== NOBODY && name !== space) {
       return `This token is for the blueprint '${space}': give that as the user, or none.`
     }
     // Instances of a deleted blueprint finish their requests.
-    if (known.isOfInstances) return { name: known.name, space }
-    if (this.#isOutdated()) return 'The node is away, so tokens cannot be checked: use another one.'
-    const blueprints = [...this.#tokens.values()].flatMap((it) =>
-      it.isOfInstances ? (it.blueprint ?? []) : [],
-    )
-    if (space !== NOBODY && !blueprints.includes(space)) {
-      const others = known.blueprint === undefined ? `; there are: ${blueprints.join(', ')}` : ''
+    if (holder.kind === 'application') return { name: `instance of ${space}`, space }
+    if (space !== NOBODY && !this.#blueprints.includes(space)) {
+      const all = this.#blueprints.join(', ')
+      const others = holder.kind === 'administrator' ? `; there are: ${all}` : ''
       return `The user is a blueprint with requires = ["caching"], and '${space}' is none${others}.`
     }
-    const isRevoked = () => !this.#tokens.has(known.digest) || this.#isOutdated()
-    return { name: known.name, space, isRevoked }
+    return { name: holder.name, space, isRevoked: holder.isRevoked }
   }
 }
 

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServiceView, Slice, SliceContext } from 'aether/slice'
 import { utf8 } from '../base/bytes.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
+import { TokenCheck } from '../slice/service/index.ts'
 import { adminMethods } from './api/admin-methods.ts'
 import { answerOf } from './api/reply.http.ts'
 import { ApiServer } from './api/server.http.ts'
@@ -48,7 +49,9 @@ class Messaging {
     const { feed, log, configuration } = context
     this.#context = context
     const brokers = new Brokers(storesOf(context))
-    const logins = new Logins(feed)
+    const logins = new Logins(
+      new TokenCheck({ feed, clock: { nowMs: Date.now }, timers: systemClock }),
+    )
     const router = new Router(brokers, this.#peers, feed)
     const gateway: Gateway = {
       login: (user, token) => logins.login(user, token),
@@ -90,7 +93,7 @@ class Messaging {
     const { feed, environment } = this.#context
     const ownership = new Ownership(view, this.#boot)
     this.blueprints = Object.keys(view.blueprints).sort()
-    this.#logins.use(this.blueprints)
+    this.#logins.use(view)
     this.#peers.use(view)
     this.#listener.useTls(view.tls)
     this.router.use(ownership)

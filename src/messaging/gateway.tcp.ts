@@ -9,7 +9,7 @@ export type Gateway = {
    * The blueprint that a token opens. An administrator names it as `user`. Refuses with
    * `forbidden`, or `unavailable` when the token cannot be checked.
    */
-  login(user: string, token: string): Outcome<Login>
+  login(user: string, token: string): Promise<Outcome<Login>>
   /**
    * Waits a few seconds for an owner. If that is another process, `socket` leads to its
    * `KafkaProtocol.acceptForwarded`, which gets `note`: pipe the client's bytes both ways.

@@ -1,57 +1,55 @@
-import type { Feed } from 'aether/slice'
+import type { ServiceView } from 'aether/slice'
 import { ok } from '../base/result.ts'
+import type { TokenCheck, TokenRefusal } from '../slice/service/index.ts'
 import type { Login, Outcome } from './broker.ts'
 import { refuse } from './refusal.ts'
 
-/** Longer than a restart of the node. Other nodes may have revoked tokens meanwhile. */
-const AWAY_MS = 60_000
-
 /** Which tokens open which blueprint's messages. */
 export class Logins {
-  readonly #feed: Feed
+  readonly #tokens: TokenCheck
   #blueprints: readonly string[] = []
-  /** Grows with each view, so that a login is checked again only after a change. */
-  #generation = 0
 
-  constructor(feed: Feed) {
-    this.#feed = feed
+  constructor(tokens: TokenCheck) {
+    this.#tokens = tokens
   }
 
-  /** Takes the blueprints that require the service, with each new view. */
-  use(blueprints: readonly string[]): void {
-    this.#blueprints = blueprints
-    this.#generation++
+  use(view: ServiceView): void {
+    this.#tokens.use(view)
+    this.#blueprints = Object.keys(view.blueprints).sort()
   }
 
   /** An administrator names the blueprint as `user`; other tokens have one. */
-  login(user: string, token: string): Outcome<Login> {
-    const owner = this.#feed.identify(token)
-    if (owner === undefined) return UNKNOWN_TOKEN
-    const blueprint = owner.kind === 'administrator' ? user : owner.blueprint
+  async login(user: string, token: string): Promise<Outcome<Login>> {
+    let checked = this.#tokens.check(token)
+    if (!checked.ok && checked.error.kind === 'unavailable' && checked.error.asked) {
+      await checked.error.asked
+      checked = this.#tokens.check(token)
+    }
+    if (!checked.ok) return refusalOf(checked.error)
+    const holder = checked.value
+    const blueprint = holder.kind === 'administrator' ? user : holder.blueprint
     if (user !== '' && user !== blueprint) {
       return refuse(
         'forbidden',
         `This token is for the blueprint '${blueprint}': give that as user.`,
       )
     }
-    const isOutdated = () => owner.kind !== 'application' && this.#feed.disconnectedMs > AWAY_MS
-    if (isOutdated()) return refuse('unavailable', 'The node is away: use another one.')
     if (!this.#blueprints.includes(blueprint)) {
       const rule = `The user is a blueprint with requires = ["messaging"], and '${blueprint}' is none`
-      const others = owner.kind === 'administrator' ? `; there are: ${this.#blueprints}` : ''
+      const others = holder.kind === 'administrator' ? `; there are: ${this.#blueprints}` : ''
       return refuse('forbidden', `${rule}${others}.`)
     }
-    let checked = this.#generation
-    const isRevoked = () => {
-      if (checked !== this.#generation && this.#feed.identify(token) === undefined) return true
-      checked = this.#generation
-      return isOutdated()
-    }
-    return ok({ blueprint, isRevoked })
+    return ok({ blueprint, isRevoked: holder.isRevoked })
   }
+}
+
+function refusalOf(refusal: TokenRefusal): Outcome<never> {
+  if (refusal.kind === 'unknown') return UNKNOWN_TOKEN
+  return refuse(refusal.kind === 'expired' ? 'forbidden' : 'unavailable', refusal.detail)
 }
 
 const UNKNOWN_TOKEN = refuse(
   'forbidden',
-  "The token is unknown. Use MESSAGING_TOKEN, a release token of the blueprint, or an administrator's.",
+  'The token is unknown, or has no right to messages. ' +
+    "Use MESSAGING_TOKEN, a release token of the blueprint, or an administrator's.",
 )

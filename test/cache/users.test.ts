@@ -1,18 +1,41 @@
 import { hash } from 'node:crypto'
-import { expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Users } from '../../src/cache/users.ts'
+import { TokenCheck } from '../../src/slice/service/index.ts'
+import { ContextNode } from '../context/fixture.ts'
+import { VirtualClock } from '../twin/clock.ts'
+import { Place } from './redis/place.ts'
 
-function usersOf(isOutdated = () => false): Users {
-  const users = new Users(false, isOutdated)
-  const tokens = [
-    { name: 'admin' },
-    { name: 'release', blueprint: 'shop' },
-    { name: 'instance', blueprint: 'shop', isOfInstances: true },
-    { name: 'stale', blueprint: 'deleted' },
-  ].map((token) => ({ ...token, digest: hash('sha256', token.name, 'hex') }))
-  users.use({ version: '1', key: '', tokens })
-  return users
+const tokenOf = (name, rest = {}) => ({ name, sha256: hash('sha256', `of ${name}`), ...rest })
+
+const VIEW = {
+  blueprints: { shop: { tokenSha256: tokenOf('instance').sha256 } },
+  tokens: [
+    tokenOf('admin'),
+    tokenOf('release', { blueprint: 'shop' }),
+    tokenOf('stale', { blueprint: 'deleted' }),
+  ],
+  expiringTokens: [tokenOf('valid', { expiresMs: 2 }), tokenOf('expired', { expiresMs: 1 })],
 }
+
+let node: ContextNode
+let users: Users
+let place: Place
+
+beforeAll(async () => {
+  node = await ContextNode.open()
+  node.publish(VIEW)
+  node.useTokens([tokenOf('fresh', { role: 'admin' })])
+  const { feed } = node.client()
+  const clock = { nowMs: () => 1 }
+  users = new Users(false, new TokenCheck({ feed, clock, timers: new VirtualClock() }))
+  await feed.watch((view) => users.use(view))
+  place = await new Place({ isOpen: false, userOf: users.find.bind(users) }).start()
+})
+afterAll(async () => {
+  await place.end()
+  await node.close()
+})
 
 test.each([
   ['shop', 'admin', 'shop'],
@@ -20,28 +43,35 @@ test.each([
   ['default', 'release', 'shop'],
   ['shop', 'release', 'shop'],
   ['default', 'instance', 'shop'],
+  ['shop', 'valid', 'shop'],
 ])('the user %s with the token %s has the caches of %s', (name, token, space) => {
-  expect(usersOf().find(name, token)).toMatchObject({ space })
+  expect(users.find(name, `of ${token}`)).toMatchObject({ space })
 })
 
 test.each([
-  ['shop', 'hunter2', 'The password is a token'],
+  ['shop', 'nobody', 'The password is a token'],
+  ['shop', 'expired', 'The token expired at 1970'],
   ['shpo', 'admin', "'shpo' is none; there are: shop."],
   ['shop/0', 'admin', 'is none'],
   ['', 'admin', 'is none'],
   ['other', 'release', "This token is for the blueprint 'shop'"],
   ['other', 'instance', "This token is for the blueprint 'shop'"],
   ['default', 'stale', "'deleted' is none."],
-])('the user %j with the token %s is refused', (name, token, reason) => {
-  expect(usersOf().find(name, token)).toContain(reason)
+])('the user %j with the token %s is refused', async (name, token, reason) => {
+  const answer = await place.client().ask('auth', name, `of ${token}`)
+  expect(answer).toMatch(/^-WRONGPASS/)
+  expect(answer).toContain(reason)
 })
 
-test('tokens that may have been revoked count for nothing while the node is away', () => {
-  let isAway = false
-  const users = usersOf(() => isAway)
-  const user = users.find('shop', 'admin')
-  isAway = true
-  expect(user.isRevoked()).toBe(true)
-  expect(users.find('shop', 'admin')).toContain('The node is away')
-  expect(users.find('shop', 'instance')).toMatchObject({ space: 'shop' })
+test('a login waits for the node when the view lacks its token', async () => {
+  const client = place.client()
+  expect(await client.ask('hello', '3', 'auth', 'shop', 'of fresh')).toMatch(/^%7/)
+  expect(await client.ask('dbsize')).toBe(':0')
+})
+
+test('a token that cannot be checked gets TRYAGAIN, and never WRONGPASS', async () => {
+  await node.stop()
+  const answer = await place.client().ask('auth', 'shop', 'of somebody')
+  await node.start()
+  expect(answer).toMatch(/^-TRYAGAIN The node is away/)
 })

@@ -78,6 +78,11 @@ export class ContextNode {
     for (const listener of this.#watchers) listener(view)
   }
 
+  /** The tokens that the node knows, besides that of `reader`. */
+  useTokens(tokens) {
+    this.#http.useAccess({ tokens: [READER, ...tokens] })
+  }
+
   async start() {
     const { map, blobs, control } = this.inside
     const authenticator = new Authenticator('none')
@@ -93,7 +98,7 @@ export class ContextNode {
       pathPrefix: '',
       fallback: (_request, response) => response.end(),
     })
-    this.#http.useAccess({ tokens: [READER] })
+    this.useTokens([])
     const connections = new ServiceConnections({
       map,
       blobs,

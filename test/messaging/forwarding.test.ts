@@ -1,4 +1,6 @@
 /** Two processes of the service with their listeners, in a cluster that has TLS. */
+
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,6 +11,7 @@ import { Logins } from '../../src/messaging/logins.ts'
 import { Ownership } from '../../src/messaging/ownership.ts'
 import { Peers } from '../../src/messaging/peers.http.ts'
 import { Router } from '../../src/messaging/router.driver.ts'
+import { TokenCheck } from '../../src/slice/service/index.ts'
 import { postMessaging } from '../fixture/messaging.ts'
 import { freePort } from '../fixture/port.ts'
 import { DEFAULTS, got, World } from './fixture.ts'
@@ -20,13 +23,14 @@ const TLS = {
   cluster: { ...pairOf('node'), authority: pem('authority.pem') },
   http: pairOf('localhost'),
 }
-const FEED = { identify: () => ({ kind: 'application', blueprint: 'shop' }), disconnectedMs: 0 }
+const FEED = { disconnectedMs: 0 }
 
 let world: World
 const processes = []
 
 async function startProcess(boot: string) {
-  const [brokers, peers, logins] = [world.process({}), new Peers(boot), new Logins(FEED)]
+  const tokens = new TokenCheck({ feed: FEED, clock: { nowMs: Date.now }, timers: world.timers })
+  const [brokers, peers, logins] = [world.process({}), new Peers(boot), new Logins(tokens)]
   const router = new Router(brokers, peers, FEED)
   const greet = (socket, { blueprint }, note) =>
     socket.write(`${blueprint} ${note} ${socket.encrypted}`)
@@ -44,7 +48,7 @@ function place(owner: number): void {
   const members = processes.map(({ boot, address }) => {
     return { node: boot, boot, status: { boot, address, features: ['tls'] } }
   })
-  const blueprints = { shop: { settings: DEFAULTS } }
+  const blueprints = { shop: { settings: DEFAULTS, tokenSha256: hash('sha256', 'token') } }
   const view = {
     peerSecret: 's',
     tls: TLS,
@@ -53,7 +57,7 @@ function place(owner: number): void {
     placement: { members, rows: [`${owner}`] },
   }
   for (const { boot, peers, logins, router, listener } of processes) {
-    logins.use(['shop'])
+    logins.use(view)
     peers.use(view)
     listener.useTls(TLS)
     router.use(new Ownership(view, boot))

@@ -4,8 +4,7 @@ import type { CachePlacement, CachesReport } from '../cache-placement.ts'
 import { PARTITIONS_FEATURE } from '../partitions.ts'
 import type { DeclaredCaches } from '../settings-registry.ts'
 
-export type CacheServiceConfig = {
-  readonly tokens: readonly KnownToken[]
+type CacheServiceConfig = {
   /** By the blueprints that require caching. */
   readonly declared: Readonly<Record<string, DeclaredCaches>>
   /** Undefined on a single node. */
@@ -27,17 +26,6 @@ export type ClusterView = {
     | undefined
 }
 
-/** A token of the platform that opens caches. */
-export type KnownToken = {
-  /** SHA-256 in hex; the token itself is stored nowhere. */
-  readonly digest: string
-  readonly name: string
-  /** The blueprint whose caches it opens; undefined: those of any, and its user name says which. */
-  readonly blueprint?: string | undefined
-  /** The platform has made it for the instances of that blueprint. */
-  readonly isOfInstances?: boolean
-}
-
 /** The feature of processes that keep all databases of a blueprint in one row. */
 export const COLOCATION = 'colocated-databases'
 
@@ -46,15 +34,8 @@ const TLS_FEATURE = 'tls'
 
 export function configOf(view: ServiceView): CacheServiceConfig {
   const blueprints = Object.entries(view.blueprints)
-  const ofPeople = (view.tokens ?? []).map(({ sha256, name, blueprint }) => {
-    return { digest: sha256, name, blueprint }
-  })
-  const ofInstances = blueprints.map(([blueprint, { tokenSha256 }]) => {
-    return { digest: tokenSha256, name: `instance of ${blueprint}`, blueprint, isOfInstances: true }
-  })
   const declared = blueprints.map(([name, { settings }]) => [name, settings['caches'] ?? {}])
   return {
-    tokens: [...ofPeople, ...ofInstances],
     declared: Object.fromEntries(declared),
     cluster: view.isAlone ? undefined : clusterOf(view),
   }

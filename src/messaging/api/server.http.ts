@@ -57,8 +57,9 @@ export class ApiServer {
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { router, peers } = this.#parts
     const ofPeer = peers.blueprintOf(request)
-    const blueprint = ofPeer === undefined ? this.#authorize(request) : ok(ofPeer)
+    const blueprint = ofPeer === undefined ? await this.#authorize(request) : ok(ofPeer)
     if (!blueprint.ok) return send(response, replyOf(blueprint))
+    if (request.destroyed) return
     const gone = new AbortController()
     let heldBytes = 0
     response.once('close', () => {
@@ -80,13 +81,13 @@ export class ApiServer {
   }
 
   /** The blueprint for which a client asks. */
-  #authorize({ method, url = '', headers }: IncomingMessage): Answer<string> {
+  async #authorize({ method, url = '', headers }: IncomingMessage): Promise<Answer<string>> {
     const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? []
     const isBasic = scheme.toLowerCase() === 'basic'
     if (!isBasic && scheme.toLowerCase() !== 'bearer') return NO_TOKEN
     const pair = isBasic ? Buffer.from(given, 'base64').toString() : `:${given}`
     const colon = pair.indexOf(':')
-    const login = this.#parts.logins.login(pair.slice(0, colon), pair.slice(colon + 1))
+    const login = await this.#parts.logins.login(pair.slice(0, colon), pair.slice(colon + 1))
     if (!login.ok) {
       return login.error.kind === 'forbidden'
         ? err({ ...login.error, kind: 'unauthorized' })

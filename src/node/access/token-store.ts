@@ -18,8 +18,8 @@ export type LastAdministrator = { readonly kind: 'last-administrator' }
 
 /** The tokens of the cluster, in the control state. Personal tokens are kept with their users. */
 export class TokenStore {
-  /** The tokens that never expire, as last read: only these go to services, which keep them. */
-  permanent: readonly TokenRecord[] = []
+  /** As last read. */
+  all: readonly TokenRecord[] = []
   readonly #table: ControlTable<TokenRecord>
 
   /** `onChange` gets all tokens, first when the control state answers. */
@@ -29,9 +29,8 @@ export class TokenStore {
       prefix: PREFIX,
       parse: parseToken,
       onChange: (rows) => {
-        const tokens = rows.map(({ value }) => value)
-        this.permanent = tokens.filter(({ expiresMs }) => expiresMs === undefined)
-        onChange(tokens)
+        this.all = rows.map(({ value }) => value)
+        onChange(this.all)
       },
     })
   }

@@ -4,13 +4,14 @@ import type { TokenStore } from '../access/token-store.ts'
 const converted = new WeakMap<object, readonly ServiceToken[]>()
 
 /** The tokens that services accept: the same array until one of them changes. */
-export function serviceTokens({ permanent }: TokenStore): readonly ServiceToken[] {
+export function serviceTokens({ all }: TokenStore): readonly ServiceToken[] {
   const tokens =
-    converted.get(permanent) ??
-    permanent.flatMap(({ sha256, name, role, blueprint }): ServiceToken[] => {
-      if (role === 'admin') return [{ sha256, name }]
-      return role === 'release' && blueprint !== undefined ? [{ sha256, name, blueprint }] : []
+    converted.get(all) ??
+    all.flatMap(({ sha256, name, role, blueprint, expiresMs }): ServiceToken[] => {
+      if (role === 'admin') return [{ sha256, name, expiresMs }]
+      const isRelease = role === 'release' && blueprint !== undefined
+      return isRelease ? [{ sha256, name, blueprint, expiresMs }] : []
     })
-  converted.set(permanent, tokens)
+  converted.set(all, tokens)
   return tokens
 }

@@ -99,6 +99,7 @@ export class ServiceFeed {
     const settings = host.reloadedSettings(service)
     if (descriptor === undefined || settings === undefined || !isKnown()) return undefined
     const { subscribe } = descriptor
+    const known = subscribe.includes('tokens') ? tokens() : undefined
     const members = this.#options.members.status().members.map(({ id, state }) => ({
       node: id,
       zone: statusReports.hostReport(id)?.zone,
@@ -113,7 +114,8 @@ export class ServiceFeed {
       settings,
       blueprints: clientsOf(service, descriptor, state.records),
       placement: state.records.placements.get(service)?.record,
-      tokens: subscribe.includes('tokens') ? tokens() : undefined,
+      tokens: known?.filter(({ expiresMs }) => expiresMs === undefined),
+      expiringTokens: known?.filter(({ expiresMs }) => expiresMs !== undefined),
       routes: subscribe.includes('routes') ? routes.table() : undefined,
       tls: subscribe.includes('tls') ? host.tls() : undefined,
     }

@@ -27,3 +27,4 @@ export {
   schemaOfSettings,
   validSettings,
 } from './settings.ts'
+export { TokenCheck, type TokenRefusal } from './token-check.ts'

@@ -8,6 +8,7 @@ import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 
 export type PlaceOptions = {
+  readonly userOf?: Service['userOf']
   readonly isOpen?: boolean
   readonly bytesMax?: number
   /** The clock goes by itself. */
@@ -39,7 +40,7 @@ export class Place {
       service: new Service({
         caches,
         valueBytesMax: LIMIT,
-        userOf: (name, token) => users[`${name} ${token}`],
+        userOf: options.userOf ?? ((name, token) => users[`${name} ${token}`]),
         random: () => Math.floor(random() * 2 ** 32),
         scriptGuard: scriptGuards(scriptLimits),
       }),

@@ -193,7 +193,7 @@ test('an administrator whose token expires does not count as the remaining one',
   await store.claim()
   await store.create({ name: 'alice', role: 'admin', expiresMs: Date.now() + 60_000 })
   expect(await store.revoke('admin')).toMatchObject({ error: { kind: 'last-administrator' } })
-  expect(store.permanent.map(({ name }) => name)).toEqual(['admin'])
+  expect(store.all.map(({ name }) => name)).toEqual(['admin', 'alice'])
   await host.close()
 })
 

@@ -87,13 +87,18 @@ export const TOO_LARGE_REQUEST = { args: [spanOf(utf8('aether.too-large'))], cou
 
 const DEFAULT_USER = 'default'
 
-/** False, and answered, when the credentials are wrong. */
+/** False when the credentials are not accepted. The request is answered then, or waits. */
 function authenticate(client: Client, name: string, password: string): boolean {
   const user = client.service.userOf(name, password)
   if (typeof user !== 'object') {
     // Some clients match the exact text of Redis.
     const fault = 'WRONGPASS invalid username-password pair or user is disabled.'
     client.reply.error(user === undefined ? fault : `${fault} ${user}`)
+    return false
+  }
+  if (!('space' in user)) {
+    if (user.asked !== undefined && client.mayWait) client.tokenCheck = user.asked
+    else client.reply.error(`TRYAGAIN ${user.detail}`)
     return false
   }
   client.become(user)

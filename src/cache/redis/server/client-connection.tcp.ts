@@ -154,7 +154,12 @@ export class ClientConnection {
     const client = this.#client
     client.isAwoken = this.#wait !== undefined
     service.serve(client)
-    const { blockedOn } = client
+    const { blockedOn, tokenCheck } = client
+    if (tokenCheck !== undefined) {
+      this.#hold()
+      void tokenCheck.then(() => this.#goOn())
+      return false
+    }
     if (blockedOn === undefined) return true
     this.#hold()
     const giveUp = (error?: string) => {

@@ -93,6 +93,8 @@ export class Client {
   readonly watched: WatchedKey[] = []
   /** The current request is not answered until this comes true. */
   blockedOn: BlockingRead | undefined
+  /** The current request is served again when the node has answered about its token. */
+  tokenCheck: Promise<void> | undefined
   /** The current request is tried again, since one of its keys has changed. */
   isAwoken = false
   /** Ends the waiting of the current request, which is answered with the error if there is one. */

@@ -1,6 +1,6 @@
 import type { Caches } from '../../caches.ts'
 import type { Guard } from '../../lua/index.ts'
-import type { User } from './user.ts'
+import type { Unchecked, User } from './user.ts'
 
 export type ProcessUsage = {
   readonly rssBytes: number
@@ -12,7 +12,7 @@ export type ServiceOptions = {
   readonly caches: Caches
   readonly valueBytesMax: number
   /** The user with this name and token; when they are wrong, perhaps a sentence that says why. */
-  readonly userOf: (name: string, token: string) => User | string | undefined
+  readonly userOf: (name: string, token: string) => User | Unchecked | string | undefined
   /** Up to 2^32. */
   readonly random: () => number
   /** What INFO says about this process. */

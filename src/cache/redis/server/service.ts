@@ -133,6 +133,7 @@ export class Service implements ServerState<Client> {
   /** Answers the client's request. */
   serve(client: Client): void {
     client.blockedOn = undefined
+    client.tokenCheck = undefined
     client.hasWritten = false
     const command = commandOf(client)
     const start = client.reply.size
@@ -151,7 +152,7 @@ export class Service implements ServerState<Client> {
     if (fault !== undefined) client.refuse(fault)
     else if (client.queue !== undefined && command?.isImmediate !== true) client.enqueue()
     else this.#answer(client, command)
-    if (client.replyMode !== 'on' && client.blockedOn === undefined) {
+    if (client.replyMode !== 'on' && (client.blockedOn ?? client.tokenCheck) === undefined) {
       // What confirms a subscription is a message, and comes even when replies are switched off.
       const isMessage = fault === undefined && this.nameOf(command)?.endsWith('subscribe')
       client.endReply(isMessage ? client.reply.size : start)

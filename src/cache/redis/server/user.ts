@@ -6,3 +6,10 @@ export type User = {
   /** Whether its token was taken back since it was shown. */
   readonly isRevoked?: () => boolean
 }
+
+/** The token cannot be checked now, which says nothing about it. */
+export type Unchecked = {
+  readonly detail: string
+  /** Resolves when it is worth checking again. */
+  readonly asked?: Promise<void>
+}
