@@ -70,6 +70,8 @@ export const FEATURES = {
   'trash-and-downloads': 5,
   /** The question `indexer`. The space `search` is written at once: older nodes never read it. */
   search: 5,
+  /** `FORMATION_CHANNEL`. Sent at once: older nodes drop it, and wait for no founder. */
+  formation: 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

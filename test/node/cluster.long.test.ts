@@ -1,7 +1,8 @@
 /** Several nodes as users start them: a process and a configuration file each, on loopback. */
-import { chmodSync, existsSync, rmSync } from 'node:fs'
+import { chmodSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { aether } from '../cli/fixture.ts'
 import { ClusterFixture, type HttpAnswer, sendRequest } from '../fixture/cluster.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 
@@ -169,7 +170,7 @@ test('one of three is up, tells what it waits for, and calls nothing absent', as
   expect(ready.status).toBe(503)
   expect(JSON.parse(ready.body)).toEqual({
     status: 'not-ready',
-    reason: 'waits for n2 and n3: 1 of 3 voters can be reached, and 2 are needed',
+    reason: expect.stringMatching(/^waits for n2 and n3: this node has an empty data directory/),
   })
   expect((await ask(cluster, 'n1', '/repository/releases/a/b/1/b-1.pom')).status).toBe(503)
   cluster.credentials = { Authorization: 'Bearer aether_unknown' }
@@ -207,8 +208,29 @@ test('founders that do not name the same peers do not form a cluster', async () 
   expect(await cluster.node('n2').ends()).toMatchObject({ code: 1 })
   expect(cluster.node('n2').logTail()).toContain('has begun to form a cluster with other peers')
   rmSync(join(cluster.node('n2').data, 'consensus'), { recursive: true })
-  cluster.node('n2').launch()
+  // n1 has never admitted the first disk of n2.
+  for (const id of ['n2', 'n3']) cluster.node(id).launch()
+  await Promise.all(['n1', 'n2', 'n3'].map((id) => cluster.node(id).ready()))
+})
+
+test('two of three founders wait, and print the command that lets them begin', async () => {
+  const cluster = await found('n1', 'n2', 'n3')
+  const { config, data } = cluster.node('n1')
+  const form = (...absent: string[]) =>
+    aether(['cluster', 'form', ...absent.flatMap((id) => ['--without', id]), '--config', config])
+  expect((await form('n3')).stderr).toContain('Start the node first')
+  await Promise.all(['n1', 'n2'].map((id) => cluster.node(id).start()))
+  const command = 'aether cluster form --without n3 '
+  await until(async () => (await ask(cluster, 'n1', '/health/ready')).body.includes(command))
+  await until(async () => cluster.node('n1').logTail().includes(command))
+  expect((await ask(cluster, 'n1', '/repository/releases/a/b/1/b-1.pom')).status).toBe(503)
+  expect((await form('n4')).stderr).toContain('[cluster.peers] names: n2, n3')
+  expect((await form('n2', 'n3')).stderr).toContain('a cluster of 3 founders needs 2 of them')
+  expect((await form('n3')).exitCode).toBe(0)
   await Promise.all(['n1', 'n2'].map((id) => cluster.node(id).ready()))
+  expect((await form('n3')).stderr).toContain('waits for other founders')
+  expect(readdirSync(join(data, 'consensus')).join()).not.toContain('form')
+  await run(cluster, 'n3')
 })
 
 test('a node that was alone grows', async () => {

@@ -12,16 +12,14 @@ import type { Message } from '../rabia/index.ts'
 import type { Report } from '../report.ts'
 import {
   type Admission,
-  type Channel,
-  Channels,
   CONSENSUS_CHANNEL,
   decodeMessage,
   encodeMessage,
   type FrameCounts,
-  frameCounts,
   HEARTBEAT_CHANNEL,
   type Hello,
   MOVE_CHANNEL,
+  type PeerNetwork,
   type RefusalReason,
   type Transport,
 } from '../wire/index.ts'
@@ -38,7 +36,7 @@ import { Departure } from './departure.driver.ts'
 import { Gate } from './gate.driver.ts'
 import { MemberChanges } from './member-changes.driver.ts'
 import { PartitionAdmin } from './partition-admin.ts'
-import { Reachability } from './reachability.ts'
+import { PeerLinks } from './peer-links.driver.ts'
 import { Roles } from './roles.driver.ts'
 import type { Roster } from './roster.ts'
 import { clusterStatus } from './status.ts'
@@ -49,23 +47,22 @@ export class ClusterMember implements ClusterAdmin {
   /** Resolves with the reason when this node must stop: its disk has failed, or it was removed. */
   readonly failed: Promise<unknown>
   /** Frames that the connections have dropped. */
-  readonly dropped: FrameCounts = frameCounts()
+  readonly dropped: FrameCounts
   /** Which members are up, and which lead which partition. */
   readonly roles: Roles
   readonly data: PartitionAdmin
   /** The channels to other members. */
-  readonly network = new Channels(() => this.#transport)
+  readonly network: PeerNetwork
   readonly #options: ClusterMemberOptions
   readonly #home: ConsensusDirectory
-  readonly #transport: Transport | undefined
+  readonly #links: PeerLinks
+  readonly #isAlone: boolean
   readonly #gate: Gate
-  readonly #reachability: Reachability
   readonly #departure: Departure
   readonly #changes: MemberChanges
   readonly #fail: (fault: unknown) => void
   #epoch = -1
   #tick = 0
-  #isClosing = false
 
   /**
    * Opens the cluster's part of the data directory. Connects to nobody before `start`. Rejects with
@@ -100,19 +97,19 @@ export class ClusterMember implements ClusterAdmin {
       members: home.consensus.machine.membership,
       contacts: new Set(this.#contacts().keys()),
     })
-    this.#reachability = new Reachability(report)
+    this.#isAlone = options.connect === undefined
     this.roles = new Roles({
       self,
       zone: options.zone,
       report,
-      isAlone: options.connect === undefined,
+      isAlone: this.#isAlone,
       read: (key) => home.consensus.machine.state.get(key),
       control: home.consensus.control,
       hasQuorum: () => missingQuorum(this.#members, this.#observe()) === undefined,
-      send: (to, heartbeat) => this.#sendTo(to, HEARTBEAT_CHANNEL, heartbeat),
+      send: (to, heartbeat) => this.#links.send(to, HEARTBEAT_CHANNEL, heartbeat),
       replaceAfterMs: options.replaceAfterMs,
       canMove: () => this.control.isKnownByAll('moves'),
-      sendMoveReport: (to, payload) => this.#sendTo(to, MOVE_CHANNEL, payload),
+      sendMoveReport: (to, payload) => this.#links.send(to, MOVE_CHANNEL, payload),
     })
     this.data = new PartitionAdmin({
       self,
@@ -137,8 +134,10 @@ export class ClusterMember implements ClusterAdmin {
       unavailableReason: () => this.unavailableReason(),
       excluded: (reason) => this.#fail(excluded(self, reason, undefined)),
     })
+    this.#links = this.#openLinks()
+    this.dropped = this.#links.dropped
+    this.network = this.#links.network
     this.#listen()
-    this.#transport = options.connect?.(this.#transportCallbacks())
   }
 
   /** Whether the disk of this node was there when the cluster was formed. */
@@ -155,7 +154,7 @@ export class ClusterMember implements ClusterAdmin {
    * listened on.
    */
   async start(): Promise<void> {
-    await this.#transport?.listen()
+    await this.#links.start()
     this.#stateMayHaveChanged()
     this.#consensus.start({
       send: (to, message) => this.#send(to, message),
@@ -188,7 +187,8 @@ export class ClusterMember implements ClusterAdmin {
       ...this.#observe(),
       committed: this.#members,
       contacts: [...this.#contacts().keys()],
-      refusals: this.#reachability.refusals,
+      refusals: this.#links.refusals,
+      awaitedFounders: this.#links.awaitedFounders,
       stalled: this.#consensus.stalled,
       unaware: this.#departure.unaware,
       latest: this.#gate.latest,
@@ -205,9 +205,8 @@ export class ClusterMember implements ClusterAdmin {
 
   /** Ends the connections, answers waiting requests and closes the files. No call may follow. */
   async close(): Promise<void> {
-    this.#isClosing = true
     this.#departure.cancel()
-    await closeInOrder([async () => this.#transport?.close(), () => this.#consensus.close()])
+    await closeInOrder([() => this.#links.close(), () => this.#consensus.close()])
   }
 
   get #consensus(): Consensus {
@@ -218,30 +217,29 @@ export class ClusterMember implements ClusterAdmin {
     return this.#consensus.machine.membership
   }
 
+  #openLinks(): PeerLinks {
+    const { self, disk, directory, connect, report } = this.#options
+    // The first epoch ends when a majority of the founders has decided something.
+    const isForming = this.#gate.ownEpoch === 1
+    return new PeerLinks({
+      disk,
+      directory,
+      founders: isForming ? votersOf(this.#members).filter((id) => id !== self) : [],
+      liveness: this.roles.liveness,
+      connect,
+      report,
+      hello: () => this.#gate.hello(),
+      admit: (hello, sought) => this.#admit(hello, sought),
+      onRefused: (peer, reason, epoch) => this.#refused(peer, reason, epoch),
+    })
+  }
+
   #listen(): void {
     this.network.listen(MOVE_CHANNEL, this.roles.moves)
     this.network.listen(CONSENSUS_CHANNEL, {
       receive: (from, payload) => this.#receiveMessage(from, payload),
       connected: (peer) => this.#consensus.connected(peer),
     })
-    this.network.listen(HEARTBEAT_CHANNEL, {
-      receive: (from, payload) => this.roles.liveness.receive(from, payload),
-    })
-  }
-
-  #transportCallbacks(): TransportCallbacks {
-    return {
-      counts: this.dropped,
-      hello: () => this.#gate.hello(),
-      admit: (hello, sought) => this.#admit(hello, sought),
-      onMessage: (from, channel, payload) => this.#receive(from, channel, payload),
-      onConnected: (peer) => this.#connected(peer),
-      onDisconnected: (peer, reason) => this.#disconnected(peer, reason),
-      onDrain: (peer) => this.network.drained(peer),
-      onUnreachable: (peer, reason, isRefused) => this.#unreachable(peer, reason, isRefused),
-      onMistrusted: (host, reason) => this.#reachability.mistrusted(host, reason),
-      onRefused: (peer, reason, epoch) => this.#refused(peer, reason, epoch),
-    }
   }
 
   #find(id: NodeId) {
@@ -254,7 +252,7 @@ export class ClusterMember implements ClusterAdmin {
     const ids = this.#members.members.map(({ id }) => id)
     return {
       self,
-      connected: new Set(ids.filter((id) => this.#transport?.isConnected(id))),
+      connected: new Set(ids.filter((id) => this.network.isConnected(id))),
       applied: new Map([...applied, [self, Math.max(0, slot - 1)]]),
     }
   }
@@ -279,12 +277,6 @@ export class ClusterMember implements ClusterAdmin {
     return this.#gate.admit(hello, this.#tick)
   }
 
-  /** Any frame shows that its sender is alive. */
-  #receive(from: NodeId, channel: Channel, payload: Uint8Array): void {
-    this.roles.liveness.take({ kind: 'heard', from })
-    if (!this.network.receive(from, channel, payload)) this.dropped.malformed++
-  }
-
   #receiveMessage(from: NodeId, payload: Uint8Array): boolean {
     const message = decodeMessage(payload)
     if (message.ok) this.#consensus.receive(from, message.value)
@@ -292,32 +284,10 @@ export class ClusterMember implements ClusterAdmin {
   }
 
   #send(to: readonly NodeId[], message: Message): void {
-    if (this.#transport !== undefined) this.#sendTo(to, CONSENSUS_CHANNEL, encodeMessage(message))
-  }
-
-  #sendTo(to: readonly NodeId[], channel: Channel, payload: Uint8Array): void {
-    for (const peer of to) this.#transport?.send(peer, channel, payload)
-  }
-
-  #connected(peer: NodeId): void {
-    this.#reachability.reached(peer)
-    this.roles.liveness.take({ kind: 'connected', peer })
-    this.network.connected(peer)
-  }
-
-  #disconnected(peer: NodeId, reason: string): void {
-    this.network.disconnected(peer)
-    this.#unreachable(peer, reason, false)
-  }
-
-  #unreachable(peer: NodeId, reason: string, isRefused: boolean): void {
-    if (isRefused) this.roles.liveness.take({ kind: 'refused', peer })
-    if (this.#isClosing) return
-    this.#reachability.failed(peer, reason, this.roles.liveness.isLeaving(peer))
+    if (!this.#isAlone) this.#links.send(to, CONSENSUS_CHANNEL, encodeMessage(message))
   }
 
   #refused(peer: NodeId, reason: RefusalReason, epoch: number): void {
-    this.#reachability.refused(peer, reason, epoch)
     const { self } = this.#options
     if (isFinal(reason, epoch, this.#gate.ownEpoch)) {
       const isDrained = reason === 'removed' && isDraining(this.roles.partitions.table, self)
@@ -340,14 +310,14 @@ export class ClusterMember implements ClusterAdmin {
     const { report, founding } = this.#options
     const configured = founding.kind === 'form' ? founding.roster : founding.contacts
     const contacts: Roster = this.#gate.ownEpoch > 0 ? new Map() : this.#contacts()
-    this.#transport?.setPeers(peersOf(this.#members, configured, contacts))
     const voters = votersOf(this.#members)
     const ids = members.map(({ id }) => id)
     this.roles.liveness.take({ kind: 'members', members: ids, voters })
+    this.#links.setPeers(peersOf(this.#members, configured, contacts))
     this.roles.moves.setMembers(ids)
     const names = members.map(({ id, role }) => (role === 'voter' ? id : `${id} (${role})`))
-    const isAlone = this.#transport === undefined || epoch === 0
-    if (!isAlone) report('info', 'the members of the cluster', { epoch, members: names })
+    const hasOthers = !this.#isAlone && epoch > 0
+    if (hasOthers) report('info', 'the members of the cluster', { epoch, members: names })
     const { identity } = this.#home
     if (this.#gate.ownEpoch > 0) {
       // A node that was killed may have lost the slot in which it was added, and believe that it

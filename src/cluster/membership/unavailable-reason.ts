@@ -1,5 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
+import { quorum } from '../rabia/index.ts'
 import type { RefusalReason } from '../wire/index.ts'
 import { missingQuorum } from './change-rules.ts'
 import type { Latest, Observations } from './view.ts'
@@ -13,22 +14,33 @@ export function unavailableReason(view: MemberView): string | undefined {
     return `was removed from the cluster, and stops ${when}`
   }
   if (committed.epoch === 0) return explainJoining(self, contacts, refusals)
+  const { awaitedFounders: awaited = [] } = view
+  if (awaited.length > 0) {
+    const waits = explainFormation(awaited, committed.members.length)
+    return [waits, ...explainRefusals(awaited, refusals)].join('; ')
+  }
   const missing = missingQuorum(committed, view)
   if (missing === undefined) return undefined
   const { absent, reached, voters, needed } = missing
-  const refused = absent.flatMap((node) => {
-    const reason = refusals.get(node)
-    return reason === undefined ? [] : [`${node} ${REFUSALS[reason]}`]
-  })
   const waits = `waits for ${listed(absent)}: ${reached} of ${voters} voters can be reached, and ${needed} are needed`
   const stranded = latest === undefined ? [] : [explainStranding(view, latest, absent)]
-  return [waits, ...refused, ...stranded].join('; ')
+  return [waits, ...explainRefusals(absent, refusals), ...stranded].join('; ')
+}
+
+/** Why an empty founder waits for these of all `founders`, with the command if the rest is enough. */
+export function explainFormation(awaited: readonly NodeId[], founders: number): string {
+  const waits = `waits for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only when all founders have answered that they have none`
+  if (founders - awaited.length < quorum(founders)) return waits
+  const without = awaited.map((id) => `--without ${id}`).join(' ')
+  return `${waits}. If it had data, stop it and mount its disk. Only if this cluster has never run, go on with \`aether cluster form ${without} --config <this node's settings>\` on this machine`
 }
 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {
   readonly committed: MembershipSnapshot
   readonly contacts: readonly NodeId[]
   readonly refusals: ReadonlyMap<NodeId, RefusalReason>
+  /** The founders without whose answer this one forms no cluster. */
+  readonly awaitedFounders?: readonly NodeId[]
   readonly stalled: string | undefined
   /** If this node was removed, the voters that do not know it yet. */
   readonly unaware: readonly NodeId[] | undefined
@@ -47,6 +59,13 @@ function explainStranding(
   const known = `${node}, which this node does not know, is at epoch ${epoch} of the members, this node at ${committed.epoch}`
   const way = `run \`aether cluster remove ${self}\` on ${node}; here empty the data directory, set \`join = true\` in [cluster] and start; then run \`aether cluster add ${self}\` on ${node}`
   return `${known}: if ${listed(absent, 'or')} does not come back with the disk that it had, ${way}`
+}
+
+function explainRefusals(nodes: readonly NodeId[], refusals: MemberView['refusals']): string[] {
+  return nodes.flatMap((node) => {
+    const reason = refusals.get(node)
+    return reason === undefined ? [] : [`${node} ${REFUSALS[reason]}`]
+  })
 }
 
 function explainJoining(

@@ -1,7 +1,7 @@
 /** Shares the one transport of a node among its users, by channel. */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import type { Channel, Transport } from './transport.ts'
+import { type Channel, FORMATION_CHANNEL, HEARTBEAT_CHANNEL, type Transport } from './transport.ts'
 
 /** The other nodes as a part of this one uses them, by channels. */
 export interface PeerNetwork {
@@ -29,6 +29,7 @@ export type ChannelListener = {
 export class Channels implements PeerNetwork {
   readonly #transport: () => Pick<Transport, 'send' | 'isConnected'> | undefined
   readonly #listeners = new Map<Channel, ChannelListener>()
+  #paused: ReadonlySet<NodeId> = new Set()
 
   /** `transport` returns undefined on a single node. */
   constructor(transport: () => Pick<Transport, 'send' | 'isConnected'> | undefined) {
@@ -36,11 +37,26 @@ export class Channels implements PeerNetwork {
   }
 
   send(to: NodeId, channel: Channel, payload: Uint8Array): boolean {
+    if (!this.#carries(to, channel)) return false
     return this.#transport()?.send(to, channel, payload) ?? false
   }
 
   isConnected(peer: NodeId): boolean {
-    return this.#transport()?.isConnected(peer) ?? false
+    return !this.#paused.has(peer) && (this.#transport()?.isConnected(peer) ?? false)
+  }
+
+  /**
+   * From now on the links to these peers, and to no others, carry only what decides whether they
+   * are paused. For all other channels such a peer is disconnected.
+   */
+  pause(peers: ReadonlySet<NodeId>): void {
+    const before = this.#paused
+    this.#paused = peers
+    for (const peer of [...before, ...peers]) {
+      if (before.has(peer) === peers.has(peer) || !this.#transport()?.isConnected(peer)) continue
+      if (peers.has(peer)) this.disconnected(peer)
+      else this.connected(peer)
+    }
   }
 
   listen(channel: Channel, listener: ChannelListener): void {
@@ -50,10 +66,12 @@ export class Channels implements PeerNetwork {
 
   /** False when no listener accepts the payload. */
   receive(from: NodeId, channel: Channel, payload: Uint8Array): boolean {
+    if (!this.#carries(from, channel)) return true
     return this.#listeners.get(channel)?.receive(from, payload) ?? false
   }
 
   connected(peer: NodeId): void {
+    if (this.#paused.has(peer)) return
     for (const listener of this.#listeners.values()) listener.connected?.(peer)
   }
 
@@ -63,5 +81,9 @@ export class Channels implements PeerNetwork {
 
   drained(peer: NodeId): void {
     for (const listener of this.#listeners.values()) listener.drained?.(peer)
+  }
+
+  #carries(peer: NodeId, channel: Channel): boolean {
+    return !this.#paused.has(peer) || channel === HEARTBEAT_CHANNEL || channel === FORMATION_CHANNEL
   }
 }

@@ -155,6 +155,8 @@ export const CALL_CHANNEL: Channel = 8
 export const MOVE_CHANNEL: Channel = 9
 /** Checks of stored data that an administrator has asked for. */
 export const VERIFY_CHANNEL: Channel = 12
+/** The founders that an operator has said to form the cluster without. */
+export const FORMATION_CHANNEL: Channel = 20
 
 /** Shorter ones could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32

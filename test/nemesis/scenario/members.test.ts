@@ -1,6 +1,7 @@
 /** Changes of the members while clients write (scenarios 30, 31, 32 of the list). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { aether } from '../../cli/fixture.ts'
 import { sendRequest } from '../../fixture/cluster.ts'
 import { Arena } from '../arena.ts'
 import { trial } from './trial.ts'
@@ -90,6 +91,8 @@ test('of two rosters that meet only the one with a majority of its own forms a c
     arena.cluster.declare('n2', THREE)
     arena.cluster.declare('n3', ['n1', 'n3', 'n4'])
     await Promise.all(THREE.map((id) => arena.node(id).start()))
+    const form = ['cluster', 'form', '--without', 'n3', '--config', arena.node('n1').config]
+    expect((await aether(form)).exitCode).toBe(0)
     await Promise.all(['n1', 'n2'].map((id) => arena.node(id).ready()))
     await sleep(2_000)
     const { status } = await sendRequest(`${arena.node('n3').origin}/health/ready`)

@@ -1,8 +1,10 @@
 import type { Command } from 'commander'
 import type { Outcome, Session } from '../../client/session.ts'
+import { collect } from '../../input/collect.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import type { RemoveFlags } from './admin.ts'
 import type { DrainFlags } from './drain.ts'
+import type { FormFlags } from './form.ts'
 import type { RecoverFlags } from './recover.ts'
 import type { RollingRestartFlags } from './restart.ts'
 import type { ClusterStartFlags } from './start.ts'
@@ -63,6 +65,17 @@ export function defineCluster(
     .description('keep 3 or 5 copies of all data')
     .action((count: string) =>
       run(async (session) => (await admin()).clusterReplicas(count, session)),
+    )
+  cluster
+    .command('form')
+    .description(
+      'let a waiting node of this machine begin a new cluster while a founder is missing',
+    )
+    .requiredOption('--without <node>', 'the founder that has never had data', collect)
+    .option('--config <file>', 'the settings of the node, instead of aether.toml')
+    .option('--data <directory>', 'its data directory')
+    .action((flags: FormFlags) =>
+      run(async (session) => (await import('./form.ts')).clusterForm(flags, session)),
     )
   cluster
     .command('recover')

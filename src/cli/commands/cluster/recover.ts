@@ -1,9 +1,9 @@
-import { AetherError } from '../../../base/fault.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { RecoveryPlan } from '../../../node/index.ts'
 import { recoverNode } from '../../../node/recover.ts'
 import type { Outcome, Session } from '../../client/session.ts'
-import { badUsage, fileFailure, refused } from '../../output/failure.ts'
+import { refused } from '../../output/failure.ts'
+import { localFailure } from './local-failure.ts'
 
 export type RecoverFlags = {
   readonly config?: string
@@ -27,13 +27,7 @@ export async function clusterRecover(given: RecoverFlags, session: Session): Out
     const next = 'If the other members are off and will stay off, add --others-are-off.'
     return err({ ...refused('nothing was changed', next), data })
   } catch (error) {
-    if (error instanceof AetherError) {
-      const failure = error.code === 'settings-refused' ? badUsage : refused
-      return err(failure(error.message, error.next || undefined))
-    }
-    const { path } = error as NodeJS.ErrnoException
-    if (path === undefined) throw error
-    return err(fileFailure(path, error))
+    return err(localFailure(error))
   }
 }
 

@@ -1,0 +1,23 @@
+import type { NodeId } from '../../../base/ids.ts'
+import { err, ok } from '../../../base/result.ts'
+import { formWithout } from '../../../node/form.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { localFailure } from './local-failure.ts'
+
+export type FormFlags = {
+  readonly config?: string
+  readonly data?: string
+  readonly without: readonly string[]
+}
+
+/** `aether cluster form`: lets the founders that wait begin a new cluster without the named ones. */
+export async function clusterForm({ without, ...flags }: FormFlags, session: Session): Outcome {
+  try {
+    const self = await formWithout(without as NodeId[], flags, session.surroundings.env)
+    const absent = without.join(' and ')
+    const text = `${self} and the other founders no longer wait for ${absent}, which can start later with an empty data directory.`
+    return ok({ data: { self, without }, text })
+  } catch (error) {
+    return err(localFailure(error))
+  }
+}

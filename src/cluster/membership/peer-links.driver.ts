@@ -1,0 +1,158 @@
+/**
+ * The connections of a member to the other nodes: passes their events to the failure detector and
+ * to the channels, logs why they fail, and pauses those that may carry only heartbeats.
+ */
+import type { NodeId } from '../../base/ids.ts'
+import type { Report } from '../report.ts'
+import {
+  type Channel,
+  Channels,
+  FORMATION_CHANNEL,
+  type FrameCounts,
+  frameCounts,
+  HEARTBEAT_CHANNEL,
+  type Peer,
+  type RefusalReason,
+  type Transport,
+} from '../wire/index.ts'
+import type { TransportCallbacks } from './callbacks.ts'
+import { Formation, type FormationOptions } from './formation.driver.ts'
+import type { Liveness } from './liveness.driver.ts'
+import { Reachability } from './reachability.ts'
+
+export class PeerLinks {
+  readonly dropped: FrameCounts = frameCounts()
+  readonly network = new Channels(() => this.#transport)
+  readonly #options: PeerLinksOptions
+  readonly #transport: Transport | undefined
+  readonly #reachability: Reachability
+  readonly #formation: Formation
+  #isClosing = false
+
+  constructor(options: PeerLinksOptions) {
+    const { disk, directory, founders, report } = options
+    this.#options = options
+    this.#reachability = new Reachability(report)
+    this.#formation = new Formation({
+      disk,
+      directory,
+      founders,
+      report,
+      send: (to, payload) => this.send(to, FORMATION_CHANNEL, payload),
+      onSkipped: () => this.review(),
+    })
+    this.#listen()
+    this.#transport = options.connect?.(this.#callbacks())
+  }
+
+  /** Peers that do not admit this node, with their last reason. */
+  get refusals(): ReadonlyMap<NodeId, RefusalReason> {
+    return this.#reachability.refusals
+  }
+
+  /** As `Formation.awaited`. */
+  get awaitedFounders(): readonly NodeId[] {
+    return this.#formation.awaited
+  }
+
+  /** Rejects with the system's error when the address cannot be listened on. */
+  async start(): Promise<void> {
+    await this.#transport?.listen()
+    this.#formation.start()
+  }
+
+  /** As `Transport.setPeers`. The failure detector knows the members already. */
+  setPeers(peers: readonly Peer[]): void {
+    this.review()
+    this.#transport?.setPeers(peers)
+  }
+
+  /** Best effort. */
+  send(to: readonly NodeId[], channel: Channel, payload: Uint8Array): void {
+    for (const peer of to) this.network.send(peer, channel, payload)
+  }
+
+  /** Pauses and resumes links; call it when the health of the members may have changed. */
+  review(): void {
+    const health = this.#options.liveness.health()
+    if (health.some(({ progress }) => progress?.tableVersion)) this.#formation.end()
+    const isApart = this.#formation.awaited.length > 0
+    const paused = health.filter(() => isApart)
+    this.network.pause(new Set(paused.map(({ id }) => id)))
+  }
+
+  async close(): Promise<void> {
+    this.#isClosing = true
+    await this.#formation.close()
+    await this.#transport?.close()
+  }
+
+  #listen(): void {
+    this.network.listen(HEARTBEAT_CHANNEL, {
+      receive: (from, payload) => {
+        const isHeartbeat = this.#options.liveness.receive(from, payload)
+        this.review()
+        return isHeartbeat
+      },
+    })
+    this.network.listen(FORMATION_CHANNEL, {
+      receive: (_from, payload) => {
+        this.#formation.receive(payload)
+        this.review()
+        return true
+      },
+    })
+  }
+
+  #callbacks(): TransportCallbacks {
+    const { hello, admit, onRefused } = this.#options
+    return {
+      counts: this.dropped,
+      hello,
+      admit,
+      onMessage: (from, channel, payload) => this.#receive(from, channel, payload),
+      onConnected: (peer) => this.#connected(peer),
+      onDisconnected: (peer, reason) => this.#disconnected(peer, reason),
+      onDrain: (peer) => this.network.drained(peer),
+      onUnreachable: (peer, reason, isRefused) => this.#unreachable(peer, reason, isRefused),
+      onMistrusted: (host, reason) => this.#reachability.mistrusted(host, reason),
+      onRefused: (peer, reason, epoch) => {
+        this.#reachability.refused(peer, reason, epoch)
+        onRefused(peer, reason, epoch)
+      },
+    }
+  }
+
+  /** Any frame shows that its sender is alive. */
+  #receive(from: NodeId, channel: Channel, payload: Uint8Array): void {
+    this.#options.liveness.take({ kind: 'heard', from })
+    if (!this.network.receive(from, channel, payload)) this.dropped.malformed++
+  }
+
+  #connected(peer: NodeId): void {
+    this.#reachability.reached(peer)
+    this.#options.liveness.take({ kind: 'connected', peer })
+    this.network.connected(peer)
+    this.#formation.connected(peer)
+    this.review()
+  }
+
+  #disconnected(peer: NodeId, reason: string): void {
+    this.network.disconnected(peer)
+    this.#unreachable(peer, reason, false)
+  }
+
+  #unreachable(peer: NodeId, reason: string, isRefused: boolean): void {
+    const { liveness } = this.#options
+    if (isRefused) liveness.take({ kind: 'refused', peer })
+    if (!this.#isClosing) this.#reachability.failed(peer, reason, liveness.isLeaving(peer))
+  }
+}
+
+export type PeerLinksOptions = Pick<TransportCallbacks, 'hello' | 'admit' | 'onRefused'> &
+  Pick<FormationOptions, 'disk' | 'directory' | 'founders'> & {
+    readonly liveness: Liveness
+    /** Makes the transport; undefined for a single node. */
+    readonly connect: ((callbacks: TransportCallbacks) => Transport) | undefined
+    readonly report: Report
+  }

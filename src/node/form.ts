@@ -1,0 +1,70 @@
+/** `aether cluster form` on the data directory of a founder that waits for the others. */
+import { existsSync } from 'node:fs'
+import { rm, writeFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { AetherError } from '../base/fault.ts'
+import type { NodeId } from '../base/ids.ts'
+import type { Peering } from '../cluster/cluster.driver.ts'
+import { skipFile } from '../cluster/membership/formation.driver.ts'
+import { quorum } from '../cluster/rabia/index.ts'
+import { readConfig } from './config/config.ts'
+import type { Flags, Variables } from './config/given.ts'
+
+/** A waiting node looks five times a second, unless its machine is very busy. */
+const TAKEN_WITHIN_MS = 5_000
+const POLL_MS = 50
+
+/**
+ * Tells the running node to form its cluster without these founders, and resolves with its id when
+ * it has taken that. Leaves nothing behind that a later start could take. Rejects with an
+ * AetherError or a system error.
+ */
+export async function formWithout(
+  founders: readonly NodeId[],
+  flags: Flags,
+  env: Variables,
+): Promise<NodeId> {
+  const config = readConfig(flags, env)
+  if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
+  const peering = checkFounders(config.value.cluster, founders)
+  const data = resolve(config.value.data)
+  const files = founders.map((id) => skipFile(data, id))
+  try {
+    await Promise.all(files.map((file) => writeFile(file, '')))
+    for (let waitedMs = 0; waitedMs < TAKEN_WITHIN_MS; waitedMs += POLL_MS) {
+      await sleep(POLL_MS)
+      if (!files.some((file) => existsSync(file))) return peering.id
+    }
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause
+  } finally {
+    await Promise.allSettled(files.map((file) => rm(file)))
+  }
+  throw new AetherError(
+    'data-directory-foreign',
+    `no node with the data directory ${data} waits for other founders`,
+    'Start the node first. If it runs, its /health/ready says whether it waits, and for what.',
+  )
+}
+
+function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]): Peering {
+  if (peering === undefined || peering.join) {
+    const next = 'Name the file with which a waiting founder was started: --config <file>'
+    throw new AetherError('settings-refused', 'these are not the settings of a founder', next)
+  }
+  const { id: self, peers } = peering
+  const others = [...peers.keys()].filter((id) => id !== self)
+  const unknown = absent.find((id) => !others.includes(id))
+  if (unknown !== undefined) {
+    const next = `Besides ${self}, [cluster.peers] names: ${others.join(', ') || 'none'}.`
+    throw new AetherError('settings-refused', `${unknown} is not one of the other founders`, next)
+  }
+  const needed = quorum(peers.size)
+  if (peers.size - new Set(absent).size >= needed) return peering
+  throw new AetherError(
+    'settings-refused',
+    `a cluster of ${peers.size} founders needs ${needed} of them`,
+    'Start more of them.',
+  )
+}
