@@ -12,6 +12,8 @@ public interface Aether {
 
   /**
    * A map that all instances of the blueprint share. Names have lowercase letters, digits and -.
+   *
+   * @throws IllegalArgumentException when values of this type could not be read back
    */
   <V> DurableMap<V> map(String name, Class<V> valueType);
 

@@ -2,6 +2,7 @@ package dev.aether.slice;
 
 import dev.aether.slice.internal.Clients;
 import dev.aether.slice.internal.NodePlatform;
+import dev.aether.slice.internal.TypedJson;
 import java.net.URI;
 
 /**
@@ -15,7 +16,12 @@ public interface AetherClient extends Aether, AutoCloseable {
    * @throws IllegalStateException when the variable {@code AETHER_URL} is not set
    */
   static AetherClient connect() {
-    return new Clients(NodePlatform.of(System.getenv()));
+    return connect(JsonCodec.BUILT_IN);
+  }
+
+  /** The same with another library for JSON, such as the program's own Jackson. */
+  static AetherClient connect(JsonCodec codec) {
+    return new Clients(NodePlatform.of(System.getenv()), new TypedJson(codec));
   }
 
   /**
@@ -23,7 +29,12 @@ public interface AetherClient extends Aether, AutoCloseable {
    * and messages belong to blueprints.
    */
   static AetherClient connect(URI node, String token) {
-    return new Clients(NodePlatform.remote(node, token));
+    return connect(node, token, JsonCodec.BUILT_IN);
+  }
+
+  /** The same with another library for JSON. */
+  static AetherClient connect(URI node, String token, JsonCodec codec) {
+    return new Clients(NodePlatform.remote(node, token), new TypedJson(codec));
   }
 
   /** Ends its consumers, and closes its connections. */

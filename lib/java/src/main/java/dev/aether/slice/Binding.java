@@ -1,5 +1,6 @@
 package dev.aether.slice;
 
+import dev.aether.slice.internal.TypedBinding;
 import java.io.IOException;
 
 /**
@@ -19,6 +20,6 @@ public interface Binding<I> {
 
   /** See {@link Request#params(Class)}. */
   static <I> Binding<I> params(Class<I> type) {
-    return request -> request.params(type);
+    return new TypedBinding<>(type, false);
   }
 }

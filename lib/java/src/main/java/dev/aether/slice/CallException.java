@@ -50,11 +50,15 @@ public final class CallException extends RuntimeException {
   /** What was called; null for an exception of the slice's own. */
   private final String source;
 
+  /** The message without the source. */
+  private final String detail;
+
   /** An answer for the caller of your method or route, who gets the kind and the message. */
   public CallException(Kind kind, String message) {
     super(message);
     this.kind = Objects.requireNonNull(kind);
     this.source = null;
+    this.detail = message;
   }
 
   /** The failure of something that was called. Callers of your own method learn nothing of it. */
@@ -62,11 +66,17 @@ public final class CallException extends RuntimeException {
     super(source + ": " + detail);
     this.kind = Objects.requireNonNull(kind);
     this.source = source;
+    this.detail = detail;
   }
 
   /** What has happened. */
   public Kind kind() {
     return kind;
+  }
+
+  /** The reason as the callee has given it: the message without the {@link #source()}. */
+  public String detail() {
+    return detail;
   }
 
   /** What was called, such as {@code inventory.reserve}; empty for an exception of your own. */

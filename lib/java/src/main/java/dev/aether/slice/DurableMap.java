@@ -7,7 +7,8 @@ import java.util.stream.Stream;
 /**
  * A map that outlives instances and nodes. A write is complete when a majority of the nodes that
  * keep it has it on disk, and reads see every such write. Keys have at most 1,024 bytes, values 256
- * KiB of JSON.
+ * KiB of JSON. A write throws an {@link IllegalArgumentException} for a value that could not be
+ * read back.
  *
  * @param <V> the type of its values
  */

@@ -12,4 +12,19 @@ public interface HttpRouting {
 
   /** Takes routes back, by their method, host and path. */
   void unregister(Route... routes);
+
+  /**
+   * Adds a filter to all routes of the slice, whenever they are registered. Filters run in the
+   * order in which they were added, and before those of a single route.
+   */
+  void filter(RouteFilter filter);
+
+  /**
+   * Decides the response when a handler, binding or filter of the slice throws this type. The
+   * mapper of the nearest superclass is taken. An {@link HttpException} and a {@link CallException}
+   * of the slice's own are answers already, and reach only a mapper for exactly their class.
+   *
+   * @throws IllegalArgumentException when the type has a mapper already
+   */
+  <E extends Exception> void mapException(Class<E> type, ExceptionMapper<? super E> mapper);
 }

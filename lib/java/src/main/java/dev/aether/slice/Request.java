@@ -33,6 +33,11 @@ public interface Request {
   /** The first cookie of this name. */
   Optional<String> cookie(String name);
 
+  /** What a {@link RouteFilter} has passed on, such as the user: the last value of this type. */
+  default <T> Optional<T> attribute(Class<T> type) {
+    return Optional.empty();
+  }
+
   /** The body as it comes. */
   InputStream body();
 

@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.aether.slice.internal.HttpHead;
 import dev.aether.slice.internal.Json;
+import dev.aether.slice.internal.Problem;
+import dev.aether.slice.internal.TypedJson;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,6 +22,14 @@ public final class Response {
   public interface BodyWriter {
     /** What is flushed goes to the client at once. */
     void writeTo(OutputStream out) throws Exception;
+  }
+
+  /** A value whose codec is not known yet. */
+  private record JsonBody(Object value) implements BodyWriter {
+    @Override
+    public void writeTo(OutputStream out) throws IOException {
+      out.write(Json.bytes(value));
+    }
   }
 
   private final int status;
@@ -42,6 +53,11 @@ public final class Response {
     return new Response(status, List.of(), out -> {}, 0);
   }
 
+  /** A response that says what is wrong, as in RFC 9457. */
+  public static Response problem(int status, String detail) {
+    return Problem.of(status, detail);
+  }
+
   /** With one more header. A name may be given several times. */
   public Response header(String name, String value) {
     HttpHead.checkHeader(name, value);
@@ -50,9 +66,19 @@ public final class Response {
     return new Response(status, Collections.unmodifiableList(more), body, length);
   }
 
-  /** With a value as JSON. */
+  /** With a value as JSON, which the slice's {@link JsonCodec} writes when the handler returns. */
   public Response json(Object value) {
-    return bytes("application/json", Json.bytes(value));
+    return new Response(status, headers, new JsonBody(value), 0)
+        .header("Content-Type", "application/json");
+  }
+
+  /** With the value of {@link #json} written by this codec. Other responses stay as they are. */
+  public Response encoded(JsonCodec codec) {
+    if (!(body instanceof JsonBody json)) {
+      return this;
+    }
+    byte[] bytes = new TypedJson(codec).write(json.value());
+    return new Response(status, headers, out -> out.write(bytes), bytes.length);
   }
 
   /** With a text in UTF-8. */
@@ -88,6 +114,6 @@ public final class Response {
 
   /** The size of the body in bytes; -1 for a stream. */
   public long length() {
-    return length;
+    return encoded(JsonCodec.BUILT_IN).length;
   }
 }

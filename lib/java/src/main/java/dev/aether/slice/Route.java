@@ -1,7 +1,11 @@
 package dev.aether.slice;
 
+import dev.aether.slice.internal.BoundHandler;
+import dev.aether.slice.internal.TypedBinding;
 import java.net.IDN;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -91,6 +95,7 @@ public record Route(
     private String host;
     private Duration timeout;
     private Long maxBodyBytes;
+    private final List<RouteFilter> filters = new ArrayList<>();
 
     private Builder(String method, String path) {
       this.method = method;
@@ -115,6 +120,12 @@ public record Route(
       return this;
     }
 
+    /** Adds a filter to this route alone. It runs after those of {@link HttpRouting#filter}. */
+    public Builder filter(RouteFilter filter) {
+      filters.add(filter);
+      return this;
+    }
+
     /** A method that takes an input, whose binding follows. */
     public <I> Unbound<I> handler(Handler<I> handler) {
       return new Unbound<>(this, handler);
@@ -122,7 +133,12 @@ public record Route(
 
     /** Completes the route with a handler that takes the request itself. */
     public Route respond(Handler<Request> handler) {
-      return new Route(method, path, host, timeout, maxBodyBytes, handler);
+      return complete(request -> request, handler);
+    }
+
+    private <I> Route complete(Binding<? extends I> binding, Handler<I> handler) {
+      var bound = new BoundHandler<>(List.copyOf(filters), binding, handler);
+      return new Route(method, path, host, timeout, maxBodyBytes, bound);
     }
   }
 
@@ -142,12 +158,12 @@ public record Route(
 
     /** The input is the JSON of the body. What does not fit the type is refused with 400. */
     public Route binding(Class<? extends I> bodyType) {
-      return binding(request -> request.json(bodyType));
+      return binding(new TypedBinding<>(bodyType, true));
     }
 
     /** The input is what the binding makes of the request. */
     public Route binding(Binding<? extends I> binding) {
-      return builder.respond(request -> handler.handle(binding.from(request)));
+      return builder.complete(binding, handler);
     }
   }
 }

@@ -20,4 +20,9 @@ public interface Slice {
    * Called when calls and requests are answered and consumers have ended. The process then ends.
    */
   default void stop() throws Exception {}
+
+  /** Converts all values of the slice to and from JSON. It is asked for once, before the start. */
+  default JsonCodec jsonCodec() {
+    return JsonCodec.BUILT_IN;
+  }
 }

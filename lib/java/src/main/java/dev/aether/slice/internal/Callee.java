@@ -23,16 +23,19 @@ public final class Callee {
   private record Export(Signature signature, Object target, boolean isIdempotent) {}
 
   private final String name;
+  private final TypedJson json;
   private final Map<String, Export> exports = new ConcurrentHashMap<>();
   private final Semaphore places = new Semaphore(UNDER_WAY_MAX);
 
-  Callee(String name) {
+  Callee(String name, TypedJson json) {
     this.name = name;
+    this.json = json;
   }
 
   <T> void export(Class<T> type, T target) {
     Objects.requireNonNull(target, "implementation");
     for (Signature signature : Signature.allOf(type).values()) {
+      signature.declareExported(json);
       Method method = signature.method();
       method.setAccessible(true);
       var export = new Export(signature, target, isIdempotent(method, target));
@@ -113,12 +116,12 @@ public final class Callee {
     }
   }
 
-  private static Object[] argumentsOf(Type type, byte[] input) {
+  private Object[] argumentsOf(Type type, byte[] input) {
     if (type == null) {
       return new Object[0];
     }
     try {
-      Object argument = Json.read(input, type);
+      Object argument = json.read(input, type);
       if (argument == null && type != Object.class) {
         throw new IllegalArgumentException("the input is missing");
       }
@@ -131,12 +134,12 @@ public final class Callee {
   private Outcome resultOf(Export export, Object value) {
     try {
       Type type = export.signature().result();
-      byte[] json = type == void.class || type == Void.class ? new byte[0] : Json.bytes(value);
-      if (json.length > Outcome.BYTES_MAX) {
+      byte[] bytes = type == void.class || type == Void.class ? new byte[0] : json.write(value);
+      if (bytes.length > Outcome.BYTES_MAX) {
         throw new IllegalArgumentException(
-            "the result has " + json.length + " bytes, " + Outcome.BYTES_MAX + " at most");
+            "the result has " + bytes.length + " bytes, " + Outcome.BYTES_MAX + " at most");
       }
-      return new Outcome(null, json, export.isIdempotent());
+      return new Outcome(null, bytes, export.isIdempotent());
     } catch (RuntimeException failure) {
       return failureOf(export, failure);
     }

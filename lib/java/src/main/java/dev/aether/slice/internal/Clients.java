@@ -13,26 +13,28 @@ import java.util.Objects;
 /** The typed clients of a {@link Platform}. */
 public class Clients implements AetherClient {
   private final Platform platform;
+  private final TypedJson json;
   private final Messaging messaging;
 
-  public Clients(Platform platform) {
+  public Clients(Platform platform, TypedJson json) {
     this.platform = platform;
+    this.json = json;
     this.messaging = new Messaging(platform);
   }
 
   @Override
   public SliceInvoker invoker() {
-    return new Invoker(platform);
+    return new Invoker(platform, json);
   }
 
   @Override
   public <V> DurableMap<V> map(String name, Class<V> valueType) {
-    return new TypedMap<>(name, platform, valueType);
+    return new TypedMap<>(name, platform, json, valueType);
   }
 
   @Override
   public CacheService caches() {
-    return new TypedCache.Service(platform);
+    return new TypedCache.Service(platform, json);
   }
 
   @Override
@@ -47,17 +49,17 @@ public class Clients implements AetherClient {
 
   @Override
   public <T> MessageQueue<T> queue(String name, Class<T> type) {
-    return new TypedQueue<>(new Destination<>(messaging, "queue", name, type));
+    return new TypedQueue<>(new Destination<>(messaging, json, "queue", name, type));
   }
 
   @Override
   public <T> Topic<T> topic(String name, Class<T> type) {
-    return new TypedTopic<>(new Destination<>(messaging, "topic", name, type));
+    return new TypedTopic<>(new Destination<>(messaging, json, "topic", name, type));
   }
 
   @Override
   public <T> EventStream<T> stream(String name, Class<T> type) {
-    return new TypedStream<>(new Destination<>(messaging, "stream", name, type));
+    return new TypedStream<>(new Destination<>(messaging, json, "stream", name, type));
   }
 
   /** Returns when the messages that are being handled are done. */

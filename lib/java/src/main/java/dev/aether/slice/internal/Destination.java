@@ -21,13 +21,16 @@ final class Destination<T> {
   final Messaging messaging;
   final String source;
   final String path;
+  final TypedJson json;
   private final Class<T> type;
 
-  Destination(Messaging messaging, String kind, String name, Class<T> type) {
+  Destination(Messaging messaging, TypedJson json, String kind, String name, Class<T> type) {
     this.messaging = messaging;
     this.source = kind + " '" + name + "'";
     this.path = "/" + kind + "s/" + checked(name);
+    this.json = json;
     this.type = type;
+    json.declareStored(source, type);
   }
 
   static String checked(String name) {
@@ -38,8 +41,14 @@ final class Destination<T> {
     return name;
   }
 
-  static Messaging.Sent sent(String key, Object value, Map<String, String> headers) {
-    return new Messaging.Sent(Json.text(value), key, Map.copyOf(headers));
+  Messaging.Sent sent(String key, T value, Map<String, String> headers) {
+    String text = new String(json.storable(source, value, type), UTF_8);
+    return new Messaging.Sent(text, key, Map.copyOf(headers));
+  }
+
+  /** The answer to a request, which has a type of its own. */
+  Messaging.Sent reply(Object value) {
+    return new Messaging.Sent(new String(json.write(value), UTF_8), null, Map.of());
   }
 
   /** Asks in the background; {@code action} is below the path. */
@@ -68,8 +77,8 @@ final class Destination<T> {
   }
 
   <V> V valueOf(Messaging.Received message, Class<V> valueType) {
-    String json = message.value();
-    return json == null ? null : Json.stored(source, json.getBytes(UTF_8), valueType);
+    String text = message.value();
+    return text == null ? null : json.stored(source, text.getBytes(UTF_8), valueType);
   }
 
   /** Starts a consumer at {@code consumer} below the path. */

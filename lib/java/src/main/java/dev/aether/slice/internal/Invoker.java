@@ -15,14 +15,17 @@ import java.util.function.Function;
 /** Turns the methods of an interface into calls. */
 final class Invoker implements SliceInvoker {
   private final Platform platform;
+  private final TypedJson json;
 
-  Invoker(Platform platform) {
+  Invoker(Platform platform, TypedJson json) {
     this.platform = platform;
+    this.json = json;
   }
 
   @Override
   public <T> T service(String name, Class<T> type, Duration timeout) {
     Map<String, Signature> signatures = Signature.allOf(type);
+    signatures.values().forEach(signature -> signature.declareCalled(json));
     InvocationHandler handler =
         (proxy, method, args) -> {
           if (method.isDefault()) {
@@ -37,7 +40,7 @@ final class Invoker implements SliceInvoker {
           }
           Signature signature = signatures.get(method.getName());
           var call = new Call(name, method.getName(), args == null ? null : args[0], timeout);
-          Function<byte[], Object> read = json -> Json.read(json, signature.result());
+          Function<byte[], Object> read = bytes -> json.read(bytes, signature.result());
           return signature.isAsync() ? start(call, read) : await(call, read);
         };
     return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
@@ -46,8 +49,9 @@ final class Invoker implements SliceInvoker {
   @Override
   public <R> CompletableFuture<R> invoke(
       String service, String method, Object input, Class<R> resultType) {
+    json.declareRead(service + "." + method, resultType);
     var call = new Call(service, method, input, DEFAULT_TIMEOUT);
-    return start(call, json -> Json.read(json, resultType));
+    return start(call, bytes -> json.read(bytes, resultType));
   }
 
   /** {@link InvocationHandler#invokeDefault} refuses interfaces that are not public. */
@@ -76,19 +80,19 @@ final class Invoker implements SliceInvoker {
   }
 
   private void send(Call call, Consumer<Outcome> answer) {
-    byte[] json;
+    byte[] bytes;
     try {
-      json = call.input() == null ? new byte[0] : Json.bytes(call.input());
+      bytes = call.input() == null ? new byte[0] : json.write(call.input());
     } catch (IllegalArgumentException refused) {
       answer.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, refused.getMessage()));
       return;
     }
-    if (json.length > Outcome.BYTES_MAX) {
-      String reason = "the input has " + json.length + " bytes, " + Outcome.BYTES_MAX + " at most";
+    if (bytes.length > Outcome.BYTES_MAX) {
+      String reason = "the input has " + bytes.length + " bytes, " + Outcome.BYTES_MAX + " at most";
       answer.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, reason));
       return;
     }
-    platform.call(call.service(), call.method(), json, CurrentCall.endOf(call.timeout()), answer);
+    platform.call(call.service(), call.method(), bytes, CurrentCall.endOf(call.timeout()), answer);
   }
 
   private static <R> R resultOf(Call call, Outcome outcome, Function<byte[], R> read) {

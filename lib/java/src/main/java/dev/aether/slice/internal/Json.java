@@ -2,7 +2,6 @@ package dev.aether.slice.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.aether.slice.CallException;
 import java.lang.reflect.Type;
 
 /** Converts between JSON and Java values. Bad input is an {@link IllegalArgumentException}. */
@@ -28,16 +27,6 @@ public final class Json {
 
   public static <T> T read(byte[] json, Class<T> type) {
     return cast(type, read(json, (Type) type));
-  }
-
-  /** Reads what somebody else may have written, with another type. */
-  static <T> T stored(String source, byte[] json, Class<T> type) {
-    try {
-      return read(json, type);
-    } catch (IllegalArgumentException unfit) {
-      String reason = "a value does not fit " + type.getSimpleName() + ": " + unfit.getMessage();
-      throw new CallException(CallException.Kind.FAILED, source, reason);
-    }
   }
 
   /** Converts a value as if it had been sent. */

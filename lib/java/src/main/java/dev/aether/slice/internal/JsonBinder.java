@@ -6,15 +6,12 @@ import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
-import java.lang.reflect.TypeVariable;
 import java.lang.reflect.WildcardType;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,7 +29,7 @@ final class JsonBinder {
   static final JsonBinder TEXTS = new JsonBinder(true, Map.of());
 
   /** The argument of a type variable, with the binder in whose scope it was written. */
-  private record Argument(Type type, JsonBinder scope) {}
+  record Argument(Type type, JsonBinder scope) {}
 
   private final boolean isText;
   private final Map<Type, Argument> variables;
@@ -42,14 +39,34 @@ final class JsonBinder {
     this.variables = variables;
   }
 
-  Object bind(Object json, Type type, String path) {
-    Argument argument = type instanceof TypeVariable ? variables.get(type) : null;
-    if (argument != null) {
-      return argument.scope().bind(json, argument.type(), path);
-    }
+  /** What a type variable or wildcard stands for here. Other types stand for themselves. */
+  Argument resolve(Type type) {
     if (type instanceof WildcardType wildcard) {
-      return bind(json, wildcard.getUpperBounds()[0], path);
+      return resolve(wildcard.getUpperBounds()[0]);
     }
+    Argument argument = variables.get(type);
+    return argument == null ? new Argument(type, this) : argument.scope().resolve(argument.type());
+  }
+
+  Class<?> classOf(Type type) {
+    Argument resolved = resolve(type);
+    return resolved.type() instanceof GenericArrayType array
+        ? resolved.scope().classOf(array.getGenericComponentType()).arrayType()
+        : rawOf(resolved.type());
+  }
+
+  Object bind(Object json, Type type, String path) {
+    if (type instanceof Class) {
+      return bindResolved(json, type, path);
+    }
+    Argument resolved = resolve(type);
+    JsonBinder scope = resolved.scope();
+    // A key is text also where its type was named outside of the map.
+    JsonBinder binder = scope.isText == isText ? scope : new JsonBinder(isText, scope.variables);
+    return binder.bindResolved(json, resolved.type(), path);
+  }
+
+  private Object bindResolved(Object json, Type type, String path) {
     Class<?> raw = rawOf(type);
     if (raw == void.class || raw == Void.class) {
       return null;
@@ -69,7 +86,7 @@ final class JsonBinder {
       return untyped(json, path);
     }
     if (Collection.class.isAssignableFrom(raw)) {
-      return collection(items(json, argumentOf(type, 0), path), raw);
+      return collection(json, type, path);
     }
     if (Map.class.isAssignableFrom(raw)) {
       return map(json, type, path);
@@ -135,6 +152,9 @@ final class JsonBinder {
     if (Double.isInfinite(json.doubleValue()) && (type == double.class || type == Double.class)) {
       throw refusal(path, "is too large for a double");
     }
+    if (Float.isInfinite(json.floatValue()) && (type == float.class || type == Float.class)) {
+      throw refusal(path, "is too large for a float");
+    }
     try {
       return switch (type.getSimpleName()) {
         case "int", "Integer" -> exact.intValueExact();
@@ -173,12 +193,18 @@ final class JsonBinder {
     return items;
   }
 
-  private static Object collection(List<Object> items, Class<?> type) {
-    return type.cast(type.isInstance(items) ? items : new LinkedHashSet<>(items));
+  private Object collection(Object json, Type type, String path) {
+    Type itemType = argumentOf(type, 0);
+    List<Object> items = items(json, itemType, path);
+    Class<?> made = Containers.classFor(rawOf(type));
+    if (Containers.isSorted(made) && items.contains(null)) {
+      throw refusal(below(path, items.indexOf(null)), "is null");
+    }
+    return rawOf(type).cast(Containers.collection(made, classOf(itemType), items));
   }
 
   private Object array(Object json, Type type, String path) {
-    Class<?> component = rawOf(type).getComponentType();
+    Class<?> component = classOf(type).getComponentType();
     Type itemType = type instanceof GenericArrayType it ? it.getGenericComponentType() : component;
     List<Object> items = items(json, itemType, path);
     Object array = Array.newInstance(component, items.size());
@@ -191,7 +217,8 @@ final class JsonBinder {
   private Object map(Object json, Type type, String path) {
     Map<?, ?> given = expect(json, Map.class, "an object", path);
     var keys = new JsonBinder(true, variables);
-    var map = new LinkedHashMap<Object, Object>();
+    Map<Object, Object> map =
+        Containers.emptyMap(Containers.classFor(rawOf(type)), classOf(argumentOf(type, 0)));
     for (Map.Entry<?, ?> entry : given.entrySet()) {
       String at = below(path, entry.getKey());
       Object key = keys.bind(entry.getKey(), argumentOf(type, 0), at);
@@ -203,7 +230,7 @@ final class JsonBinder {
   private Object object(Map<?, ?> json, Type type, String path) {
     Class<?> raw = rawOf(type);
     Shape shape = Shape.of(raw);
-    JsonBinder inner = type instanceof ParameterizedType generic ? within(generic) : this;
+    JsonBinder inner = within(type);
     var values = new Object[shape.fields.size()];
     for (int i = 0; i < values.length; i++) {
       Field field = shape.fields.get(i);
@@ -220,7 +247,11 @@ final class JsonBinder {
     }
   }
 
-  private JsonBinder within(ParameterizedType type) {
+  /** The scope of the fields of a class. */
+  JsonBinder within(Type type) {
+    if (!(type instanceof ParameterizedType)) {
+      return isText ? TEXTS : STRICT;
+    }
     var arguments = new HashMap<Type, Argument>();
     Type[] parameters = rawOf(type).getTypeParameters();
     for (int i = 0; i < parameters.length; i++) {
@@ -250,7 +281,7 @@ final class JsonBinder {
     return type.cast(json);
   }
 
-  private static String below(String path, Object key) {
+  static String below(String path, Object key) {
     return path.isEmpty() ? key.toString() : path + "." + key;
   }
 

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Parses JSON (RFC 8259) into maps, lists, strings, booleans, null, Long and BigDecimal. */
+/** Parses JSON (RFC 8259) into maps, lists, strings, booleans, null and numbers. */
 final class JsonParser {
   /** Arithmetic on numbers with more digits, or a larger exponent, takes seconds. */
   private static final int DIGITS_MAX = 1_000;
@@ -134,6 +134,10 @@ final class JsonParser {
     BigDecimal number = at - start > DIGITS_MAX ? null : new BigDecimal(text.substring(start, at));
     if (number == null || Math.abs((long) number.scale()) > DIGITS_MAX) {
       throw expected("a number of at most " + DIGITS_MAX + " digits");
+    }
+    if (number.signum() == 0 && text.charAt(start) == '-') {
+      // BigDecimal has no negative zero.
+      return -0.0;
     }
     return number;
   }

@@ -6,13 +6,28 @@ import java.util.Base64;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Writes Java values as JSON. Fields that are null or an empty Optional are left out. */
 final class JsonWriter {
   private final StringBuilder out = new StringBuilder();
+  private final Function<Object, String> textOf;
+
+  private JsonWriter(Function<Object, String> textOf) {
+    this.textOf = textOf;
+  }
 
   static String write(Object value) {
-    var writer = new JsonWriter();
+    return write(value, it -> TextTypes.format(it));
+  }
+
+  /** Entries of caches are found by this text, so its times keep the form of their classes. */
+  static String writeKey(Object key) {
+    return write(key, Object::toString);
+  }
+
+  private static String write(Object value, Function<Object, String> textOf) {
+    var writer = new JsonWriter(textOf);
     writer.value(value, 0);
     return writer.out.toString();
   }
@@ -41,9 +56,9 @@ final class JsonWriter {
       string(constant.name());
     } else if (value instanceof ZonedDateTime time) {
       // JavaScript cannot read the name of a zone.
-      string(time.toOffsetDateTime().toString());
+      string(textOf.apply(time.toOffsetDateTime()));
     } else if (!(value instanceof Record) && TextTypes.PARSERS.containsKey(value.getClass())) {
-      string(value.toString());
+      string(textOf.apply(value));
     } else {
       object(Shape.of(value.getClass()).valuesOf(value), depth);
     }
@@ -62,13 +77,22 @@ final class JsonWriter {
     String separator = "";
     for (Map.Entry<?, ?> entry : map.entrySet()) {
       out.append(separator);
-      Object key = entry.getKey();
-      string(key instanceof Enum<?> constant ? constant.name() : String.valueOf(key));
+      string(nameOf(entry.getKey()));
       out.append(':');
       value(entry.getValue(), depth + 1);
       separator = ",";
     }
     out.append('}');
+  }
+
+  private String nameOf(Object key) {
+    if (key == null) {
+      throw new IllegalArgumentException("JSON has no key null");
+    }
+    if (key instanceof String name) {
+      return name;
+    }
+    return key instanceof Enum<?> constant ? constant.name() : textOf.apply(key);
   }
 
   private void array(Object array, int depth) {

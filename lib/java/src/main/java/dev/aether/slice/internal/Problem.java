@@ -4,12 +4,12 @@ import dev.aether.slice.CallException;
 import dev.aether.slice.Response;
 
 /** Responses that say what is wrong, as in RFC 9457. */
-final class Problem {
+public final class Problem {
   private record Body(String type, String title, int status, String detail, String kind) {}
 
   private Problem() {}
 
-  static Response of(int status, String detail) {
+  public static Response of(int status, String detail) {
     return of(status, detail, null);
   }
 

@@ -24,6 +24,7 @@ final class RoutePattern {
   private static final Pattern LITERAL = Pattern.compile("[^*?#\\s{}]*");
 
   final Route route;
+  final SliceRoutes owner;
 
   /** Equal for routes that take the same requests. */
   final String key;
@@ -32,8 +33,9 @@ final class RoutePattern {
   private final Pattern pattern;
   private final String rank;
 
-  RoutePattern(Route route) {
+  RoutePattern(Route route, SliceRoutes owner) {
     this.route = route;
+    this.owner = owner;
     String path = route.path();
     if (!path.startsWith("/")) {
       throw malformed(path);

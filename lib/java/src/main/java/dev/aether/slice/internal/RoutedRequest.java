@@ -5,17 +5,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.aether.slice.HttpException;
 import dev.aether.slice.Request;
+import dev.aether.slice.Route;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLDecoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -24,16 +27,44 @@ final class RoutedRequest implements Request {
   private static final Pattern JSON_TYPE =
       Pattern.compile("application/(?:[\\w.-]+\\+)?json\\s*(?:;.*)?", Pattern.CASE_INSENSITIVE);
 
+  final SliceRoutes owner;
+  final Route route;
+
+  /** The client has had its 504, and the handler was interrupted. */
+  volatile boolean isAbandoned;
+
   private final HttpHead head;
-  private final Map<String, String> params = new HashMap<>();
+  private final Map<String, String> encoded;
   private final InputStream body;
   private final Long maxBodyBytes;
+  private final Deque<Object> attributes = new ConcurrentLinkedDeque<>();
 
-  RoutedRequest(HttpHead head, Map<String, String> encoded, InputStream body, Long maxBodyBytes) {
+  RoutedRequest(
+      SliceRoutes owner,
+      Route route,
+      HttpHead head,
+      Map<String, String> encoded,
+      InputStream body) {
+    this.owner = owner;
+    this.route = route;
     this.head = head;
-    this.maxBodyBytes = maxBodyBytes;
+    this.maxBodyBytes = route.maxBodyBytes();
     this.body = maxBodyBytes == null ? body : new Limited(body, maxBodyBytes);
-    encoded.forEach((name, value) -> params.put(name, decode(value.replace("+", "%2B"))));
+    this.encoded = encoded;
+  }
+
+  /** Refuses a malformed path. Filters run before this, so that they see that answer too. */
+  void checkPath() {
+    encoded.keySet().forEach(this::param);
+  }
+
+  void addAttributes(Object... values) {
+    Stream.of(values).forEach(attributes::push);
+  }
+
+  @Override
+  public <T> Optional<T> attribute(Class<T> type) {
+    return attributes.stream().filter(type::isInstance).map(type::cast).findFirst();
   }
 
   @Override
@@ -48,11 +79,11 @@ final class RoutedRequest implements Request {
 
   @Override
   public String param(String name) {
-    if (!params.containsKey(name)) {
+    if (!encoded.containsKey(name)) {
       throw new IllegalArgumentException(
-          "the route has no {" + name + "}, only " + params.keySet());
+          "the route has no {" + name + "}, only " + encoded.keySet());
     }
-    return params.get(name);
+    return decode(encoded.get(name).replace("+", "%2B"));
   }
 
   @Override
@@ -73,9 +104,10 @@ final class RoutedRequest implements Request {
 
   @Override
   public <T> T params(Class<T> type) {
+    TypedJson.BUILT_IN.declareRead("params", type);
     var all = new HashMap<String, Object>();
     query().forEach((name, values) -> all.put(name, values.size() == 1 ? values.get(0) : values));
-    all.putAll(params);
+    encoded.keySet().forEach(name -> all.put(name, param(name)));
     try {
       return type.cast(JsonBinder.TEXTS.bind(all, type, ""));
     } catch (IllegalArgumentException refused) {
@@ -124,12 +156,13 @@ final class RoutedRequest implements Request {
     if (!JSON_TYPE.matcher(header("content-type").orElse("")).matches()) {
       throw new HttpException(415, "Send JSON, with Content-Type: application/json.");
     }
+    owner.json.declareRead("the body", type);
     try {
-      Object tree = JsonParser.parse(text());
-      if (tree == null && type != Object.class) {
+      T value = owner.json.read(text(), type, "body");
+      if (value == null && type != Object.class) {
         throw new HttpException(400, "body: is null");
       }
-      return Json.cast(type, JsonBinder.STRICT.bind(tree, type, "body"));
+      return value;
     } catch (IllegalArgumentException refused) {
       throw new HttpException(400, refused.getMessage());
     }

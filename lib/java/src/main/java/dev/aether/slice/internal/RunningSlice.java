@@ -1,5 +1,6 @@
 package dev.aether.slice.internal;
 
+import dev.aether.slice.HttpRouting;
 import dev.aether.slice.SliceContext;
 import java.util.Map;
 import java.util.Objects;
@@ -8,16 +9,19 @@ import java.util.Objects;
 public final class RunningSlice extends Clients implements SliceContext {
   private final Identity identity;
   private final Object configuration;
-  private final Router router;
+  private final TypedJson json;
+  private final SliceRoutes routes;
   private final Callee callee;
   private final MetricValues metrics = new MetricValues();
 
-  public RunningSlice(Platform platform, Identity identity, Object configuration, Router router) {
-    super(platform);
+  public RunningSlice(
+      Platform platform, TypedJson json, Identity identity, Object configuration, Router router) {
+    super(platform, json);
+    this.json = json;
     this.identity = identity;
     this.configuration = Objects.requireNonNullElse(configuration, Map.of());
-    this.router = router;
-    this.callee = new Callee(identity.name());
+    this.routes = new SliceRoutes(router, json);
+    this.callee = new Callee(identity.name(), json);
   }
 
   @Override
@@ -27,8 +31,8 @@ public final class RunningSlice extends Clients implements SliceContext {
 
   @Override
   public <T> T configuration(Class<T> type) {
-    return type.cast(
-        JsonBinder.STRICT.bind(JsonParser.parse(Json.text(configuration)), type, "config"));
+    json.declareRead("config", type);
+    return json.read(Json.text(configuration), type, "config");
   }
 
   @Override
@@ -37,8 +41,8 @@ public final class RunningSlice extends Clients implements SliceContext {
   }
 
   @Override
-  public Router http() {
-    return router;
+  public HttpRouting http() {
+    return routes;
   }
 
   @Override

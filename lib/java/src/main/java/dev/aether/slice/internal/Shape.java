@@ -13,6 +13,9 @@ import java.util.Optional;
 
 /** The fields of a record or plain class, and how to make one. */
 final class Shape {
+  private static final String NO_FORM = "has no form in JSON: use a record";
+  private static final String HAS_SUBTYPES = "has subtypes, which JSON does not name: use a record";
+
   private static final ClassValue<Shape> KNOWN =
       new ClassValue<>() {
         @Override
@@ -32,7 +35,7 @@ final class Shape {
   private Shape(Class<?> type) {
     this.type = type;
     if (isOfJdk(type) || type.isInterface()) {
-      throw new IllegalArgumentException(type.getName() + " has no form in JSON; use a record");
+      throw refusal(type.isSealed() && !isOfJdk(type) ? HAS_SUBTYPES : NO_FORM);
     }
     try {
       if (type.isRecord()) {
@@ -46,8 +49,41 @@ final class Shape {
       throw new IllegalStateException(cause);
     }
     for (Field field : fields) {
-      field.setAccessible(true);
+      if (!field.trySetAccessible()) {
+        throw refusal("is in a module that is not open: use a record");
+      }
     }
+  }
+
+  /** Refuses a class that {@link #create} cannot make, or not with all its state. */
+  void requireReadable() {
+    if (Modifier.isAbstract(type.getModifiers())) {
+      throw refusal(HAS_SUBTYPES);
+    }
+    Class<?> base = type;
+    while (!isOfJdk(base)) {
+      base = base.getSuperclass();
+    }
+    if (isScalar(type) || (base != Object.class && base != Record.class)) {
+      throw refusal(NO_FORM);
+    }
+    if (fields.stream().map(Field::getName).distinct().count() < fields.size()) {
+      throw refusal("has a field with the name of one in its superclass: rename it");
+    }
+    try {
+      constructor();
+    } catch (NoSuchMethodException missing) {
+      throw refusal("has no constructor without parameters: add one, use a record");
+    }
+  }
+
+  /** Whether the writer makes a string or number of its values, whatever fields they have. */
+  static boolean isScalar(Class<?> type) {
+    return CharSequence.class.isAssignableFrom(type) || Number.class.isAssignableFrom(type);
+  }
+
+  private IllegalArgumentException refusal(String reason) {
+    return new IllegalArgumentException(type.getName() + " " + reason);
   }
 
   private void addFieldsOf(Class<?> owner) {

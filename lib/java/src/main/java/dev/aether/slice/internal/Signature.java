@@ -48,8 +48,27 @@ record Signature(Method method, Type input, Type result, boolean isAsync) {
     return new Signature(method, input, result, isAsync);
   }
 
+  /** Refuses types that a caller cannot send or receive. */
+  void declareCalled(TypedJson json) {
+    if (input != null) {
+      json.declareWritten(nameOf(method), input);
+    }
+    json.declareRead(nameOf(method), result);
+  }
+
+  /** Refuses types that the slice with the method cannot receive or send. */
+  void declareExported(TypedJson json) {
+    if (input != null) {
+      json.declareRead(nameOf(method), input);
+    }
+    json.declareWritten(nameOf(method), result);
+  }
+
   private static IllegalArgumentException refusal(Method method, String reason) {
-    String name = method.getDeclaringClass().getSimpleName() + "." + method.getName();
-    return new IllegalArgumentException(name + " " + reason);
+    return new IllegalArgumentException(nameOf(method) + " " + reason);
+  }
+
+  private static String nameOf(Method method) {
+    return method.getDeclaringClass().getSimpleName() + "." + method.getName();
   }
 }

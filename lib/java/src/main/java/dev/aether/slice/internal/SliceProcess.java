@@ -56,7 +56,8 @@ public final class SliceProcess {
     NodePlatform.Self self = Json.read(insist("GET", "", null), NodePlatform.Self.class);
     var identity = new SliceContext.Identity(self.name(), self.artifact(), self.digest());
     var router = new Router(this::publish);
-    var context = new RunningSlice(platform, identity, self.configuration(), router);
+    var json = new TypedJson(slice.jsonCodec());
+    var context = new RunningSlice(platform, json, identity, self.configuration(), router);
     slice.start(context);
     try {
       router.publish();
@@ -65,7 +66,7 @@ public final class SliceProcess {
     }
     var server = new HttpServer(address, router, context.callee());
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(slice, context, server)));
-    Threads.start("aether-reports", () -> report(context));
+    Threads.start("aether-reports", () -> report(context, router));
     server.run();
   }
 
@@ -115,8 +116,8 @@ public final class SliceProcess {
   }
 
   /** A restarted node has forgotten the routes and metrics of its instances. */
-  private void report(RunningSlice context) {
-    platform.calls.onReconnect(context.http()::publish);
+  private void report(RunningSlice context, Router router) {
+    platform.calls.onReconnect(router::publish);
     while (true) {
       Threads.sleep(REPORT_MS);
       List<Object> metrics = context.metrics().report();

@@ -29,4 +29,34 @@ final class TextTypes {
           byte[].class, Base64.getDecoder()::decode);
 
   private TextTypes() {}
+
+  /** Times as RFC 3339 has them, always with seconds. Other values as they print themselves. */
+  static String format(Object value) {
+    if (value instanceof ZonedDateTime time) {
+      return format(time.toOffsetDateTime());
+    }
+    if (value instanceof OffsetDateTime time) {
+      requireRfc3339(time, time.getOffset().getTotalSeconds() % 60 == 0);
+      return format(time.toLocalDateTime()) + time.getOffset();
+    }
+    if (value instanceof LocalDateTime time) {
+      return format(time.toLocalDate()) + "T" + format(time.toLocalTime());
+    }
+    if (value instanceof LocalTime time && time.getSecond() == 0 && time.getNano() == 0) {
+      return time + ":00";
+    }
+    String text = value.toString();
+    if (value instanceof LocalDate || value instanceof Instant) {
+      // Other years are printed with a sign.
+      requireRfc3339(value, Character.isDigit(text.charAt(0)));
+    }
+    return text;
+  }
+
+  private static void requireRfc3339(Object time, boolean isValid) {
+    if (!isValid) {
+      throw new IllegalArgumentException(
+          "RFC 3339 has the years 0 to 9999 and offsets in whole minutes, unlike " + time);
+    }
+  }
 }

@@ -9,24 +9,25 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** A cache with typed keys and values. */
-record TypedCache<K, V>(String source, Platform.CacheStore store, Class<V> type)
+record TypedCache<K, V>(String source, Platform.CacheStore store, TypedJson json, Class<V> type)
     implements Cache<K, V> {
 
   /** Opens caches. */
-  record Service(Platform platform) implements CacheService {
+  record Service(Platform platform, TypedJson json) implements CacheService {
     @Override
     public <K, V> CompletableFuture<Cache<K, V>> cache(
         String name, CacheConfig config, Class<K> keyType, Class<V> valueType) {
       String source = "cache '" + name + "'";
+      json.declareStored(source, valueType);
       return Threads.async(
-          source, () -> new TypedCache<>(source, platform.cache(name, config), valueType));
+          source, () -> new TypedCache<>(source, platform.cache(name, config), json, valueType));
     }
   }
 
   @Override
   public CompletableFuture<Optional<V>> get(K key) {
     String text = textOf(key);
-    return Threads.async(source, () -> store.get(text).map(it -> Json.stored(source, it, type)));
+    return Threads.async(source, () -> store.get(text).map(it -> json.stored(source, it, type)));
   }
 
   @Override
@@ -44,8 +45,8 @@ record TypedCache<K, V>(String source, Platform.CacheStore store, Class<V> type)
 
   private CompletableFuture<Void> put(K key, V value, long ttlMs) {
     String text = textOf(key);
-    byte[] json = Json.bytes(Objects.requireNonNull(value, "value"));
-    return Threads.run(source, () -> store.put(text, json, ttlMs));
+    byte[] bytes = json.storable(source, Objects.requireNonNull(value, "value"), type);
+    return Threads.run(source, () -> store.put(text, bytes, ttlMs));
   }
 
   @Override
@@ -64,7 +65,7 @@ record TypedCache<K, V>(String source, Platform.CacheStore store, Class<V> type)
     if (key instanceof String text) {
       return text;
     }
-    String json = Json.text(Objects.requireNonNull(key, "key"));
+    String json = JsonWriter.writeKey(Objects.requireNonNull(key, "key"));
     return json.startsWith("\"") ? (String) JsonParser.parse(json) : json;
   }
 }

@@ -18,16 +18,19 @@ final class TypedMap<V> implements DurableMap<V> {
 
   private final String source;
   private final Platform.MapStore store;
+  private final TypedJson json;
   private final Class<V> type;
 
-  TypedMap(String name, Platform platform, Class<V> type) {
+  TypedMap(String name, Platform platform, TypedJson json, Class<V> type) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
           "the name of a map has lowercase letters, digits and dashes, unlike '" + name + "'");
     }
     this.source = "map '" + name + "'";
     this.store = platform.map(name);
+    this.json = json;
     this.type = type;
+    json.declareStored(source, type);
   }
 
   @Override
@@ -42,8 +45,8 @@ final class TypedMap<V> implements DurableMap<V> {
 
   @Override
   public CompletableFuture<String> put(String key, V value) {
-    byte[] json = Json.bytes(value);
-    return Threads.async(source, () -> write(key, json, null).orElseThrow());
+    byte[] bytes = json.storable(source, value, type);
+    return Threads.async(source, () -> write(key, bytes, null).orElseThrow());
   }
 
   @Override
@@ -54,8 +57,8 @@ final class TypedMap<V> implements DurableMap<V> {
   @Override
   public CompletableFuture<Optional<String>> replace(String key, String version, V value) {
     Objects.requireNonNull(version, "version");
-    byte[] json = Json.bytes(value);
-    return Threads.async(source, () -> write(key, json, version));
+    byte[] bytes = json.storable(source, value, type);
+    return Threads.async(source, () -> write(key, bytes, version));
   }
 
   @Override
@@ -79,15 +82,15 @@ final class TypedMap<V> implements DurableMap<V> {
         .map(this::typed);
   }
 
-  private Optional<String> write(String key, byte[] json, String condition) {
-    if (json.length > VALUE_BYTES_MAX) {
-      throw refusal("the value has " + json.length + " bytes, " + VALUE_BYTES_MAX + " at most");
+  private Optional<String> write(String key, byte[] bytes, String condition) {
+    if (bytes.length > VALUE_BYTES_MAX) {
+      throw refusal("the value has " + bytes.length + " bytes, " + VALUE_BYTES_MAX + " at most");
     }
-    return store.put(checked(key), json, condition);
+    return store.put(checked(key), bytes, condition);
   }
 
   private Entry<V> typed(Entry<byte[]> entry) {
-    return new Entry<>(entry.key(), Json.stored(source, entry.value(), type), entry.version());
+    return new Entry<>(entry.key(), json.stored(source, entry.value(), type), entry.version());
   }
 
   private String checked(String key) {

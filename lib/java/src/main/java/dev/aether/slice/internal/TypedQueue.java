@@ -16,12 +16,12 @@ import java.util.concurrent.CompletionStage;
 record TypedQueue<T>(Destination<T> queue) implements MessageQueue<T> {
   @Override
   public CompletableFuture<Void> send(T value, Map<String, String> headers) {
-    return queue.tell("/send", Map.of("messages", List.of(Destination.sent(null, value, headers))));
+    return queue.tell("/send", Map.of("messages", List.of(queue.sent(null, value, headers))));
   }
 
   @Override
   public CompletableFuture<Void> sendAll(List<T> values) {
-    var messages = values.stream().map(value -> Destination.sent(null, value, Map.of())).toList();
+    var messages = values.stream().map(value -> queue.sent(null, value, Map.of())).toList();
     return messages.isEmpty()
         ? CompletableFuture.completedFuture(null)
         : queue.tell("/send", Map.of("messages", messages));
@@ -29,14 +29,15 @@ record TypedQueue<T>(Destination<T> queue) implements MessageQueue<T> {
 
   @Override
   public CompletableFuture<Void> sendAndForget(T value) {
-    var messages = List.of(Destination.sent(null, value, Map.of()));
+    var messages = List.of(queue.sent(null, value, Map.of()));
     return queue.tell("/send", Map.of("messages", messages, "confirm", false));
   }
 
   @Override
   public <R> CompletableFuture<R> request(T value, Class<R> replyType, Duration timeout) {
+    queue.json.declareRead(queue.source, replyType);
     Map<String, Object> request =
-        Map.of("message", Destination.sent(null, value, Map.of()), "timeoutMs", timeout.toMillis());
+        Map.of("message", queue.sent(null, value, Map.of()), "timeoutMs", timeout.toMillis());
     return Threads.async(
         Threads.REQUESTS,
         queue.source,
@@ -70,7 +71,7 @@ record TypedQueue<T>(Destination<T> queue) implements MessageQueue<T> {
       Object result = responder.respond(queue.typed(request));
       Object value =
           result instanceof CompletionStage<?> it ? it.toCompletableFuture().get() : result;
-      return Map.of("message", Destination.sent(null, value, Map.of()));
+      return Map.of("message", queue.reply(value));
     } catch (Exception thrown) {
       Throwable failure = Threads.unwrap(thrown);
       if (failure instanceof CallException own && own.source().isEmpty()) {

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 record TypedStream<T>(Destination<T> stream) implements EventStream<T> {
   @Override
   public CompletableFuture<Position> append(String key, T value) {
-    var messages = List.of(Destination.sent(key, value, Map.of()));
+    var messages = List.of(stream.sent(key, value, Map.of()));
     return stream.ask("/append", Map.of("messages", messages), it -> it.positions().get(0));
   }
 

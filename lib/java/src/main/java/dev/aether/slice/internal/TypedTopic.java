@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 record TypedTopic<T>(Destination<T> topic) implements Topic<T> {
   @Override
   public CompletableFuture<Void> publish(T value, Map<String, String> headers) {
-    var messages = List.of(Destination.sent(null, value, headers));
+    var messages = List.of(topic.sent(null, value, headers));
     return topic.tell("/publish", Map.of("messages", messages));
   }
 

@@ -1,13 +1,14 @@
 package dev.aether.slice.test;
 
+import dev.aether.slice.JsonCodec;
 import dev.aether.slice.Response;
 import dev.aether.slice.Slice;
 import dev.aether.slice.SliceContext;
 import dev.aether.slice.internal.Clients;
 import dev.aether.slice.internal.HttpHead;
-import dev.aether.slice.internal.Json;
 import dev.aether.slice.internal.Router;
 import dev.aether.slice.internal.RunningSlice;
+import dev.aether.slice.internal.TypedJson;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
@@ -36,16 +37,23 @@ public final class TestPlatform extends Clients {
   private record Started(Slice slice, RunningSlice context) {}
 
   private final MemoryPlatform platform;
+  private final TypedJson json;
   private final Router router = new Router(routes -> {});
   private final Deque<Started> started = new ConcurrentLinkedDeque<>();
 
   /** Begins without slices and without data. */
   public TestPlatform() {
-    this(new MemoryPlatform());
+    this(JsonCodec.BUILT_IN);
   }
 
-  private TestPlatform(MemoryPlatform platform) {
-    super(platform);
+  /** The same with a codec for the test's own values and its stubs. Slices choose their own. */
+  public TestPlatform(JsonCodec codec) {
+    this(new MemoryPlatform(), new TypedJson(codec));
+  }
+
+  private TestPlatform(MemoryPlatform platform, TypedJson json) {
+    super(platform, json);
+    this.json = json;
     this.platform = platform;
   }
 
@@ -56,8 +64,12 @@ public final class TestPlatform extends Clients {
 
   /** The same, with a map or record that stands for its {@code config} in the blueprint. */
   public void start(String name, Slice slice, Object configuration) {
+    start(name, slice, configuration, new TypedJson(slice.jsonCodec()));
+  }
+
+  private void start(String name, Slice slice, Object configuration, TypedJson json) {
     var identity = new SliceContext.Identity(name, "test:" + name + ":0", "0".repeat(64));
-    var context = new RunningSlice(platform, identity, configuration, router);
+    var context = new RunningSlice(platform, json, identity, configuration, router);
     started.push(new Started(slice, context));
     try {
       slice.start(context);
@@ -69,7 +81,7 @@ public final class TestPlatform extends Clients {
 
   /** Lets an object stand in for a slice that the test does not need. */
   public <T> void stub(String name, Class<T> type, T implementation) {
-    start(name, context -> context.export(type, implementation));
+    start(name, context -> context.export(type, implementation), Map.of(), json);
   }
 
   /** Sends a request without a body to the routes of the slices. */
@@ -79,7 +91,7 @@ public final class TestPlatform extends Clients {
 
   /** Sends a value as JSON. */
   public TestResponse request(String method, String target, Object body) {
-    return request(method, target, Map.of("Content-Type", "application/json"), Json.bytes(body));
+    return request(method, target, Map.of("Content-Type", "application/json"), json.write(body));
   }
 
   /** Sends any request. {@code target} is the path with the query. */
@@ -97,7 +109,8 @@ public final class TestPlatform extends Clients {
     } catch (Exception failure) {
       throw new IllegalStateException("the body of the response has failed", failure);
     }
-    return new TestResponse(response.status(), response.headers(), written.toByteArray());
+    return new TestResponse(
+        response.status(), response.headers(), written.toByteArray(), json.codec());
   }
 
   /** The value of a counter or gauge with these labels, summed over all slices. */

@@ -2,7 +2,8 @@ package dev.aether.slice.test;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.aether.slice.internal.Json;
+import dev.aether.slice.JsonCodec;
+import dev.aether.slice.internal.TypedJson;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,8 +14,15 @@ import java.util.Optional;
  * @param status its status code
  * @param headers names and values, in their order
  * @param body all its bytes
+ * @param codec reads its JSON
  */
-public record TestResponse(int status, List<Map.Entry<String, String>> headers, byte[] body) {
+public record TestResponse(
+    int status, List<Map.Entry<String, String>> headers, byte[] body, JsonCodec codec) {
+  /** One whose JSON the library reads itself. */
+  public TestResponse(int status, List<Map.Entry<String, String>> headers, byte[] body) {
+    this(status, headers, body, JsonCodec.BUILT_IN);
+  }
+
   /** The first header of this name, in any letter case. */
   public Optional<String> header(String name) {
     return headers.stream()
@@ -30,6 +38,6 @@ public record TestResponse(int status, List<Map.Entry<String, String>> headers, 
 
   /** The JSON of the body. */
   public <T> T json(Class<T> type) {
-    return Json.read(body, type);
+    return new TypedJson(codec).read(body, type);
   }
 }

@@ -1,0 +1,176 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.CallException;
+import dev.aether.slice.ExceptionMapper;
+import dev.aether.slice.HttpException;
+import dev.aether.slice.HttpRouting;
+import dev.aether.slice.Request;
+import dev.aether.slice.Response;
+import dev.aether.slice.Route;
+import dev.aether.slice.RouteFilter;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Answers the requests to the routes of one slice, through its filters and exception mappers. */
+final class SliceRoutes implements HttpRouting {
+  final TypedJson json;
+  private final Router router;
+  private final List<RouteFilter> filters = new CopyOnWriteArrayList<>();
+  private final Map<Class<?>, ExceptionMapper<Exception>> mappers = new ConcurrentHashMap<>();
+
+  SliceRoutes(Router router, TypedJson json) {
+    this.router = router;
+    this.json = json;
+  }
+
+  @Override
+  public void register(Route... routes) {
+    for (Route route : routes) {
+      if (route.handler() instanceof BoundHandler<?> bound
+          && bound.binding() instanceof TypedBinding<?> binding) {
+        binding.declare(nameOf(route), json);
+      }
+    }
+    router.register(this, routes);
+  }
+
+  @Override
+  public void unregister(Route... routes) {
+    router.unregister(this, routes);
+  }
+
+  @Override
+  public void filter(RouteFilter filter) {
+    filters.add(Objects.requireNonNull(filter, "filter"));
+  }
+
+  @Override
+  public <E extends Exception> void mapException(Class<E> type, ExceptionMapper<? super E> mapper) {
+    Objects.requireNonNull(mapper, "mapper");
+    ExceptionMapper<Exception> cast = (it, request) -> mapper.toResponse(type.cast(it), request);
+    if (mappers.putIfAbsent(type, cast) != null) {
+      throw new IllegalArgumentException(type.getName() + " has a mapper already");
+    }
+  }
+
+  /** It never throws: failures become responses. */
+  Response answer(Route route, HttpHead head, Map<String, String> params, InputStream body) {
+    var request = new RoutedRequest(this, route, head, params, body);
+    if (route.timeout() == null) {
+      return filtered(filters, route.handler(), request);
+    }
+    var task = new FutureTask<>(() -> filtered(filters, route.handler(), request));
+    Threads.METHODS.execute(task);
+    try {
+      return task.get(route.timeout().toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException late) {
+      request.isAbandoned = true;
+      task.cancel(true);
+      // The handler may still be reading the body, so the connection is of no further use.
+      return Problem.of(504, "There was no answer in " + route.timeout().toMillis() + " ms.")
+          .header("Connection", "close");
+    } catch (InterruptedException | ExecutionException failure) {
+      return unmapped(Threads.unwrap(failure), request);
+    }
+  }
+
+  /** The response of a handler within these filters, the first one outermost. */
+  Response filtered(
+      List<RouteFilter> around, Route.Handler<Request> handler, RoutedRequest request) {
+    if (around.isEmpty()) {
+      return mapped(() -> run(handler, request), request);
+    }
+    List<RouteFilter> all = List.copyOf(around);
+    RouteFilter.Chain rest =
+        attributes -> {
+          request.addAttributes(attributes);
+          return filtered(all.subList(1, all.size()), handler, request);
+        };
+    return mapped(() -> all.get(0).filter(request, rest), request);
+  }
+
+  private static Response run(Route.Handler<Request> handler, RoutedRequest request)
+      throws Exception {
+    request.checkPath();
+    Object result = handler.handle(request);
+    if (result instanceof CompletionStage<?> future) {
+      result = future.toCompletableFuture().get();
+    }
+    if (result instanceof Optional<?> optional) {
+      result = optional.orElseThrow(() -> new HttpException(404, "There is no " + request.path()));
+    }
+    if (result instanceof Response response) {
+      return response;
+    }
+    return result == null ? Response.status(204) : Response.status(200).json(result);
+  }
+
+  private Response mapped(Callable<Response> step, RoutedRequest request) {
+    Throwable failure;
+    try {
+      return encoded(step.call());
+    } catch (Exception | LinkageError | AssertionError | StackOverflowError thrown) {
+      failure = Threads.unwrap(thrown);
+    }
+    try {
+      ExceptionMapper<Exception> mapper = mapperOf(failure);
+      return mapper == null
+          ? unmapped(failure, request)
+          : encoded(mapper.toResponse((Exception) failure, request));
+    } catch (Exception | LinkageError | AssertionError | StackOverflowError thrown) {
+      return unmapped(Threads.unwrap(thrown), request);
+    }
+  }
+
+  /** A value without a form in JSON is the slice's fault, whatever a mapper takes its class for. */
+  private Response encoded(Response response) {
+    Objects.requireNonNull(response, "a filter or exception mapper has returned null");
+    try {
+      return response.encoded(json.codec());
+    } catch (IllegalArgumentException unfit) {
+      throw new IllegalStateException("the result cannot be written: " + unfit.getMessage(), unfit);
+    }
+  }
+
+  /** Null when there is none. */
+  private ExceptionMapper<Exception> mapperOf(Throwable failure) {
+    boolean isAnswer = failure instanceof HttpException || isOwnRefusal(failure);
+    Class<?> type = failure.getClass();
+    while (!isAnswer && type != Object.class && !mappers.containsKey(type)) {
+      type = type.getSuperclass();
+    }
+    return mappers.get(type);
+  }
+
+  private static Response unmapped(Throwable failure, RoutedRequest request) {
+    if (failure instanceof HttpException refusal) {
+      return Problem.of(refusal.status(), refusal.getMessage());
+    }
+    if (isOwnRefusal(failure)) {
+      return Problem.of(((CallException) failure).kind(), failure.getMessage());
+    }
+    if (!request.isAbandoned) {
+      Log.failure(nameOf(request.route), failure);
+    }
+    return Problem.of(500, "It has failed; its log says why.");
+  }
+
+  private static boolean isOwnRefusal(Throwable failure) {
+    return failure instanceof CallException own && own.source().isEmpty();
+  }
+
+  static String nameOf(Route route) {
+    return route.method() == null ? route.path() : route.method() + " " + route.path();
+  }
+}

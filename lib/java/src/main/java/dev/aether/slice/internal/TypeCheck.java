@@ -1,0 +1,181 @@
+package dev.aether.slice.internal;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.GenericArrayType;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.TypeVariable;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/** Refuses the types that {@link JsonBinder} cannot read, before any value of them is written. */
+final class TypeCheck {
+  /** What is done with the values of a type. */
+  enum Use {
+    /** The writer goes by the class of each value, so interfaces and subclasses will do. */
+    WRITTEN,
+    READ,
+    STORED
+  }
+
+  private static final Set<Class<?>> SCALARS =
+      Set.of(
+          String.class,
+          Boolean.class,
+          Character.class,
+          Byte.class,
+          Short.class,
+          Integer.class,
+          Long.class,
+          Float.class,
+          Double.class,
+          BigInteger.class,
+          BigDecimal.class,
+          Number.class);
+
+  /** Types that say too little for JSON to return an equal value. They get a warning. */
+  private static final Map<Class<?>, String> INEXACT =
+      Map.of(
+          Object.class, "comes back as maps, lists, String, Long and Double: name its type",
+          Number.class, "comes back as BigDecimal: name its type",
+          Collection.class, "comes back as a List: use List or Set",
+          ZonedDateTime.class, "keeps its offset, but not its zone: use OffsetDateTime");
+
+  /** Applications may ask for a map or a service at each request. */
+  private static final Set<List<Object>> PASSED = ConcurrentHashMap.newKeySet();
+
+  private final Use use;
+  private final Set<List<Type>> visited = new HashSet<>();
+  private final List<String> warnings = new ArrayList<>();
+
+  private TypeCheck(Use use) {
+    this.use = use;
+  }
+
+  /** {@code user} is the map, route or method that declares the type. */
+  static void require(String user, Type type, Use use) {
+    List<Object> key = List.of(type, use);
+    if (PASSED.contains(key)) {
+      return;
+    }
+    var check = new TypeCheck(use);
+    try {
+      check.visit(type, JsonBinder.STRICT, JsonBinder.rawOf(type).getSimpleName());
+    } catch (IllegalArgumentException unfit) {
+      throw new IllegalArgumentException(
+          user + ": " + unfit.getMessage() + ", or choose Jackson with a JsonCodec");
+    }
+    if (PASSED.add(key) && use == Use.STORED) {
+      check.warnings.forEach(warning -> Log.warn(user + ": " + warning));
+    }
+  }
+
+  private void visit(Type declared, JsonBinder outer, String path) {
+    JsonBinder.Argument resolved = outer.resolve(declared);
+    Type type = resolved.type();
+    JsonBinder scope = resolved.scope();
+    Class<?> raw = JsonBinder.rawOf(type);
+    if (type instanceof TypeVariable && use != Use.WRITTEN) {
+      throw refusal(path, type, "is a type variable without a value here: name the class");
+    }
+    if (INEXACT.containsKey(raw)) {
+      warnings.add(path + ": " + raw.getSimpleName() + " " + INEXACT.get(raw));
+    }
+    if (raw == Object.class || raw == Void.class || isScalar(raw)) {
+      return;
+    }
+    if (raw.isArray()) {
+      Type item =
+          type instanceof GenericArrayType it ? it.getGenericComponentType() : raw.componentType();
+      visit(item, scope, path);
+    } else if (raw == Optional.class) {
+      Type content = JsonBinder.argumentOf(type, 0);
+      if (use != Use.WRITTEN && scope.classOf(content) == Optional.class) {
+        throw refusal(path, type, "has two kinds of empty, and JSON one: use a single Optional");
+      }
+      visit(content, scope, path);
+    } else if (Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)) {
+      visitContainer(type, scope, path);
+    } else if (use != Use.WRITTEN || !isWrittenByItsClass(raw)) {
+      visitFields(type, scope, path);
+    }
+  }
+
+  private void visitContainer(Type type, JsonBinder scope, String path) {
+    Class<?> raw = JsonBinder.rawOf(type);
+    Class<?> made = Containers.classFor(raw);
+    if (made == null) {
+      if (use == Use.WRITTEN) {
+        return;
+      }
+      throw refusal(path, raw, "cannot be read from JSON: use List, Set or Map");
+    }
+    boolean isMap = Map.class.isAssignableFrom(raw);
+    Class<?> first = scope.classOf(JsonBinder.argumentOf(type, 0));
+    if (use != Use.WRITTEN) {
+      if (isMap && first != Object.class && (first.isArray() || !isScalar(first))) {
+        throw refusal(path, first, "cannot be a key in JSON: use text, a number or an enum");
+      }
+      boolean hasOrder = Comparable.class.isAssignableFrom(first) && first != Enum.class;
+      if (Containers.isSorted(made) && !hasOrder) {
+        throw refusal(path, first, "is not Comparable, which " + raw.getSimpleName() + " needs");
+      }
+    }
+    visit(JsonBinder.argumentOf(type, 0), scope, path);
+    if (isMap) {
+      visit(JsonBinder.argumentOf(type, 1), scope, path);
+    }
+  }
+
+  private void visitFields(Type type, JsonBinder scope, String path) {
+    var key = new ArrayList<>(List.of(type));
+    if (type instanceof ParameterizedType generic) {
+      Stream.of(generic.getActualTypeArguments()).map(scope::classOf).forEach(key::add);
+    }
+    if (!visited.add(key)) {
+      return;
+    }
+    Shape shape;
+    try {
+      shape = Shape.of(JsonBinder.rawOf(type));
+      if (use != Use.WRITTEN) {
+        shape.requireReadable();
+      }
+    } catch (IllegalArgumentException unfit) {
+      throw new IllegalArgumentException(path + ": " + unfit.getMessage());
+    }
+    JsonBinder inner = scope.within(type);
+    for (Field field : shape.fields) {
+      visit(field.getGenericType(), inner, path + "." + field.getName());
+    }
+    if (type instanceof ParameterizedType) {
+      // Elsewhere its type variables may have other values.
+      visited.remove(key);
+    }
+  }
+
+  private static boolean isScalar(Class<?> type) {
+    return type.isPrimitive()
+        || type.isEnum()
+        || SCALARS.contains(type)
+        || (!type.isRecord() && TextTypes.PARSERS.containsKey(type));
+  }
+
+  private static boolean isWrittenByItsClass(Class<?> type) {
+    return type.isInterface() || type == Record.class || type == Enum.class || Shape.isScalar(type);
+  }
+
+  private static IllegalArgumentException refusal(String path, Type type, String reason) {
+    return new IllegalArgumentException(path + ": " + type.getTypeName() + " " + reason);
+  }
+}

@@ -1,0 +1,18 @@
+package dev.aether.slice.internal;
+
+import dev.aether.slice.Binding;
+import dev.aether.slice.Request;
+import java.io.IOException;
+
+/** Binds the body, or the path and the query, to a type that is checked with its route. */
+public record TypedBinding<I>(Class<I> type, boolean isBody) implements Binding<I> {
+  @Override
+  public I from(Request request) throws IOException {
+    return isBody ? request.json(type) : request.params(type);
+  }
+
+  void declare(String route, TypedJson json) {
+    Json.cast(type, null);
+    (isBody ? json : TypedJson.BUILT_IN).declareRead(route, type);
+  }
+}
