@@ -1,6 +1,12 @@
 import type { AdminMethod } from './admin.js'
 import type { Feed, LoadFigure, ServiceEnvironment } from './feed.js'
-import type { ControlStore, DistributedMap, RequestId, ServiceBlobs } from './ports.js'
+import type {
+  ControlStore,
+  DeletionClock,
+  DistributedMap,
+  RequestId,
+  ServiceBlobs,
+} from './ports.js'
 import type { HttpRoutes } from './route.js'
 
 export * from './admin.js'
@@ -138,6 +144,11 @@ export type SliceContext = {
   readonly blobs: ServiceBlobs
   /** Services only: this service's own keys of the control state, 1 MiB in all. */
   readonly control: ControlStore
+  /**
+   * Services only: the time for deleting by age. Use it after `feed.watch` has resolved, since it
+   * arrives with the feed. Absent on nodes up to 0.3.0.
+   */
+  readonly deletionClock?: DeletionClock
   /** Services only: its node, and where to listen. */
   readonly environment: ServiceEnvironment
   /** Services only: members, peers, blueprints and tokens. */

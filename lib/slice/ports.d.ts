@@ -329,3 +329,28 @@ export interface ControlStore {
    */
   watch(prefix: string, from?: Revision): AsyncIterable<ControlChange>
 }
+
+/**
+ * The time by which data is deleted for its age, so that one wrong clock deletes nothing. In a
+ * cluster it is what a majority of the voters has reached. A single node holds its clock against
+ * the time that has really passed, and trusts a jump only after a wait of up to a day.
+ *
+ *     record.createdMs = deletionClock.stampMs()
+ *     if (deletionClock.reachedMs() - record.createdMs >= retentionMs) remove(record)
+ *
+ * Both are milliseconds since 1970, cost no I/O, and may go back. Refuse an expired token by
+ * `clock`, and measure intervals with `performance.now()`. Services have it as
+ * `context.deletionClock`; on nodes up to 0.3.0, which lack that, they fall back on `clock`.
+ */
+export interface DeletionClock {
+  /**
+   * It is at least this late: compare it with stamps to decide a deletion. 0 while that is unknown,
+   * as without a quorum, so that nothing is old enough.
+   */
+  reachedMs(): number
+  /**
+   * The time to store in whatever is later compared with `reachedMs`. It is the node's own clock
+   * while that is right. In doubt it is the later time, which keeps data for longer.
+   */
+  stampMs(): number
+}

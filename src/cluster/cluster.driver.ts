@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { closeInOrder } from '../base/closing.ts'
+import type { DeletionClock } from '../base/deletion-clock.ts'
 import { AetherError } from '../base/fault.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
@@ -23,6 +24,8 @@ import { NodeChecks } from './node-checks.driver.ts'
 import type { PartitionDirectory } from './partition/directory.driver.ts'
 import type { ReplicationHealth } from './replication-health.ts'
 import { TakeoverLog } from './takeover-log.driver.ts'
+import type { ClockStatus } from './time/index.ts'
+import { NodeClock } from './time/node-clock.driver.ts'
 import type { Verifier } from './verify/index.ts'
 import {
   type FrameCounts,
@@ -94,6 +97,9 @@ export type Cluster = {
   /** Answers once this node has started and reaches a quorum. */
   readonly control: ControlStore & Pick<ClusterMember['control'], 'revision' | 'writesAfter'>
   readonly members: ClusterAdmin
+  /** The time that decides deletions by age. */
+  readonly deletionClock: DeletionClock
+  readonly clockStatus: () => ClockStatus
   /** Whether all members know the feature. Until then nothing about it may be sent. */
   readonly isKnownByAll: (feature: Feature) => boolean
   /** Which nodes hold and lead the partitions. */
@@ -163,6 +169,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
   const member = await openMember(storage, self, options)
   try {
     const isAlone = peering === undefined
+    const clock = await NodeClock.open({ self, directory, member, report })
     const map = await openMap(member, storage, { self, isAlone }, report)
     const takeovers = new TakeoverLog({ self, health: () => map.replicas.health(), report })
     member.roles.partitions.follow((table) => takeovers.follow(table))
@@ -183,6 +190,8 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
       verifier: checks.verifier,
       control: member.control,
       members: member,
+      deletionClock: clock.deletionClock,
+      clockStatus: () => clock.status(),
       isKnownByAll: (feature) => member.control.isKnownByAll(feature),
       partitions: member.roles.partitions,
       network: member.network,
@@ -199,6 +208,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
       start: async () => {
+        clock.start()
         await start(member, peering?.listen)
         blobs.start()
         checks.start()
@@ -207,6 +217,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
       close: () =>
         closeInOrder([
           async () => takeovers.close(),
+          () => clock.close(),
           () => checks.close(),
           () => blobs.close(),
           () => member.close(),

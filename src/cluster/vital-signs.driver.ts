@@ -47,6 +47,7 @@ export class VitalSigns {
       oldestUpload: 0,
       removedBlobs: 0,
       level: LEVEL,
+      clockMs: Date.now(),
       storage: {
         isIndexed: chunks.isIndexed,
         isCatchingUp: chunks.isCatchingUp,

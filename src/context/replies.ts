@@ -1,4 +1,5 @@
 /** What the node sends to a service. Values and pieces of blobs follow as the message's bytes. */
+import type { TimeReading } from '../base/deletion-clock.ts'
 import type {
   BlobStore,
   ControlChange,
@@ -60,6 +61,8 @@ export type Replies = {
 export type FeedUpdate = {
   readonly fields: readonly string[]
   readonly changed: Readonly<Record<string, unknown>>
+  /** Absent from nodes up to 0.3.0. */
+  readonly time?: TimeReading
 }
 
 /** The call `admin.call`. */

@@ -76,7 +76,7 @@ export function contextOf(
   return context as typeof context & Pick<ServiceClient, (typeof SERVICE_MEMBERS)[number]>
 }
 
-const SERVICE_MEMBERS = ['blobs', 'control', 'feed', 'environment'] as const
+const SERVICE_MEMBERS = ['blobs', 'control', 'deletionClock', 'feed', 'environment'] as const
 
 /** A cache has a connection, so a slice that asks for it with each request gets the same one. */
 function cachesOf(identity: Given['identity']): SliceContext['cache'] {

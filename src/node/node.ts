@@ -349,6 +349,7 @@ function slicePlatform(
       log: logger.child({ slice: identity.name }),
       metrics: metrics.forSlice(identity.name),
       clock: { nowMs: () => Date.now() },
+      deletionClock: cluster.deletionClock,
       control: cluster.control,
       map: cluster.map,
       blobs: cluster.blobs,

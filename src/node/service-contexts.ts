@@ -26,6 +26,7 @@ export function serveContexts(parts: ServiceContextParts): ServiceConnections {
     control: cluster.control,
     isKnownByAll: cluster.isKnownByAll,
     feed,
+    deletionClock: cluster.deletionClock,
     verifyToken: (token) => authenticator.verify(token),
     log,
   })

@@ -12,7 +12,10 @@ import type { RepositoryHost } from './repository.ts'
  * The `SliceContext` of the service that runs inside the node. It has the same ports, without a
  * namespace since its data is older than those, and serves HTTP on the node's own port.
  */
-export type InlineContext = Pick<SliceContext, 'identity' | 'clock' | 'newRequestId' | 'control'> &
+export type InlineContext = Pick<
+  SliceContext,
+  'identity' | 'clock' | 'deletionClock' | 'newRequestId' | 'control'
+> &
   RepositoryHost & {
     /** The slice's settings, as checked by its own `settings`; empty when it has none. */
     readonly configuration: unknown

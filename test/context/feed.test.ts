@@ -34,6 +34,16 @@ describe('the feed', () => {
     expect(views[1].blueprints).toBe(views[0].blueprints)
   })
 
+  test('brings the time for deletions, before which nothing is old enough', async () => {
+    node.clusterAheadMs = -86_400_000
+    const { feed, deletionClock } = node.client()
+    expect(deletionClock.reachedMs()).toBe(0)
+    await feed.watch(() => {})
+    for (const timeMs of [deletionClock.reachedMs(), deletionClock.stampMs()]) {
+      expect(Math.round((timeMs - Date.now()) / 3_600_000)).toBe(-24)
+    }
+  })
+
   test('skips the views that a process is too slow for, and ends with the latest', async () => {
     const seen = []
     await node.client().feed.watch(({ self }) => seen.push(self))

@@ -42,6 +42,8 @@ export class ContextNode {
   /** What services have reported, in order. */
   readonly reports = []
   isKnownByAll = true
+  /** How far the time of the cluster is ahead of this machine's clock. */
+  clusterAheadMs = 0
   readonly #clients = []
   readonly #watchers = new Set()
   readonly #sockets = new Set()
@@ -107,6 +109,10 @@ export class ContextNode {
       feed: {
         watch: (_service, listener) => this.#watch(listener),
         report: (service, report) => this.reports.push({ service, ...report }),
+      },
+      deletionClock: {
+        reachedMs: () => Date.now() + this.clusterAheadMs,
+        stampMs: () => Date.now() + this.clusterAheadMs,
       },
       verifyToken: (token) => authenticator.verify(token),
       isKnownByAll: () => this.isKnownByAll,

@@ -66,6 +66,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
  */
 const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   cluster: {
+    time: ['rabia', 'membership'],
     rabia: [],
     control: ['rabia'],
     partition: ['rabia'],

@@ -15,6 +15,8 @@ import {
 import { progressOf, standingsOf } from './standing.ts'
 
 export class Liveness {
+  /** Called with the wall clock that a heartbeat reports. */
+  onClock: ((from: NodeId, clockMs: number) => void) | undefined
   readonly #detector: Detector
   readonly #options: LivenessOptions
   /** Members that have stopped by plan and are not back. */
@@ -60,6 +62,8 @@ export class Liveness {
   receive(from: NodeId, payload: Uint8Array): boolean {
     const heartbeat = decodeHeartbeat(payload)
     if (heartbeat.ok) this.#step({ kind: 'heartbeat', from, heartbeat: heartbeat.value })
+    const clockMs = heartbeat.ok ? heartbeat.value.vitals?.clockMs : undefined
+    if (clockMs !== undefined) this.onClock?.(from, clockMs)
     return heartbeat.ok
   }
 

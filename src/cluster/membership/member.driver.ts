@@ -145,6 +145,10 @@ export class ClusterMember implements ClusterAdmin {
     return this.#gate.isFounder
   }
 
+  get voters(): readonly NodeId[] {
+    return votersOf(this.#members)
+  }
+
   get control(): ReplicatedControlStore {
     return this.#consensus.control
   }

@@ -45,6 +45,8 @@ export type Vitals = {
   readonly level: number
   /** Absent from nodes up to 0.2.0. */
   readonly storage?: StorageVitals | undefined
+  /** Its wall clock when it made this report. Absent from nodes up to 0.3.0. */
+  readonly clockMs?: number | undefined
 }
 
 /** A node's report about its records and chunks; `ReplicationHealth` explains the fields. */
@@ -92,13 +94,14 @@ const known = record<Vitals>({
   removedBlobs: whole(0),
   level: whole(FIRST_LEVEL),
   storage: maybe(storage, undefined),
+  clockMs: maybe(whole(0), undefined),
 })
 
 /** Nodes of the first release send this many values. */
 const FIRST_LENGTH = 12
 
 /** What stands for each later value when a node does not send it. */
-const LATER_DEFAULTS = [FIRST_LEVEL, null]
+const LATER_DEFAULTS = [FIRST_LEVEL, null, null]
 
 /**
  * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is

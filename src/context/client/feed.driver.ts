@@ -1,6 +1,8 @@
 import { hash } from 'node:crypto'
 import type { Feed, Log, ServiceReport, ServiceView, TokenOwner } from 'aether/slice'
+import { ExtrapolatedClock } from '../../base/deletion-clock.ts'
 import { ok } from '../../base/result.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 import { createPrincipal } from '../../slice/principal.ts'
 import { HEARTBEAT_MS, TOKEN_LENGTH_MAX } from '../protocol.ts'
 import type { FeedUpdate } from '../replies.ts'
@@ -11,6 +13,7 @@ const SILENT_MS = 3 * HEARTBEAT_MS
 
 /** The view that the node pushes, and the reports for it. */
 export class RemoteFeed implements Feed {
+  readonly deletionClock = new ExtrapolatedClock({ nowMs: () => Date.now() }, systemClock)
   readonly #connection: NodeConnection
   readonly #log: Log
   readonly #listeners: ((view: ServiceView) => void)[] = []
@@ -64,7 +67,9 @@ export class RemoteFeed implements Feed {
     return ok(json.value && { ...json.value, principal: createPrincipal(json.value.principal) })
   }
 
-  #update({ fields, changed }: FeedUpdate): void {
+  #update({ fields, changed, time }: FeedUpdate): void {
+    const wallMs = Date.now()
+    this.deletionClock.set(time ?? { wallMs, reachedMs: wallMs, stampMs: wallMs })
     this.#heardMs = performance.now()
     this.#isConnected = true
     const before = this.#view ?? {}

@@ -1,6 +1,7 @@
 import type {
   AdminMethod,
   ControlStore,
+  DeletionClock,
   DistributedMap,
   Feed,
   LoadFigure,
@@ -21,6 +22,7 @@ export class ServiceClient {
   readonly blobs: ServiceBlobs
   readonly control: ControlStore
   readonly feed: Feed
+  readonly deletionClock: DeletionClock
   readonly #connection: NodeConnection
   readonly #log: ConnectionOptions['log']
 
@@ -35,7 +37,9 @@ export class ServiceClient {
     this.map = new RemoteMap(connection)
     this.blobs = new RemoteBlobs(connection, options.service)
     this.control = remoteControl(connection)
-    this.feed = new RemoteFeed(connection, options.log)
+    const feed = new RemoteFeed(connection, options.log)
+    this.feed = feed
+    this.deletionClock = feed.deletionClock
   }
 
   reportLoad(figures: readonly LoadFigure[]): void {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import type { LoadFigure } from 'aether/slice'
+import type { DeletionClock, LoadFigure } from 'aether/slice'
 import { AssertionError, assert } from '../../base/assert.ts'
 import type { BlobStore, DistributedMap } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -22,6 +22,7 @@ export type ContextParts = {
   readonly references: BlobReferences
   readonly control: ControlHistory
   readonly feed: FeedSource
+  readonly deletionClock: DeletionClock
   readonly verifyToken: (token: string) => Promise<Result<Verified | undefined, Problem>>
   readonly isKnownByAll: (feature: 'service-data') => boolean
   readonly log: Log
@@ -111,10 +112,10 @@ export class ServiceConnection {
   }
 
   #ownHandlers(): Handlers<'feed.' | 'token.' | 'load.' | 'admin.'> {
-    const { feed } = this.#parts
+    const { feed, deletionClock } = this.#parts
     return {
       'feed.subscribe': async () => {
-        this.#feed ??= new FeedSender(this.#channel, feed, this.service)
+        this.#feed ??= new FeedSender(this.#channel, feed, this.service, deletionClock)
       },
       'feed.report': async (report) => void feed.report(this.service, report),
       'token.verify': async ({ token }) => ({ json: await this.#verify(token) }),

@@ -1,3 +1,4 @@
+import type { DeletionClock } from '../../base/deletion-clock.ts'
 import { type Channel, encode } from '../channel.tcp.ts'
 import { HEARTBEAT_MS } from '../protocol.ts'
 import type { FeedUpdate } from '../replies.ts'
@@ -17,14 +18,16 @@ type View = Readonly<Record<string, unknown>>
  */
 export class FeedSender {
   readonly #channel: Channel
+  readonly #clock: DeletionClock
   readonly #unwatch: () => void
   readonly #heartbeat = setInterval(() => void this.#send(), HEARTBEAT_MS).unref()
   #latest: View | undefined
   #sent: View | undefined
   #isSending = false
 
-  constructor(channel: Channel, source: FeedSource, service: string) {
+  constructor(channel: Channel, source: FeedSource, service: string, clock: DeletionClock) {
     this.#channel = channel
+    this.#clock = clock
     this.#unwatch = source.watch(service, (view) => {
       this.#latest = view as View
       void this.#send()
@@ -49,7 +52,9 @@ export class FeedSender {
   }
 
   async #update(json: FeedUpdate): Promise<void> {
-    await this.#channel.call('feed.update', encode({ json }))
+    const clock = this.#clock
+    const time = { wallMs: Date.now(), reachedMs: clock.reachedMs(), stampMs: clock.stampMs() }
+    await this.#channel.call('feed.update', encode({ json: { ...json, time } }))
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts'
+import { type DeletionClock, deletionClockOf } from '../../base/deletion-clock.ts'
 import type { BlobReference, RequestId } from '../../base/ids.ts'
 import type {
   BlobStore,
@@ -41,6 +42,7 @@ export type StoreParts = {
   readonly map: DistributedMap
   readonly blobs: BlobStore
   readonly clock: Clock
+  readonly deletionClock?: DeletionClock
   readonly newRequestId: () => RequestId
 }
 
@@ -69,6 +71,7 @@ export class ArtifactStore {
   readonly mirror: MapSpace
   readonly blobs: BlobStore
   readonly #parts: StoreParts
+  readonly #clock: DeletionClock
   /** Called after every successful write to the artifacts; concurrent writes in any order. */
   onWritten:
     | ((partitionKey: string, operations: readonly MapOperation[], written: Written) => void)
@@ -79,14 +82,21 @@ export class ArtifactStore {
 
   constructor(parts: StoreParts) {
     this.#parts = parts
+    this.#clock = deletionClockOf(parts)
     this.artifacts = parts.map.space('artifacts')
     this.tree = parts.map.space('tree')
     this.mirror = parts.map.space('mirror')
     this.blobs = parts.blobs
   }
 
+  /** The time for records: this node's clock, unless that is found wrong. */
   nowMs(): number {
-    return this.#parts.clock.nowMs()
+    return this.#clock.stampMs()
+  }
+
+  /** The time by which ages decide a deletion; 0 while it is unknown. */
+  reachedMs(): number {
+    return this.#clock.reachedMs()
   }
 
   newRequestId(): RequestId {

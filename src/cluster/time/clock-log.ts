@@ -1,0 +1,36 @@
+import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
+import type { NodeId } from '../../base/ids.ts'
+import type { Report } from '../report.ts'
+import type { ClockStatus } from './cluster-clock.ts'
+
+const JUMPED =
+  'the clock has jumped, or this machine was off: deletions by age go by the earlier time until the wait is over; check the date of this machine'
+const DIFFERS =
+  'the clock of this node differs from the time that a majority of the voters has reached, which decides deletions; check the time service of the machines'
+const TRUSTED = 'the clock of this node is trusted again'
+
+/** Logs when this node's clock becomes doubtful, and when that ends. */
+export class ClockLog {
+  readonly #self: NodeId
+  readonly #report: Report
+  #isDoubted = false
+
+  constructor(self: NodeId, report: Report) {
+    this.#self = self
+    this.#report = report
+  }
+
+  follow({ offsets, jump }: ClockStatus): void {
+    const aheadMs = offsets.find(({ node }) => node === this.#self)?.aheadMs
+    if (aheadMs === undefined) return
+    // An offset near the limit must not fill the log.
+    const limitMs = this.#isDoubted ? CLOCK_OFFSET_MAX_MS / 2 : CLOCK_OFFSET_MAX_MS
+    const isDoubted = Math.abs(aheadMs) > limitMs
+    if (isDoubted === this.#isDoubted) return
+    this.#isDoubted = isDoubted
+    const aheadSeconds = Math.round(aheadMs / 1_000)
+    if (!isDoubted) this.#report('info', TRUSTED, {})
+    else if (jump === undefined) this.#report('warn', DIFFERS, { aheadSeconds })
+    else this.#report('warn', JUMPED, { aheadSeconds, waitSeconds: Math.ceil(jump.waitMs / 1_000) })
+  }
+}

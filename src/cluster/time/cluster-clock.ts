@@ -1,0 +1,118 @@
+import type { Clock, MonotonicClock } from '../../base/clock.ts'
+import {
+  CLOCK_TOLERANCE_MS,
+  type DeletionClock,
+  ExtrapolatedClock,
+  type TimeReading,
+} from '../../base/deletion-clock.ts'
+import type { NodeId } from '../../base/ids.ts'
+import { quorum } from '../rabia/index.ts'
+import { advanceGuard, type GuardState, type Jump } from './jump-guard.ts'
+import { PeerClocks } from './peer-clocks.ts'
+
+export type ClusterClockOptions = {
+  readonly self: NodeId
+  /** Empty while this node does not know them. */
+  readonly voters: () => readonly NodeId[]
+  readonly wall: Clock
+  readonly monotonic: Pick<MonotonicClock, 'nowMs'>
+  /** Of the node's previous process. Without it the wall clock is trusted as it is. */
+  readonly guard?: GuardState | undefined
+}
+
+/** What a node knows of the clocks. */
+export type ClockStatus = {
+  /** False while too few voters report their time: nothing is deleted for its age then. */
+  readonly isKnown: boolean
+  /**
+   * How far each clock that this node knows is ahead of the time that the majority has reached;
+   * negative when it is behind. Ascending by node, and empty unless `isKnown`.
+   */
+  readonly offsets: readonly { readonly node: NodeId; readonly aheadMs: number }[]
+  /** Present while the only voter waits before it trusts its clock. */
+  readonly jump?: Jump
+}
+
+/** The `DeletionClock` of a node. It has no timer and no I/O: call `advance` every second. */
+export class ClusterClock implements DeletionClock {
+  readonly #options: ClusterClockOptions
+  readonly #peers = new PeerClocks()
+  readonly #current: ExtrapolatedClock
+  #guard: GuardState
+
+  constructor(options: ClusterClockOptions) {
+    this.#options = options
+    this.#current = new ExtrapolatedClock(options.wall, options.monotonic)
+    this.#guard = options.guard ?? { trustedMs: options.wall.nowMs() }
+  }
+
+  /** What the node's next process starts with. */
+  get guard(): GuardState {
+    return this.#guard
+  }
+
+  reachedMs(): number {
+    return this.#current.reachedMs()
+  }
+
+  stampMs(): number {
+    return this.#current.stampMs()
+  }
+
+  /** A heartbeat of `peer` has arrived with the time of its wall clock. */
+  hear(peer: NodeId, clockMs: number): void {
+    this.#peers.hear(peer, clockMs, this.#options.monotonic.nowMs())
+    if (this.reachedMs() === 0) this.advance(0)
+  }
+
+  /** `elapsedMs` are known to have passed since the last call, or since `guard` was read. */
+  advance(elapsedMs: number): void {
+    const wallMs = this.#options.wall.nowMs()
+    const hasOthers = this.#options.voters().length > 1
+    this.#guard = hasOthers ? { trustedMs: wallMs } : advanceGuard(this.#guard, elapsedMs, wallMs)
+    if (this.#isOnlyVoter()) {
+      const times = [wallMs, this.#guard.trustedMs]
+      this.#current.set({ wallMs, reachedMs: Math.min(...times), stampMs: Math.max(...times) })
+    } else {
+      this.#current.set(this.#majorityReading(wallMs))
+    }
+  }
+
+  status(members: readonly NodeId[]): ClockStatus {
+    const wallMs = this.#options.wall.nowMs()
+    const { jump } = this.#guard
+    const reachedMs = this.#isOnlyVoter()
+      ? wallMs - (jump?.byMs ?? 0)
+      : this.#majorityReading(wallMs).reachedMs
+    if (reachedMs === 0) return { isKnown: false, offsets: [] }
+    const offsets = members.toSorted().flatMap((node) => {
+      const clockMs = this.#clockOf(node, wallMs)
+      return clockMs === undefined ? [] : [{ node, aheadMs: clockMs - reachedMs }]
+    })
+    return { isKnown: true, offsets, ...(jump && { jump }) }
+  }
+
+  /**
+   * A majority has reached `reachedMs`, and a majority has not passed `stampMs`. Both are the
+   * median, unless voters are silent or their number is even.
+   */
+  #majorityReading(wallMs: number): TimeReading {
+    const voters = this.#options.voters()
+    const times = voters.flatMap((id) => this.#clockOf(id, wallMs) ?? []).sort((a, b) => a - b)
+    const majority = quorum(Math.max(1, voters.length))
+    const reachedMs = times.at(-majority) ?? 0
+    const latestMs = times[majority - 1] ?? Math.max(wallMs, ...times)
+    const isOwnRight = Math.abs(latestMs - wallMs) <= CLOCK_TOLERANCE_MS
+    return { wallMs, reachedMs, stampMs: isOwnRight ? wallMs : latestMs }
+  }
+
+  #clockOf(node: NodeId, wallMs: number): number | undefined {
+    const { self, monotonic } = this.#options
+    return node === self ? wallMs : this.#peers.clockOf(node, monotonic.nowMs())
+  }
+
+  #isOnlyVoter(): boolean {
+    const voters = this.#options.voters()
+    return voters.length === 1 && voters[0] === this.#options.self
+  }
+}
