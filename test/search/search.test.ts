@@ -378,10 +378,14 @@ describe('the search of Nexus', () => {
     expect(seen.sort()).toEqual(all.sort())
   })
 
-  test.each(['md5=0', 'sha1=0', 'sort=size', 'continuationToken=x'])(
-    'refuses %s',
-    async (query) => {
-      expect(await admin.status(`${SEARCH}?${query}`)).toBe(400)
-    },
-  )
+  test.each([
+    'md5=0',
+    'sha1=0',
+    'sort=size',
+    'continuationToken=x',
+    'maven.classifier=sources&maven.classifier=javadoc',
+    'group=a&maven.groupId=b',
+  ])('refuses %s', async (query) => {
+    expect(await admin.status(`${SEARCH}?${query}`)).toBe(400)
+  })
 })

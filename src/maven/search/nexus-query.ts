@@ -55,11 +55,21 @@ const PARAMETERS = [
 /** Each word is looked for in every artifact. */
 const WORDS_MAX = 12
 
-/** An unknown parameter is refused: ignored, it would find other files. */
+/** An unknown parameter is refused, and so is a second value of one: ignored, it would find other files. */
 export function parseNexusQuery(
   parameters: readonly (readonly [string, string])[],
 ): Result<NexusQuery, Refusal> {
-  const given = new Map(parameters.map(([name, it]) => [ownValue(ALIASES, name) ?? name, it]))
+  const given = new Map<string, string>()
+  for (const [written, value] of parameters) {
+    const name = ownValue(ALIASES, written) ?? written
+    const other = given.get(name) ?? value
+    if (other !== value) {
+      return invalid(
+        `'${written}' is given twice, as '${other}' and '${value}'. Ask for one at a time.`,
+      )
+    }
+    given.set(name, value)
+  }
   const unknown = [...given.keys()].find((name) => !PARAMETERS.includes(name))
   if (unknown !== undefined) {
     const known = [...PARAMETERS, ...Object.keys(ALIASES)].join(', ')
