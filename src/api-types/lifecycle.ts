@@ -6,6 +6,9 @@ import { adminSpec } from '../slice/index.ts'
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 const Amount = { files: z.int(), bytes: z.int() }
 
+/** A version that another needs. `reason` is such as `parent of g:a:1.0`. */
+const Needed = z.object({ artifact: z.string(), reason: z.string() })
+
 export const deleteArtifacts = adminSpec({
   name: 'delete',
   description: 'Move a version, an artifact, a group or a path to the trash',
@@ -105,6 +108,10 @@ export const cleanUp = adminSpec({
     keptVersions: z.int(),
     /** The first thousand versions. */
     listed: z.array(z.object({ artifact: z.string(), bytes: z.int() })),
+    /** Kept versions that stay only because others need them, and the first thousand of these. */
+    neededVersions: z.optional(z.int()),
+    needed: z.optional(z.array(Needed)),
+    warnings: z.optional(z.array(z.string())),
     deletion: z.optional(z.string()),
   }),
 })
@@ -156,7 +163,7 @@ export const promote = adminSpec({
     artifact: Name,
     from: z.string(),
     to: z.string(),
-    /** With all artifacts whose parent POMs lead to it. */
+    /** With its modules, and all artifacts that inherit from it. */
     modules: z.optional(z.boolean()),
     dryRun: z.optional(z.boolean()),
   }),
@@ -165,6 +172,9 @@ export const promote = adminSpec({
     to: z.string(),
     dryRun: z.boolean(),
     artifacts: z.array(z.object({ artifact: z.string(), ...Amount, isNew: z.boolean() })),
+    /** What these need, and the source has but not the destination. */
+    leftBehind: z.optional(z.array(Needed)),
+    warnings: z.optional(z.array(z.string())),
   }),
 })
 

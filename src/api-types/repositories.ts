@@ -35,10 +35,15 @@ export const Repository = z.looseObject({
   keepAge: z.optional(z.string()),
   keepUsed: z.optional(z.string()),
   dropReleasedSnapshots: z.optional(z.boolean()),
+  cleanupInclude: z.optional(Texts),
+  cleanupExclude: z.optional(Texts),
   quota: z.optional(z.number()),
   usedBytes: z.optional(z.number()),
   minAge: z.optional(z.string()),
+  minAgeExempt: z.optional(Texts),
   adminOnly: z.optional(z.boolean()),
+  /** Sentences on settings that probably do not do what was meant. */
+  warnings: z.optional(Texts),
 })
 export type Repository = Infer<typeof Repository>
 

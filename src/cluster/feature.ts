@@ -68,6 +68,8 @@ export const FEATURES = {
   'min-version': 5,
   /** The trash and download counts. Written at once, under keys that older nodes never read. */
   'trash-and-downloads': 5,
+  /** Control keys below `downloads/unwritten/`. Written at once: older nodes never read them. */
+  'unwritten-downloads': 6,
   /** The question `indexer`. The space `search` is written at once: older nodes never read it. */
   search: 5,
   /** `FORMATION_CHANNEL`. Sent at once: older nodes drop it, and wait for no founder. */

@@ -14,7 +14,14 @@ import { promotionMethod } from './promotion/promotion-admin.ts'
 import type { RemoteStorage } from './proxy/index.ts'
 import type { HostedRepository, Member, Repositories } from './repositories/repository.ts'
 import type { RepositoryRegistry, SettingsHooks } from './repositories/repository-registry.ts'
-import { needsGuard, VersionGuard } from './repositories/version-guard.ts'
+import {
+  type MinVersion,
+  minVersionOf,
+  newestOf,
+  VersionGuard,
+  WITH_BLOCKS,
+} from './repositories/version-guard.ts'
+import { warningsOn } from './repositories/warnings.ts'
 import type { Amount } from './store/entry-move.ts'
 import type { ArtifactStore } from './store/store.ts'
 import type { Tree } from './store/tree.ts'
@@ -23,6 +30,7 @@ import { Trash } from './trash/trash.ts'
 import { trashMethods } from './trash/trash-admin.ts'
 import { TrashExpiry } from './trash/trash-expiry.ts'
 import { newDeletion } from './trash/trash-index.ts'
+import { CountGaps } from './usage/count-gaps.ts'
 import { DownloadCounter } from './usage/download-counter.ts'
 import { DownloadStore } from './usage/download-store.ts'
 import { usageMethod } from './usage/usage-admin.ts'
@@ -61,9 +69,10 @@ export class Lifecycle {
   readonly remover: Remover
   readonly trash: Trash
   readonly downloads: DownloadStore
+  readonly gaps: CountGaps
   readonly counter: DownloadCounter
   readonly #parts: LifecycleParts
-  readonly #running = new Set<Promise<void>>()
+  readonly #running = new Set<Promise<unknown>>()
   #isClosed = false
 
   constructor(parts: LifecycleParts) {
@@ -76,7 +85,7 @@ export class Lifecycle {
     this.tree = tree
     this.repositories = repositories
     this.blockStore = new BlockStore({ control, blocks: this.blocks, newRequestId, sleep })
-    this.guard = new VersionGuard({ hosting, isNeeded: () => this.#needsGuard() })
+    this.guard = new VersionGuard({ hosting, neededVersion: () => this.#neededVersion() })
     this.quotas = new Quotas({ store, tree })
     this.remover = new Remover({
       store,
@@ -88,7 +97,8 @@ export class Lifecycle {
     })
     this.trash = new Trash({ store, tree, repositories, account })
     this.downloads = new DownloadStore(store, map)
-    this.counter = new DownloadCounter(this.downloads, store)
+    this.gaps = new CountGaps({ control, newRequestId, nowMs: () => store.nowMs() })
+    this.counter = new DownloadCounter(this.downloads, store, this.gaps)
   }
 
   /** Resolves when the blocks are in force. Periodic work goes on until `close`. */
@@ -96,6 +106,9 @@ export class Lifecycle {
     const { context, store, repositories } = this.#parts
     const { log, hosting } = context
     await this.blockStore.open()
+    for (const [repository, settings] of Object.entries(repositories.settings)) {
+      for (const warning of warningsOn(settings)) log.warn({ repository }, warning)
+    }
     const isStopping = () => this.#isClosed
     const expiry = new TrashExpiry({
       trash: this.trash,
@@ -119,7 +132,7 @@ export class Lifecycle {
     await Promise.all([...this.#running, this.quotas.close(), this.counter.flush()])
   }
 
-  readonly flushDownloads = (): Promise<void> => this.counter.flush()
+  readonly flushDownloads = (): Promise<boolean> => this.counter.flush()
 
   readonly artifactsInUse = async (): Promise<Result<readonly string[], Refusal>> => {
     const found = await this.#parts.context.hosting?.artifactsInUse()
@@ -130,7 +143,7 @@ export class Lifecycle {
   readonly hooks: SettingsHooks = {
     apply: async (name, settings, write) => {
       const before = this.#hosted(name)?.quota
-      const written = await this.guard.change(needsGuard(settings), write)
+      const written = await this.guard.change(minVersionOf(settings), write)
       const after = this.#hosted(name)
       if (written.ok && after?.quota && after.quota !== before) await this.quotas.recount(after)
       return written
@@ -146,10 +159,11 @@ export class Lifecycle {
     return this.repositories.hosted().find((repository) => repository.name === name)
   }
 
-  async #needsGuard(): Promise<Result<boolean, Refusal>> {
+  async #neededVersion(): Promise<Result<MinVersion, Refusal>> {
     const blocks = await this.blockStore.list()
     if (!blocks.ok) return blocks
-    return ok(blocks.value.length > 0 || Object.values(this.repositories.settings).some(needsGuard))
+    const ofSettings = Object.values(this.repositories.settings).map(minVersionOf)
+    return ok(newestOf([blocks.value.length > 0 ? WITH_BLOCKS : undefined, ...ofSettings]))
   }
 
   async #account(repository: Member, change: Amount): Promise<Result<void, Refusal>> {
@@ -159,11 +173,21 @@ export class Lifecycle {
   }
 
   async #cleanUp(repository: HostedRepository, isCancelled: () => boolean) {
-    const { store, tree, repositories, remover, blocks, downloads, artifactsInUse } = this
-    await this.counter.flush()
+    const { store, tree, repositories, remover, blocks } = this
+    const { downloads, gaps, flushDownloads, artifactsInUse } = this
     const deletion = newDeletion(store, SERVER, 'clean-up')
     const cleanup = new Cleanup(
-      { store, tree, repositories, remover, blocks, downloads, artifactsInUse },
+      {
+        store,
+        tree,
+        repositories,
+        remover,
+        blocks,
+        downloads,
+        gaps,
+        flushDownloads,
+        artifactsInUse,
+      },
       { repository, deletion, isScheduled: true, isCancelled, audit: this.#auditAs('clean-up') },
     )
     return cleanup.run()
@@ -174,7 +198,7 @@ export class Lifecycle {
     return (subject, more) => this.#parts.audit.record({ by: SERVER, action, subject, ...more })
   }
 
-  async #repeat(intervalMs: number, work: () => Promise<void>): Promise<void> {
+  async #repeat(intervalMs: number, work: () => Promise<unknown>): Promise<void> {
     const { sleep, context } = this.#parts
     for (await sleep(intervalMs); !this.#isClosed; await sleep(intervalMs)) {
       const running = work().catch((cause) => {

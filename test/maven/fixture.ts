@@ -18,6 +18,7 @@ import { Tree } from '../../src/maven/store/tree.ts'
 import { newDeletion } from '../../src/maven/trash/trash-index.ts'
 import { createPrincipal } from '../../src/slice/index.ts'
 import { BlobCache } from '../../src/storage/index.ts'
+import { hostReplicated } from '../cluster/control/replicated-host.ts'
 import { openTwinStorage } from '../cluster/fixture.ts'
 import { DiskTwin } from '../twin/disk.ts'
 
@@ -59,9 +60,10 @@ export async function openRepository(
     ...settings,
   }
   const stores = { store, tree: new Tree(store), facts: new FactSource(store) }
+  const consensus = hostReplicated(1)
   const lifecycle = new Lifecycle({
     ...stores,
-    context: { map },
+    context: { map, control: consensus.tenant },
     audit,
     repositories: new Repositories({ r: repository }),
   })
@@ -101,6 +103,7 @@ export async function openRepository(
     repository,
     ...parts,
     map,
+    control: consensus.tenant,
     disk,
     events,
     reader,
@@ -110,7 +113,7 @@ export async function openRepository(
     remove,
     nameVersion,
     pass,
-    close,
+    close: () => consensus.close().then(close),
   }
 }
 

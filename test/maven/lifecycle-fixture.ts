@@ -6,6 +6,7 @@ import { parseLayout } from '../../src/maven/model/layout.ts'
 import { bytesOf } from '../../src/maven/store/content.ts'
 import { newDeletion } from '../../src/maven/trash/trash-index.ts'
 import { createPrincipal } from '../../src/slice/index.ts'
+import { pomOf } from './dependencies/poms.ts'
 import { openRepository } from './fixture.ts'
 
 export const DAY_MINUTES = 24 * 60
@@ -60,8 +61,35 @@ export async function openLifecycle(settings = {}) {
     return Buffer.from(unwrap(bytes)).toString()
   }
 
+  async function runCleanup(
+    rules,
+    { inUse = [], isScheduled = false, isDryRun = false, of = 'r' } = {},
+  ) {
+    const artifactsInUse = async () => ({ ok: true, value: inUse })
+    const cleanup = new Cleanup(
+      { ...lifecycle, artifactsInUse },
+      {
+        repository: { ...repositoryOf(of), ...rules },
+        deletion: isDryRun ? undefined : newDeletion(store, 'alice', 'clean-up'),
+        isScheduled,
+        audit: async () => {},
+        isCancelled: () => false,
+      },
+    )
+    return cleanup.run()
+  }
+
+  /** Deploys each `g:a:v` with a POM in the short form of `pomOf`. */
+  async function deployProjects(projects, to = 'r') {
+    for (const [name, project] of Object.entries(projects)) {
+      const pom = pomOf(name, project).replace(/<\/?project\b.*?>/g, '')
+      await deploy(name, { to, pom })
+    }
+  }
+
   return {
     ...opened,
+    deployProjects,
     put,
     deploy,
     get,
@@ -83,21 +111,10 @@ export async function openLifecycle(settings = {}) {
       return done.ok ? done.value : done.error
     },
     /** Applies rules to `r`, and gives the versions that were taken. */
-    async cleanUp(rules, { inUse = [], isScheduled = false, isDryRun = false } = {}) {
-      const artifactsInUse = async () => ({ ok: true, value: inUse })
-      await lifecycle.flushDownloads()
-      const cleanup = new Cleanup(
-        { ...lifecycle, artifactsInUse },
-        {
-          repository: { ...opened.repository, ...rules },
-          deletion: isDryRun ? undefined : newDeletion(store, 'alice', 'clean-up'),
-          isScheduled,
-          audit: async () => {},
-          isCancelled: () => false,
-        },
-      )
-      return unwrap(await cleanup.run()).listed.map(({ artifact }) => artifact.split(':')[2])
+    async cleanUp(rules, options) {
+      return unwrap(await runCleanup(rules, options)).listed.map((it) => it.artifact.split(':')[2])
     },
+    runCleanup,
     download(name, user = 'bob', ending = '.jar') {
       const layout = parseLayout(pathsOf(name).stem + ending)
       lifecycle.counter.count(`r/${layout.home}`, layout, user, true)

@@ -3,7 +3,7 @@ import { addBlock, listBlocks, removeBlock } from '../../api-types/lifecycle.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, maySomewhere } from '../../slice/index.ts'
 import { groupIdOfHome } from '../model/selector.ts'
-import type { VersionGuard } from '../repositories/version-guard.ts'
+import { type VersionGuard, WITH_BLOCKS } from '../repositories/version-guard.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { BlockStore } from './block-store.ts'
 import { parseBlockTarget } from './blocks.ts'
@@ -21,11 +21,11 @@ export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
       // The reason becomes part of status lines.
       const line = reason.replace(/[\s\p{Cc}]+/gu, ' ').replace(/\.$/, '')
       const block = { target, reason: line, by: principal.name, timeMs: store.nowMs() }
-      return guard.change(true, () => blockStore.add(block))
+      return guard.change(WITH_BLOCKS, () => blockStore.add(block))
     }),
     defineAdminMethod(removeBlock, ({ target }) => {
       const { blockStore, guard } = parts()
-      return guard.change(false, () => blockStore.remove(target))
+      return guard.change(undefined, () => blockStore.remove(target))
     }),
     defineAdminMethod(listBlocks, async (_, { principal }) => {
       const all = await parts().blockStore.list()

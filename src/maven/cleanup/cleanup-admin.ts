@@ -8,9 +8,10 @@ import { newDeletion } from '../trash/trash-index.ts'
 import { Cleanup, type CleanupParts } from './cleanup.ts'
 import { hasRules } from './rules.ts'
 
-type Parts = CleanupParts & { readonly flushDownloads: () => Promise<void> }
-
-export function cleanupMethod(parts: () => Parts, registry: () => RepositoryRegistry): AdminMethod {
+export function cleanupMethod(
+  parts: () => CleanupParts,
+  registry: () => RepositoryRegistry,
+): AdminMethod {
   return defineAdminMethod(cleanUp, async (input, { principal, signal, progress, audit }) => {
     const { repository: name, dryRun = false, settings } = input
     if (settings !== undefined && !dryRun) {
@@ -22,7 +23,6 @@ export function cleanupMethod(parts: () => Parts, registry: () => RepositoryRegi
       const next = `aether repo set ${name} --keep-versions 5 --keep-used 90d --dry-run`
       return err(refusal('invalid', `'${name}' has no clean-up rules. Try some: ${next}`))
     }
-    await parts().flushDownloads()
     const deletion = dryRun ? undefined : newDeletion(parts().store, principal.name, 'clean-up')
     const cleanup = new Cleanup(parts(), {
       repository: repository.value,
@@ -30,8 +30,7 @@ export function cleanupMethod(parts: () => Parts, registry: () => RepositoryRegi
       audit,
       isScheduled: false,
       isCancelled: () => signal.aborted,
-      onProgress: ({ versions, keptVersions }) =>
-        progress({ message: 'examining versions', done: versions + keptVersions }),
+      onProgress: progress,
     })
     const done = await cleanup.run()
     if (!done.ok) return done

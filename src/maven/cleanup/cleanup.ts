@@ -2,13 +2,16 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { WriteAudit } from '../../slice/index.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import { isRecent } from '../deploy/replacement.ts'
+import type { Needed } from '../details/stored-needs.ts'
 import { factsIn } from '../metadata/facts.ts'
 import { type FileFact, isComplete, isNamed, newestTimeMs } from '../metadata/metadata.ts'
 import { parseCoordinates } from '../model/coordinates.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
-import { baseVersionOf, isSnapshot } from '../model/version.ts'
+import { baseVersionOf } from '../model/version.ts'
+import { parsePeriod } from '../repositories/period.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
+import { warningsOn } from '../repositories/warnings.ts'
 import { type Amount, addAmounts, amountIn, NOTHING } from '../store/entry-move.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -22,8 +25,13 @@ import {
 } from '../store/walk.ts'
 import type { Remover } from '../trash/remover.ts'
 import type { Deletion } from '../trash/trash-index.ts'
+import type { CountGaps } from '../usage/count-gaps.ts'
 import type { DownloadStore } from '../usage/download-store.ts'
-import { type Candidate, isRemovable, NewestVersions } from './rules.ts'
+import { dayOf } from '../usage/downloads.ts'
+import { Ranking } from './ranking.ts'
+import { Removals } from './removals.ts'
+import { RuleLimits } from './rule-limits.ts'
+import { type Candidate, isRemovable } from './rules.ts'
 
 export type CleanupParts = {
   readonly store: ArtifactStore
@@ -32,6 +40,9 @@ export type CleanupParts = {
   readonly remover: Remover
   readonly blocks: Blocks
   readonly downloads: DownloadStore
+  readonly gaps: CountGaps
+  /** Resolves with whether all counts of this node are written. */
+  readonly flushDownloads: () => Promise<boolean>
   /** The coordinates of the jars that blueprints and services run. */
   readonly artifactsInUse: () => Promise<Result<readonly string[], Refusal>>
 }
@@ -48,7 +59,8 @@ export type CleanupOptions = {
   readonly isCancelled: () => boolean
   /** Gets an entry for each version that is taken. */
   readonly audit: WriteAudit
-  readonly onProgress?: ((report: CleanupReport) => void) | undefined
+  /** `done` counts the versions of each step anew. */
+  readonly onProgress?: ((progress: { message: string; done: number }) => void) | undefined
 }
 
 export type CleanupReport = Amount & {
@@ -57,6 +69,11 @@ export type CleanupReport = Amount & {
   readonly keptVersions: number
   /** The first `LISTED_MAX` of them. */
   readonly listed: readonly { readonly artifact: string; readonly bytes: number }[]
+  /** Of the kept versions, those that stay only because others need them. */
+  readonly neededVersions: number
+  /** The first `LISTED_MAX` of these. */
+  readonly needed: readonly Needed[]
+  readonly warnings: readonly string[]
 }
 
 /** Enough to check the rules by. The trash lists all. */
@@ -64,6 +81,13 @@ const LISTED_MAX = 1_000
 
 /** A blueprint that is applied during a long run is protected after this time. */
 const IN_USE_AGE_MS_MAX = 1_000
+
+const INTERRUPTED = refusal('unavailable', 'The clean-up was interrupted.')
+
+const UNWRITTEN_COUNTS = refusal(
+  'unavailable',
+  'The latest download counts could not be written, so versions in use would seem unused. Nothing was cleaned up. See aether cluster status.',
+)
 
 /** A version as its records describe it. */
 type Examined = {
@@ -74,51 +98,119 @@ type Examined = {
 }
 
 /**
- * One run of a repository's rules. It reads each artifact twice, to find its newest versions and
- * to take the others, and never holds more than a few versions. An interrupted run leaves each
- * version in the repository or in the trash, and the next one goes on.
+ * One run of a repository's rules. It finds the versions that no rule keeps, leaves out those that
+ * other versions need, and takes the rest. An interrupted run leaves each version in the
+ * repository or in the trash, and the next one goes on.
  */
 export class Cleanup {
   readonly #parts: CleanupParts
   readonly #options: CleanupOptions
+  readonly #limits: RuleLimits
+  readonly #removals: Removals
   readonly #listed: { artifact: string; bytes: number }[] = []
+  readonly #needed: Needed[] = []
   #taken = NOTHING
   #versions = 0
-  #keptVersions = 0
+  #allVersions = 0
+  #neededVersions = 0
   #countedSinceMs = 0
+  /** Any version may have been downloaded at this time, without a count. */
+  #uncountedMs = 0
   #inUse: { readonly names: ReadonlySet<string>; readonly readMs: number } | undefined
 
   constructor(parts: CleanupParts, options: CleanupOptions) {
     this.#parts = parts
     this.#options = options
-  }
-
-  get #report(): CleanupReport {
-    const counts = { versions: this.#versions, keptVersions: this.#keptVersions }
-    return { ...this.#taken, ...counts, listed: this.#listed }
+    this.#limits = new RuleLimits(options.repository)
+    this.#removals = new Removals(parts, options.repository.name, (needed) => {
+      if (++this.#neededVersions <= LISTED_MAX) this.#needed.push(needed)
+    })
   }
 
   async run(): Promise<Result<CleanupReport, Refusal>> {
-    const { store, tree, downloads } = this.#parts
-    const since = await downloads.sinceMs()
-    if (!since.ok) return since
-    this.#countedSinceMs = since.value ?? store.nowMs()
-    for await (const home of directoriesIn(tree, this.#options.repository.name, '')) {
-      const cleaned = home.ok ? await this.#cleanArtifact(home.value) : home
-      if (!cleaned.ok) return cleaned
+    const { repository } = this.#options
+    const counted = await this.#readCountedTimes()
+    if (!counted.ok) return counted
+    for await (const home of directoriesIn(this.#parts.tree, repository.name, '')) {
+      const examined = home.ok ? await this.#applyRules(home.value) : home
+      if (!examined.ok) return examined
     }
-    return ok(this.#report)
+    const kept = await this.#keepNeeded()
+    if (!kept.ok) return kept
+    for (const home of this.#removals.homes) {
+      const taken = await this.#take(home)
+      if (!taken.ok) return taken
+    }
+    return ok({
+      ...this.#taken,
+      versions: this.#versions,
+      keptVersions: this.#allVersions - this.#versions,
+      listed: this.#listed,
+      neededVersions: this.#neededVersions,
+      needed: this.#needed,
+      warnings: [
+        ...warningsOn(repository),
+        ...this.#limits.warnings,
+        ...this.#warningsOnCounts(),
+        ...this.#removals.warnings,
+      ],
+    })
   }
 
-  async #cleanArtifact(home: string): Promise<Result<unknown, Refusal>> {
-    const { repository, deletion, audit } = this.#options
-    const ranking = new Ranking(repository.keepVersions ?? 1)
+  async #readCountedTimes(): Promise<Result<void, Refusal>> {
+    const { store, downloads, gaps, flushDownloads } = this.#parts
+    if (this.#options.repository.keepUsed === undefined) return ok(undefined)
+    if (!(await flushDownloads())) return err(UNWRITTEN_COUNTS)
+    const [since, gap] = await Promise.all([downloads.sinceMs(), gaps.lastMs()])
+    if (!since.ok) return since
+    if (!gap.ok) return gap
+    this.#countedSinceMs = since.value ?? store.nowMs()
+    this.#uncountedMs = gap.value ?? 0
+    return ok(undefined)
+  }
+
+  #warningsOnCounts(): readonly string[] {
+    const untilMs = this.#uncountedMs + (parsePeriod(this.#options.repository.keepUsed ?? '') ?? 0)
+    if (this.#uncountedMs === 0 || untilMs <= this.#parts.store.nowMs()) return []
+    const what = `A node could not write its download counts on ${dayOf(this.#uncountedMs)}.`
+    return [`${what} Until it has, keep-used counts every version as used on that day.`]
+  }
+
+  async #applyRules(home: string): Promise<Result<void, Refusal>> {
+    const ranking = await this.#rank(home)
+    if (!ranking.ok) return ranking
+    if (ranking.value.isEmpty) return ok(undefined)
+    this.#limits.note(home)
+    const isCovered = this.#limits.covers(home)
     for await (const found of this.#versionsIn(home)) {
       if (!found.ok) return found
-      ranking.add(found.value)
+      this.#allVersions += 1
+      this.#options.onProgress?.({ message: 'examining versions', done: this.#allVersions })
+      const goes = isCovered ? await this.#isRemovable(home, found.value, ranking.value) : ok(false)
+      if (!goes.ok) return goes
+      if (goes.value) this.#removals.add(home, found.value.version)
     }
-    if (ranking.isEmpty) return ok(undefined)
-    const removable = this.#removable(home, ranking)
+    return ok(undefined)
+  }
+
+  async #keepNeeded(): Promise<Result<void, Refusal>> {
+    const { isCancelled, onProgress } = this.#options
+    let done = 0
+    for await (const staying of this.#removals.staying()) {
+      if (isCancelled()) return err(INTERRUPTED)
+      const kept = staying.ok ? await this.#removals.keepNeedsOf(staying.value) : staying
+      if (!kept.ok) return kept
+      done += 1
+      onProgress?.({ message: 'reading the POMs of versions that stay', done })
+    }
+    return ok(undefined)
+  }
+
+  async #take(home: string): Promise<Result<unknown, Refusal>> {
+    const { repository, deletion, audit } = this.#options
+    const ranking = await this.#rank(home)
+    if (!ranking.ok) return ranking
+    const removable = this.#removable(home, ranking.value)
     if (deletion !== undefined) {
       const event = { change: 'deleted', note: `deletion ${deletion.id}` } as const
       const onRemoved = (files: ChangedFiles) => auditFiles(audit, files, event)
@@ -131,18 +223,43 @@ export class Cleanup {
     return ok(undefined)
   }
 
+  /** Applies the rules again, since a version may have come into use during a long run. */
   async *#removable(home: string, ranking: Ranking): Stream<VersionFiles> {
     const { repository, onProgress } = this.#options
     for await (const found of this.#versionsIn(home)) {
       if (!found.ok) return yield found
-      const candidate = await this.#candidate(home, found.value, ranking)
-      if (!candidate.ok) return yield candidate
-      const isTaken = isRemovable(repository, candidate.value, this.#parts.store.nowMs())
-      if (isTaken) this.#count(versionName(home, found.value.version), amountIn(found.value.files))
-      else this.#keptVersions += 1
-      onProgress?.(this.#report)
-      if (isTaken) yield found
+      const { version, files } = found.value
+      if (!this.#removals.has(home, version)) continue
+      const goes = await this.#isRemovable(home, found.value, ranking)
+      if (!goes.ok) return yield goes
+      if (goes.value) {
+        this.#count(versionName(home, version), amountIn(files))
+        onProgress?.({ message: 'taking versions', done: this.#versions })
+        yield found
+        continue
+      }
+      const kept = await this.#removals.keepNeedsOf({ repository: repository.name, home, version })
+      if (!kept.ok) return yield kept
     }
+  }
+
+  async #rank(home: string): Promise<Result<Ranking, Refusal>> {
+    const ranking = new Ranking(this.#options.repository.keepVersions ?? 1)
+    for await (const found of this.#versionsIn(home)) {
+      if (!found.ok) return found
+      ranking.add(found.value.version, found.value.isUsable)
+    }
+    return ok(ranking)
+  }
+
+  async #isRemovable(
+    home: string,
+    examined: Examined,
+    ranking: Ranking,
+  ): Promise<Result<boolean, Refusal>> {
+    const candidate = await this.#candidate(home, examined, ranking)
+    if (!candidate.ok) return candidate
+    return ok(isRemovable(this.#options.repository, candidate.value, this.#parts.store.nowMs()))
   }
 
   #count(artifact: string, amount: Amount): void {
@@ -156,7 +273,7 @@ export class Cleanup {
     const { repository, isCancelled } = this.#options
     for await (const found of versionsIn(store, repository.name, home)) {
       if (!found.ok) return yield found
-      if (isCancelled()) return yield err(refusal('unavailable', 'The clean-up was interrupted.'))
+      if (isCancelled()) return yield err(INTERRUPTED)
       const { version, files } = found.value
       if (version === undefined) continue
       const facts = factsIn(files)
@@ -189,11 +306,11 @@ export class Cleanup {
     if (!downloads.ok) return downloads
     if (!isReleased.ok) return isReleased
     return ok({
-      isNewest: ranking.isInTop(1, version),
+      isNewest: ranking.isNewest(version),
       isAmongNewest: ranking.isInTop(keepVersions, version),
       isBusy: isInUse.value || isDeploying.value,
       deployedMs: newestTimeMs(facts),
-      downloadedMs: downloads.value?.lastMs,
+      downloadedMs: Math.max(downloads.value?.lastMs ?? 0, this.#uncountedMs) || undefined,
       countedSinceMs: this.#countedSinceMs,
       isReleased: isReleased.value,
     })
@@ -248,46 +365,6 @@ export class Cleanup {
     return ok(this.#inUse.names.has(name))
   }
 }
-
-/**
- * The newest versions of an artifact. Releases and SNAPSHOTs are ranked apart. Only usable ones
- * count if there are any, so that neither a broken deploy nor a blocked version pushes one out.
- */
-class Ranking {
-  readonly #releases: Lists
-  readonly #snapshots: Lists
-
-  constructor(count: number) {
-    this.#releases = { usable: new NewestVersions(count), all: new NewestVersions(count) }
-    this.#snapshots = { usable: new NewestVersions(count), all: new NewestVersions(count) }
-  }
-
-  get isEmpty(): boolean {
-    return this.#releases.all.isEmpty && this.#snapshots.all.isEmpty
-  }
-
-  add({ version, isUsable }: Examined): void {
-    const { usable, all } = this.#listsOf(version)
-    all.add(version)
-    if (isUsable) usable.add(version)
-  }
-
-  /** Whether any version of this one's kind is usable. */
-  hasUsable(version: string): boolean {
-    return !this.#listsOf(version).usable.isEmpty
-  }
-
-  isInTop(count: number, version: string): boolean {
-    const { usable, all } = this.#listsOf(version)
-    return (usable.isEmpty ? all : usable).isInTop(count, version)
-  }
-
-  #listsOf(version: string): Lists {
-    return isSnapshot(version) ? this.#snapshots : this.#releases
-  }
-}
-
-type Lists = { readonly usable: NewestVersions; readonly all: NewestVersions }
 
 /** `g:a:v` of the version that holds the file with these coordinates. */
 function withBaseVersion(artifact: string): string {

@@ -1,12 +1,13 @@
 /** Which versions a clean-up takes. Pure. */
-import { parseDuration } from '../../base/quantity.ts'
 import { compareVersions, sortVersions } from '../model/version.ts'
+import { parsePeriod } from '../repositories/period.ts'
 import type { CleanupRules } from '../repositories/repository.ts'
 
 /** What the rules need to know of a version. */
 export type Candidate = {
   /**
-   * The version is the newest release or the newest SNAPSHOT that builds can get, or newer still.
+   * The version is the newest release, final release or SNAPSHOT that builds can get, or newer
+   * still.
    */
   readonly isNewest: boolean
   /** The same for the newest `keepVersions`. */
@@ -15,6 +16,7 @@ export type Candidate = {
   readonly isBusy: boolean
   /** When its last file was stored. */
   readonly deployedMs: number
+  /** When it was last used, or may have been while counts were lost. */
   readonly downloadedMs: number | undefined
   /** Since when downloads are counted: it may have been used until then. */
   readonly countedSinceMs: number
@@ -32,7 +34,7 @@ export function isRemovable(rules: CleanupRules, version: Candidate, nowMs: numb
   const isWithin = (duration: string | undefined, timeMs: number | undefined) =>
     duration !== undefined &&
     timeMs !== undefined &&
-    nowMs - timeMs < (parseDuration(duration) ?? 0)
+    nowMs - timeMs < (parsePeriod(duration) ?? Number.POSITIVE_INFINITY)
   if (isNewest || isBusy || isWithin(rules.keepUsed, downloadedMs)) return false
   if (rules.dropReleasedSnapshots && version.isReleased) return true
   if (rules.keepVersions !== undefined && version.isAmongNewest) return false

@@ -15,6 +15,9 @@ export type DeclaredPom = Sections & {
   readonly description: string | undefined
   readonly url: string | undefined
   readonly scmUrl: string | undefined
+  /** Whether children append their artifactId to these URLs. Undefined: as its parent says. */
+  readonly appendsToUrl: boolean | undefined
+  readonly appendsToScmUrl: boolean | undefined
   readonly licences: readonly Licence[]
   /** Parts that stay the same are empty. */
   readonly relocation: Gav | undefined
@@ -26,6 +29,10 @@ export type Sections = {
   readonly properties: ReadonlyMap<string, string>
   readonly dependencies: readonly DeclaredDependency[]
   readonly managed: readonly DeclaredDependency[]
+  /** Plugins with their dependencies, managed ones too, and extensions. */
+  readonly plugins: readonly Gav[]
+  /** The directories of its modules, relative to its own. */
+  readonly modules: readonly string[]
 }
 
 /** `optional` is text, since it may be a property. */
@@ -42,6 +49,11 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
   const project = document.value
   const parent = childAt(project, 'parent')
   const relocation = childAt(project, 'distributionManagement', 'relocation')
+  // The configuration of plugins may be malformed, which must not spoil the rest.
+  const isParent = textOf(project, 'packaging') === 'pom'
+  const build = isParent
+    ? parseXml(bytes, { root: 'project', children: ['build'], ...limits })
+    : undefined
   return ok({
     coordinates: gavIn(project),
     parent: parent && gavIn(parent),
@@ -50,6 +62,8 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
     description: textOf(project, 'description'),
     url: textOf(project, 'url'),
     scmUrl: textOf(childAt(project, 'scm'), 'url'),
+    appendsToUrl: flagOf(project, 'child.project.url.inherit.append.path'),
+    appendsToScmUrl: flagOf(childAt(project, 'scm'), 'child.scm.url.inherit.append.path'),
     licences: childrenOf(childAt(project, 'licenses'), 'license').map((licence) => ({
       name: textOf(licence, 'name'),
       url: textOf(licence, 'url'),
@@ -60,6 +74,7 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
       ...sectionsIn(profile),
     })),
     ...sectionsIn(project),
+    plugins: build?.ok ? pluginsIn(childAt(build.value, 'build')) : [],
   })
 }
 
@@ -82,6 +97,8 @@ const READ = [
   'dependencyManagement',
   'distributionManagement',
   'profiles',
+  'modules',
+  'subprojects',
 ]
 
 function sectionsIn(element: XmlElement): Sections {
@@ -90,7 +107,25 @@ function sectionsIn(element: XmlElement): Sections {
     properties: new Map(properties.map(({ name, text }) => [name, text.trim()])),
     dependencies: dependenciesIn(element),
     managed: dependenciesIn(childAt(element, 'dependencyManagement')),
+    plugins: pluginsIn(childAt(element, 'build')),
+    modules: [
+      ...childrenOf(childAt(element, 'modules'), 'module'),
+      ...childrenOf(childAt(element, 'subprojects'), 'subproject'),
+    ].map(({ text }) => text.trim()),
   }
+}
+
+function pluginsIn(build: XmlElement | undefined): readonly Gav[] {
+  const plugins = [build, childAt(build, 'pluginManagement')].flatMap((section) =>
+    childrenOf(childAt(section, 'plugins'), 'plugin'),
+  )
+  const extensions = childrenOf(childAt(build, 'extensions'), 'extension')
+  return [...plugins, ...extensions].flatMap((each) => [gavIn(each), ...dependenciesIn(each)])
+}
+
+function flagOf(element: XmlElement | undefined, attribute: string): boolean | undefined {
+  const text = element?.attributes?.[attribute]
+  return text === undefined ? undefined : text.trim().toLowerCase() === 'true'
 }
 
 function dependenciesIn(element: XmlElement | undefined): readonly DeclaredDependency[] {

@@ -2,9 +2,9 @@ import { concurrently } from '../../base/concurrently.ts'
 import { sortVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import { Budget, OverBudget } from './budget.ts'
-import { type DeclaredPom, type Licence, parseDeclaredPom } from './declared-pom.ts'
+import { type DeclaredPom, type Licence, type Profile, parseDeclaredPom } from './declared-pom.ts'
 import { type Dependency, managementKey } from './dependency.ts'
-import { completed, withParent, withProfiles } from './inheritance.ts'
+import { completed, withParent, withProfiles, withSections } from './inheritance.ts'
 import { Interpolation } from './interpolation.ts'
 import { describeInvalid, formatGav, type Gav, isValidGav, type PomSource } from './pom-source.ts'
 import type { SystemProperties } from './profile-activation.ts'
@@ -25,6 +25,8 @@ export type EffectivePom = Gav & {
   /** The direct ones of all scopes, completed by `managed`. */
   readonly dependencies: readonly Dependency[]
   readonly managed: readonly Dependency[]
+  /** Plugins with their dependencies, and extensions. Only of a POM that can be a parent. */
+  readonly plugins: readonly Gav[]
   /** The coordinates of all POMs that it is made of: its own, its parents, and BOMs at any depth. */
   readonly sources: ReadonlySet<string>
   /** Clauses that say what could not be read. The rest is then incomplete. */
@@ -74,6 +76,33 @@ export class EffectivePoms {
     }
   }
 
+  /**
+   * The POM as `of` gives it, and once more for each inactive profile that changes what it refers
+   * to: another build may activate that. Empty when there is no such POM.
+   */
+  async variantsOf(gav: Gav): Promise<readonly EffectivePom[]> {
+    const usual = await this.of(gav)
+    if (usual === undefined) return []
+    const variants = [usual]
+    const budget = new Budget()
+    const newBuild = () => ({ budget, faults: [], sources: new Set([formatGav(gav)]) })
+    try {
+      const own = await this.#read(gav, budget)
+      if (typeof own !== 'object') return variants
+      const pom = await this.#inherit(own, newBuild())
+      for (const profile of pom.profiles.filter(hasReferences)) {
+        const variant = withSections(pom, [profile])
+        budget.spend('dependencies and properties', entriesIn(variant))
+        variants.push(await this.#complete(gav, variant, [], newBuild()))
+      }
+      return variants
+    } catch (cause) {
+      if (!(cause instanceof OverBudget)) throw cause
+      const fault = `${formatGav(gav)} with its profiles has ${cause.message}`
+      return variants.with(0, { ...usual, faults: [...usual.faults, fault] })
+    }
+  }
+
   /** `importers` are the POMs through whose imports this one was reached. */
   async #build(
     gav: Gav,
@@ -93,7 +122,17 @@ export class EffectivePoms {
     const faults = typeof own === 'string' ? [own] : []
     const build = { budget, faults, sources: new Set([formatGav(gav)]) }
     const pom = typeof own === 'string' ? EMPTY : await this.#inherit(own, build)
-    const values = new Interpolation(pom, this.#system, budget)
+    return this.#complete(gav, pom, importers, build)
+  }
+
+  /** Replaces the properties of a POM that has inherited everything, and imports its BOMs. */
+  async #complete(
+    gav: Gav,
+    pom: DeclaredPom,
+    importers: readonly string[],
+    build: Build,
+  ): Promise<EffectivePom> {
+    const values = new Interpolation(pom, this.#system, build.budget)
     const optional = (text: string | undefined) => text && values.text(text)
     const declared = pom.managed.map((each) => values.dependency(each))
     const boms = declared.filter(isImport).map((each) => values.gav(each))
@@ -107,9 +146,10 @@ export class EffectivePoms {
             imported,
           )
     const moved = pom.relocation && values.gav(pom.relocation)
+    const packaging = optional(pom.packaging) ?? 'jar'
     return {
       ...gav,
-      packaging: optional(pom.packaging) ?? 'jar',
+      packaging,
       name: optional(pom.name),
       description: optional(pom.description),
       url: optional(pom.url),
@@ -127,6 +167,7 @@ export class EffectivePoms {
         managed,
       ),
       managed,
+      plugins: packaging === 'pom' ? pom.plugins.map((each) => values.gav(each)) : [],
       sources: build.sources,
       faults: [...new Set(build.faults)],
     }
@@ -236,6 +277,11 @@ function entriesIn({ properties, licences, dependencies, managed }: DeclaredPom)
   return properties.size + licences.length + all.length + exclusions
 }
 
+function hasReferences({ properties, dependencies, managed, plugins }: Profile): boolean {
+  const versioned = plugins.filter(({ version }) => version !== '')
+  return properties.size + dependencies.length + managed.length + versioned.length > 0
+}
+
 function describeMissing(role: string, gav: Gav): string {
   return `no repository has the ${role} ${formatGav(gav)}`
 }
@@ -275,10 +321,14 @@ const EMPTY: DeclaredPom = {
   description: undefined,
   url: undefined,
   scmUrl: undefined,
+  appendsToUrl: undefined,
+  appendsToScmUrl: undefined,
   licences: [],
   relocation: undefined,
   profiles: [],
   properties: new Map(),
   dependencies: [],
   managed: [],
+  plugins: [],
+  modules: [],
 }

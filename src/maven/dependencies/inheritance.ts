@@ -1,34 +1,46 @@
 /** Merges a POM with its active profiles and with its parent, before properties are replaced. */
-import type { DeclaredPom } from './declared-pom.ts'
+import type { DeclaredPom, Sections } from './declared-pom.ts'
 import { type Keyed, managementKey } from './dependency.ts'
 import { activeProfiles, type SystemProperties } from './profile-activation.ts'
 
-/** A later declaration replaces an earlier one, and takes its place in the order. */
+/** Applies the active profiles. The others stay in `profiles`. */
 export function withProfiles(pom: DeclaredPom, system: SystemProperties): DeclaredPom {
   const active = activeProfiles(pom.profiles, system)
-  const managed = active.flatMap((profile) => profile.managed)
+  const profiles = pom.profiles.filter((profile) => !active.includes(profile))
+  return { ...withSections(pom, active), profiles }
+}
+
+/** A later declaration replaces an earlier one, and takes its place in the order. */
+export function withSections(pom: DeclaredPom, added: readonly Sections[]): DeclaredPom {
+  const all = [pom, ...added]
+  const managed = added.flatMap((profile) => profile.managed)
   return {
     ...pom,
-    properties: new Map([pom, ...active].flatMap(({ properties }) => [...properties])),
-    dependencies: [...byKey([pom, ...active].flatMap((each) => each.dependencies)).values()],
+    properties: new Map(all.flatMap(({ properties }) => [...properties])),
+    dependencies: [...byKey(all.flatMap((each) => each.dependencies)).values()],
     managed: managed.length === 0 ? pom.managed : [...byKey([...pom.managed, ...managed]).values()],
-    profiles: [],
+    plugins: all.flatMap(({ plugins }) => plugins),
+    modules: all.flatMap(({ modules }) => modules),
   }
 }
 
 /** The child's declarations win, and come first. */
 export function withParent(child: DeclaredPom, parent: DeclaredPom): DeclaredPom {
-  const below = (url: string | undefined) =>
-    url && `${url.replace(/\/$/, '')}/${child.coordinates.artifactId}`
+  const inherited = (url: string | undefined, appends = true) =>
+    url && appends ? `${url.replace(/\/$/, '')}/${child.coordinates.artifactId}` : url
   return {
     ...child,
     description: child.description ?? parent.description,
-    url: child.url ?? below(parent.url),
-    scmUrl: child.scmUrl ?? below(parent.scmUrl),
+    url: child.url ?? inherited(parent.url, parent.appendsToUrl),
+    scmUrl: child.scmUrl ?? inherited(parent.scmUrl, parent.appendsToScmUrl),
+    appendsToUrl: child.appendsToUrl ?? parent.appendsToUrl,
+    appendsToScmUrl: child.appendsToScmUrl ?? parent.appendsToScmUrl,
     licences: child.licences.length > 0 ? child.licences : parent.licences,
     properties: new Map([...parent.properties, ...child.properties]),
     dependencies: completed(child.dependencies, parent.dependencies),
     managed: parent.managed.length === 0 ? child.managed : completed(child.managed, parent.managed),
+    plugins: [...child.plugins, ...parent.plugins],
+    profiles: [...child.profiles, ...parent.profiles],
   }
 }
 

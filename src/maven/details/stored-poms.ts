@@ -45,14 +45,16 @@ export class StoredPoms {
 
   /** With its parents and BOMs, as far as they are here. */
   async effective(home: string, version: string): Promise<Result<PlacedPom | undefined, Refusal>> {
-    try {
-      const pom = await this.#effective.of({ ...idsOf(home), version })
-      const places = [...(pom?.sources ?? [])].flatMap((name) => this.#places.get(name) ?? [])
-      return ok(pom && { ...pom, places })
-    } catch (cause) {
-      if (cause instanceof StoreFailure) return err(cause.refusal)
-      throw cause
-    }
+    const found = await orRefusal(this.#effective.of({ ...idsOf(home), version }))
+    if (!found.ok) return found
+    const pom = found.value
+    const places = [...(pom?.sources ?? [])].flatMap((name) => this.#places.get(name) ?? [])
+    return ok(pom && { ...pom, places })
+  }
+
+  /** See `EffectivePoms.variantsOf`. */
+  variants(home: string, version: string): Promise<Result<readonly EffectivePom[], Refusal>> {
+    return orRefusal(this.#effective.variantsOf({ ...idsOf(home), version }))
   }
 
   /** What the POM itself says, without texts that are made of properties. */
@@ -76,6 +78,15 @@ export class StoredPoms {
     const source = await this.#store.sourceOf(pom.place, pom.stored)
     const bytes = source.ok ? await bytesOf(this.#store.blobs, source.value) : source
     return bytes.ok || bytes.error.kind !== 'corrupt' ? bytes : ok(undefined)
+  }
+}
+
+async function orRefusal<T>(reading: Promise<T>): Promise<Result<T, Refusal>> {
+  try {
+    return ok(await reading)
+  } catch (cause) {
+    if (cause instanceof StoreFailure) return err(cause.refusal)
+    throw cause
   }
 }
 

@@ -7,7 +7,7 @@ declare module 'sax' {
     readonly startTagPosition: number
     /** From 0. */
     readonly line: number
-    onopentag: (tag: { readonly name: string }) => void
+    onopentag: (tag: { readonly name: string; readonly attributes: Record<string, string> }) => void
     onclosetag: () => void
     ontext: (text: string) => void
     oncdata: (text: string) => void

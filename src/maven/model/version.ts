@@ -47,6 +47,28 @@ export function baseVersionOf(version: string): string {
   return version.replace(TIMESTAMPED, '$1SNAPSHOT')
 }
 
+/** Whether a word in the version announces a release, as in `2.0-rc1`, `2.0.0.M3` or `2.0b1`. */
+export function isPreRelease(version: string): boolean {
+  return parseItems(version).some(
+    ({ isNumber, weight, text }) => !isNumber && (weight < 0 || PRE_RELEASE_WORDS.has(text)),
+  )
+}
+
+/** Words that Maven does not know, and sorts after the release. */
+const PRE_RELEASE_WORDS: ReadonlySet<string> = new Set([
+  'canary',
+  'dev',
+  'ea',
+  'eap',
+  'experimental',
+  'feature',
+  'nightly',
+  'pr',
+  'pre',
+  'prerelease',
+  'preview',
+])
+
 const SNAPSHOT = /(?:^|-)SNAPSHOT$/
 const TIMESTAMPED = /^(|.*-)[0-9]{8}\.[0-9]{6}-[0-9]+$/
 

@@ -47,11 +47,13 @@ export type XmlOptions = {
   readonly children?: readonly string[]
 }
 
-/** `text` excludes that of its children. Attributes are left out. */
+/** `text` excludes that of its children. */
 export type XmlElement = {
   readonly name: string
   readonly text: string
   readonly children: readonly XmlElement[]
+  /** Absent when it has none. */
+  readonly attributes?: Readonly<Record<string, string>>
 }
 
 /** `detail` says what is wrong and what is allowed, for the user to read. */
@@ -76,8 +78,9 @@ function parse(source: string): Result<XmlElement, XmlRefusal> {
   const document: OpenElement = { name: '', text: '', children: [] }
   const open = [document]
   const strict = sax.parser(true)
-  strict.onopentag = ({ name }) => {
+  strict.onopentag = ({ name, attributes }) => {
     const element: OpenElement = { name, text: '', children: [] }
+    if (Object.keys(attributes).length > 0) element.attributes = attributes
     open.at(-1)?.children.push(element)
     open.push(element)
   }
@@ -103,7 +106,12 @@ function parse(source: string): Result<XmlElement, XmlRefusal> {
 const UNKNOWN_ENTITY =
   'uses an entity (&…;) that Maven does not know: it takes none from a document type'
 
-type OpenElement = { readonly name: string; text: string; readonly children: OpenElement[] }
+type OpenElement = {
+  readonly name: string
+  text: string
+  readonly children: OpenElement[]
+  attributes?: Readonly<Record<string, string>>
+}
 
 /**
  * The source without its document type and without the root's children that are not read. The

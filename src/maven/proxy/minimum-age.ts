@@ -1,13 +1,15 @@
 /** Keeps versions out that an upstream has only just published, as most malicious ones are. */
 import { concurrently } from '../../base/concurrently.ts'
-import { parseDuration } from '../../base/quantity.ts'
 import { type Metadata, parseTime, withoutVersions } from '../metadata/metadata.ts'
+import { matchesArtifact } from '../model/artifact-pattern.ts'
 import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
+import { parsePeriod } from '../repositories/period.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { type FileTimes, publishedMs, timesOf } from '../store/published.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
 type MinimumAgeParts = {
@@ -15,9 +17,6 @@ type MinimumAgeParts = {
   /** Fetches a file of the upstream. Whether that has worked shows in the store. */
   readonly fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<unknown>
 }
-
-/** When a file was fetched, and the `Last-Modified` that came with it. */
-export type FileTimes = { readonly timeMs: number; readonly lastModified?: string | undefined }
 
 /** Release lines, such as 2.17, in which fresh versions are looked for: projects maintain fewer. */
 const LINES_MAX = 16
@@ -47,12 +46,14 @@ export class MinimumAge {
     const { home, baseVersion } = layout
     const ownMs = publishedMs(file)
     if (layout.snapshot !== undefined || !this.#isFresh(proxy, ownMs)) return undefined
+    if (isExempt(proxy, home, baseVersion)) return undefined
     const sinceMs = Math.min(ownMs, (await this.#publishedMs(proxy, home, baseVersion)) ?? ownMs)
     if (!this.#isFresh(proxy, sinceMs)) return undefined
     const from = new Date(sinceMs + minAgeMs(proxy)).toISOString().slice(0, 16).replace('T', ' ')
     const rule = `'${proxy.name}' serves only versions that are ${proxy.minAge} old`
     const name = versionName(home, baseVersion)
-    const detail = `Too new: ${rule}. ${name} is served from ${from} UTC.`
+    const next = `For an urgent fix: aether repo set ${proxy.name} --min-age-exempt ${name}`
+    const detail = `Too new: ${rule}. ${name} is served from ${from} UTC. ${next}`
     return { kind: 'blocked', detail, summary: `too new, served from ${from} UTC` }
   }
 
@@ -71,7 +72,7 @@ export class MinimumAge {
         const sinceMs = await this.#publishedMs(proxy, home, version)
         // A version of unknown age stays listed: its files are checked when a build wants them.
         if (sinceMs === undefined || !this.#isFresh(proxy, sinceMs)) return
-        fresh.add(version)
+        if (!isExempt(proxy, home, version)) fresh.add(version)
       }
     })
     return withoutVersions(all, (version) => fresh.has(version))
@@ -95,15 +96,14 @@ export class MinimumAge {
     if (!proxy.offline) await fetch(proxy, layout)
     const found = await store.file({ partitionKey: `${proxy.name}/${home}`, path })
     const record = found.ok ? found.value?.record : undefined
-    return record && publishedMs({ timeMs: record.timeMs, ...record.origin })
+    return record && publishedMs(timesOf(record))
   }
 }
 
-function minAgeMs({ minAge = '' }: ProxyRepository): number {
-  return parseDuration(minAge) ?? 0
+function isExempt({ minAgeExempt = [] }: ProxyRepository, home: string, version: string): boolean {
+  return minAgeExempt.some((each) => each.endsWith(`:${version}`) && matchesArtifact(each, home))
 }
 
-/** Without a time from the upstream, a file counts as published when it was first fetched. */
-function publishedMs({ timeMs, lastModified = '' }: FileTimes): number {
-  return Math.min(timeMs, Date.parse(lastModified) || timeMs)
+function minAgeMs({ minAge = '' }: ProxyRepository): number {
+  return parsePeriod(minAge) ?? 0
 }

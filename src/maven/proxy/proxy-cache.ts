@@ -17,10 +17,11 @@ import {
   type Repository,
 } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
+import type { FileTimes } from '../store/published.ts'
 import type { Sums } from '../store/record.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import { collectMetadata } from './metadata-sources.ts'
-import { type FileTimes, MinimumAge } from './minimum-age.ts'
+import { MinimumAge } from './minimum-age.ts'
 import { OfflineAnswers } from './offline-answers.ts'
 import { Ownership, type Spared } from './ownership.ts'
 import { buildsIn } from './remote-builds.ts'

@@ -5,6 +5,7 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { ControlWatch } from '../store/control-watch.ts'
 import type { HostedRepository, Repositories, RepositorySettings } from './repository.ts'
 import { checkAdded, complete, type GivenRepository } from './settings.ts'
+import { warningsOn } from './warnings.ts'
 
 export type RepositoryRegistryParts = {
   readonly control: ControlStore
@@ -250,6 +251,7 @@ export class RepositoryRegistry {
     const isThere = (member: string) => repositories.find(member).ok
     const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
     const figures = await this.#parts.hooks.figures(name)
+    const warnings = warningsOn(settings)
     return {
       name,
       type,
@@ -257,6 +259,7 @@ export class RepositoryRegistry {
       ...members,
       ...offline,
       ...figures,
+      ...(warnings.length > 0 && { warnings }),
       isAdded,
       isDeclared,
     }

@@ -20,6 +20,10 @@ export type CleanupRules = {
   readonly keepUsed?: string | undefined
   /** A SNAPSHOT goes once its release exists. */
   readonly dropReleasedSnapshots?: boolean | undefined
+  /** The rules apply only to these groups and artifacts (`matchesArtifact`); empty means all. */
+  readonly cleanupInclude?: readonly string[] | undefined
+  /** They never apply to these. */
+  readonly cleanupExclude?: readonly string[] | undefined
 }
 
 export type HostedRepository = CleanupRules & {
@@ -56,6 +60,8 @@ export type ProxyRepository = Remote & {
   readonly checksumOverrides?: readonly string[] | undefined
   /** Releases that were published less than this ago, such as `7d`, are not served. */
   readonly minAge?: string | undefined
+  /** `g:a:v` of releases that are served whatever their age. The artifactId may end with `*`. */
+  readonly minAgeExempt?: readonly string[] | undefined
   /**
    * No setting: the servers through which the request came that is being answered, see `via.ts`.
    */

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini'
-import { parseBytes, parseDuration } from '../../base/quantity.ts'
+import { parseBytes } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
   boolean,
@@ -8,6 +8,7 @@ import {
   type SliceSettings,
   settingsSchema,
 } from '../../slice/index.ts'
+import { parsePeriod } from './period.ts'
 import { BUILT_IN, memberNamesOf, proxySettings, type RepositorySettings } from './repository.ts'
 
 const GiB = 1_024 * 1_024 * 1_024
@@ -36,6 +37,34 @@ const Groups = z.pipe(
         z.regex(
           /^[\w-]+(?:\.[\w-]+)*$/,
           'a groupId such as com.acme, which stands for all below it too',
+        ),
+      ),
+  ),
+)
+
+const ArtifactPatterns = z.pipe(
+  list('com.acme:app'),
+  z.array(
+    z
+      .string()
+      .check(
+        z.regex(
+          /^[\w-]+(?:\.[\w-]+)*(?::(?:[^\s:*/]+\*?|\*))?$/,
+          'must be a group with all below it, or artifacts: com.acme, com.acme:app, com.acme:shop-*',
+        ),
+      ),
+  ),
+)
+
+const Releases = z.pipe(
+  list('org.lib:lib:1.0.1'),
+  z.array(
+    z
+      .string()
+      .check(
+        z.regex(
+          /^[\w-]+(?:\.[\w-]+)*:(?:[^\s:*/]+\*?|\*):[^\s:*/,[\]()]+$/,
+          'must be one version: org.lib:lib:1.0.1, or org.lib:*:1.0.1 with all its modules',
         ),
       ),
   ),
@@ -85,10 +114,10 @@ const Bytes = z.pipe(
   z.number({ error: SIZE }),
 )
 
-const DURATION = 'must be a time with its unit, such as "90d" or "12h"'
+const DURATION = 'must be a time with its unit, such as "12h", "90d", "4w" or "1y"'
 const Duration = z
   .string({ error: DURATION })
-  .check(z.refine((text) => parseDuration(text) !== undefined, { error: DURATION }))
+  .check(z.refine((text) => parsePeriod(text) !== undefined, { error: DURATION }))
 
 const MINUTES_MAX = 365 * 24 * 60
 const SECONDS_MAX = 600
@@ -109,6 +138,8 @@ const Hosted = z.strictObject({
   keepAge: z.exactOptional(Duration),
   keepUsed: z.exactOptional(Duration),
   dropReleasedSnapshots: z.exactOptional(boolean()),
+  cleanupInclude: z.exactOptional(ArtifactPatterns),
+  cleanupExclude: z.exactOptional(ArtifactPatterns),
   /** Uploads beyond it are refused. 0: no limit. */
   quota: z.exactOptional(Bytes),
 })
@@ -159,6 +190,8 @@ const Remote = z.strictObject({
   checksumOverrides: z.exactOptional(ChecksumOverrides),
   /** Higher: more time for a malicious release to be found; fixes arrive as much later. */
   minAge: z.exactOptional(Duration),
+  /** Urgent fixes that do not wait for it. */
+  minAgeExempt: z.exactOptional(Releases),
 })
 
 /**

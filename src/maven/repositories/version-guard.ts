@@ -1,3 +1,4 @@
+import { parseDuration } from '../../base/quantity.ts'
 import { err, type Result } from '../../base/result.ts'
 import type { Hosting } from '../../slice/index.ts'
 import { hasRules } from '../cleanup/rules.ts'
@@ -7,19 +8,40 @@ import type { RepositorySettings } from './repository.ts'
 type VersionGuardParts = {
   /** Undefined on a node of 0.2.0. */
   readonly hosting: Hosting | undefined
-  /** Whether the committed state has anything that older versions would ignore. */
-  readonly isNeeded: () => Promise<Result<boolean, Refusal>>
+  /** The oldest version that ignores nothing of the committed state. */
+  readonly neededVersion: () => Promise<Result<MinVersion, Refusal>>
 }
 
-/**
- * The first `artifact-repo` that enforces blocks, quotas and minimum ages, and counts downloads.
- */
-const FIRST_VERSION = '0.3.0'
+/** The first `artifact-repo` that enforces blocks, quotas and minimum ages, and counts downloads. */
+export const WITH_BLOCKS = '0.3.0'
 
-/** Whether an older `artifact-repo` would break the promise of these settings. */
-export function needsGuard(settings: RepositorySettings[string] | undefined): boolean {
-  if (settings?.type === 'proxy') return settings.minAge !== undefined
-  return settings?.type === 'hosted' && (Boolean(settings.quota) || hasRules(settings))
+/** The first that knows the limits of clean-up rules, exemptions, and weeks and years. */
+const WITH_RULE_LIMITS = '0.4.0'
+
+/** Undefined when any version will do. */
+export type MinVersion = typeof WITH_BLOCKS | typeof WITH_RULE_LIMITS | undefined
+
+/** The oldest `artifact-repo` that keeps the promise of these settings. */
+export function minVersionOf(settings: RepositorySettings[string] | undefined): MinVersion {
+  if (settings?.type === 'proxy') {
+    const { minAge, minAgeExempt } = settings
+    if (minAgeExempt?.length || hasLongUnit(minAge)) return WITH_RULE_LIMITS
+    return minAge === undefined ? undefined : WITH_BLOCKS
+  }
+  if (settings?.type !== 'hosted') return undefined
+  const { cleanupInclude, cleanupExclude, keepAge, keepUsed, quota } = settings
+  const isLimited = cleanupInclude?.length || cleanupExclude?.length
+  if (isLimited || hasLongUnit(keepAge) || hasLongUnit(keepUsed)) return WITH_RULE_LIMITS
+  return quota || hasRules(settings) ? WITH_BLOCKS : undefined
+}
+
+export function newestOf(versions: readonly MinVersion[]): MinVersion {
+  return ([WITH_RULE_LIMITS, WITH_BLOCKS] as const).find((each) => versions.includes(each))
+}
+
+/** Older versions read `4w` as no time at all, and would keep nothing. */
+function hasLongUnit(period: string | undefined): boolean {
+  return period !== undefined && parseDuration(period) === undefined
 }
 
 /** Makes sure that no node runs an `artifact-repo` that ignores a block or a limit. */
@@ -31,21 +53,25 @@ export class VersionGuard {
   }
 
   /**
-   * Runs a write of blocks or settings. If it `adds` what older versions ignore, it is refused
-   * while one runs. They are ruled out for as long as anything like that exists.
+   * Runs a write of blocks or settings, unless a version runs that is older than the one that it
+   * `needs`. Those are ruled out for as long as anything exists that they would ignore.
    */
-  async change<T>(adds: boolean, write: () => Promise<Result<T, Refusal>>) {
-    const { hosting, isNeeded } = this.#parts
-    if (hosting === undefined) return adds ? err(OLD_NODE) : write()
-    const required = adds ? await hosting.requireVersion(FIRST_VERSION) : undefined
-    if (required?.ok === false) return err(refusal(required.error.kind, required.error.detail))
+  async change<T>(needs: MinVersion, write: () => Promise<Result<T, Refusal>>) {
+    const { hosting, neededVersion } = this.#parts
+    if (hosting === undefined) return needs === undefined ? write() : err(OLD_NODE)
+    if (needs !== undefined) {
+      const before = await neededVersion()
+      if (!before.ok) return before
+      const required = await hosting.requireVersion(newestOf([needs, before.value]))
+      if (!required.ok) return err(refusal(required.error.kind, required.error.detail))
+    }
     const written = await write()
     // Another node may change the same at any time. Whoever writes last has read the final state.
-    for (let applied: boolean | undefined; ; ) {
-      const needed = await isNeeded()
+    for (let applied: MinVersion | 'nothing' = 'nothing'; ; ) {
+      const needed = await neededVersion()
       if (!needed.ok || needed.value === applied) return written
       applied = needed.value
-      await hosting.requireVersion(applied ? FIRST_VERSION : undefined)
+      await hosting.requireVersion(applied)
     }
   }
 }

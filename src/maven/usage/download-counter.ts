@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts'
 import type { ArtifactPath } from '../model/layout.ts'
+import type { CountGaps } from './count-gaps.ts'
 import { type Counted, type DownloadStore, sortKeyOf } from './download-store.ts'
 import { type Downloads, dayOf, mergeDownloads, NO_DOWNLOADS, USERS_MAX } from './downloads.ts'
 
@@ -21,6 +22,7 @@ const UNCOUNTED = 'infra/'
 export class DownloadCounter {
   readonly #store: DownloadStore
   readonly #clock: Clock
+  readonly #gaps: CountGaps
   readonly #startedMs: number
   /** By partition key and version. */
   #pending = new Map<string, Map<string, Tally>>()
@@ -28,9 +30,12 @@ export class DownloadCounter {
   /** What the store has not taken at the last flush. */
   #unwritten: readonly Counted[] = []
   #since: 'unused' | 'due' | 'written' = 'unused'
-  #flushed: Promise<void> = Promise.resolve()
+  /** When a download last went uncounted, for want of room. */
+  #droppedMs: number | undefined
+  #flushed: Promise<boolean> = Promise.resolve(true)
 
-  constructor(store: DownloadStore, clock: Clock) {
+  constructor(store: DownloadStore, clock: Clock, gaps: CountGaps) {
+    this.#gaps = gaps
     this.#store = store
     this.#clock = clock
     this.#startedMs = clock.nowMs()
@@ -57,16 +62,22 @@ export class DownloadCounter {
     if (this.#since === 'unused' && !partitionKey.startsWith(UNCOUNTED)) this.#since = 'due'
   }
 
-  /** Writes what was counted before this call. What fails is written with the next one. */
-  flush(): Promise<void> {
+  /**
+   * Writes what was counted before this call, and resolves with whether that has worked. What
+   * fails is written with the next one.
+   */
+  flush(): Promise<boolean> {
     const write = () => this.#write()
     this.#flushed = this.#flushed.then(write, write)
     return this.#flushed
   }
 
   #newTally(partitionKey: string, version: string): Tally | undefined {
-    const isFull = this.#pendingCount + this.#unwritten.length >= PENDING_MAX
-    if (isFull || partitionKey.startsWith(UNCOUNTED)) return undefined
+    if (partitionKey.startsWith(UNCOUNTED)) return undefined
+    if (this.#pendingCount + this.#unwritten.length >= PENDING_MAX) {
+      this.#droppedMs = this.#clock.nowMs()
+      return undefined
+    }
     const tally = { downloads: 0, pomDownloads: 0, lastMs: 0, users: new Map() }
     const versions = this.#pending.get(partitionKey) ?? new Map<string, Tally>()
     this.#pending.set(partitionKey, versions.set(version, tally))
@@ -75,7 +86,7 @@ export class DownloadCounter {
     return tally
   }
 
-  async #write(): Promise<void> {
+  async #write(): Promise<boolean> {
     if (this.#since === 'due' && (await this.#store.begin(this.#startedMs)).ok) {
       this.#since = 'written'
     }
@@ -96,6 +107,9 @@ export class DownloadCounter {
     this.#pending = new Map()
     this.#pendingCount = 0
     this.#unwritten = await this.#store.add([...merged.values()])
+    const isWritten = this.#unwritten.length === 0
+    await this.#gaps.report(isWritten, this.#droppedMs)
+    return isWritten
   }
 }
 

@@ -66,26 +66,27 @@ export class DownloadStore {
     }
   }
 
-  /** Adds to the counts, and resolves with those that are known not to have been added. */
+  /** Adds to the counts, and resolves with what has yet to be added. */
   async add(added: readonly Counted[]): Promise<readonly Counted[]> {
     const failed: Counted[] = []
     for (const [bucket, all] of Map.groupBy(added, ({ home }) => bucketOf(home))) {
       for (let at = 0; at < all.length; at += OPERATIONS_MAX) {
         const batch = all.slice(at, at + OPERATIONS_MAX)
         // After one failure the others would wait as long for the same answer.
-        if (failed.length > 0 || !(await this.#addBatch(bucket, batch))) failed.push(...batch)
+        failed.push(...(failed.length > 0 ? batch : await this.#addBatch(bucket, batch)))
       }
     }
     return failed
   }
 
-  async #addBatch(bucket: string, batch: readonly Counted[]): Promise<boolean> {
+  async #addBatch(bucket: string, batch: readonly Counted[]): Promise<readonly Counted[]> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const written = await this.#write(bucket, batch)
-      if (written.ok) return true
-      if (written.error.kind !== 'conflict') return written.error.kind === 'outcome-unknown'
+      if (written.ok) return []
+      if (written.error.kind === 'outcome-unknown') return batch.map(withTimesOnly)
+      if (written.error.kind !== 'conflict') break
     }
-    return false
+    return batch
   }
 
   async #write(bucket: string, batch: readonly Counted[]): Promise<Result<unknown, WriteError>> {
@@ -102,6 +103,12 @@ export class DownloadStore {
     }
     return this.#store.write(this.#space, bucket, operations)
   }
+}
+
+/** Times can be added twice, and a clean-up must not miss them. */
+function withTimesOnly(added: Counted): Counted {
+  const { lastMs, users } = added.counts
+  return { ...added, counts: { ...NO_DOWNLOADS, lastMs, users } }
 }
 
 function bucketOf(home: string): string {

@@ -12,7 +12,7 @@ import { mergeDownloads, NO_DOWNLOADS } from './downloads.ts'
 
 type Parts = {
   readonly downloads: DownloadStore
-  readonly flushDownloads: () => Promise<void>
+  readonly flushDownloads: () => Promise<boolean>
   readonly repositories: Repositories
 }
 

@@ -134,6 +134,17 @@ describe('of an upstream', () => {
     expect(listed(await get(METADATA))).toEqual(['1.0.0', '1.0.1', '2.0.0', '2.0.1'])
   })
 
+  test('an exempt version is served and listed at once, and no other', async () => {
+    const minAgeExempt = ['org.lib:*:2.0.2', 'org.other:lib:2.0.1']
+    const { get, remotes, publish, why } = await open({ minAge: '1w', minAgeExempt })
+    const ages = { '2.0.0': 30, '2.0.1': 6, '2.0.2': 1 }
+    remotes.answer(METADATA, metadataOf(...Object.keys(ages)))
+    for (const [version, days] of Object.entries(ages)) publish(version, days)
+    expect(listed(await get(METADATA))).toEqual(['2.0.0', '2.0.2'])
+    expect(await get(path('2.0.2'))).toBe('jar')
+    expect(await why(path('2.0.1'))).toContain('--min-age-exempt org.lib:lib:2.0.1')
+  })
+
   test('without a time from the upstream a version ages from when its POM was first seen', async () => {
     const { get, publish, pass } = await open({ minAge: '7d' })
     publish('1')

@@ -2,9 +2,12 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CleanupSchedule } from '../../../src/maven/cleanup/cleanup-schedule.ts'
 import { NewestVersions } from '../../../src/maven/cleanup/rules.ts'
+import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { compareVersions } from '../../../src/maven/model/version.ts'
+import { CountGaps } from '../../../src/maven/usage/count-gaps.ts'
+import { DownloadCounter } from '../../../src/maven/usage/download-counter.ts'
 import { anyVersion } from '../fixture.ts'
-import { DAY_MINUTES, openLifecycle } from '../lifecycle-fixture.ts'
+import { DAY_MINUTES, openLifecycle, unwrap } from '../lifecycle-fixture.ts'
 
 async function openWith(...versions) {
   const opened = await openLifecycle()
@@ -132,4 +135,83 @@ test('does not take a version that was deployed again after it was examined', as
   }
   await expect(cleanUp({ keepVersions: 1 })).rejects.toThrow('deployed again')
   expect(await jar('g:a:1')).toBe('new')
+})
+
+test.each(['2.0-rc1', '2.0.0.M3', '2.0b1', '2.0-alpha', '2.0-preview.2', '2.0-dev-17'])(
+  'the pre-release %s does not push out the last final release',
+  async (version) => {
+    const { cleanUp } = await openWith('1.0', '1.1.Final', '1.2-rc1', version)
+    expect(await cleanUp({ keepVersions: 1 })).toEqual(['1.0', '1.2-rc1'])
+  },
+)
+
+test('applies the rules only to included artifacts, and names patterns that match none', async () => {
+  const { deploy, runCleanup } = await openLifecycle()
+  const artifacts = ['g:a', 'g:bom', 'g.sub:a', 'g.sub:shop-api', 'gx:a', 'h:a', 'h:ab']
+  for (const name of artifacts) for (const version of [1, 2]) await deploy(`${name}:${version}`)
+  const limits = { cleanupInclude: ['g', 'h:a'], cleanupExclude: ['g:bon', 'g.sub:shop-*'] }
+  const { listed, keptVersions, warnings } = unwrap(
+    await runCleanup({ keepVersions: 1, ...limits }),
+  )
+  expect(listed.map((it) => it.artifact).sort()).toEqual(['g.sub:a:1', 'g:a:1', 'g:bom:1', 'h:a:1'])
+  expect(keptVersions).toBe(10)
+  expect(warnings).toEqual([
+    'cleanup-exclude g:bon matches no artifact of this repository. Did you mean g:bom?',
+  ])
+})
+
+test('understands weeks and years, and warns that m is minutes', async () => {
+  const { cleanUp, runCleanup, pass } = await openWith('1', '2')
+  pass(27 * DAY_MINUTES)
+  expect(await cleanUp({ keepAge: '4w' })).toEqual([])
+  pass(2 * DAY_MINUTES)
+  expect(await cleanUp({ keepAge: '1y' })).toEqual([])
+  const { warnings } = unwrap(await runCleanup({ keepAge: '6m' }, { isDryRun: true }))
+  expect(warnings).toEqual(['keep-age 6m means minutes. For months write 180d, for minutes 6min.'])
+  expect(await cleanUp({ keepAge: '4w' })).toEqual(['1'])
+})
+
+test('does not run while the download counts cannot be written', async () => {
+  const { runCleanup, cleanUp, download, pass, disk, lifecycle } = await openWith('1', '2', '3')
+  await lifecycle.flushDownloads()
+  pass(100 * DAY_MINUTES)
+  const { capacityBytes } = disk
+  disk.capacityBytes = 0
+  download('g:a:1')
+  const refused = await runCleanup({ keepUsed: '90d' }, { isDryRun: true })
+  expect(refused.error.detail).toContain('download counts could not be written')
+  disk.capacityBytes = capacityBytes
+  expect(await cleanUp({ keepUsed: '90d' })).toEqual(['2'])
+})
+
+test('takes nothing for unused while another node has counts that it could not write', async () => {
+  const { runCleanup, cleanUp, pass, disk, lifecycle, store, control } = await openWith(
+    '1',
+    '2',
+    '3',
+  )
+  await lifecycle.flushDownloads()
+  pass(100 * DAY_MINUTES)
+  const other = new DownloadCounter(
+    lifecycle.downloads,
+    store,
+    new CountGaps({
+      control: control,
+      newRequestId: () => store.newRequestId(),
+      nowMs: () => store.nowMs(),
+    }),
+  )
+  const { capacityBytes } = disk
+  disk.capacityBytes = 0
+  other.count('r/g/a', parseLayout('g/a/1/a-1.jar'), 'bob', true)
+  await other.flush()
+  pass(2)
+  await other.flush()
+  disk.capacityBytes = capacityBytes
+  expect(unwrap(await runCleanup({ keepUsed: '90d' }))).toMatchObject({
+    versions: 0,
+    warnings: [expect.stringContaining('could not write its download counts')],
+  })
+  await other.flush()
+  expect(await cleanUp({ keepUsed: '90d' })).toEqual(['2'])
 })

@@ -161,3 +161,14 @@ test.each([
   })
   expect(faults).toEqual([expect.stringMatching(`^g:app:1 .* more than \\d+ ${unit}$`)])
 })
+
+test('appends no artifactId to the URLs of a parent that says so, at any depth', async () => {
+  const root = `<project child.project.url.inherit.append.path="false"><url>https://site.test</url>
+    <scm child.scm.url.inherit.append.path="false"><url>https://git.test/app</url></scm></project>`
+  const pom = await effective({
+    'g:app:1': { parent: 'g:parent:1' },
+    'g:parent:1': { parent: 'g:root:1' },
+    'g:root:1': root,
+  })
+  expect(pom).toMatchObject({ url: 'https://site.test', scmUrl: 'https://git.test/app' })
+})

@@ -26,7 +26,7 @@ test('counts files and POMs by version and by day, with the most recent user fir
 
 test('nodes that write at the same time lose no count', async () => {
   const { admin, lifecycle, store } = await openLifecycle()
-  const nodes = [1, 2, 3].map(() => new DownloadCounter(lifecycle.downloads, store))
+  const nodes = [1, 2, 3].map(() => new DownloadCounter(lifecycle.downloads, store, lifecycle.gaps))
   for (let version = 0; version < 100; version++) {
     const layout = parseLayout(`g/a/${version}/a-${version}.jar`)
     for (const [index, node] of nodes.entries()) node.count('r/g/a', layout, `ci${index}`, true)

@@ -5,6 +5,7 @@ import { ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
 import { counted } from './format.ts'
 
 type CleanupRequest = {
@@ -22,10 +23,14 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
   const done = await callAdmin(session, ARTIFACT_REPO, cleanUp, request)
   if (!done.ok) return done
   const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } = done.value
-  const rows = listed.slice(0, ROWS_MAX).map((it) => [it.artifact, showBytes(it.bytes)])
-  const lines = rows.length === 0 ? [] : [plainTable(['version', 'size'], rows)]
-  if (versions > rows.length)
-    lines.push(`and ${(versions - rows.length).toLocaleString('en')} more`)
+  const { needed = [], neededVersions = 0, warnings = [] } = done.value
+  for (const warning of warnings) warn(session, warning)
+  const sizes = listed.map((it) => [it.artifact, showBytes(it.bytes)])
+  const reasons = needed.map((it) => [it.artifact, it.reason])
+  const lines = [
+    ...firstRows(['version', 'size'], sizes, versions),
+    ...firstRows(['stays', 'because it is needed as'], reasons, neededVersions),
+  ]
   const taken = `${counted(versions, 'version')} (${counted(files, 'file')}, ${showBytes(bytes)})`
   const kept = keptVersions.toLocaleString('en')
   lines.push(
@@ -37,4 +42,12 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
     lines.push(`To undo it within 14 days: aether trash restore --deletion ${deletion}`)
   }
   return ok({ data: done.value, text: lines.join('\n') })
+}
+
+function firstRows(head: string[], rows: readonly string[][], total: number): readonly string[] {
+  if (rows.length === 0) return []
+  const shown = rows.slice(0, ROWS_MAX)
+  const more =
+    total > shown.length ? [`and ${(total - shown.length).toLocaleString('en')} more`] : []
+  return [plainTable(head, shown), ...more]
 }

@@ -15,6 +15,7 @@ import { findCentral } from '../../local-tools/maven-central.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
 import { cleanup } from '../lifecycle/cleanup.ts'
 import { type RepoFlags, settingsOf } from './repo-settings.ts'
 
@@ -32,6 +33,7 @@ export async function repoAdd(name: string, flags: RepoFlags, session: Session):
   const body = { name, ...Object.fromEntries(given), ...kind }
   const added = await callRepository(server, addRepository, body)
   if (!added.ok) return added
+  warnOf([added.value], session)
   return ok({ data: added.value, text: textOfAdded(added.value, server.url) })
 }
 
@@ -55,11 +57,12 @@ export async function repoSet(
   if (Object.keys(settings.value).length === 0) {
     return err(badUsage('there is nothing to change', 'See aether repo set --help.'))
   }
-  const overrides = await withEarlierOverrides(name, flags, session)
-  if (!overrides.ok) return overrides
-  const changes = { ...settings.value, ...overrides.value }
+  const exceptions = await withEarlierExceptions(name, flags, session)
+  if (!exceptions.ok) return exceptions
+  const changes = { ...settings.value, ...exceptions.value }
   const changed = await callRepository(server, changeRepository, { name, settings: changes })
   if (!changed.ok) return changed
+  warnOf([changed.value], session)
   const lines = [tableOf([changed.value])]
   if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
     lines.push(`The nodes clean it up once a day. To do that now: aether repo cleanup ${name}`)
@@ -73,6 +76,7 @@ const CLEANUP_RULES = ['keepVersions', 'keepAge', 'keepUsed', 'dropReleasedSnaps
 export async function repoList(session: Session): Outcome {
   const listed = await callRepository(session.server, listRepositories, {})
   if (!listed.ok) return listed
+  warnOf(listed.value.repositories, session)
   return ok({ data: listed.value, text: tableOf(listed.value.repositories) })
 }
 
@@ -86,19 +90,30 @@ export async function repoRemove(name: string, session: Session): Outcome {
   return ok({ data: removed.value, text: `Removed ${name}. ${kept}` })
 }
 
-/** Adds a checksum override to those of other files: the command in an error removes none. */
-async function withEarlierOverrides(
+/** Adds overrides and exemptions to the earlier ones: the command in an error removes none. */
+async function withEarlierExceptions(
   name: string,
-  { checksumOverrides: added }: RepoFlags,
+  { checksumOverrides: override, minAgeExempt: exempt }: RepoFlags,
   { server }: Session,
-): Promise<Result<Pick<Repository, 'checksumOverrides'>, Failure>> {
-  if (!added) return ok({})
+): Promise<Result<Pick<Repository, 'checksumOverrides' | 'minAgeExempt'>, Failure>> {
+  if (!override && !exempt) return ok({})
   const listed = await callRepository(server, listRepositories, {})
   if (!listed.ok) return listed
-  const earlier = listed.value.repositories.find((each) => each.name === name)?.checksumOverrides
-  const pathOf = (override: string) => override.slice(0, override.lastIndexOf('='))
-  const others = (earlier ?? []).filter((each) => pathOf(each) !== pathOf(added))
-  return ok({ checksumOverrides: [...others, added] })
+  const earlier = listed.value.repositories.find((each) => each.name === name)
+  const { checksumOverrides = [], minAgeExempt = [] } = earlier ?? {}
+  const pathOf = (text = '') => text.slice(0, text.lastIndexOf('='))
+  const others = checksumOverrides.filter((each) => pathOf(each) !== pathOf(override))
+  const releases = new Set([...minAgeExempt, ...(exempt?.match(/[^\s,]+/g) ?? [])])
+  return ok({
+    ...(override && { checksumOverrides: [...others, override] }),
+    ...(exempt && { minAgeExempt: [...releases] }),
+  })
+}
+
+function warnOf(repositories: readonly Repository[], session: Session): void {
+  for (const { name, warnings = [] } of repositories) {
+    for (const warning of warnings) warn(session, `${name}: ${warning}`)
+  }
 }
 
 async function switchAll(
@@ -201,14 +216,18 @@ function notesOn(repository: Repository): string {
 
 function lifecycleNotes(repository: Repository): readonly (string | boolean | undefined)[] {
   const { keepVersions, keepAge, keepUsed, quota = 0, usedBytes, minAge } = repository
+  const { cleanupInclude = [], cleanupExclude = [], minAgeExempt = [] } = repository
   const used = usedBytes === undefined ? '' : ` (${showBytes(usedBytes)} used)`
   return [
     keepVersions !== undefined && `keep-versions ${keepVersions}`,
     keepAge && `keep-age ${keepAge}`,
     keepUsed && `keep-used ${keepUsed}`,
     repository.dropReleasedSnapshots && 'drop-released-snapshots',
+    cleanupInclude.length > 0 && `cleanup-include ${cleanupInclude.join(',')}`,
+    cleanupExclude.length > 0 && `cleanup-exclude ${cleanupExclude.join(',')}`,
     quota > 0 && `quota ${showBytes(quota)}${used}`,
     minAge && `min-age ${minAge}`,
+    minAgeExempt.length > 0 && `min-age-exempt ${minAgeExempt.join(',')}`,
   ]
 }
 

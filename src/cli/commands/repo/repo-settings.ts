@@ -19,6 +19,7 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
   readonly password?: true
   readonly header?: string
   readonly checksumOverrides?: string
+  readonly minAgeExempt?: string
   readonly certificateAuthority?: string
 }
 
@@ -65,7 +66,14 @@ export async function settingsOf(
   return ok(settings)
 }
 
-const LISTS: ReadonlySet<string> = new Set(['allow', 'deny', 'members'])
+const LISTS: ReadonlySet<string> = new Set([
+  'allow',
+  'deny',
+  'members',
+  'cleanupInclude',
+  'cleanupExclude',
+  'minAgeExempt',
+])
 const LOGINS = ['username', 'bearer', 'header']
 const PASSWORDS = ['password', 'passwordFile', 'passwordVariable']
 

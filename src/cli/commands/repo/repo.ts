@@ -82,6 +82,10 @@ function withSettings(command: Command): Command {
       'accept this file with these bytes, whatever checksum is published; adds to earlier ones',
     )
     .option('--min-age <time>', 'serve only releases that were published this long ago, such as 7d')
+    .option(
+      '--min-age-exempt <g:a:v>',
+      'serve this release at once, or g:*:v; adds to earlier ones',
+    )
     .option('--members <names>', 'of a group, in the order in which they are asked')
     .option('--admin-only', 'only administrators may deploy')
     .option('--no-admin-only', 'whoever may deploy may do so here')
@@ -91,6 +95,8 @@ function withSettings(command: Command): Command {
     .option('--keep-used <time>', 'clean-up: keep versions downloaded within this time')
     .option('--drop-released-snapshots', 'clean-up: remove a SNAPSHOT once its release exists')
     .option('--no-drop-released-snapshots', 'treat it like any other version')
+    .option('--cleanup-include <names>', 'clean up only these: com.acme,org.lib:lib,org.lib:test-*')
+    .option('--cleanup-exclude <names>', 'never clean up these groups and artifacts')
     .option('--quota <size>', 'of a hosted repository: refuse uploads beyond it, such as 50GB')
 }
 

@@ -15,6 +15,7 @@ import { href } from '../../location.ts'
 import { compareNames } from '../compare-names.ts'
 import { SettingFields } from './setting-fields.tsx'
 import { CLEANUP_RULES, changesOf } from './settings.ts'
+import { Warnings } from './warnings.tsx'
 
 type Report = Infer<typeof cleanUp.output>
 
@@ -83,7 +84,8 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
       <Card title="Clean-up">
         <p class="faint">
           A version goes to the trash when at least one rule is set and none keeps it. The newest
-          version of each artifact always stays, and so does what an application runs.
+          version and the newest final release of each artifact always stay. So does what an
+          application runs, and what a version that stays needs.
         </p>
         <div onInput={() => setOutcome(undefined)}>
           <Form submit="Preview" onSubmit={preview}>
@@ -93,6 +95,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
       </Card>
       {outcome?.report.dryRun && (
         <Card title="Preview" actions={nextStep(outcome)}>
+          <Warnings warnings={outcome.report.warnings} />
           <p role="status">
             These rules would move <strong>{amountOf(outcome.report)}</strong> to the trash, and
             keep {showNumber(outcome.report.keptVersions)}.
@@ -104,9 +107,26 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
             keyOf={({ artifact }) => artifact}
             rowsMax={20}
           />
+          <Needed report={outcome.report} />
         </Card>
       )}
       {outcome?.report.dryRun === false && <Done report={outcome.report} />}
+    </>
+  )
+}
+
+function Needed({ report: { needed = [], neededVersions = 0 } }: { readonly report: Report }) {
+  if (needed.length === 0) return null
+  return (
+    <>
+      <p>Kept because others need them: {showCount(neededVersions, 'version')}.</p>
+      <Table
+        label="Versions that others need"
+        columns={NEEDED_COLUMNS}
+        rows={needed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
+        keyOf={({ artifact }) => artifact}
+        rowsMax={20}
+      />
     </>
   )
 }
@@ -130,6 +150,11 @@ const COLUMNS: readonly Column<Report['listed'][number]>[] = [
     cell: ({ artifact }) => <span class="breakable">{artifact}</span>,
   },
   { title: 'Size', kind: 'number', sortBy: (it) => it.bytes, cell: (it) => showBytes(it.bytes) },
+]
+
+const NEEDED_COLUMNS: readonly Column<NonNullable<Report['needed']>[number]>[] = [
+  { title: 'Version', cell: ({ artifact }) => <span class="breakable">{artifact}</span> },
+  { title: 'Needed as', cell: ({ reason }) => <span class="breakable">{reason}</span> },
 ]
 
 function amountOf({ versions, bytes }: Report): string {

@@ -116,6 +116,7 @@ function cleanupOf(repository: Repository) {
     return <span class="faint">keeps everything</span>
   }
   const { keepVersions, keepAge, keepUsed, dropReleasedSnapshots } = repository
+  const { cleanupInclude = [], cleanupExclude = [] } = repository
   const kept = [
     keepVersions && `the newest ${keepVersions}`,
     keepAge && `deployed within ${keepAge}`,
@@ -124,6 +125,8 @@ function cleanupOf(repository: Repository) {
   const rules = [
     kept.length > 0 && `keeps ${kept.join(', ')}`,
     dropReleasedSnapshots && 'drops released SNAPSHOTs',
+    cleanupInclude.length > 0 && `only for ${cleanupInclude.join(', ')}`,
+    cleanupExclude.length > 0 && `not for ${cleanupExclude.join(', ')}`,
   ]
   return rules.filter(Boolean).join('; ')
 }

@@ -15,6 +15,7 @@ import { EditRepositoryButton } from './repository-forms.tsx'
 import { SETTINGS, textOf } from './settings.ts'
 import { UpstreamCard } from './upstream-card.tsx'
 import { useRepositories } from './use-repositories.ts'
+import { Warnings } from './warnings.tsx'
 
 export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
   const listed = useRepositories()
@@ -49,6 +50,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
               {repository.isDeclared && (
                 <Notice>It is declared in the nodes’ aether.toml, and is changed there.</Notice>
               )}
+              <Warnings warnings={repository.warnings} />
               {upstream && <UpstreamCard upstream={upstream} />}
               <Card
                 title="Settings"

@@ -68,6 +68,13 @@ export const SETTINGS: Readonly<Record<Repository['type'], readonly Setting[]>> 
       isAdvanced: true,
     },
     {
+      name: 'minAgeExempt',
+      label: 'Exempt from the minimum age',
+      kind: 'list',
+      hint: 'Urgent fixes, such as org.lib:*:1.0.1.',
+      isAdvanced: true,
+    },
+    {
       name: 'metadataMaxAgeMinutes',
       label: 'Metadata age in minutes',
       hint: 'How old a list of versions may be.',
@@ -99,8 +106,24 @@ export const CLEANUP_RULES: readonly Setting[] = [
     label: 'Keep the newest versions',
     hint: 'A number for each artifact, such as 5.',
   },
-  { name: 'keepAge', label: 'Keep what was deployed within', hint: 'A time, such as 30d.' },
-  { name: 'keepUsed', label: 'Keep what was downloaded within', hint: 'A time, such as 90d.' },
+  { name: 'keepAge', label: 'Keep what was deployed within', hint: 'A time, such as 30d or 4w.' },
+  {
+    name: 'keepUsed',
+    label: 'Keep what was downloaded within',
+    hint: 'A time, such as 90d or 1y.',
+  },
+  {
+    name: 'cleanupInclude',
+    label: 'Only for',
+    kind: 'list',
+    hint: 'Such as com.acme, org.lib:test-*. Empty means all.',
+  },
+  {
+    name: 'cleanupExclude',
+    label: 'Never for',
+    kind: 'list',
+    hint: 'Groups and artifacts that keep all versions.',
+  },
   {
     name: 'dropReleasedSnapshots',
     label: 'Remove a SNAPSHOT once its release exists',

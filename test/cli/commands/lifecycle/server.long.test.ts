@@ -7,7 +7,7 @@ import { Admin, bytesOf, jarPath, sha256, startNode } from '../../../backup/fixt
 import { LAUNCHER } from '../../../bench/aether.ts'
 import { ClusterFixture } from '../../../fixture/cluster.ts'
 import { freePort } from '../../../fixture/port.ts'
-import { unpackReleased020Program } from '../../../fixture/released.ts'
+import { unpackReleased020Program, unpackReleased030Program } from '../../../fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
 import { SmallDisk } from '../../../nemesis/small-disk.ts'
 import { writeJar } from '../../fixture.ts'
@@ -125,6 +125,36 @@ test('blocks and quotas exclude an older artifact-repo, and the other way round'
     ['repo', 'set', 'releases', '--quota', '1GB'],
   ]) {
     expect((await node.run(...set)).stderr).toContain('would ignore this')
+  }
+})
+
+test('limits of rules, weeks and exemptions exclude the artifact-repo 0.3.0, and the other way round', async () => {
+  const home = temporaryDirectory()
+  const infra = join(unpackReleased030Program(home), 'lib/infra')
+  const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
+  const node = await startNode(home)
+  await node.json('infra', 'install', join(infra, old))
+  const version = old.slice('artifact-repo-'.length, -'.jar'.length)
+  const goBack = () =>
+    node.send('PUT', '/api/v1/services/artifact-repo', JSON.stringify({ version }))
+  await node.json('repo', 'add', 'central', '--url', 'http://127.0.0.1:1', '--min-age', '7d')
+  const settings = [
+    ['releases', '--cleanup-exclude', 'com.acme:bom'],
+    ['releases', '--cleanup-include', 'com.acme'],
+    ['releases', '--keep-used', '1y'],
+    ['central', '--min-age-exempt', 'org.lib:lib:1.0.1'],
+  ]
+  for (const [name, flag, value] of settings) {
+    await node.json('repo', 'set', name, flag, value)
+    await node.json('repo', 'set', 'snapshots', '--quota', '1GB')
+    expect(await (await goBack()).text()).toContain('older than 0.4.0')
+    await node.json('repo', 'set', name, flag, '')
+  }
+  expect((await goBack()).status).toBe(202)
+  for (const setting of settings) {
+    expect((await node.run('repo', 'set', ...setting)).stderr).toMatch(
+      /would ignore this|unknown|not a setting|must be a time/,
+    )
   }
 })
 

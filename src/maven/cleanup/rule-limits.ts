@@ -1,0 +1,42 @@
+import { nearest } from '../../base/nearest.ts'
+import { idsOf } from '../details/scope.ts'
+import { matchesArtifact } from '../model/artifact-pattern.ts'
+import type { CleanupRules } from '../repositories/repository.ts'
+
+/** The artifacts to which a repository's rules apply, and the patterns that name none. */
+export class RuleLimits {
+  readonly #include: readonly string[]
+  readonly #exclude: readonly string[]
+  /** Each with the nearest name so far. */
+  readonly #unmatched: Map<string, string | undefined>
+
+  constructor({ cleanupInclude = [], cleanupExclude = [] }: CleanupRules) {
+    this.#include = cleanupInclude
+    this.#exclude = cleanupExclude
+    this.#unmatched = new Map([...cleanupInclude, ...cleanupExclude].map((it) => [it, undefined]))
+  }
+
+  covers(home: string): boolean {
+    const matches = (pattern: string) => matchesArtifact(pattern, home)
+    if (this.#exclude.some(matches)) return false
+    return this.#include.length === 0 || this.#include.some(matches)
+  }
+
+  /** Call it for each artifact of the repository. */
+  note(home: string): void {
+    const { groupId, artifactId } = idsOf(home)
+    for (const [pattern, near] of this.#unmatched) {
+      const name = pattern.includes(':') ? `${groupId}:${artifactId}` : groupId
+      if (matchesArtifact(pattern, home)) this.#unmatched.delete(pattern)
+      else this.#unmatched.set(pattern, nearest(pattern, near ? [near, name] : [name]))
+    }
+  }
+
+  get warnings(): readonly string[] {
+    return Array.from(this.#unmatched, ([pattern, near]) => {
+      const setting = this.#include.includes(pattern) ? 'cleanup-include' : 'cleanup-exclude'
+      const hint = near === undefined ? '' : ` Did you mean ${near}?`
+      return `${setting} ${pattern} matches no artifact of this repository.${hint}`
+    })
+  }
+}

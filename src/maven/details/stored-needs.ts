@@ -1,0 +1,95 @@
+import { ok, type Result } from '../../base/result.ts'
+import type { Blocks } from '../blocks/blocks.ts'
+import { type Need, needsOf } from '../dependencies/needs.ts'
+import { factsIn } from '../metadata/facts.ts'
+import { isComplete } from '../metadata/metadata.ts'
+import { checkPath } from '../model/path.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { versionName } from '../model/selector.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import type { ArtifactKey } from '../search/index-store.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { firstOf, versionsIn } from '../store/walk.ts'
+import { StoredPoms } from './stored-poms.ts'
+
+type StoredNeedsParts = {
+  readonly store: ArtifactStore
+  readonly repositories: Repositories
+  readonly blocks: Blocks
+}
+
+export type StoredVersion = ArtifactKey & { readonly version: string }
+
+/** With `fault`, a clause, some POM could not be read, and needs may be missing. */
+export type Needs = { readonly needs: readonly Need[]; readonly fault: string | undefined }
+
+/** A version that another needs. `reason` is such as `parent of g:a:1.0`. */
+export type Needed = { readonly artifact: string; readonly reason: string }
+
+export function reasonOf({ role }: Need, { home, version }: StoredVersion): string {
+  return `${role} of ${versionName(home, version)}`
+}
+
+/** Versions whose POMs stay in memory with their parents and BOMs: some megabytes. */
+const REMEMBERED_MAX = 500
+
+const UNREADABLE = 'its POM is damaged or too large'
+
+/** What stored versions need, by the POMs that are here. Serves one request or one clean-up. */
+export class StoredNeeds {
+  readonly #parts: StoredNeedsParts
+  /** By the repository in which POMs are looked for first. */
+  readonly #poms = new Map<string, StoredPoms>()
+  #reads = 0
+
+  constructor(parts: StoredNeedsParts) {
+    this.#parts = parts
+  }
+
+  async of(stored: StoredVersion): Promise<Result<Needs, Refusal>> {
+    const { repository, home, version } = stored
+    if (++this.#reads % REMEMBERED_MAX === 0) this.#poms.clear()
+    const variants = await this.#pomsOf(repository).variants(home, version)
+    if (!variants.ok) return variants
+    if (variants.value.length === 0) {
+      const hasPom = await this.has(stored)
+      return hasPom.ok ? ok({ needs: [], fault: hasPom.value ? UNREADABLE : undefined }) : hasPom
+    }
+    const needs = variants.value.flatMap((pom) => [...needsOf(pom)])
+    return ok({ needs, fault: variants.value[0]?.faults[0] })
+  }
+
+  /** Whether the repository has the version with its POM. */
+  async has({ repository, home, version }: StoredVersion): Promise<Result<boolean, Refusal>> {
+    if (!checkPath(`${home}/${version}`).ok) return ok(false)
+    const found = await firstOf(versionsIn(this.#parts.store, repository, home, version))
+    if (!found.ok) return found
+    const facts = factsIn(found.value?.files ?? [])
+    return ok(facts.some(({ extension, quarantined }) => extension === 'pom' && !quarantined))
+  }
+
+  /** The versions of an artifact among which a range chooses. */
+  async usable({ repository, home }: ArtifactKey): Promise<Result<readonly string[], Refusal>> {
+    const { store, blocks } = this.#parts
+    const versions: string[] = []
+    for await (const found of checkPath(home).ok ? versionsIn(store, repository, home) : []) {
+      if (!found.ok) return found
+      const { version, files } = found.value
+      if (version === undefined || blocks.onVersion(home, version) !== undefined) continue
+      const facts = factsIn(files).filter(({ quarantined }) => !quarantined)
+      if (isComplete(facts) && !facts.some((it) => blocks.onChecksum(it))) versions.push(version)
+    }
+    return ok(versions)
+  }
+
+  #pomsOf(repository: string): StoredPoms {
+    const known = this.#poms.get(repository)
+    if (known !== undefined) return known
+    const { store, repositories } = this.#parts
+    const others = [...repositories.hosted(), ...repositories.proxies()].map(({ name }) => name)
+    const order = [...new Set([repository, ...others])]
+    const poms = new StoredPoms(store, () => order)
+    this.#poms.set(repository, poms)
+    return poms
+  }
+}

@@ -1,0 +1,24 @@
+import { hasRules } from '../cleanup/rules.ts'
+import { warnOfMinutes } from './period.ts'
+import type { RepositorySettings } from './repository.ts'
+
+/** Sentences on settings that are valid, but probably do not do what was meant. */
+export function warningsOn(settings: RepositorySettings[string]): readonly string[] {
+  if (settings.type === 'group') return []
+  if (settings.type === 'proxy') {
+    const isIdle = settings.minAge === undefined && settings.minAgeExempt?.length
+    return isIdle ? [NO_MIN_AGE] : sentences(warnOfMinutes('min-age', settings.minAge))
+  }
+  const { keepAge, keepUsed, cleanupInclude, cleanupExclude } = settings
+  if (!hasRules(settings)) return cleanupInclude?.length || cleanupExclude?.length ? [NO_RULES] : []
+  return sentences(warnOfMinutes('keep-age', keepAge), warnOfMinutes('keep-used', keepUsed))
+}
+
+const NO_MIN_AGE = 'min-age-exempt has no effect without min-age.'
+
+const NO_RULES =
+  'cleanup-include and cleanup-exclude have no effect without a rule such as keep-versions.'
+
+function sentences(...all: readonly (string | undefined)[]): readonly string[] {
+  return all.filter((each) => each !== undefined)
+}
