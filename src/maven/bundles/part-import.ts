@@ -208,7 +208,10 @@ export class PartImport {
     const { repositories, deployer, adoption, store } = this.#parts
     const { repository, path, sha256, origin } = file
     if (origin !== undefined) {
-      return adoption.take({ repository, path, sums: { sha256 }, origin }, () => body)
+      // A file keeps the date that it has where the bundle comes from.
+      const { lastModified = new Date(file.timeMs).toUTCString() } = origin
+      const adoptee = { repository, path, sums: { sha256 }, origin: { ...origin, lastModified } }
+      return adoption.take(adoptee, () => body)
     }
     const hosted = repositories.findHosted(repository)
     if (!hosted.ok) return hosted

@@ -10,6 +10,7 @@ import type { Repositories } from '../repositories/repository.ts'
 import { type NexusQuery, parseNexusQuery } from '../search/nexus-query.ts'
 import { type Component, findComponents, type Position } from '../search/nexus-search.ts'
 import type { SearchParts } from '../search/search.ts'
+import { publishedMs, timesOf } from '../store/published.ts'
 import { generatedHead } from './head.http.ts'
 import { sendBytes } from './response.http.ts'
 
@@ -114,7 +115,7 @@ function assetOf({ repository, layout, stored: { record } }: VersionFile, root: 
     format: 'maven2',
     checksum: record.sums,
     contentType: mediaTypeOf(path),
-    lastModified: new Date(record.timeMs).toISOString().replace('Z', '+00:00'),
+    lastModified: new Date(publishedMs(timesOf(record))).toISOString().replace('Z', '+00:00'),
     uploader: record.origin === undefined ? record.publisher : null,
     fileSize: record.sizeBytes,
     maven2: { ...coordinates, baseVersion },

@@ -2,6 +2,7 @@ import type { LayoutPath } from '../model/layout.ts'
 import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
 import type { ArrivingFile } from '../proxy/index.ts'
 import { sumsOf } from '../store/content.ts'
+import { publishedMs, timesOf } from '../store/published.ts'
 import type { FileRecord, Sums } from '../store/record.ts'
 import type { Validators } from './conditional.ts'
 
@@ -41,34 +42,34 @@ const REVALIDATE = 'no-cache'
  * will be no other.
  */
 export function fileHead(layout: LayoutPath, record: FileRecord, isFinal: boolean): Head {
-  const { sums, sizeBytes, timeMs } = record
+  const { sums, sizeBytes } = record
+  const modifiedMs = publishedMs(timesOf(record))
   const mediaType = mediaTypeOf(layout.path)
   const cacheControl = isFinal && isImmutable(layout) ? IMMUTABLE : REVALIDATE
   const fields = [
-    ...commonFields(mediaType, sums, timeMs, sizeBytes),
+    ...commonFields(mediaType, sums, modifiedMs, sizeBytes),
     'Cache-Control',
     cacheControl,
     'Content-Security-Policy',
     sandboxFor(mediaType),
   ]
-  return { fields, validators: { etag: sums.sha256, modifiedMs: timeMs, isDated: true, sizeBytes } }
+  return { fields, validators: { etag: sums.sha256, modifiedMs, isDated: true, sizeBytes } }
 }
 
 /** The head for a file that is still being fetched. It has the checksums that are known already. */
-export function arrivingHead(
-  layout: LayoutPath,
-  { sums, sizeBytes, timeMs }: Pick<ArrivingFile, 'sums' | 'sizeBytes' | 'timeMs'>,
-): Head {
+export function arrivingHead(layout: LayoutPath, file: ArrivingFile): Head {
+  const { sums, sizeBytes } = file
+  const modifiedMs = publishedMs(file)
   const mediaType = mediaTypeOf(layout.path)
   const fields = [
-    ...commonFields(mediaType, sums, timeMs, sizeBytes),
+    ...commonFields(mediaType, sums, modifiedMs, sizeBytes),
     'Cache-Control',
     isImmutable(layout) ? IMMUTABLE : REVALIDATE,
     'Content-Security-Policy',
     sandboxFor(mediaType),
   ]
   const etag = sums.sha256 ?? ''
-  return { fields, validators: { etag, modifiedMs: timeMs, isDated: true, sizeBytes } }
+  return { fields, validators: { etag, modifiedMs, isDated: true, sizeBytes } }
 }
 
 /** The head for bytes that the server made: metadata, a checksum, a listing. */
