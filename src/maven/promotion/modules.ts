@@ -1,12 +1,16 @@
 /** Finds the artifacts of a build, which have its version and lie in or below its group. */
 import { err, ok, type Result } from '../../base/result.ts'
-import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
+import { parseDeclaredPom } from '../dependencies/declared-pom.ts'
+import { isUnknown } from '../dependencies/needs.ts'
+import { homeOf } from '../details/scope.ts'
+import { POM_BYTES_MAX } from '../model/pom.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf, parseArtifactSelector } from '../model/selector.ts'
 import { bytesOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn, firstOf, versionsIn } from '../store/walk.ts'
+import { type Project, reactorOf, type UnknownModules } from './reactor.ts'
 
 type ModulesParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
@@ -14,11 +18,12 @@ export type Build = {
   readonly version: string
   /** The directories of its artifacts. */
   readonly homes: readonly string[]
+  readonly unknownModules?: readonly UnknownModules[]
 }
 
 /**
  * The artifacts that `g:a:v` names in a repository. An artifactId that ends with `*` names all
- * that begin so. `withModules` adds those whose chain of parent POMs leads to a named one.
+ * that begin so. `withModules` adds their modules, and those that inherit from them.
  */
 export async function findBuild(
   parts: ModulesParts,
@@ -38,17 +43,16 @@ export async function findBuild(
     isPattern
       ? each.slice(each.lastIndexOf('/') + 1).startsWith(artifactId.slice(0, -1))
       : each === home
-  const homes = new Set(all.value.filter(isNamed))
-  if (!withModules) return ok({ version, homes: [...homes] })
-  const children = new Map<string | undefined, string[]>()
+  const named = all.value.filter(isNamed)
+  if (!withModules) return ok({ version, homes: named })
+  const projects: Project[] = []
   for (const each of all.value) {
-    const parent = await parentHomeOf(parts.store, repository, each, version)
-    if (!parent.ok) return parent
-    children.set(parent.value, [...(children.get(parent.value) ?? []), each])
+    const project = await readProject(parts.store, repository, each, version)
+    if (!project.ok) return project
+    projects.push(project.value)
   }
-  // The loop also visits what it adds.
-  for (const each of homes) for (const child of children.get(each) ?? []) homes.add(child)
-  return ok({ version, homes: [...homes] })
+  const { homes, unknown } = reactorOf(named, projects)
+  return ok({ version, homes, unknownModules: unknown })
 }
 
 async function homesWith(
@@ -68,24 +72,26 @@ async function homesWith(
   return ok(homes)
 }
 
-/** The directory of the artifact that a POM names as its parent, if that has the same version. */
-async function parentHomeOf(
+async function readProject(
   store: ArtifactStore,
   repository: string,
   home: string,
   version: string,
-): Promise<Result<string | undefined, Refusal>> {
+): Promise<Result<Project, Refusal>> {
+  const alone = ok({ home, parent: undefined, modules: [] })
   const path = `${home}/${version}/${home.slice(home.lastIndexOf('/') + 1)}-${version}.pom`
   const key = { partitionKey: `${repository}/${home}`, path }
   const found = await store.file(key)
   if (!found.ok) return found
-  if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
+  if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return alone
   const source = await store.sourceOf(key, found.value)
   const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
   if (!bytes.ok) return bytes
-  const pom = parsePom(bytes.value)
-  const parent = pom.ok ? pom.value.parent : undefined
+  const pom = parseDeclaredPom(bytes.value)
+  if (!pom.ok) return alone
+  const { parent, profiles } = pom.value
   // A version made of properties, such as `${revision}`, is that of the whole build.
-  if (parent === undefined || (parent.version ?? version) !== version) return ok(undefined)
-  return ok(`${parent.groupId.replaceAll('.', '/')}/${parent.artifactId}`)
+  const isOfBuild = parent && (parent.version === version || isUnknown(parent.version))
+  const modules = new Set([pom.value, ...profiles].flatMap((each) => each.modules))
+  return ok({ home, parent: isOfBuild ? homeOf(parent) : undefined, modules: [...modules] })
 }

@@ -9,10 +9,13 @@ import {
   defineAdminMethod,
   type Permission,
 } from '../../slice/index.ts'
+import { StoredNeeds } from '../details/stored-needs.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { groupIdOfHome, versionName } from '../model/selector.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import { auditFiles } from '../store/version-audit.ts'
-import { findBuild } from './modules.ts'
+import { leftBehind } from './left-behind.ts'
+import { type Build, findBuild } from './modules.ts'
 import { Promotion, type PromotionParts } from './promotion.ts'
 
 type Parts = PromotionParts & { readonly repositories: Repositories }
@@ -50,6 +53,14 @@ async function run(
   if (!build.ok) return build
   const total = build.value.homes.length
   if (total === 0) return err(refusal('not-found', `'${input.from}' has no ${artifact}.`))
+  const left = await leftBehind(new StoredNeeds(parts), {
+    ...build.value,
+    from: input.from,
+    to: input.to,
+    isVisible: (home) =>
+      principal.may('read', { repository: input.from, groupId: groupIdOfHome(home) }),
+  })
+  if (!left.ok) return left
   let done = 0
   const promoted = await new Promotion(parts).promote({
     ...build.value,
@@ -71,7 +82,21 @@ async function run(
     },
   })
   if (!promoted.ok) return promoted
-  return ok({ from: input.from, to: input.to, dryRun, artifacts: promoted.value })
+  return ok({
+    from: input.from,
+    to: input.to,
+    dryRun,
+    artifacts: promoted.value,
+    leftBehind: left.value,
+    warnings: warningsOn(build.value, input.from),
+  })
+}
+
+function warningsOn({ version, unknownModules = [] }: Build, from: string): readonly string[] {
+  return unknownModules.map(({ home, modules }) => {
+    const which = `Not all modules of ${versionName(home, version)} were found in '${from}'`
+    return `${which}: ${modules.join(', ')}. Promote those of another name, group or version by their coordinates.`
+  })
 }
 
 function hosted(repositories: Repositories, name: string): Result<HostedRepository, Refusal> {

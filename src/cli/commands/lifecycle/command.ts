@@ -30,7 +30,7 @@ export function defineLifecycle(program: Command, run: Run): void {
     .description('make a release of one hosted repository appear in another; artifact may end in *')
     .requiredOption('--from <repository>')
     .requiredOption('--to <repository>')
-    .option('--modules', 'with all modules that have it as their parent')
+    .option('--modules', 'with its modules, and all artifacts that inherit from it')
     .option('--dry-run', 'only check, and say what would be promoted')
     .action((artifact: string, flags: PromoteFlags) =>
       run(async (session) => (await import('./promote.ts')).promoteBuild(artifact, flags, session)),

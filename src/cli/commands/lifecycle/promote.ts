@@ -5,6 +5,7 @@ import { ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
+import { warn } from '../../output/warn.ts'
 import { counted } from './format.ts'
 
 export type PromoteFlags = {
@@ -22,11 +23,19 @@ export async function promoteBuild(
 ): Outcome {
   const promoted = await callAdmin(session, ARTIFACT_REPO, promote, { artifact, ...flags })
   if (!promoted.ok) return promoted
-  const { from, to, dryRun, artifacts } = promoted.value
+  const { from, to, dryRun, artifacts, leftBehind = [], warnings = [] } = promoted.value
+  for (const warning of warnings) warn(session, warning)
   const lines = artifacts.map(({ artifact, files, bytes, isNew }) => {
     const amount = `${counted(files, 'file')}, ${showBytes(bytes)}`
     return `  ${artifact} (${amount})${isNew ? '' : ` is in ${to} already`}`
   })
+  if (leftBehind.length > 0) {
+    lines.push(
+      `These are needed too, but stay in ${from}, and ${to} lacks them:`,
+      ...leftBehind.map(({ artifact, reason }) => `  ${artifact} (${reason})`),
+      `Promote each: aether promote ${leftBehind[0]?.artifact} --from ${from} --to ${to}`,
+    )
+  }
   const head = `${dryRun ? 'Would promote' : 'Promoted'} from ${from} to ${to}:`
   return ok({ data: promoted.value, text: [head, ...lines].map(plain).join('\n') })
 }

@@ -1,0 +1,65 @@
+import { ok, type Result } from '../../base/result.ts'
+import { chosenIn, type Need, rangeOf } from '../dependencies/needs.ts'
+import { homeOf } from '../details/scope.ts'
+import { type Needed, reasonOf, type StoredNeeds } from '../details/stored-needs.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { versionName } from '../model/selector.ts'
+import type { Build } from './modules.ts'
+
+type Move = Build & {
+  readonly from: string
+  readonly to: string
+  /** Whether the caller may know that the source has this artifact. */
+  readonly isVisible: (home: string) => boolean
+}
+
+/** Far more than anybody promotes by hand. */
+const LISTED_MAX = 1_000
+
+/** What the promoted versions need, directly or through others, and only the source has. */
+export async function leftBehind(
+  stored: StoredNeeds,
+  move: Move,
+): Promise<Result<readonly Needed[], Refusal>> {
+  const users = move.homes.map((home) => ({ repository: move.from, home, version: move.version }))
+  const seen = new Set(users.map(({ home, version }) => versionName(home, version)))
+  const needed: Needed[] = []
+  // The loop also visits what it adds.
+  for (const user of users) {
+    const found = await stored.of(user)
+    if (!found.ok) return found
+    for (const need of found.value.needs) {
+      const home = homeOf(need)
+      const asked = versionName(home, need.version)
+      if (seen.has(asked) || !move.isVisible(home)) continue
+      const version = await versionLeft(stored, move, need)
+      if (!version.ok) return version
+      const artifact = version.value && versionName(home, version.value)
+      if (version.value && artifact && !seen.has(artifact)) {
+        if (needed.push({ artifact, reason: reasonOf(need, user) }) === LISTED_MAX)
+          return ok(needed)
+        users.push({ repository: move.from, home, version: version.value })
+        seen.add(artifact)
+      }
+      seen.add(asked)
+    }
+  }
+  return ok(needed)
+}
+
+/** The version of the source that meets a need, if the destination has none. */
+async function versionLeft(
+  stored: StoredNeeds,
+  move: Move,
+  need: Need,
+): Promise<Result<string | undefined, Refusal>> {
+  const home = homeOf(need)
+  const range = rangeOf(need.version) ?? ((version: string) => version === need.version)
+  if (move.homes.includes(home) && range(move.version)) return ok(undefined)
+  const here = await stored.usable({ repository: move.from, home })
+  if (!here.ok) return here
+  const chosen = chosenIn(range, here.value).at(-1)
+  if (chosen === undefined) return ok(undefined)
+  const there = await stored.usable({ repository: move.to, home })
+  return there.ok ? ok(there.value.some(range) ? undefined : chosen) : there
+}
