@@ -134,6 +134,8 @@ export type RunOptions = {
   readonly env?: Record<string, string>
   readonly isTTY?: boolean
   readonly stdin?: string
+  /** Whether `stdin` is typed on a terminal. */
+  readonly isTyped?: boolean
   readonly startNode?: Surroundings['startNode']
 }
 
@@ -141,7 +143,9 @@ export type RunOptions = {
 export async function aether(args: readonly string[], options: RunOptions = {}): Promise<Ran> {
   const [stdout, stderr] = [collector(), collector()]
   const exitCode = await runCli(args, {
-    stdin: Readable.from(options.stdin === undefined ? [] : [options.stdin]),
+    stdin: Object.assign(Readable.from(options.stdin === undefined ? [] : [options.stdin]), {
+      isTTY: options.isTyped,
+    }),
     stdout: stdout.stream,
     stderr: Object.assign(stderr.stream, { isTTY: options.isTTY === true }),
     env: options.env ?? {},

@@ -1,7 +1,8 @@
 import { err, ok } from '../../../base/result.ts'
 import type { Outcome, Report, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
-import { type DeployFlags, deploy } from './deploy.ts'
+import { type DeployFlags, deploy, POM } from './deploy.ts'
+import { confirmPom, type NewPom } from './pom-check.ts'
 
 /** `aether deploy *.jar`: stores one file after the other, until one is refused. */
 export async function deployAll(
@@ -10,14 +11,16 @@ export async function deployAll(
   session: Session,
 ): Outcome {
   const [first = ''] = files
-  if (files.length === 1) return deploy(first, flags, session)
+  const poms = files.filter((file) => POM.test(file))
+  const checkPom = (pom: NewPom) => confirmPom(pom, poms, session)
+  if (files.length === 1) return deploy(first, flags, session, checkPom)
   const single = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
   if (single !== undefined) {
     return err(badUsage(`--${single} is for one file, and there are ${files.length}`))
   }
   const reports: Report[] = []
   for (const file of files) {
-    const deployed = await deploy(file, flags, session)
+    const deployed = await deploy(file, flags, session, checkPom)
     if (!deployed.ok) {
       const message = `${file}: ${deployed.error.message}`
       const done = `Stored before it: ${files.slice(0, reports.length).join(', ') || 'none'}.`

@@ -26,6 +26,7 @@ import {
 } from './coordinates.ts'
 import { type EmbeddedProject, readEmbeddedProjects } from './jar.ts'
 import { gradleSnippet, mavenSnippet } from './pom.ts'
+import type { NewPom } from './pom-check.ts'
 
 export type DeployFlags = CoordinateFlags & {
   /**
@@ -37,15 +38,23 @@ export type DeployFlags = CoordinateFlags & {
   readonly pom?: string
 }
 
+/** Called before anything is stored, if the POM is new and was not generated here. */
+type PomCheck = (pom: NewPom) => Promise<Result<void, Failure>>
+
 /**
  * `aether deploy <jar>`: stores a file with its POM and checksums, and prints how to depend on it.
  * An infrastructure service goes to the repository `infra`.
  */
-export async function deploy(file: string, given: DeployFlags, session: Session): Outcome {
+export async function deploy(
+  file: string,
+  given: DeployFlags,
+  session: Session,
+  checkPom?: PomCheck,
+): Outcome {
   const isNamed = Object.values(given).some((flag) => flag !== undefined)
   const path = resolvePath(session.surroundings.cwd, file)
   const slice = isNamed || !file.endsWith('.jar') ? undefined : await readSliceManifest(path)
-  if (slice === undefined) return store(file, given, session)
+  if (slice === undefined) return store(file, given, session, checkPom)
   if (slice.groupId === SERVICE_GROUP) return deployService(file, slice, session)
   const { groupId: group, artifactId: artifact, version } = slice
   return store(file, { group, artifact, version }, session)
@@ -68,7 +77,12 @@ export async function deployService(
   return ok({ ...stored.value, text: text.join('\n') })
 }
 
-async function store(file: string, given: DeployFlags, session: Session): Outcome {
+async function store(
+  file: string,
+  given: DeployFlags,
+  session: Session,
+  checkPom?: PomCheck,
+): Outcome {
   // A POM contains its own coordinates.
   const flags = POM.test(file) && given.pom === undefined ? { ...given, pom: file } : given
   const path = resolvePath(session.surroundings.cwd, file)
@@ -85,8 +99,15 @@ async function store(file: string, given: DeployFlags, session: Session): Outcom
     session.repository ?? (isSnapshot(coordinates.version) ? 'snapshots' : 'releases')
   const usable = await checkMainFile(file, target.value, repository, session)
   if (!usable.ok) return usable
-  const hasOwnPom = target.value.project?.pom !== undefined
-  const stored = await storeParts(parts.value, { coordinates, hasOwnPom }, repository, session)
+  const ownPom = target.value.project?.pom
+  const origin = { coordinates, hasOwnPom: ownPom !== undefined }
+  const missing = await findMissing(parts.value, origin, repository, session)
+  if (!missing.ok) return missing
+  if (ownPom && checkPom && missing.value.some(({ path }) => path === pomPathOf(coordinates))) {
+    const confirmed = await checkPom({ file, gav: coordinates, bytes: ownPom, repository })
+    if (!confirmed.ok) return confirmed
+  }
+  const stored = await storeParts(parts.value, missing.value, repository, session)
   if (!stored.ok) return stored
   const hasPom = await findPom(parts.value, coordinates, repository, session)
   if (!hasPom.ok) return hasPom
@@ -100,7 +121,7 @@ async function store(file: string, given: DeployFlags, session: Session): Outcom
 /** A part, and whether it was uploaded; the server may have had it already. */
 type Stored = Part & { readonly uploaded: boolean }
 
-const POM = /(?:^|[/\\])pom\.xml$|\.pom$/
+export const POM = /(?:^|[/\\])pom\.xml$|\.pom$/
 
 /** The archives in which a build tool leaves a project descriptor. */
 const ARCHIVE = /\.(jar|war|ear|rar|zip|aar|nar|hpi)$/
@@ -180,20 +201,18 @@ function pomPathOf({ groupId, artifactId, version }: Coordinates): string {
   return artifactPath({ groupId, artifactId, version, extension: 'pom' })
 }
 
-/** Stores the parts in the order in which Maven does it. */
+/** Stores the missing parts in the order in which Maven does it. */
 async function storeParts(
   parts: readonly Part[],
-  origin: Origin,
+  missing: readonly Part[],
   repository: string,
   session: Session,
 ): Promise<Result<readonly Stored[], Failure>> {
-  const missing = await findMissing(parts, origin, repository, session)
-  if (!missing.ok) return missing
-  for (const part of missing.value) {
+  for (const part of missing) {
     const stored = await storePart(part, repository, session)
     if (!stored.ok) return stored
   }
-  return ok(parts.map((part) => ({ ...part, uploaded: missing.value.includes(part) })))
+  return ok(parts.map((part) => ({ ...part, uploaded: missing.includes(part) })))
 }
 
 /** `hasOwnPom`: the POM comes with the artifact and was not generated here. */

@@ -1,6 +1,6 @@
 import type { Entry, ZipFile } from 'yauzl'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { parsePom } from '../../../maven/index.ts'
+import { POM_BYTES_MAX, parsePom } from '../../../maven/index.ts'
 import { openZip } from '../../../slice/zip.disk.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 
@@ -16,8 +16,6 @@ export type EmbeddedProject = {
 
 /** `maven-archiver` writes three short lines. */
 const PROPERTIES_BYTES_MAX = 64 * 1_024
-
-const POM_BYTES_MAX = 2 * 1_024 * 1_024
 
 /** A jar that bundles a whole application has a few hundred. */
 const DESCRIPTORS_MAX = 2_000
