@@ -73,5 +73,7 @@ export const checkAccess = endpoint({
     permissions: z.array(ExplainedPermission),
     /** What else explains them, such as the groups of a user or the expiry of a token. */
     note: z.optional(z.string()),
+    /** What is probably not meant, such as a name that matches nobody. */
+    warning: z.optional(z.string()),
   }),
 })

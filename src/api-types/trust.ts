@@ -27,7 +27,11 @@ export const listTrustRules = endpoint({
   path: '/trust',
   summary: 'List the trust rules for CI jobs',
   right: 'administer',
-  response: z.object({ rules: z.array(TrustRule) }),
+  response: z.object({
+    rules: z.array(TrustRule),
+    /** For each rule that the jobs of strangers can match. */
+    warnings: z.optional(z.array(z.object({ rule: z.string(), text: z.string() }))),
+  }),
 })
 
 export const addTrustRule = endpoint({
@@ -41,6 +45,15 @@ export const addTrustRule = endpoint({
   bodyBytesMax: 32 * 1_024,
   status: 201,
   response: TrustRule,
+})
+
+export const exchangeJobToken = endpoint({
+  method: 'POST',
+  path: '/trust/exchange',
+  summary: 'Exchange the OIDC token of a CI job for a token of an hour with the same rights',
+  right: 'authenticated',
+  audit: { action: 'create' },
+  response: z.object({ token: z.string(), expiresMs: z.number() }),
 })
 
 export const removeTrustRule = endpoint({

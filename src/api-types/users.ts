@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer, Word } from './endpoint.ts'
 import { Permission } from './grants.ts'
-import { NewToken, Token } from './tokens.ts'
+import { NewToken, PERSONAL_TOKEN, Token } from './tokens.ts'
 
 /** A person who has signed in. */
 export const User = z.object({
@@ -10,13 +10,20 @@ export const User = z.object({
   signedInMs: z.number(),
   /** When the identity provider last confirmed the account and its groups. */
   confirmedMs: z.number(),
-  /** When the identity provider stopped accepting the account, which ended its tokens. */
+  /** Since when the user is suspended: no token works until the provider confirms them again. */
   leftMs: z.optional(z.number()),
+  suspendedBecause: z.optional(z.string()),
+  /** Why groups may be missing, and what helps. */
+  warning: z.optional(z.string()),
   tokens: z.array(Token),
 })
 export type User = Infer<typeof User>
 
-export const SignedIn = z.extend(NewToken, { user: z.string(), groups: z.array(z.string()) })
+export const SignedIn = z.extend(NewToken, {
+  user: z.string(),
+  groups: z.array(z.string()),
+  warning: User.shape.warning,
+})
 export type SignedIn = Infer<typeof SignedIn>
 
 const Url = z.url({ protocol: /^https?$/ }).check(z.maxLength(8_192))
@@ -79,6 +86,16 @@ export const finishSignIn = endpoint({
   response: SignedIn,
 })
 
+export const signOut = endpoint({
+  method: 'POST',
+  path: '/sign-out',
+  summary: 'Revoke a personal token by its text, also while it is suspended',
+  right: 'anyone',
+  audit: { action: 'revoke' },
+  body: z.strictObject({ token: z.string().check(z.regex(PERSONAL_TOKEN)) }),
+  response: z.object({ isRevoked: z.boolean() }),
+})
+
 export const whoAmI = endpoint({
   method: 'GET',
   path: '/me',
@@ -99,7 +116,11 @@ export const listUsers = endpoint({
   path: '/users',
   summary: 'List the people who have signed in, with their groups and tokens',
   right: 'administer',
-  response: z.object({ users: z.array(User) }),
+  response: z.object({
+    users: z.array(User),
+    /** What is unsafe in the settings for signing in, and what helps. */
+    warning: z.optional(z.string()),
+  }),
 })
 
 export const removeUser = endpoint({

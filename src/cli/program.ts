@@ -253,7 +253,7 @@ async function openSession(
     const known = await server.ask('GET', '/api/v1/status')
     const isStale = !known.ok && known.error.statusCode === 401
     if (isStale && token === keptLogin(url.value, env))
-      notice('your sign-in has ended: aether login')
+      notice(`your sign-in is not accepted. ${known.error.message}`)
     if (isStale) server = new Server(url.value, undefined, notice)
   }
   const repository = repositories.at(-1)

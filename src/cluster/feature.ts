@@ -60,6 +60,8 @@ export const FEATURES = {
   'service-data': 5,
   /** Grants, trust rules, users, tokens with limits, and the last uses of tokens. */
   access: 5,
+  /** The tokens that CI jobs get in exchange for their own. */
+  'job-token-exchange': 6,
   /** Learners and exclusions in the partition table (its format 2), and `MOVE_CHANNEL`. */
   moves: 5,
   /** References of chunks, offloaded ones too; generations of manifests; all calls about them. */

@@ -51,7 +51,7 @@ export class BringUp {
       audit: (action, subject) => this.#audit(action, subject),
       control: { control: cluster.control, newRequestId, worthAsking },
       map: cluster.map,
-      isKnownByAll: () => cluster.isKnownByAll('access'),
+      isKnownByAll: (feature) => cluster.isKnownByAll(feature),
       onChange: (state) => http.useAccess(state),
       log: parts.log,
     })

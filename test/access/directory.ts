@@ -79,15 +79,30 @@ export class Directory {
     })
   }
 
+  /** Adds any entry below the base, and returns its DN. */
+  async add(rdn: string, attributes: object): Promise<string> {
+    const dn = `${rdn},${BASE}`
+    const list = Object.entries(attributes).map(
+      ([type, values]) => new Attribute({ type, values: [values].flat() }),
+    )
+    await this.#change((client) => client.add(dn, list))
+    return dn
+  }
+
+  /** Sets an attribute of the entry with this RDN. */
+  set(rdn: string, type: string, ...values: string[]): Promise<void> {
+    const modification = new Attribute({ type, values })
+    const change = new Change({ operation: 'replace', modification })
+    return this.#change((client) => client.modify(`${rdn},${BASE}`, change))
+  }
+
   removeUser(name: string): Promise<void> {
     return this.#change((client) => client.del(dnOf(name)))
   }
 
   /** Makes this user the only member of the group. */
   setMember(group: string, name: string): Promise<void> {
-    const modification = new Attribute({ type: 'member', values: [dnOf(name)] })
-    const change = new Change({ operation: 'replace', modification })
-    return this.#change((client) => client.modify(`cn=${group},${BASE}`, change))
+    return this.set(`cn=${group}`, 'member', dnOf(name))
   }
 
   async #change(work) {
@@ -105,6 +120,9 @@ export class Directory {
     const schemas = ['core', 'cosine', 'inetorgperson', 'nis']
     const lines = [
       ...schemas.map((name) => `include /etc/ldap/schema/${name}.schema`),
+      // Two attributes of Active Directory, for entries of the class `extensibleObject`.
+      "attributetype ( 1.2.840.113556.1.4.146 NAME 'objectSid' EQUALITY octetStringMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.40 )",
+      "attributetype ( 1.2.840.113556.1.4.98 NAME 'primaryGroupID' SYNTAX 1.3.6.1.4.1.1466.115.121.1.27 )",
       'modulepath /usr/lib/ldap',
       'moduleload back_mdb',
       // As Active Directory does: a name without a password binds, anonymously.

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { keptLogin } from '../../src/cli/client/kept-tokens.ts'
 import { LdapProvider } from '../../src/node/access/users/ldap.ts'
 import type { Server } from '../fixture/server.ts'
 import { CERTIFICATE, Directory, isSlapdMissing, login } from './directory.ts'
@@ -15,7 +16,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
   beforeAll(async () => {
     directory = await Directory.create()
     ;({ admin, server } = await startCompany(
-      `[sign_in]\nrecheck = "200ms"\n${directory.settings()}`,
+      `[sign_in]\nrecheck = "200ms"\n${directory.settings()}user_filter = "(!(title=hidden))"`,
     ))
   })
   afterAll(() => server.stop())
@@ -32,11 +33,12 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     return person
   }
 
-  const attempt = (username: string, password: string) =>
+  const attempt = (username: string, password: string, headers = {}) =>
     new Actor(admin.url).send(
       'POST',
       '/api/v1/sign-in/password',
       JSON.stringify({ username, password }),
+      headers,
     )
 
   test('make tokens that never exceed their own rights', async () => {
@@ -71,7 +73,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     expect([names.includes('for-ci'), names.includes('for-me')]).toEqual([true, false])
   })
 
-  test('lose rights with their group, and all tokens when they leave', async () => {
+  test('lose rights with their group, and are suspended when they leave', async () => {
     const builds = await (await employee('bob')).createToken('builds --role deploy')
     await directory.setMember('team-bob', 'nobody')
     await expect.poll(() => builds.status('releases/com/acme/bob/')).toBe(403)
@@ -82,9 +84,71 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
       .toEqual(
         expect.arrayContaining([
           'aether change groups of user:bob to []',
-          'aether revoke all tokens of user:bob, who has left',
+          expect.stringMatching(/^aether suspend user:bob .*no such entry/),
         ]),
       )
+  })
+
+  test('get their tokens back when the filter matches again, but no revoked one', async () => {
+    const gina = await employee('gina')
+    const [builds, spare] = [await gina.createToken('builds'), await gina.createToken('spare')]
+    const kept = new Actor(admin.url, keptLogin(admin.url, gina.env))
+    await gina.ok('token revoke spare')
+    await directory.set('uid=gina', 'title', 'hidden')
+    await expect.poll(() => builds.status('/repository/')).toBe(401)
+    expect((await gina.run('whoami')).stderr).toMatch(/suspended.*user_filter/)
+    expect(await admin.ok('user list')).toMatch(/gina is suspended: .*user_filter/)
+    await gina.ok('logout')
+    await directory.set('uid=gina', 'title', 'developer')
+    await expect.poll(() => builds.status('/repository/')).toBe(200)
+    expect([await spare.status('/repository/'), await kept.status('/repository/')]).toEqual([
+      401, 401,
+    ])
+    await expect.poll(() => admin.audit()).toContain('aether reinstate user:gina')
+  })
+
+  test('are in nested and primary groups, and in those that spell their name', async () => {
+    const sid = (rid: string) => Buffer.from(`0103000000000005150000006162636d${rid}`, 'hex')
+    const group = (cn: string, member: string, more = {}) =>
+      directory.add(`cn=${cn}`, {
+        objectClass: ['groupOfNames', 'extensibleObject'],
+        member,
+        ...more,
+      })
+    const posixGroup = (cn: string, more: object) =>
+      directory.add(`cn=${cn}`, { objectClass: 'posixGroup', ...more })
+    const person = await directory.add('uid=HSmith', {
+      objectClass: ['inetOrgPerson', 'extensibleObject'],
+      cn: 'H',
+      sn: 'Smith',
+      userPassword: 'password of hsmith',
+      gidNumber: '500',
+      objectSid: sid('51040000'),
+      primaryGroupID: '513',
+    })
+    const company = await group('Company', await group('Unit', await group('Team (A)', person)))
+    await directory.set('cn=Team (A)', 'member', person, company)
+    await group('Staff', await group('Domain Users', 'cn=none', { objectSid: sid('01020000') }))
+    await group('Domain Admins', 'cn=none', { objectSid: sid('00020000') })
+    await posixGroup('primary', { gidNumber: '500' })
+    await posixGroup('spelt', { gidNumber: '501', memberUid: 'HSmith' })
+    await posixGroup('of-a-namesake', { gidNumber: '502', memberUid: 'Unit' })
+    expect((await login(new Actor(admin.url), 'hsmith')).stderr).toContain(
+      'in the groups Company, Domain Users, Staff, Team (A), Unit, primary, spelt,',
+    )
+  })
+
+  test('are told to sign in when they send their password as a token', async () => {
+    const { status, text } = await new Actor(admin.url, 'password of alice').get('public/')
+    expect([status, text]).toEqual([401, expect.stringContaining('aether login')])
+  })
+
+  test('are not locked out by the failures of another client of their proxy', async () => {
+    await directory.addUser('ida')
+    const from = (address: string) => ({ 'X-Forwarded-For': address })
+    for (let at = 0; at < 100; at++) await attempt(`typo-${at}`, '', from('192.0.2.1'))
+    expect((await attempt('ida', 'password of ida', from('192.0.2.1'))).status).toBe(429)
+    expect((await attempt('ida', 'password of ida', from('192.0.2.2'))).status).toBe(200)
   })
 
   test('do not inherit the grants of an earlier person with their name', async () => {

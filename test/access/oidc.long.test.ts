@@ -47,12 +47,15 @@ test('a person on a machine without a browser pastes the answer', async () => {
   expect(await (await buildsOf('bob', '--no-browser')).status('/repository/')).toBe(200)
 })
 
-test('groups follow the provider, and tokens end when the person has left', async () => {
+test('groups follow the provider, and tokens are suspended while the person has left', async () => {
   const builds = await buildsOf('carol')
   provider.accounts.set('id-carol', { preferred_username: 'carol', groups: [] })
   await expect.poll(() => builds.status('/repository/')).toBe(403)
   provider.accounts.delete('id-carol')
   await expect.poll(() => builds.status('/repository/')).toBe(401)
+  provider.accounts.set('id-carol', { preferred_username: 'carol', groups: ['payments'] })
+  await login(new Actor(admin.url), 'id-carol')
+  expect(await builds.status('/repository/')).toBe(200)
 })
 
 test('builds go on while the provider is down, and afterwards', async () => {

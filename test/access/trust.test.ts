@@ -83,6 +83,20 @@ test('jobs go on while the issuer is down, and end with their rule', async () =>
   expect(await first.status('/repository/')).toBe(401)
 })
 
+test('a job exchanges its token for one of an hour, which ends with its rule', async () => {
+  await admin.ok(`trust add long --issuer ${issuer.url} --claim sub=long --role deploy`)
+  const exchanged = await (await job({ sub: 'long' })).json('token exchange')
+  expect(Math.round((exchanged.expiresMs - Date.now()) / 600_000)).toBe(6)
+  const build = new Actor(admin.url, exchanged.token)
+  expect(await build.deploy('com.acme.long:app:1.0')).toBe(201)
+  expect(await build.ok('whoami')).toContain('trust:long')
+  for (const other of [build, admin]) {
+    expect((await other.run('token exchange')).stderr).toContain('Only the OIDC token')
+  }
+  await admin.ok('trust remove long')
+  expect(await build.status('/repository/')).toBe(401)
+})
+
 test('an issuer that was never reached makes the answer 503', async () => {
   const down = await startIssuer()
   down.close()

@@ -1,5 +1,6 @@
 import type { TrustRule } from '../../api-types/trust.ts'
 import type { DistributedMap } from '../../base/port.ts'
+import type { Feature } from '../../cluster/index.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AccessState } from './authenticator.ts'
 import type { ControlAccess } from './control-table.ts'
@@ -8,14 +9,16 @@ import { GrantStore } from './grant-store.ts'
 import { LastUse } from './last-use.ts'
 import { AccessPolicy, type AnonymousAccess } from './policy.ts'
 import type { TokenRecord } from './token.ts'
+import { TokenCipher } from './token-cipher.ts'
 import { TokenStore } from './token-store.ts'
+import { ExchangedTokens } from './trust/exchanged-tokens.ts'
 import { JobTokens } from './trust/job-tokens.ts'
+import { warningOn } from './trust/strangers.ts'
 import { TrustStore } from './trust/trust-store.ts'
 import { Accounts } from './users/accounts.ts'
 import { PersonalTokens } from './users/personal-tokens.ts'
 import { Recheck } from './users/recheck.ts'
 import type { SignInSettings } from './users/settings.ts'
-import { TokenCipher } from './users/token-cipher.ts'
 import { type UserChange, UserStore } from './users/user-store.ts'
 
 export type AccessSettings = {
@@ -28,8 +31,7 @@ export type AccessControlOptions = {
   readonly settings: AccessSettings
   readonly control: ControlAccess
   readonly map: DistributedMap
-  /** Whether all nodes know grants, users and restricted tokens. */
-  readonly isKnownByAll: () => boolean
+  readonly isKnownByAll: (feature: Feature) => boolean
   /** Called after each change that can affect a request, first when everything has been read. */
   readonly onChange: (state: AccessState) => void
   /** Records a change that no request has made. */
@@ -46,9 +48,11 @@ export class AccessControl {
   readonly lastUse: LastUse
   /** Undefined without an identity provider. Then no personal token is accepted either. */
   readonly accounts: Accounts | undefined
-  readonly isKnownByAll: () => boolean
+  readonly jobTokens: JobTokens
+  readonly exchangedTokens: ExchangedTokens
+  readonly isKnownByAll: (feature: Feature) => boolean
   readonly #options: AccessControlOptions
-  readonly #personalTokens: PersonalTokens
+  readonly #personalTokens: PersonalTokens | undefined
   readonly #verifiers: readonly TokenVerifier[]
   readonly #recheck: Recheck | undefined
   #policy: AccessPolicy
@@ -76,21 +80,25 @@ export class AccessControl {
     })
     const users = new UserStore({ map, newRequestId, onChange: (it) => this.#onUserChange(it) })
     this.users = users
-    this.lastUse = new LastUse({ map, newRequestId, canWrite: isKnownByAll })
+    this.lastUse = new LastUse({ map, newRequestId, canWrite: () => isKnownByAll('access') })
     const policy = () => this.#policy
-    this.#personalTokens = new PersonalTokens({ users, policy, onUse: this.#onUse })
-    const jobTokens = new JobTokens({ rules: () => this.#rules, policy, log })
-    this.#verifiers = signIn === undefined ? [jobTokens] : [jobTokens, this.#personalTokens]
+    const exchanged = new ExchangedTokens(new TokenCipher(control, 'access/job-key'))
+    this.exchangedTokens = exchanged
+    this.jobTokens = new JobTokens({ rules: () => this.#rules, policy, exchanged, log })
+    this.#verifiers = [this.jobTokens]
     if (signIn === undefined) return
+    const recheckMs = signIn.recheck
+    this.#personalTokens = new PersonalTokens({ users, policy, onUse: this.#onUse, recheckMs })
+    this.#verifiers = [this.jobTokens, this.#personalTokens]
     const accounts = new Accounts({
       settings: signIn,
       users,
-      cipher: new TokenCipher(control),
+      cipher: new TokenCipher(control, 'access/refresh-key'),
       log,
     })
     const provider = () => accounts.provider()
     this.accounts = accounts
-    this.#recheck = new Recheck({ users, provider, intervalMs: signIn.recheck, audit, log })
+    this.#recheck = new Recheck({ users, provider, intervalMs: recheckMs, audit, log })
   }
 
   /** With the grants as they were read last. */
@@ -108,6 +116,9 @@ export class AccessControl {
     await Promise.all([this.grants.open(), this.trust.open()])
     await this.tokens.open()
     this.#recheck?.start()
+    for (const warning of [this.accounts?.warning, ...this.#rules.map(warningOn)]) {
+      if (warning !== undefined) this.#options.log.warn({}, warning)
+    }
   }
 
   async close(): Promise<void> {
@@ -126,6 +137,7 @@ export class AccessControl {
       policy: this.#policy,
       verifiers: this.#verifiers,
       onUse: this.#onUse,
+      hasSignIn: this.accounts !== undefined,
     })
   }
 
@@ -133,9 +145,11 @@ export class AccessControl {
     if (before === undefined) return
     const remaining = new Set(after?.tokens.map(({ sha256 }) => sha256))
     const ended = before.tokens.filter(({ sha256 }) => !remaining.has(sha256))
-    if (ended.length === 0 && before.groups.join('\n') === after?.groups.join('\n')) return
+    const hasSameRights =
+      before.groups.join('\n') === after?.groups.join('\n') && before.leftMs === after.leftMs
+    if (ended.length === 0 && hasSameRights) return
     for (const { sha256 } of ended) this.lastUse.forget(sha256)
-    this.#personalTokens.forget(before.name)
+    this.#personalTokens?.forget(before.name)
     this.#publish()
   }
 }

@@ -30,6 +30,7 @@ export type AccessState = {
   readonly verifiers?: readonly TokenVerifier[]
   /** Called with the digest of one of `tokens` when it is used, at most once a minute. */
   readonly onUse?: (sha256: string) => void
+  readonly hasSignIn?: boolean
 }
 
 /** After this time a token of the cluster is looked up again, which notes its use. */
@@ -62,6 +63,11 @@ export class Authenticator {
   /** Whether the tokens are known; before that nobody can be authenticated. */
   get isReady(): boolean {
     return this.#state !== undefined
+  }
+
+  /** Whether people get their tokens by signing in at an identity provider. */
+  get hasSignIn(): boolean {
+    return this.#state?.hasSignIn === true
   }
 
   /** Replaces the state, and forgets every token that was verified with the old one. */

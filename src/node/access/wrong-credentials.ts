@@ -3,19 +3,29 @@ import { tokenOf } from './credential.ts'
 
 /**
  * The answer to unknown credentials. Older Maven shows only the title, so it contains the remedy:
- * the variable for the token is not set, or the node needs no credentials for most requests.
+ * the variable for the token is not set, a password was sent, or the node needs no credentials for
+ * most requests.
  */
-export function wrongCredentials(authorization: string, anonymous: Principal): Problem {
-  const isUnset = UNSET.test(tokenOf(authorization) ?? authorization)
+export function wrongCredentials(
+  authorization: string,
+  anonymous: Principal,
+  hasSignIn = false,
+): Problem {
+  const sent = tokenOf(authorization) ?? authorization
+  const isUnset = UNSET.test(sent)
+  const isPassword = hasSignIn && !isUnset && !TOKEN.test(sent)
   const open = (['read', 'deploy'] as const).filter((action) => anonymous.may(action)).join(' or ')
   const reasons = [
     ...(isUnset ? ['the variable for the token is not set'] : []),
+    ...(isPassword ? ['get a token with aether login'] : []),
     ...(open === '' ? [] : [`none are needed to ${open}`]),
   ]
   const detail = isUnset
     ? 'Instead of a token there is the name of a variable, or nothing. ' +
       'Set it where the client runs; mostly it is AETHER_TOKEN.'
-    : 'The token is not known. Send it as `Bearer <token>` or as the password of Basic.'
+    : isPassword
+      ? NO_PASSWORDS
+      : UNKNOWN_TOKEN
   return {
     status: 401,
     title:
@@ -23,6 +33,16 @@ export function wrongCredentials(authorization: string, anonymous: Principal): P
     detail: open === '' ? detail : `${detail} To ${open}, you can leave the credentials out.`,
   }
 }
+
+const UNKNOWN_TOKEN =
+  'The token is not known. Send it as `Bearer <token>` or as the password of Basic.'
+
+const NO_PASSWORDS =
+  'This is no token, and the password of an account does not work here. ' +
+  'Run aether login, which offers to put a token into the settings of Maven and Gradle.'
+
+/** How the tokens of Aether and JSON Web Tokens begin. */
+const TOKEN = /^(?:aether_|eyJ)/
 
 /**
  * What clients send for an unset variable: nothing, its name (Maven, Ivy, quotes in a shell,

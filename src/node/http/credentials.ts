@@ -26,7 +26,8 @@ export async function verifyCredentials(
     return false
   }
   if (verified.value === undefined) {
-    exchange.refuse(wrongCredentials(authorization, authenticator.anonymous(headers)), CHALLENGE)
+    const anonymous = authenticator.anonymous(headers)
+    exchange.refuse(wrongCredentials(authorization, anonymous, authenticator.hasSignIn), CHALLENGE)
     return false
   }
   exchange.principal = verified.value.principal

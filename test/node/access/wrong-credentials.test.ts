@@ -33,6 +33,14 @@ test.each([basic('aether_other'), basic('$ecret'), 'Bearer x', 'Digest username=
   },
 )
 
+test('tells someone who sends a password to sign in, where people do', () => {
+  const anonymous = { may: () => false }
+  const { title, detail } = wrongCredentials(basic('my secret'), anonymous, true)
+  expect(title).toBe('Wrong credentials - get a token with aether login')
+  expect(detail).not.toContain('my secret')
+  expect(wrongCredentials(basic('aether_other'), anonymous, true).title).toBe('Wrong credentials')
+})
+
 test('says what can be done without credentials', () => {
   const open = refusedWith('Bearer x', ['read', 'deploy', 'delete'])
   expect(open.title).toBe('Wrong credentials - none are needed to read or deploy')

@@ -45,6 +45,10 @@ function defineToken(program: Command, run: Run): void {
     .action((name: string, flags: TokenFlags) =>
       run(async (session) => (await tokens()).tokenRevoke(name, flags, session)),
     )
+  token
+    .command('exchange')
+    .description('in a CI job: print a token of an hour for the OIDC token in AETHER_TOKEN')
+    .action(() => run(async (session) => (await import('./trust.ts')).tokenExchange(session)))
 }
 
 function defineGrants(program: Command, run: Run): void {

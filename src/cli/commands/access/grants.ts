@@ -14,7 +14,7 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { checkUsage } from './role.ts'
+import { checkUsage, warn } from './role.ts'
 
 export type GrantFlags = { readonly group?: readonly string[]; readonly what?: string | undefined }
 
@@ -69,7 +69,8 @@ export async function check(
   if (!query.ok) return query
   const checked = await callApi(session.server, checkAccess, { query: query.value })
   if (!checked.ok) return checked
-  const { decisions, permissions, note } = checked.value
+  const { decisions, permissions, note, warning } = checked.value
+  warn(session, warning)
   const lines = decisions.map(({ repository, by }) => {
     const what = describePermission({ ...query.value, repository })
     return by === undefined

@@ -3,6 +3,7 @@ import type { Role, ScopedRole } from '../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
 
 export type RoleFlags = {
   readonly role: Role
@@ -23,6 +24,11 @@ export function checkUsage<T>(schema: z.ZodMiniType<T>, request: object): Result
   const value = path.reduce<unknown>((parent, key) => Object(parent)[key], request)
   const what = typeof value === 'string' ? JSON.stringify(value) : String(path[0])
   return err(badUsage(`${what} ${message.startsWith('must') ? message : 'is not valid here'}`))
+}
+
+/** Prints a warning of the server. With `--json` the document has it. */
+export function warn({ json, surroundings }: Session, warning: string | undefined): void {
+  if (warning !== undefined && !json) surroundings.stderr.write(`warning: ${plain(warning)}\n`)
 }
 
 /** The day in UTC, or `none`. */

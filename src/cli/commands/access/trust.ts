@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { describeRole } from '../../../api-types/tokens.ts'
 import {
   addTrustRule,
+  exchangeJobToken,
   listTrustRules,
   removeTrustRule,
   TrustRule,
@@ -12,7 +13,7 @@ import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
 import { plainTable } from '../../output/table.ts'
-import { checkUsage, type RoleFlags, scopedRoleOf } from './role.ts'
+import { checkUsage, type RoleFlags, scopedRoleOf, warn } from './role.ts'
 
 export type TrustFlags = RoleFlags & {
   readonly issuer: string
@@ -39,9 +40,10 @@ export async function trustAdd(name: string, flags: TrustFlags, session: Session
   return ok({ data: added.value, text })
 }
 
-export async function trustList({ server }: Session): Outcome {
-  const listed = await callApi(server, listTrustRules)
+export async function trustList(session: Session): Outcome {
+  const listed = await callApi(session.server, listTrustRules)
   if (!listed.ok) return listed
+  for (const { text } of listed.value.warnings ?? []) warn(session, text)
   const rows = listed.value.rules.map((rule) => {
     const claims = Object.entries(rule.claims).map(([name, value]) => `${name}=${value}`)
     return [rule.name, describeRole(rule), rule.issuer, rule.audience, claims.join(' ')]
@@ -54,6 +56,12 @@ export async function trustList({ server }: Session): Outcome {
 export async function trustRemove(name: string, { server }: Session): Outcome {
   const removed = await callApi(server, removeTrustRule, { params: { name } })
   return removed.ok ? ok({ data: removed.value, text: `${name} is no longer trusted.` }) : removed
+}
+
+/** `aether token exchange`: only the token goes to stdout, so that a script can take it. */
+export async function tokenExchange({ server }: Session): Outcome {
+  const exchanged = await callApi(server, exchangeJobToken)
+  return exchanged.ok ? ok({ data: exchanged.value, text: exchanged.value.token }) : exchanged
 }
 
 function parseClaims(texts: readonly string[]): Result<Record<string, string>, Failure> {
@@ -77,7 +85,8 @@ async function readKeys(
 ): Promise<Result<unknown, Failure>> {
   const notKeys = badUsage(`${file} is not a JSON Web Key Set`, 'It has the form {"keys":[…]}.')
   try {
-    const keys: unknown = JSON.parse(await readFile(resolve(surroundings.cwd, file), 'utf8'))?.keys
+    const text = await readFile(resolve(surroundings.cwd, file), 'utf8')
+    const keys: unknown = JSON.parse(text.replace(/^\uFEFF/, ''))?.keys
     return Array.isArray(keys) ? ok(keys) : err(notKeys)
   } catch (cause) {
     return err(cause instanceof SyntaxError ? notKeys : fileFailure(file, cause))

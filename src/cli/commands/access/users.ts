@@ -1,23 +1,34 @@
-import { listUsers, removeUser, whoAmI } from '../../../api-types/users.ts'
+import { listUsers, removeUser, type User, whoAmI } from '../../../api-types/users.ts'
 import { ok } from '../../../base/result.ts'
 import { describePermission } from '../../../slice/index.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { showDay } from './role.ts'
+import { showDay, warn } from './role.ts'
 
-export async function userList({ server }: Session): Outcome {
-  const listed = await callApi(server, listUsers)
+export async function userList(session: Session): Outcome {
+  const listed = await callApi(session.server, listUsers)
   if (!listed.ok) return listed
-  const rows = listed.value.users.map(({ name, signedInMs, leftMs, tokens, groups }) => [
+  const { users, warning } = listed.value
+  const rows = users.map(({ name, signedInMs, leftMs, tokens, groups }) => [
     name,
     showDay(signedInMs, ''),
-    leftMs === undefined ? String(tokens.length) : `ended ${showDay(leftMs, '')}`,
+    leftMs === undefined
+      ? String(tokens.length)
+      : `${tokens.length}, suspended ${showDay(leftMs, '')}`,
     groups.join(', '),
   ])
   const table = plainTable(['user', 'signed in', 'tokens', 'groups'], rows)
-  return ok({ data: listed.value, text: rows.length === 0 ? 'Nobody has signed in yet.' : table })
+  const notes = users.flatMap(notesOn).map(plain)
+  warn(session, warning)
+  const text = rows.length === 0 ? 'Nobody has signed in yet.' : [table, ...notes].join('\n')
+  return ok({ data: listed.value, text })
+}
+
+function notesOn({ name, suspendedBecause, warning }: User): string[] {
+  if (suspendedBecause !== undefined) return [`${name} is suspended: ${suspendedBecause}.`]
+  return warning === undefined ? [] : [`The groups of ${name} are not known: ${warning}.`]
 }
 
 export async function userRemove(given: string, { server }: Session): Outcome {

@@ -3,6 +3,7 @@ import {
   type SignedIn,
   signInMethod,
   signInWithPassword,
+  signOut,
   whoAmI,
 } from '../../../api-types/users.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -37,7 +38,7 @@ export async function login(
   if (folder === undefined) return err(refused('there is no folder for your token', 'Set HOME.'))
   const signedIn = await signIn(connect(url, undefined, surroundings), flags, surroundings)
   if (!signedIn.ok) return signedIn
-  const { user, groups, expiresMs, token } = signedIn.value
+  const { user, groups, warning, expiresMs, token } = signedIn.value
   try {
     keepLogin(url, token, env)
   } catch (cause) {
@@ -45,8 +46,9 @@ export async function login(
   }
   const memberOf = groups.length === 0 ? 'in no group' : `in the groups ${groups.join(', ')}`
   stderr.write(`${plain(`Signed in as ${user}, ${memberOf}, until ${showDay(expiresMs, '')}.`)}\n`)
+  if (warning !== undefined) stderr.write(`warning: ${plain(warning)}\n`)
   if (env['AETHER_TOKEN']) stderr.write('AETHER_TOKEN is set, and commands use that instead.\n')
-  const data = { user, groups, expiresMs }
+  const data = { user, groups, warning, expiresMs }
   if (!(await wantsSettings(flags, surroundings))) {
     return ok({ data: { ...data, files: [] }, text: FOR_BUILDS })
   }
@@ -65,8 +67,12 @@ export async function logout({ server: { url }, surroundings }: Session): Outcom
   const me = await callApi(server, whoAmI)
   const params = { name: me.ok ? `${me.value.loginToken}` : '' }
   const revoked = me.ok ? await callApi(server, revokeOwnToken, { params }) : me
-  // With 401 the token has ended already.
-  if (!revoked.ok && revoked.error.statusCode !== 401) return revoked
+  if (!revoked.ok) {
+    if (revoked.error.statusCode !== 401) return revoked
+    // The token may only be suspended. A server without this route suspends none.
+    const ended = await callApi(connect(url, undefined, surroundings), signOut, { body: { token } })
+    if (!ended.ok && (ended.error.statusCode ?? 500) >= 500) return ended
+  }
   keepLogin(url, undefined, surroundings.env)
   return ok({ data: {}, text: `You are signed out at ${url}.` })
 }

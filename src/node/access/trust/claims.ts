@@ -4,49 +4,32 @@ export type Claims = Readonly<Record<string, unknown>>
 
 /** Whether a token has the audience and all claims of the rule. */
 export function matchesClaims(rule: TrustRule, claims: Claims): boolean {
-  const hasClaim = ([name, pattern]: [string, string]) =>
-    valuesOf(claims, name).some((text) => matches(pattern, text))
   return (
-    valuesOf(claims, 'aud').includes(rule.audience) && Object.entries(rule.claims).every(hasClaim)
+    valuesOf(claims, 'aud').includes(rule.audience) &&
+    Object.entries(rule.claims).every(([name, pattern]) => hasClaim(claims, name, pattern))
   )
 }
 
-/** Claims of GitHub and GitLab that a stranger's project can have with the same value as ours. */
-const GENERIC_CLAIMS: ReadonlySet<string> = new Set([
-  'aud',
-  'base_ref',
-  'deployment_tier',
-  'environment',
-  'environment_protected',
-  'event_name',
-  'head_ref',
-  'iss',
-  'pipeline_source',
-  'project_visibility',
-  'ref',
-  'ref_path',
-  'ref_protected',
-  'ref_type',
-  'repository_visibility',
-  'runner_environment',
-  'workflow',
-])
-
-/** With which the `sub` of every job of GitHub, GitLab and Kubernetes begins. */
-const GENERIC_PREFIX = /^(?:repo|project_path|system:serviceaccount):/
-
-/** Whether the rule names whose jobs it means. A public CI service issues tokens to anyone. */
-export function isSelective({ claims }: TrustRule): boolean {
-  return Object.entries(claims).some(([name, pattern]) => {
-    const [fixedStart = ''] = pattern.replace(GENERIC_PREFIX, '').split('*')
-    return !GENERIC_CLAIMS.has(name) && /[\p{L}\p{N}]/u.test(fixedStart)
-  })
+/** A list matches if one of its items does. */
+export function hasClaim(claims: Claims, name: string, pattern: string): boolean {
+  return valuesOf(claims, name).some((text) => matches(pattern, text))
 }
 
-/** A list matches if one of its items does. Numbers and booleans are compared as text. */
+/** The value of a claim, or the items of a list. Numbers and booleans become text. */
 export function valuesOf(claims: Claims, name: string): string[] {
-  const values = Object.hasOwn(claims, name) ? [claims[name]].flat() : []
+  const values = [claimAt(claims, name)].flat()
   return values.filter((value) => typeof value !== 'object' && value !== undefined).map(String)
+}
+
+/** Dots lead into objects, as in `realm_access.roles`, unless they belong to a name, as in a URL. */
+export function claimAt(claims: Claims, path: string): unknown {
+  if (Object.hasOwn(claims, path)) return claims[path]
+  for (const [name, value] of Object.entries(claims)) {
+    if (typeof value !== 'object' || value === null || !path.startsWith(`${name}.`)) continue
+    const inner = claimAt(value as Claims, path.slice(name.length + 1))
+    if (inner !== undefined) return inner
+  }
+  return undefined
 }
 
 /** `*` stands for any text. Not a regular expression, which could take exponential time. */

@@ -5,11 +5,13 @@ import { type Credential, expiredToken, type TokenVerifier } from '../credential
 import type { AccessPolicy } from '../policy.ts'
 import { reasonOf } from '../secure-url.ts'
 import { type Claims, matchesClaims, valuesOf } from './claims.ts'
+import { type ExchangedTokens, isExchangedToken, type Job } from './exchanged-tokens.ts'
 import { IssuerKeys } from './issuer-keys.ts'
 
 export type JobTokensOptions = {
   readonly rules: () => readonly TrustRule[]
   readonly policy: () => AccessPolicy
+  readonly exchanged: ExchangedTokens
   readonly log: Log
 }
 
@@ -22,7 +24,10 @@ const VERIFIED_MS = 60_000
 /** A JSON Web Token in compact form: its header begins with `{"`. */
 const JWT = /^eyJ[\w-]+\.[\w-]+\.[\w-]*$/
 
-/** Accepts the OIDC token of a CI job as its password, if a trust rule matches its claims. */
+/**
+ * Accepts the OIDC token of a CI job as its password, if a trust rule matches its claims, and the
+ * token that the job got in exchange for it.
+ */
 export class JobTokens implements TokenVerifier {
   readonly #options: JobTokensOptions
   readonly #issuers = new Map<string, IssuerKeys>()
@@ -32,11 +37,20 @@ export class JobTokens implements TokenVerifier {
   }
 
   recognises(token: string): boolean {
-    return JWT.test(token)
+    return JWT.test(token) || isExchangedToken(token)
   }
 
   async verify(token: string): Promise<Result<Credential | undefined, Problem>> {
-    if (this.#options.rules().length === 0) return ok(undefined)
+    const { rules, exchanged } = this.#options
+    if (rules().length === 0) return ok(undefined)
+    const job = isExchangedToken(token)
+      ? await exchanged.read(token, rules(), Date.now())
+      : await this.readOwnToken(token)
+    return job.ok ? ok(job.value && this.#credentialOf(job.value)) : job
+  }
+
+  /** Verifies a token from the issuer of a job. Undefined for every other kind of token. */
+  async readOwnToken(token: string): Promise<Result<Job | undefined, Problem>> {
     const decoded = await decode(token)
     if (decoded === undefined) return ok(undefined)
     // The claims are not verified yet: they only select the rules whose keys are tried.
@@ -50,17 +64,19 @@ export class JobTokens implements TokenVerifier {
       if (verified.ok) matched.push(rule)
       else if (problem?.status !== 503) problem = verified.error
     }
-    const [first] = matched
-    if (first === undefined) return err(problem ?? noRuleFor(claims, ofIssuer.length > 0))
+    if (matched.length === 0) return err(problem ?? noRuleFor(claims, ofIssuer.length > 0))
+    return ok({ rules: matched, expiresMs: Number(claims['exp']) * 1_000 + CLOCK_TOLERANCE_MS })
+  }
+
+  #credentialOf({ rules, expiresMs }: Job): Credential {
     const policy = this.#options.policy()
     const principal = createPrincipal({
-      name: `trust:${first.name}`,
+      name: `trust:${rules[0]?.name}`,
       isAnonymous: false,
-      permissions: matched.flatMap((rule) => policy.ofRole(`trust:${rule.name}`, rule)),
-      releases: matched.find(({ role }) => role === 'release')?.blueprint,
+      permissions: rules.flatMap((rule) => policy.ofRole(`trust:${rule.name}`, rule)),
+      releases: rules.find(({ role }) => role === 'release')?.blueprint,
     })
-    const expiresMs = Number(claims['exp']) * 1_000 + CLOCK_TOLERANCE_MS
-    return ok({ principal, validUntilMs: Math.min(expiresMs, Date.now() + VERIFIED_MS) })
+    return { principal, validUntilMs: Math.min(expiresMs, Date.now() + VERIFIED_MS) }
   }
 
   /** Checks the signature and the times. A local key set takes no `none` and no shared secret. */
@@ -84,7 +100,7 @@ export class JobTokens implements TokenVerifier {
       return ok(undefined)
     } catch (cause) {
       if (cause instanceof errors.JWTExpired) {
-        return err(expiredToken(Number(cause.payload.exp) * 1_000, REQUEST_LATER))
+        return err(expiredToken(Number(cause.payload.exp) * 1_000, EXCHANGE_IT))
       }
       const detail = `The token of this job is not valid: ${reasonOf(cause)}.`
       return err({ status: 401, title: 'Invalid job token', detail })
@@ -98,7 +114,7 @@ export class JobTokens implements TokenVerifier {
   }
 }
 
-const REQUEST_LATER = 'Have the job request it right before the step that uses it.'
+const EXCHANGE_IT = 'Have the job exchange it for one of an hour first: aether token exchange'
 
 /** Undefined for a text that is no JSON Web Token. */
 async function decode(token: string) {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import type { Token, TokenRequest } from '../../../api-types/tokens.ts'
+import { PERSONAL_TOKEN, type Token, type TokenRequest } from '../../../api-types/tokens.ts'
 import type { SignedIn } from '../../../api-types/users.ts'
 import { assert } from '../../../base/assert.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -7,20 +7,24 @@ import type { Log } from '../../../slice/index.ts'
 import type { NoAnswer } from '../control-table.ts'
 import { digestOf } from '../credential.ts'
 import { showToken } from '../token.ts'
+import type { TokenCipher } from '../token-cipher.ts'
+import type { ClientAddress } from './client-address.ts'
 import { FailureLimit } from './failure-limit.ts'
 import {
   type Account,
+  GROUPS_MISSING,
   isPrintableName,
   normalUserName,
   type SignInResult,
 } from './identity-provider.ts'
 import type { LdapProvider } from './ldap.ts'
 import type { AuthorizationRequest, AuthorizationResponse, OidcProvider } from './oidc.ts'
+import { whyOpenToAnyone } from './open-issuers.ts'
 import { makePersonalTokenText } from './personal-tokens.ts'
 import type { SignInSettings } from './settings.ts'
-import type { TokenCipher } from './token-cipher.ts'
+import { suspendIfUnconfirmed, UNCONFIRMED_MS_MAX } from './suspension.ts'
 import { afterSignIn, type UserRefusal, withoutToken, withToken } from './user.ts'
-import type { UserStore } from './user-store.ts'
+import type { UserRecord, UserStore } from './user-store.ts'
 
 export type AccountsOptions = {
   readonly settings: SignInSettings
@@ -37,20 +41,23 @@ export type AccountRefusal =
   | { readonly kind: 'rate-limited'; readonly waitMs: number }
   | { readonly kind: 'too-long'; readonly lifetimeMsMax: number }
 
+type RevokedToken = { readonly user: string; readonly name: string }
+
 /** In five minutes, on each node. Lower than what usually locks an account in a directory. */
 const FAILURES_OF_NAME_MAX = 5
 
-/** A whole office may share an address, and behind a proxy everybody does. */
-const FAILURES_OF_ADDRESS_MAX = 100
+/** A whole office may share an address. */
+const FAILURES_OF_CLIENT_MAX = 100
 
-/** If the provider cannot be asked whether someone has left, they sign in again this often. */
-const UNCHECKED_MS_MAX = 7 * 86_400_000
+/** For all clients of a proxy together. It also bounds a client that only claims to be one. */
+const FAILURES_OF_PEER_MAX = 1_000
 
 /** Signs people in at the identity provider, and issues and revokes their tokens. */
 export class Accounts {
   readonly #options: AccountsOptions
   readonly #failuresOfName = new FailureLimit(FAILURES_OF_NAME_MAX)
-  readonly #failuresOfAddress = new FailureLimit(FAILURES_OF_ADDRESS_MAX)
+  readonly #failuresOfClient = new FailureLimit(FAILURES_OF_CLIENT_MAX)
+  readonly #failuresOfPeer = new FailureLimit(FAILURES_OF_PEER_MAX)
   #provider: Promise<LdapProvider | OidcProvider> | undefined
 
   constructor(options: AccountsOptions) {
@@ -59,6 +66,17 @@ export class Accounts {
 
   get method(): 'ldap' | 'oidc' {
     return this.#options.settings.ldap === undefined ? 'oidc' : 'ldap'
+  }
+
+  /** What an administrator should change in the settings, as a clause. */
+  get warning(): string | undefined {
+    const { oidc } = this.#options.settings
+    return oidc && whyOpenToAnyone(oidc)
+  }
+
+  /** The user as requests find them now: a suspension by time holds before it is stored. */
+  current(user: UserRecord): UserRecord {
+    return suspendIfUnconfirmed(user, this.#options.settings.recheck, Date.now())
   }
 
   /** The provider's library is loaded with the first call. */
@@ -70,7 +88,7 @@ export class Accounts {
   async signInWithPassword(
     username: string,
     password: string,
-    address: string,
+    address: ClientAddress,
   ): Promise<Result<SignedIn, AccountRefusal>> {
     const provider = await this.provider()
     if (provider.method !== 'ldap') return err(WRONG_METHOD)
@@ -88,7 +106,7 @@ export class Accounts {
 
   async signInWithCode(
     response: AuthorizationResponse,
-    address: string,
+    address: ClientAddress,
   ): Promise<Result<SignedIn, AccountRefusal>> {
     const provider = await this.provider()
     if (provider.method !== 'oidc') return err(WRONG_METHOD)
@@ -107,7 +125,7 @@ export class Accounts {
     let token: Token = fields
     const changed = await users.change<AccountRefusal>(name, (user) => {
       if (user === undefined || user.leftMs !== undefined) return err({ kind: 'signed-out' })
-      const uncheckedMs = provider.canRecheck(user) ? Infinity : UNCHECKED_MS_MAX
+      const uncheckedMs = provider.canRecheck(user) ? Infinity : UNCONFIRMED_MS_MAX
       const lifetimeMsMax = Math.min(settings.tokenLifetime, user.signedInMs + uncheckedMs - nowMs)
       if ((lifetimeMs ?? 0) > lifetimeMsMax) return err({ kind: 'too-long', lifetimeMsMax })
       token = { ...fields, createdMs: nowMs, expiresMs: nowMs + (lifetimeMs ?? lifetimeMsMax) }
@@ -125,12 +143,27 @@ export class Accounts {
     return token === undefined ? err({ kind: 'unknown-token' }) : ok(showToken(token))
   }
 
+  /** Revokes a personal token by its text, also a suspended one. Undefined if it is unknown. */
+  async revokeByText(text: string): Promise<Result<RevokedToken | undefined, AccountRefusal>> {
+    const user = await this.#options.users.get(PERSONAL_TOKEN.exec(text)?.[1] ?? '')
+    if (!user.ok) return user
+    const sha256 = digestOf(text)
+    const token = user.value?.tokens.find((each) => each.sha256 === sha256)
+    if (user.value === undefined || token === undefined) return ok(undefined)
+    const revoked = await this.revokeToken(user.value.name, token.name)
+    return revoked.ok ? ok({ user: user.value.name, name: token.name }) : revoked
+  }
+
   async #signIn(
-    { address, name }: { readonly address: string; readonly name?: string },
+    { address, name }: { readonly address: ClientAddress; readonly name?: string },
     askProvider: () => Promise<SignInResult>,
   ): Promise<Result<SignedIn, AccountRefusal>> {
     const nowMs = performance.now()
-    const limits = [{ limit: this.#failuresOfAddress, key: address }]
+    const limits = [
+      // With the peer, so that nobody uses up the attempts of an address by claiming it.
+      { limit: this.#failuresOfClient, key: `${address.peer} ${address.client}` },
+      { limit: this.#failuresOfPeer, key: address.peer },
+    ]
     if (name !== undefined) limits.push({ limit: this.#failuresOfName, key: name })
     const waitMs = Math.max(...limits.map(({ limit, key }) => limit.waitMs(key, nowMs)))
     if (waitMs > 0) return err({ kind: 'rate-limited', waitMs })
@@ -138,8 +171,10 @@ export class Accounts {
     const account = await askProvider()
     if (!account.ok && account.error.kind === 'rejected') {
       // Without the name: people type their password there by mistake.
-      this.#options.log.warn({ address, reason: account.error.reason }, 'a sign-in was refused')
-      return err({ kind: 'rejected', reason: account.error.reason })
+      const { reason } = account.error
+      const fields = { address: address.peer, client: address.client, reason }
+      this.#options.log.warn(fields, 'a sign-in was refused')
+      return err({ kind: 'rejected', reason })
     }
     for (const refund of refunds) refund()
     if (!account.ok) return err(this.#providerFailure(account.error.reason))
@@ -148,7 +183,7 @@ export class Accounts {
 
   async #issueLoginToken(account: Account): Promise<Result<SignedIn, AccountRefusal>> {
     const { users, settings } = this.#options
-    const uncheckedMs = (await this.provider()).canRecheck(account) ? Infinity : UNCHECKED_MS_MAX
+    const uncheckedMs = (await this.provider()).canRecheck(account) ? Infinity : UNCONFIRMED_MS_MAX
     const text = makePersonalTokenText(account.name)
     const nowMs = Date.now()
     const token: Token = {
@@ -163,7 +198,9 @@ export class Accounts {
     )
     if (!changed.ok) return changed
     const groups = changed.value.after?.groups ?? []
-    return ok({ ...token, token: text, user: account.name, groups })
+    const { name: user, warning } = account
+    if (warning !== undefined) this.#options.log.warn({ user, reason: warning }, GROUPS_MISSING)
+    return ok({ ...token, token: text, user, groups, warning })
   }
 
   #providerFailure(reason: string): AccountRefusal {

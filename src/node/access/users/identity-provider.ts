@@ -1,13 +1,21 @@
 import { readFile } from 'node:fs/promises'
 import type { Result } from '../../../base/result.ts'
 
+export type Membership = {
+  readonly groups: readonly string[]
+  /** Why groups may be missing, as a clause with the remedy. */
+  readonly warning?: string | undefined
+}
+
+/** The message in the log for a `warning`. */
+export const GROUPS_MISSING = 'the groups of a user are not known'
+
 /** A person as the identity provider describes them. */
-export type Account = {
+export type Account = Membership & {
   /** In lower case. */
   readonly name: string
   /** Never given to another person, unlike the name. */
   readonly subject: string
-  readonly groups: readonly string[]
   /** Lets this server ask an OpenID provider about the person while they are away. Encrypted. */
   readonly refreshToken?: string | undefined
 }
@@ -20,15 +28,19 @@ export type SignInResult = Result<Account, SignInFailure>
 /** A provider may replace the refresh token even if it then fails to tell the groups. */
 export type AccountStatus = Pick<Account, 'refreshToken'> &
   (
-    | { readonly kind: 'active'; readonly groups: readonly string[] }
-    | { readonly kind: 'left' }
-    | { readonly kind: 'unavailable'; readonly reason: string }
+    | ({ readonly kind: 'active' } & Membership)
+    | { readonly kind: 'refused' | 'unavailable'; readonly reason: string }
   )
 
+export const OTHER_PROVIDER: AccountStatus = {
+  kind: 'refused',
+  reason: 'the account is one of another identity provider',
+}
+
 export type IdentityProvider = {
-  /** Whether it can be asked about the account later. */
+  /** Whether `recheck` can tell anything about the account. */
   canRecheck(account: Account): boolean
-  /** `left` only when the provider says so: any failure is `unavailable`. */
+  /** `refused` only when the provider says so: any failure is `unavailable`. */
   recheck(account: Account): Promise<AccountStatus>
 }
 
@@ -47,7 +59,7 @@ export function isPrintableName(name: string): boolean {
 
 /** Read for each use, so that a new secret counts at once. */
 export async function readSecretFile(path: string): Promise<string> {
-  const secret = (await readFile(path, 'utf8')).replace(/\r?\n$/, '')
+  const secret = (await readFile(path, 'utf8')).replace(/^\uFEFF|\r?\n$/g, '')
   if (secret === '') throw new Error(`${path} is empty`)
   return secret
 }

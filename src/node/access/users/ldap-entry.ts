@@ -34,6 +34,10 @@ export function accountIdOf(entry: Entry): string {
   return `ldap ${id.toLowerCase()}`
 }
 
+export function isLdapAccountId(subject: string): boolean {
+  return subject.startsWith('ldap ')
+}
+
 /** A lockout after wrong passwords does not count: anyone can cause one. */
 export function isDisabled(entry: Entry, nowMs: number): boolean {
   const first = (attribute: string) => textsOf(entry, attribute)[0] ?? ''

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { connect, isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
-import { Client, type Entry, escapeFilter, Filter, InvalidCredentialsError } from 'ldapts'
+import { Client, type Entry, escapeFilter, InvalidCredentialsError } from 'ldapts'
 import { err, ok } from '../../../base/result.ts'
 import { isLoopback } from '../guard.ts'
 import { reasonOf } from '../secure-url.ts'
@@ -11,18 +11,27 @@ import {
   type AccountStatus,
   type IdentityProvider,
   normalUserName,
+  OTHER_PROVIDER,
   PROVIDER_TIMEOUT_MS,
   readSecretFile,
   type SignInResult,
 } from './identity-provider.ts'
-import { accountIdOf, isDisabled, STATUS_ATTRIBUTES, textsOf } from './ldap-entry.ts'
+import {
+  accountIdOf,
+  isDisabled,
+  isLdapAccountId,
+  STATUS_ATTRIBUTES,
+  textsOf,
+} from './ldap-entry.ts'
+import { findGroups, PRIMARY_GROUP_ATTRIBUTES } from './ldap-groups.ts'
 import type { LdapSettings } from './settings.ts'
 
 /** The same for an unknown name, so that nobody can try out which names exist. */
 const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is wrong' } as const
 
-/** Below the page limits of OpenLDAP (500) and Active Directory (1,000). */
-const GROUPS_PER_PAGE = 200
+/** A directory hides the entries that one may not read, so the three cannot be told apart. */
+const NOT_FOUND =
+  'the directory has no such entry that matches user_filter and that bind_dn may read'
 
 /** Signs people in at an LDAP directory or Active Directory, with a connection for each time. */
 export class LdapProvider implements IdentityProvider {
@@ -40,9 +49,9 @@ export class LdapProvider implements IdentityProvider {
     try {
       return await this.#connected(async (client) => {
         const entry = await this.#findUser(client, name)
-        if (entry === undefined) return err(WRONG_PASSWORD)
+        if (entry === undefined || isDisabled(entry, Date.now())) return err(WRONG_PASSWORD)
         // Before the bind: the person may lack the right to search for groups.
-        const groups = await this.#findGroups(client, entry.dn, name)
+        const groups = await findGroups(client, this.#settings, entry, name)
         if (!(await canBind(client, entry.dn, password))) return err(WRONG_PASSWORD)
         return ok({ name, subject: accountIdOf(entry), groups })
       })
@@ -56,43 +65,33 @@ export class LdapProvider implements IdentityProvider {
   }
 
   async recheck({ name, subject }: Account): Promise<AccountStatus> {
+    if (!isLdapAccountId(subject)) return OTHER_PROVIDER
     try {
       return await this.#connected<AccountStatus>(async (client) => {
         const entry = await this.#findUser(client, name)
-        if (entry === undefined || accountIdOf(entry) !== subject) return { kind: 'left' }
-        return { kind: 'active', groups: await this.#findGroups(client, entry.dn, name) }
+        if (entry === undefined) return refused(NOT_FOUND)
+        if (accountIdOf(entry) !== subject) return refused('another entry has this name now')
+        if (isDisabled(entry, Date.now())) return refused('the account is disabled or has expired')
+        return { kind: 'active', groups: await findGroups(client, this.#settings, entry, name) }
       })
     } catch (cause) {
       return { kind: 'unavailable', reason: describe(cause) }
     }
   }
 
-  /** Undefined for an account that is unknown or disabled. */
   async #findUser(client: Client, name: string): Promise<Entry | undefined> {
     const { base, userAttribute, userFilter } = this.#settings
     const { searchEntries } = await client.search(base, {
       filter: `(&${escapeFilter`(${userAttribute}=${name})`}${userFilter})`,
-      attributes: [userAttribute, ...STATUS_ATTRIBUTES],
-      explicitBufferAttributes: ['objectGUID'],
+      attributes: [userAttribute, ...STATUS_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES],
+      explicitBufferAttributes: ['objectGUID', 'objectSid'],
     })
     // Directories also match other spellings, each of which would become a user of its own.
     const [entry, other] = searchEntries.filter((each) =>
       textsOf(each, userAttribute).map(normalUserName).includes(name),
     )
     if (other !== undefined) throw new Error(`several entries have this ${userAttribute}`)
-    return entry === undefined || isDisabled(entry, Date.now()) ? undefined : entry
-  }
-
-  async #findGroups(client: Client, dn: string, name: string): Promise<string[]> {
-    const { base, groupBase = base, groupFilter } = this.#settings
-    const { searchEntries } = await client.search(groupBase, {
-      filter: groupFilter.replace(/\{(dn|name)\}/g, (_, key) =>
-        Filter.escape(key === 'dn' ? dn : name),
-      ),
-      attributes: ['cn'],
-      paged: { pageSize: GROUPS_PER_PAGE },
-    })
-    return searchEntries.flatMap((entry) => textsOf(entry, 'cn'))
+    return entry
   }
 
   /** Runs `work` on a new connection that is encrypted, and bound as the search account. */
@@ -120,6 +119,10 @@ export class LdapProvider implements IdentityProvider {
       client.unbind().catch(() => {})
     }
   }
+}
+
+function refused(reason: string): AccountStatus {
+  return { kind: 'refused', reason }
 }
 
 /** The client would replace a lost connection by one that is neither encrypted nor bound. */

@@ -1,19 +1,20 @@
 import * as oidc from 'openid-client'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { reasonOf } from '../secure-url.ts'
+import type { TokenCipher } from '../token-cipher.ts'
+import type { Claims } from '../trust/claims.ts'
 import {
   type Account,
   type AccountStatus,
   type IdentityProvider,
-  isPrintableName,
-  normalUserName,
-  PROVIDER_TIMEOUT_MS,
-  readSecretFile,
+  OTHER_PROVIDER,
   type SignInFailure,
   type SignInResult,
 } from './identity-provider.ts'
+import { admit, isComplete, nameIn } from './oidc-claims.ts'
+import { OidcClient, type Tokens } from './oidc-client.ts'
+import { describe, isRefusal, isRejection } from './oidc-errors.ts'
+import { GOOGLE, whyOpenToAnyone } from './open-issuers.ts'
 import type { OidcSettings } from './settings.ts'
-import type { TokenCipher } from './token-cipher.ts'
 
 export type AuthorizationRequest = {
   readonly redirectUri: string
@@ -27,9 +28,6 @@ export type AuthorizationResponse = {
   readonly state: string
   readonly codeVerifier: string
 }
-
-type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers
-type Claims = Readonly<Record<string, unknown>>
 
 /** Requested if the provider announces them: some refuse a scope that they do not know. */
 const USUAL_SCOPES = ['profile', 'email', 'groups', 'offline_access']
@@ -45,7 +43,7 @@ export class OidcProvider implements IdentityProvider {
   readonly method = 'oidc'
   readonly #settings: OidcSettings
   readonly #cipher: TokenCipher
-  #discovery: { readonly config: Promise<oidc.Configuration>; readonly atMs: number } | undefined
+  #discovery: { readonly client: Promise<OidcClient>; readonly atMs: number } | undefined
 
   constructor(settings: OidcSettings, cipher: TokenCipher) {
     this.#settings = settings
@@ -55,20 +53,15 @@ export class OidcProvider implements IdentityProvider {
   /** Where the browser signs in. */
   async authorizationUrl(request: AuthorizationRequest): Promise<Result<string, SignInFailure>> {
     try {
-      const config = await this.#discover()
-      const announced = config.serverMetadata().scopes_supported ?? USUAL_SCOPES.slice(0, 2)
-      const usual = USUAL_SCOPES.filter((scope) => announced.includes(scope))
-      const scopes = new Set(['openid', ...(this.#settings.scopes ?? usual)])
-      const needsConsent = scopes.has('offline_access') && this.#settings.promptConsent
+      const { config } = await this.#discover()
       const url = oidc.buildAuthorizationUrl(config, {
+        ...accessParameters(config.serverMetadata(), this.#settings),
         redirect_uri: request.redirectUri,
-        scope: [...scopes].join(' '),
         state: request.state,
         code_challenge: request.codeChallenge,
         code_challenge_method: 'S256',
         // Binds the code to the verifier even at a provider that ignores PKCE.
         nonce: request.codeChallenge,
-        ...(needsConsent && { prompt: 'consent' }),
       })
       return ok(url.href)
     } catch (cause) {
@@ -77,21 +70,30 @@ export class OidcProvider implements IdentityProvider {
   }
 
   async signIn({ callbackUrl, state, codeVerifier }: AuthorizationResponse): Promise<SignInResult> {
+    const settings = this.#settings
     try {
-      const config = await this.#discover()
-      const tokens = await oidc.authorizationCodeGrant(config, new URL(callbackUrl), {
+      const client = await this.#discover()
+      const checks = {
         expectedState: state,
         expectedNonce: await oidc.calculatePKCECodeChallenge(codeVerifier),
         pkceCodeVerifier: codeVerifier,
-      })
+      }
+      const { tokens, isByFallback } = await client.grant((config) =>
+        oidc.authorizationCodeGrant(config, new URL(callbackUrl), checks),
+      )
+      // Settings that need no fallback work in released versions, so they only get a warning.
+      const whyOpen = isByFallback ? whyOpenToAnyone(settings) : undefined
+      if (whyOpen !== undefined) return err({ kind: 'unavailable', reason: whyOpen })
       const sub = tokens.claims()?.sub ?? ''
-      const claims = await this.#claimsOf(config, tokens, sub)
-      const name = this.#nameIn(claims)
-      if (!name.ok) return name
+      const claims = await this.#claimsOf(client, tokens, sub)
+      const membership = admit(claims, settings)
+      if (!membership.ok) return err({ kind: 'rejected', reason: membership.error })
+      const name = nameIn(claims, settings)
+      if (!name.ok) return err({ kind: 'rejected', reason: name.error })
       return ok({
+        ...membership.value,
         name: name.value,
         subject: this.#subjectPrefix + sub,
-        groups: this.#groupsIn(claims),
         refreshToken: await this.#refreshTokenIn(tokens),
       })
     } catch (cause) {
@@ -99,29 +101,30 @@ export class OidcProvider implements IdentityProvider {
     }
   }
 
-  canRecheck({ refreshToken }: Account): boolean {
-    return refreshToken !== undefined
+  canRecheck({ subject, refreshToken }: Account): boolean {
+    return refreshToken !== undefined || !subject.startsWith(this.#subjectPrefix)
   }
 
   async recheck(account: Account): Promise<AccountStatus> {
-    const { subject, groups } = account
-    if (!subject.startsWith(this.#subjectPrefix)) return { kind: 'left' }
+    const { subject, groups, warning } = account
+    if (!subject.startsWith(this.#subjectPrefix)) return OTHER_PROVIDER
     const sub = subject.slice(this.#subjectPrefix.length)
     let refreshToken: string | undefined
     try {
-      const config = await this.#discover()
+      const client = await this.#discover()
       const previous = await this.#cipher.decrypt(account.refreshToken ?? '')
-      if (previous === undefined) return { kind: 'left' }
-      const tokens = await oidc.refreshTokenGrant(config, previous)
+      if (previous === undefined) return { kind: 'refused', reason: OTHER_KEY }
+      const { tokens } = await client.grant((config) => oidc.refreshTokenGrant(config, previous))
       refreshToken = await this.#refreshTokenIn(tokens)
-      if ((tokens.claims()?.sub ?? sub) !== sub) return { kind: 'left' }
-      const claims = await this.#claimsOf(config, tokens, sub)
+      if ((tokens.claims()?.sub ?? sub) !== sub) return { kind: 'refused', reason: OTHER_ACCOUNT }
+      const claims = await this.#claimsOf(client, tokens, sub)
       // Without an ID token and a UserInfo endpoint the provider has only confirmed the account.
-      const current = 'sub' in claims ? this.#groupsIn(claims) : groups
-      return { kind: 'active', groups: current, refreshToken }
+      const membership = 'sub' in claims ? admit(claims, this.#settings) : ok({ groups, warning })
+      if (!membership.ok) return { kind: 'refused', reason: membership.error, refreshToken }
+      return { kind: 'active', ...membership.value, refreshToken }
     } catch (cause) {
-      if (isInvalidGrant(cause)) return { kind: 'left' }
-      return { kind: 'unavailable', reason: describe(cause), refreshToken }
+      const kind = isRefusal(cause) ? 'refused' : 'unavailable'
+      return { kind, reason: describe(cause), refreshToken }
     }
   }
 
@@ -133,85 +136,47 @@ export class OidcProvider implements IdentityProvider {
     return `${new URL(this.#settings.issuer).href} `
   }
 
-  /**
-   * The claims of the ID token, and of the UserInfo endpoint if the name or the groups are missing.
-   */
-  async #claimsOf(config: oidc.Configuration, tokens: Tokens, sub: string): Promise<Claims> {
-    const { usernameClaim, groupsClaim } = this.#settings
+  /** The claims of the ID token, and those of the UserInfo endpoint if one is missing. */
+  async #claimsOf({ config }: OidcClient, tokens: Tokens, sub: string): Promise<Claims> {
     const claims: Claims = tokens.claims() ?? {}
-    const isComplete = usernameClaim in claims && groupsClaim in claims
-    if (isComplete || config.serverMetadata().userinfo_endpoint === undefined) return claims
+    const hasUserInfo = config.serverMetadata().userinfo_endpoint !== undefined
+    if (!hasUserInfo || isComplete(claims, this.#settings)) return claims
     return { ...(await oidc.fetchUserInfo(config, tokens.access_token, sub)), ...claims }
   }
 
-  #nameIn(claims: Claims): Result<string, SignInFailure> {
-    const { usernameClaim } = this.#settings
-    const claim = claims[usernameClaim]
-    const name = typeof claim === 'string' ? normalUserName(claim) : ''
-    if (!isPrintableName(name)) {
-      const known = Object.keys(claims).sort().join(', ')
-      const reason = `the claim ${usernameClaim} has no name; set username_claim to one of ${known}`
-      return err({ kind: 'rejected', reason })
-    }
-    if (usernameClaim === 'email' && String(claims['email_verified']) === 'false') {
-      return err({ kind: 'rejected', reason: 'the provider has not verified this email address' })
-    }
-    return ok(name)
-  }
-
-  #groupsIn(claims: Claims): string[] {
-    return [claims[this.#settings.groupsClaim]].flat().filter((group) => typeof group === 'string')
-  }
-
-  #discover(): Promise<oidc.Configuration> {
+  #discover(): Promise<OidcClient> {
     if (this.#discovery === undefined || Date.now() - this.#discovery.atMs > DISCOVERY_MS) {
-      this.#discovery = { config: discover(this.#settings), atMs: Date.now() }
-      this.#discovery.config.catch(() => {
+      this.#discovery = { client: OidcClient.discover(this.#settings), atMs: Date.now() }
+      this.#discovery.client.catch(() => {
         this.#discovery = undefined
       })
     }
-    return this.#discovery.config
+    return this.#discovery.client
   }
 }
 
-async function discover(settings: OidcSettings): Promise<oidc.Configuration> {
-  const { clientId, clientSecretFile } = settings
-  const issuer = new URL(settings.issuer)
-  const secret = clientSecretFile && (await readSecretFile(clientSecretFile))
-  return oidc.discovery(issuer, clientId, undefined, secret ? sendSecret(secret) : oidc.None(), {
-    timeout: PROVIDER_TIMEOUT_MS / 1_000,
-    // The settings allow plain HTTP on loopback only.
-    execute: issuer.protocol === 'http:' ? [oidc.allowInsecureRequests] : [],
-  })
-}
+const OTHER_KEY = 'the refresh token was encrypted with a key that this cluster does not have'
+const OTHER_ACCOUNT = 'the provider answers for another account'
 
-/** In the Authorization header, which is the default of the standard, unless it is not offered. */
-function sendSecret(secret: string): oidc.ClientAuth {
-  return (server, ...request) => {
-    const offered = server.token_endpoint_auth_methods_supported
-    const isBasic = offered?.includes('client_secret_basic') ?? true
-    const send = isBasic ? oidc.ClientSecretBasic(secret) : oidc.ClientSecretPost(secret)
-    return send(server, ...request)
+const ENTRA = /^https:\/\/(?:login\.microsoftonline\.\w+|sts\.windows\.net)\//
+
+/** The parameters of an authorization request that ask for the claims and a refresh token. */
+function accessParameters(
+  provider: oidc.ServerMetadata,
+  settings: OidcSettings,
+): Record<string, string> {
+  const announced = provider.scopes_supported ?? USUAL_SCOPES.slice(0, 2)
+  const usual = USUAL_SCOPES.filter((scope) => announced.includes(scope))
+  const scopes = new Set(['openid', ...(settings.scopes ?? usual)])
+  const issuer = new URL(settings.issuer).href
+  // Entra ID needs no consent for a refresh token, and many tenants let no user give one.
+  const isEntra = ENTRA.test(issuer) || 'cloud_instance_name' in provider
+  const needsConsent = GOOGLE.test(issuer) || (scopes.has('offline_access') && !isEntra)
+  const knowsOfflineScope = scopes.has('offline_access') || announced.includes('offline_access')
+  return {
+    scope: [...scopes].join(' '),
+    // Google has this in place of the scope. Others ignore unknown parameters (RFC 6749 §3.1).
+    ...(!knowsOfflineScope && { access_type: 'offline' }),
+    ...((settings.promptConsent ?? needsConsent) && { prompt: 'consent' }),
   }
-}
-
-/** The code or the refresh token is no longer good (RFC 6749 §5.2). */
-function isInvalidGrant(cause: unknown): boolean {
-  return cause instanceof oidc.ResponseBodyError && cause.error === 'invalid_grant'
-}
-
-/** Codes of `openid-client` for a callback or an ID token that does not fit this sign-in. */
-const MISMATCHES = ['OAUTH_INVALID_RESPONSE', 'OAUTH_JWT_CLAIM_COMPARISON_FAILED']
-
-/** Whether the sign-in itself is at fault, and not the provider or the settings. */
-function isRejection(cause: unknown): boolean {
-  if (cause instanceof oidc.ClientError) return MISMATCHES.includes(cause.code ?? '')
-  return cause instanceof oidc.AuthorizationResponseError || isInvalidGrant(cause)
-}
-
-function describe(cause: unknown): string {
-  const hasCode =
-    cause instanceof oidc.ResponseBodyError || cause instanceof oidc.AuthorizationResponseError
-  if (!hasCode) return reasonOf(cause)
-  return `the provider says ${[cause.error, cause.error_description].filter(Boolean).join(': ')}`
 }

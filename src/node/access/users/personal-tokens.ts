@@ -5,12 +5,15 @@ import { createPrincipal, type Principal, type Problem } from '../../../slice/in
 import { type Credential, digestOf, expiredToken, type TokenVerifier } from '../credential.ts'
 import type { AccessPolicy } from '../policy.ts'
 import { makeTokenText, type TokenRecord } from '../token.ts'
+import { suspendIfUnconfirmed, suspensionOf } from './suspension.ts'
 import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
 
 export type PersonalTokensOptions = {
   readonly users: UserStore
   readonly policy: () => AccessPolicy
   readonly onUse: (sha256: string) => void
+  /** How often the identity provider is asked about each user. */
+  readonly recheckMs: number
 }
 
 /** The map has no watch, so other nodes notice a revoked token after at most this time. */
@@ -51,6 +54,8 @@ export class PersonalTokens implements TokenVerifier {
     const { expiresMs = 0 } = token
     const nowMs = Date.now()
     if (expiresMs <= nowMs) return err(expiredToken(expiresMs, SIGN_IN_AGAIN))
+    const reason = suspensionOf(suspendIfUnconfirmed(user, this.#options.recheckMs, nowMs))
+    if (reason !== undefined) return err(suspended(reason))
     this.#options.onUse(sha256)
     const validUntilMs = Math.min(expiresMs, nowMs + (isCurrent ? FRESH_MS : FALLBACK_MS))
     return ok({ principal: this.#principalOf(user, token), validUntilMs })
@@ -84,10 +89,20 @@ export class PersonalTokens implements TokenVerifier {
 
 const SIGN_IN_AGAIN = 'Get a new one with aether login.'
 
+function suspended(reason: string): Problem {
+  return {
+    status: 401,
+    title: 'Suspended - run aether login',
+    kind: 'suspended',
+    detail: `This token is suspended: ${reason}. It works again after aether login.`,
+    next: 'Sign in again: aether login',
+  }
+}
+
 const ENDED: Problem = {
   status: 401,
   title: 'Wrong credentials - run aether login',
-  detail: `The token was revoked, or the identity provider has ended its sign-in. ${SIGN_IN_AGAIN}`,
+  detail: `The token was revoked, or its user was removed. ${SIGN_IN_AGAIN}`,
 }
 
 const UNAVAILABLE: Problem = {

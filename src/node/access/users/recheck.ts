@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ok } from '../../../base/result.ts'
 import type { Log } from '../../../slice/index.ts'
 import { isExpired } from '../token.ts'
-import type { AccountStatus, IdentityProvider } from './identity-provider.ts'
-import { normalGroups } from './user.ts'
+import { type AccountStatus, GROUPS_MISSING, type IdentityProvider } from './identity-provider.ts'
+import { afterCheck, suspendIfUnconfirmed, suspensionOf } from './suspension.ts'
 import type { UserChange, UserRecord, UserStore } from './user-store.ts'
 
 export type RecheckOptions = {
@@ -25,7 +25,8 @@ const RETRY_MS = 3_000
 
 /**
  * Asks the identity provider in the background about every user who has a valid token. It updates
- * their groups, and ends their tokens when they have left. While the provider is down, all stays.
+ * their groups, suspends those whom the provider refuses or has not confirmed for long, and
+ * reinstates those whom it confirms again.
  */
 export class Recheck {
   readonly #options: RecheckOptions
@@ -50,22 +51,39 @@ export class Recheck {
   async #run(): Promise<void> {
     const { intervalMs, log } = this.#options
     const pollMs = Math.min(intervalMs / 2, POLL_INTERVAL_MS_MAX)
-    while (await this.#pause(pollMs)) {
+    // No pause at first: after a long stop the users wait for their confirmation.
+    do {
       await this.#checkAll().catch((cause) => log.error({ err: cause }, 'checking users failed'))
-    }
+    } while (await this.#pause(pollMs))
   }
 
   async #checkAll(): Promise<void> {
     const listed = await this.#options.users.list()
     const due = (listed.ok ? listed.value : []).filter((user) => this.#isDue(user))
+    await this.#askProvider(due)
+    await this.#suspendUnconfirmed(due)
+  }
+
+  async #askProvider(due: readonly UserRecord[]): Promise<void> {
     // The longest wait first, so that a user whose check always fails holds nobody up.
-    for (const user of due.sort((a, b) => a.checkedMs - b.checkedMs)) {
+    for (const user of due.toSorted((a, b) => a.checkedMs - b.checkedMs)) {
       const provider = await this.#options.provider()
       if (this.#closing.signal.aborted) return
       if (!provider.canRecheck(user)) continue
       const status = await this.#check(user.name, provider)
       if (status !== undefined) this.#logFailure(user.name, status)
       if (status?.kind === 'unavailable') return
+    }
+  }
+
+  /** Requests do not depend on this. It is for the audit log, and for nodes of 0.3.0. */
+  async #suspendUnconfirmed(due: readonly UserRecord[]): Promise<void> {
+    const { users, intervalMs } = this.#options
+    const suspend = (user: UserRecord) => suspendIfUnconfirmed(user, intervalMs, Date.now())
+    for (const { name } of due.filter((user) => suspend(user) !== user)) {
+      if (this.#closing.signal.aborted) return
+      const changed = await users.change(name, (user) => ok(user && suspend(user)))
+      if (changed.ok) await this.#audit(changed.value)
     }
   }
 
@@ -92,12 +110,12 @@ export class Recheck {
     return status
   }
 
-  /** Retried, since losing a replaced refresh token would look as if the user had left. */
+  /** Retried, since losing a replaced refresh token would suspend the user. */
   async #store({ name, signedInMs }: UserRecord, status: AccountStatus): Promise<void> {
     do {
       // A sign-in in the meantime has brought newer facts.
       const changed = await this.#options.users.change(name, (user) =>
-        ok(user?.signedInMs === signedInMs ? withStatus(user, status, Date.now()) : user),
+        ok(user?.signedInMs === signedInMs ? afterCheck(user, status, Date.now()) : user),
       )
       if (changed.ok) return this.#audit(changed.value)
     } while (await this.#pause(RETRY_MS))
@@ -110,11 +128,21 @@ export class Recheck {
 
   async #audit({ before, after }: UserChange): Promise<void> {
     if (before === undefined || after === undefined) return
-    const { audit } = this.#options
-    if (after.leftMs !== before.leftMs) {
-      await audit('revoke', `all tokens of user:${after.name}, who has left`)
-    } else if (after.groups.join('\n') !== before.groups.join('\n')) {
-      await audit('change', `groups of user:${after.name} to [${after.groups.join(', ')}]`)
+    const { audit, log } = this.#options
+    const { name: user, groups, warning } = after
+    const reason = suspensionOf(after)
+    if (reason === undefined && before.leftMs !== undefined) {
+      await audit('reinstate', `user:${user}`)
+    }
+    if (reason !== undefined && before.leftMs === undefined) {
+      log.warn({ user, reason }, 'a user is suspended')
+      await audit('suspend', `user:${user} (${reason})`)
+    }
+    if (groups.join('\n') !== before.groups.join('\n')) {
+      await audit('change', `groups of user:${user} to [${groups.join(', ')}]`)
+    }
+    if (warning !== undefined && before.warning === undefined) {
+      log.warn({ user, reason: warning }, GROUPS_MISSING)
     }
   }
 
@@ -127,17 +155,5 @@ export class Recheck {
   }
 }
 
-const PROVIDER_DOWN = 'the identity provider does not answer; users keep their tokens and groups'
-
-function withStatus(user: UserRecord, status: AccountStatus, nowMs: number): UserRecord {
-  const { refreshToken = user.refreshToken } = status
-  const checked = { ...user, refreshToken, isBeingChecked: false }
-  switch (status.kind) {
-    case 'left':
-      return { ...checked, groups: [], tokens: [], refreshToken: undefined, leftMs: nowMs }
-    case 'active':
-      return { ...checked, groups: normalGroups(status.groups), confirmedMs: nowMs }
-    case 'unavailable':
-      return checked
-  }
-}
+const PROVIDER_DOWN =
+  'the identity provider does not answer; users keep their tokens and groups for seven days'

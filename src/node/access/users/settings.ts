@@ -30,11 +30,22 @@ const LdapSection = z.strictObject({
     .string()
     .regex(/^[a-z][a-z0-9-]*$/i, 'must be an attribute such as uid or sAMAccountName')
     .default('uid'),
-  /** An account that stops matching it has left. */
+  /** An account that stops matching it is suspended. */
   userFilter: LdapFilter.default('(objectClass=*)'),
   groupBase: Text.optional(),
   groupFilter: LdapFilter.default('(|(member={dn})(uniqueMember={dn})(memberUid={name}))'),
 })
+
+/** `hd=example.com`. As in a trust rule, `*` in the value stands for any text. */
+const RequiredClaim = z
+  .string()
+  .regex(/^[^=]+=.+$/, 'must be name=value, such as "hd=example.com"')
+  .transform((text) => {
+    const at = text.indexOf('=')
+    return { name: text.slice(0, at).trim(), pattern: text.slice(at + 1).trim() }
+  })
+
+export const DEFAULT_GROUPS_CLAIM = 'groups'
 
 const OidcSection = z.strictObject({
   issuer: z.string().refine(isSecureUrl, 'must be an https URL'),
@@ -43,9 +54,12 @@ const OidcSection = z.strictObject({
   /** By default `openid` and those of the usual ones that the provider announces. */
   scopes: z.array(Text).optional(),
   usernameClaim: Text.default('preferred_username'),
-  groupsClaim: Text.default('groups'),
-  /** Sends `prompt=consent`, without which a provider may ignore `offline_access`. */
-  promptConsent: z._default(boolean(), true),
+  groupsClaim: Text.default(DEFAULT_GROUPS_CLAIM),
+  /** An account needs all of these claims, and one of these groups. */
+  requiredClaims: z.array(RequiredClaim).default([]),
+  requiredGroups: z.array(Text).min(1).optional(),
+  /** Sends `prompt=consent`. By default where a provider may issue no refresh token without it. */
+  promptConsent: z.optional(boolean()),
 })
 
 /** Such a refusal quotes the whole section, where an unknown key may hold a password. */

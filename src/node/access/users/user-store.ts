@@ -15,6 +15,8 @@ import {
 import { err, ok, type Result } from '../../../base/result.ts'
 import { scanAll } from '../scan-all.ts'
 
+const Tokens = z.array(z.strictObject({ ...Token.shape, sha256: z.string() }))
+
 const UserRecord = z.extend(User, {
   format: z.literal(1),
   subject: z.string(),
@@ -24,8 +26,11 @@ const UserRecord = z.extend(User, {
   checkedMs: z.number(),
   /** That node has not stored the answer yet, and no other may ask meanwhile. */
   isBeingChecked: z.optional(z.boolean()),
-  tokens: z.array(z.strictObject({ ...Token.shape, sha256: z.string() })),
+  tokens: Tokens,
 })
+
+/** Nodes of 0.3.0 accept all `tokens`, so those of a suspended user are stored beside them. */
+const StoredUser = z.extend(UserRecord, { suspendedTokens: z.optional(Tokens) })
 
 /** A person with all their tokens, so that one write ends them all. */
 export type UserRecord = Infer<typeof UserRecord>
@@ -97,7 +102,7 @@ export class UserStore {
       if (!decided.ok) return decided
       const change = { before, after: decided.value }
       if (change.after === before) return ok(change)
-      const value = change.after && Buffer.from(JSON.stringify(change.after))
+      const value = change.after && encode(change.after)
       if (value !== undefined && value.length > VALUE_BYTES_MAX) return err(TOO_LARGE)
       const condition = entry.value?.version ?? 'absent'
       const operation: MapOperation =
@@ -123,7 +128,16 @@ export class UserStore {
 const TOO_LARGE = { kind: 'unavailable', reason: 'the user has too many groups to store' } as const
 const DISK_FULL = { kind: 'unavailable', reason: 'the disk is full' } as const
 
+function encode(user: UserRecord): Buffer {
+  const isSuspended = user.leftMs !== undefined
+  const stored = isSuspended ? { ...user, tokens: [], suspendedTokens: user.tokens } : user
+  return Buffer.from(JSON.stringify(stored))
+}
+
 /** Undefined for a record of a later format, whose tokens are then refused. */
 function decode(bytes: Uint8Array): UserRecord | undefined {
-  return UserRecord.safeParse(JSON.parse(Buffer.from(bytes).toString())).data
+  const stored = StoredUser.safeParse(JSON.parse(Buffer.from(bytes).toString())).data
+  if (stored === undefined) return undefined
+  const { suspendedTokens, ...user } = stored
+  return { ...user, tokens: suspendedTokens ?? user.tokens }
 }

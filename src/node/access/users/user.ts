@@ -15,7 +15,7 @@ export type UserRefusal = {
   readonly kind: 'other-account' | 'name-taken' | 'too-many' | 'unknown-token' | 'signed-out'
 }
 
-/** The record after a sign-in that has issued `token`. */
+/** The record after a sign-in that has issued `token`. It ends a suspension. */
 export function afterSignIn(
   user: UserRecord | undefined,
   account: Account,
@@ -26,13 +26,15 @@ export function afterSignIn(
   if (user !== undefined && user.subject !== account.subject) return err({ kind: 'other-account' })
   const valid = user?.tokens.filter((each) => !isExpired(each, nowMs)) ?? []
   const logins = [...valid.filter(({ isLogin }) => isLogin), token].slice(-LOGIN_TOKENS_MAX)
+  // Some providers issue a refresh token only at the first consent. A refused one is of no use.
+  const earlierRefreshToken = user?.leftMs === undefined ? user?.refreshToken : undefined
   return ok({
     format: 1,
     name: account.name,
     subject: account.subject,
     groups: normalGroups(account.groups),
-    // Some providers issue a refresh token only at the first consent.
-    refreshToken: account.refreshToken ?? user?.refreshToken,
+    warning: account.warning,
+    refreshToken: account.refreshToken ?? earlierRefreshToken,
     signedInMs: nowMs,
     confirmedMs: nowMs,
     checkedMs: nowMs,
@@ -66,7 +68,7 @@ export function normalGroups(groups: readonly string[]): string[] {
 
 /** The user as the API shows them, without secrets. `lastUses` are by digest. */
 export function showUser(user: UserRecord, lastUses?: ReadonlyMap<string, number>): User {
-  const { name, groups, signedInMs, confirmedMs, leftMs } = user
+  const { name, groups, signedInMs, confirmedMs, leftMs, suspendedBecause, warning } = user
   const tokens = user.tokens.map((token) => showToken(token, lastUses))
-  return { name, groups, signedInMs, confirmedMs, leftMs, tokens }
+  return { name, groups, signedInMs, confirmedMs, leftMs, suspendedBecause, warning, tokens }
 }

@@ -2,6 +2,7 @@
 import { listRepositories, storesBehind } from '../../../../api-types/repositories.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
+import type { Feature } from '../../../../cluster/index.ts'
 import { waitForFeature } from '../../../../platform/state/wait-for-feature.driver.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { type InlineService, readMethod } from '../../admin/read-method.ts'
@@ -13,8 +14,11 @@ export type AccessRouteParts = {
 }
 
 /** Older nodes would refuse what is created, so that builds fail now and then. */
-export async function requireUpgrade(access: AccessControl): Promise<ApiRefusal | undefined> {
-  if (await waitForFeature(access.isKnownByAll)) return undefined
+export async function requireUpgrade(
+  access: AccessControl,
+  feature: Feature = 'access',
+): Promise<ApiRefusal | undefined> {
+  if (await waitForFeature(() => access.isKnownByAll(feature))) return undefined
   const reason = 'Some nodes have yet to be updated to an Aether that knows this, or are down'
   return unanswered({ kind: 'unavailable', reason }, 'See their versions: aether cluster status')
 }

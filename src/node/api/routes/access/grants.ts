@@ -11,7 +11,9 @@ import { describePermission, PermissionIndex } from '../../../../slice/index.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
 import { isExpired } from '../../../access/token.ts'
+import { warningOn } from '../../../access/trust/strangers.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
+import { suspensionOf } from '../../../access/users/suspension.ts'
 import { userIdOf } from '../../../access/users/user-store.ts'
 import { type ApiRefusal, badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
@@ -118,7 +120,11 @@ async function checkGrant(parts: AccessRouteParts, grant: Grant): Promise<ApiRef
   return checkRepositories(parts, repository === undefined ? [] : [repository])
 }
 
-type Rights = { readonly permissions: readonly ExplainedPermission[]; readonly note?: string }
+type Rights = {
+  readonly permissions: readonly ExplainedPermission[]
+  readonly note?: string
+  readonly warning?: string | undefined
+}
 
 /** The permissions that a request of this subject would get. */
 async function rightsOf(
@@ -141,7 +147,7 @@ async function rightsOf(
       if (!rules.ok) return err(unanswered(rules.error, 'Try again.'))
       const rule = rules.value.find((each) => each.name === name)
       if (rule === undefined) return err(unknown('trust rule', name, rules.value))
-      return ok({ permissions: policy.ofRole(subject, rule) })
+      return ok({ permissions: policy.ofRole(subject, rule), warning: warningOn(rule) })
     }
     case 'user':
       return rightsOfUser(access, name)
@@ -155,7 +161,7 @@ async function rightsOf(
 }
 
 async function rightsOfUser(
-  { users, policy }: AccessControl,
+  { accounts, users, policy }: AccessControl,
   name: string,
 ): Promise<Result<Rights, ApiRefusal>> {
   const user = await users.get(userIdOf(name))
@@ -164,11 +170,10 @@ async function rightsOfUser(
     const note = `${name} has never signed in, so their groups are not known.`
     return ok({ permissions: policy.ofUser({ name, groups: [] }), note })
   }
-  if (user.value.leftMs !== undefined) {
-    return ok({ permissions: [], note: `The identity provider has ended the sign-in of ${name}.` })
-  }
+  const reason = suspensionOf(accounts?.current(user.value) ?? user.value)
+  if (reason !== undefined) return ok({ permissions: [], note: `${name} is suspended: ${reason}.` })
   const note = `The groups of ${name}: ${user.value.groups.join(', ') || 'none'}.`
-  return ok({ permissions: policy.ofUser(user.value), note })
+  return ok({ permissions: policy.ofUser(user.value), note, warning: user.value.warning })
 }
 
 function noteOn({ anonymous }: AccessControl): Pick<Rights, 'note'> {

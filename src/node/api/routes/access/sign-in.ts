@@ -4,12 +4,14 @@ import {
   signInCallback,
   signInMethod,
   signInWithPassword,
+  signOut,
   startSignIn,
 } from '../../../../api-types/users.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import type { Exchange } from '../../../../slice/index.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import type { AccountRefusal, Accounts } from '../../../access/users/accounts.ts'
+import { type ClientAddress, clientAddressOf } from '../../../access/users/client-address.ts'
 import type { ApiRefusal } from '../../api-refusal.ts'
 import { queryOf } from '../../request.ts'
 import { type ApiRequest, type Route, rawRoute, route } from '../../route.ts'
@@ -39,16 +41,28 @@ export function signInRoutes(access: AccessControl): Route[] {
     route(finishSignIn, ({ body, ...request }) =>
       signIn(access, request, (it, address) => it.signInWithCode(body, address)),
     ),
+
+    route(signOut, async ({ body: { token }, audit }) => {
+      if (accounts === undefined) return err(NO_PROVIDER)
+      const revoked = await accounts.revokeByText(token)
+      if (!revoked.ok) return err(refusalOfAccount(revoked.error))
+      if (revoked.value === undefined) return ok({ isRevoked: false })
+      await audit(`personal token ${revoked.value.name}`, { by: `user:${revoked.value.user}` })
+      return ok({ isRevoked: true })
+    }),
   ]
 }
 
 async function signIn(
   access: AccessControl,
   { exchange, audit }: Pick<ApiRequest, 'exchange' | 'audit'>,
-  attempt: (accounts: Accounts, address: string) => Promise<Result<SignedIn, AccountRefusal>>,
+  attempt: (
+    accounts: Accounts,
+    address: ClientAddress,
+  ) => Promise<Result<SignedIn, AccountRefusal>>,
 ): Promise<Result<SignedIn, ApiRefusal>> {
   if (access.accounts === undefined) return err(NO_PROVIDER)
-  const address = exchange.request.socket.remoteAddress ?? ''
+  const address = clientAddressOf(exchange.request)
   const mixed = await requireUpgrade(access)
   if (mixed !== undefined) return err(mixed)
   const signedIn = await attempt(access.accounts, address)

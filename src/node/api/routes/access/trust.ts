@@ -1,13 +1,15 @@
 import { describeRole } from '../../../../api-types/tokens.ts'
 import {
   addTrustRule,
+  exchangeJobToken,
   listTrustRules,
   removeTrustRule,
   type TrustRule,
 } from '../../../../api-types/trust.ts'
 import { err, ok } from '../../../../base/result.ts'
+import { tokenOf } from '../../../access/credential.ts'
 import { isSecureUrl } from '../../../access/secure-url.ts'
-import { isSelective } from '../../../access/trust/claims.ts'
+import { warningOn, whyOpenToStrangers } from '../../../access/trust/strangers.ts'
 import { type ApiRefusal, badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
@@ -17,7 +19,12 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
   return [
     route(listTrustRules, async () => {
       const rules = await access.trust.list()
-      return rules.ok ? ok({ rules: rules.value }) : err(unanswered(rules.error, 'Try again.'))
+      if (!rules.ok) return err(unanswered(rules.error, 'Try again.'))
+      const warnings = rules.value.flatMap((rule) => {
+        const text = warningOn(rule)
+        return text === undefined ? [] : [{ rule: rule.name, text }]
+      })
+      return ok({ rules: rules.value, warnings })
     }),
 
     route(addTrustRule, async ({ body: rule, audit }) => {
@@ -38,6 +45,20 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
       return ok(rule)
     }),
 
+    route(exchangeJobToken, async ({ exchange: { request }, principal, audit }) => {
+      const job = await access.jobTokens.readOwnToken(
+        tokenOf(request.headers.authorization ?? '') ?? '',
+      )
+      if (!job.ok) return err({ problem: job.error })
+      if (job.value === undefined) return err(NOT_OF_ISSUER)
+      const mixed = await requireUpgrade(access, 'job-token-exchange')
+      if (mixed !== undefined) return err(mixed)
+      const issued = await access.exchangedTokens.issue(job.value.rules, Date.now())
+      if (!issued.ok) return err(unanswered(issued.error, 'Try again.'))
+      await audit(`token of an hour for a job of ${principal.name}`)
+      return issued
+    }),
+
     route(removeTrustRule, async ({ params: { name } }) => {
       const ungranted = await access.grants.removeAllOf(`trust:${name}`)
       const removed = ungranted.ok ? await access.trust.remove(name) : ungranted
@@ -52,7 +73,8 @@ const SEE_RULES = 'See the rules: aether trust list'
 
 function checkRule(rule: TrustRule): ApiRefusal | undefined {
   if (rule.keys === undefined && !isSecureUrl(rule.issuer)) return NO_HTTPS
-  return isSelective(rule) ? checkRole(rule) : ANY_JOB
+  const reason = whyOpenToStrangers(rule)
+  return reason === undefined ? checkRole(rule) : badRequest(`This would trust ${reason}.`)
 }
 
 const NO_HTTPS = badRequest(
@@ -60,7 +82,7 @@ const NO_HTTPS = badRequest(
     'Otherwise give them with --keys.',
 )
 
-const ANY_JOB = badRequest(
-  'This would trust every job of the issuer, perhaps of strangers. Name a claim of your own ' +
-    'jobs, such as --claim repository=acme/shop (GitHub) or project_path=acme/shop (GitLab).',
+const NOT_OF_ISSUER = badRequest(
+  'Only the OIDC token that a CI job has from its issuer can be exchanged, and this is none. ' +
+    'A token from an exchange cannot be exchanged again.',
 )

@@ -59,13 +59,14 @@ export function ownRoutes({ accounts, users, lastUse }: AccessControl): Route[] 
 const NOT_PERSONAL = badRequest('Only an administrator makes tokens with the role release.')
 
 /** What administrators do with people. */
-export function userRoutes({ users, grants, lastUse }: AccessControl): Route[] {
+export function userRoutes({ accounts, users, grants, lastUse }: AccessControl): Route[] {
   return [
     route(listUsers, async () => {
       const [listed, times] = await Promise.all([users.list(), lastUse.all()])
       if (!listed.ok) return err(unanswered(listed.error, 'Try again.'))
       const lastUses = times.ok ? times.value : undefined
-      return ok({ users: listed.value.map((user) => showUser(user, lastUses)) })
+      const shown = listed.value.map((user) => showUser(accounts?.current(user) ?? user, lastUses))
+      return ok({ users: shown, warning: accounts?.warning })
     }),
 
     route(removeUser, async ({ params }) => {

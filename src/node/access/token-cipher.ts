@@ -1,20 +1,21 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
-import type { ControlAccess } from '../control-table.ts'
+import type { ControlAccess } from './control-table.ts'
 
-const KEY = 'access/refresh-key'
 const IV_BYTES = 12
 const TAG_BYTES = 16
 
 /**
- * Encrypts the refresh tokens of users with a key from the control state. A backup encrypts that
- * key, but not the map, where the users are. Both methods reject while the key cannot be read.
+ * Encrypts and authenticates tokens with a key from the control state. A backup encrypts that key,
+ * but not the map, where the refresh tokens are. The methods reject while the key cannot be read.
  */
 export class TokenCipher {
   readonly #access: ControlAccess
+  readonly #controlKey: string
   #key: Buffer | undefined
 
-  constructor(access: ControlAccess) {
+  constructor(access: ControlAccess, controlKey: string) {
     this.#access = access
+    this.#controlKey = controlKey
   }
 
   async encrypt(text: string): Promise<string> {
@@ -26,13 +27,14 @@ export class TokenCipher {
   }
 
   /**
-   * Undefined if it was encrypted with another key, as after a restore without one. Makes no key,
-   * since a restore writes the users first and their key later.
+   * Undefined if it was changed, or encrypted with another key. Makes no key, since a restore
+   * writes the users first and their key later.
    */
   async decrypt(stored: string): Promise<string | undefined> {
     const key = await this.#readKey()
-    if (key === undefined) throw new Error('the key of the refresh tokens is missing')
+    if (key === undefined) throw new Error(`the key ${this.#controlKey} is missing`)
     const bytes = Buffer.from(stored, 'base64')
+    if (bytes.length < IV_BYTES + TAG_BYTES) return undefined
     const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(0, IV_BYTES))
     decipher.setAuthTag(bytes.subarray(IV_BYTES, IV_BYTES + TAG_BYTES))
     const start = decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES))
@@ -43,9 +45,14 @@ export class TokenCipher {
     }
   }
 
+  /** False until something has been encrypted. */
+  async hasKey(): Promise<boolean> {
+    return (await this.#readKey()) !== undefined
+  }
+
   async #readKey(): Promise<Buffer | undefined> {
     if (this.#key !== undefined) return this.#key
-    const entry = await this.#access.control.get(KEY)
+    const entry = await this.#access.control.get(this.#controlKey)
     if (!entry.ok) throw new Error(entry.error.reason)
     this.#key = entry.value && Buffer.from(entry.value.value, 'base64')
     return this.#key
@@ -54,12 +61,13 @@ export class TokenCipher {
   /** If several nodes do so at once, all read the key of the first. */
   async #makeKey(): Promise<Buffer> {
     const { control, newRequestId } = this.#access
-    await control.write([{ kind: 'put', key: KEY, value: randomBytes(32).toString('base64') }], {
-      preconditions: [{ key: KEY, revision: 'absent' }],
+    const value = randomBytes(32).toString('base64')
+    await control.write([{ kind: 'put', key: this.#controlKey, value }], {
+      preconditions: [{ key: this.#controlKey, revision: 'absent' }],
       requestId: newRequestId(),
     })
     const key = await this.#readKey()
-    if (key === undefined) throw new Error('the key of the refresh tokens cannot be stored now')
+    if (key === undefined) throw new Error(`the key ${this.#controlKey} cannot be stored now`)
     return key
   }
 }

@@ -1,0 +1,86 @@
+import { hash } from 'node:crypto'
+import * as z from 'zod/mini'
+import type { TrustRule } from '../../../api-types/trust.ts'
+import type { Unavailable } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Problem } from '../../../slice/index.ts'
+import { expiredToken } from '../credential.ts'
+import { reasonOf } from '../secure-url.ts'
+import type { TokenCipher } from '../token-cipher.ts'
+
+/** A verified token of a CI job, with the rules that it matches. There is at least one. */
+export type Job = { readonly rules: readonly TrustRule[]; readonly expiresMs: number }
+
+/** Enough to compile, test and upload in one step. */
+const LIFETIME_MS = 3_600_000
+
+const PREFIX = 'aether_job_'
+
+/** Longer than a token of the cluster, whose random part can begin in the same way. */
+const EXCHANGED_TOKEN = /^aether_job_[\w-]{60,}$/
+
+const Contents = z.strictObject({ rules: z.array(z.string()), expiresMs: z.number() })
+
+export function isExchangedToken(text: string): boolean {
+  return EXCHANGED_TOKEN.test(text)
+}
+
+/**
+ * The tokens that CI jobs get for their own, short-lived ones. None is stored: each contains its
+ * expiry and the digests of its rules, encrypted with a key of the cluster.
+ */
+export class ExchangedTokens {
+  readonly #cipher: TokenCipher
+
+  constructor(cipher: TokenCipher) {
+    this.#cipher = cipher
+  }
+
+  async issue(
+    rules: readonly TrustRule[],
+    nowMs: number,
+  ): Promise<Result<{ readonly token: string; readonly expiresMs: number }, Unavailable>> {
+    const expiresMs = nowMs + LIFETIME_MS
+    try {
+      const contents = JSON.stringify({ rules: rules.map(digestOfRule), expiresMs })
+      const encrypted = Buffer.from(await this.#cipher.encrypt(contents), 'base64')
+      return ok({ token: PREFIX + encrypted.toString('base64url'), expiresMs })
+    } catch (cause) {
+      return err({ kind: 'unavailable', reason: reasonOf(cause) })
+    }
+  }
+
+  /** Undefined for a token that this cluster has not issued. `current` are the rules of now. */
+  async read(
+    token: string,
+    current: readonly TrustRule[],
+    nowMs: number,
+  ): Promise<Result<Job | undefined, Problem>> {
+    let text: string | undefined
+    try {
+      if (await this.#cipher.hasKey()) text = await this.#cipher.decrypt(token.slice(PREFIX.length))
+    } catch (cause) {
+      const detail = `The token cannot be checked now: ${reasonOf(cause)}.`
+      return err({ status: 503, title: 'Unavailable', detail })
+    }
+    const contents = text === undefined ? undefined : Contents.safeParse(JSON.parse(text)).data
+    if (contents === undefined) return ok(undefined)
+    const { expiresMs } = contents
+    if (expiresMs <= nowMs) return err(expiredToken(expiresMs, EXCHANGE_ANOTHER))
+    const rules = current.filter((rule) => contents.rules.includes(digestOfRule(rule)))
+    return rules.length === 0 ? err(RULE_REMOVED) : ok({ rules, expiresMs })
+  }
+}
+
+/** Of the whole rule, so that a new one with the same name gives the token no rights. */
+function digestOfRule(rule: TrustRule): string {
+  return hash('sha256', JSON.stringify(rule), 'base64url').slice(0, 22)
+}
+
+const EXCHANGE_ANOTHER = 'Have the job request a new token from its issuer, and exchange that.'
+
+const RULE_REMOVED: Problem = {
+  status: 401,
+  title: 'No trust rule matches this job',
+  detail: 'The trust rule by which the job got this token has been removed.',
+}

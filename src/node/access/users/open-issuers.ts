@@ -1,0 +1,28 @@
+/** OpenID providers at which anyone in the world can have an account, and use it here. Pure. */
+import type { OidcSettings } from './settings.ts'
+
+export const GOOGLE = /^https:\/\/accounts\.google\.com\/$/
+
+const OPEN_ISSUERS = [
+  { issuer: GOOGLE, example: 'required_claims = ["hd=example.com"]' },
+  { issuer: /^https:\/\/gitlab\.com\/$/, example: 'required_groups = ["your-group"]' },
+  {
+    issuer: /^https:\/\/login\.microsoftonline\.com\/(?:common|organizations|consumers)\//,
+    example: 'required_claims = ["tid=<the id of your tenant>"]',
+  },
+]
+
+/** Every account has these claims with the same value. */
+const COMMON_CLAIMS = ['aud', 'azp', 'email_verified', 'iss']
+
+/** A clause with the remedy if the settings let strangers sign in; otherwise undefined. */
+export function whyOpenToAnyone(settings: OidcSettings): string | undefined {
+  const { issuer, requiredClaims, requiredGroups } = settings
+  const open = OPEN_ISSUERS.find((each) => each.issuer.test(new URL(issuer).href))
+  const isLimited =
+    requiredGroups !== undefined ||
+    requiredClaims.some(({ name, pattern }) => !COMMON_CLAIMS.includes(name) && /\w/.test(pattern))
+  if (open === undefined || isLimited) return undefined
+  const remedy = `add ${open.example} to [sign_in.oidc] in aether.toml`
+  return `nothing keeps strangers with an account at ${issuer} from signing in; ${remedy}`
+}
