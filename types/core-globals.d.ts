@@ -36,7 +36,7 @@ declare module 'node:crypto' {
     getAuthTag(): Uint8Array
   }
   function createCipheriv(algorithm: 'aes-256-gcm', key: Uint8Array, nonce: Uint8Array): Gcm
-  function createHmac(algorithm: 'sha256', key: Uint8Array): Hash
+  function createHmac(algorithm: 'sha1' | 'sha256', key: Uint8Array): Hash
   interface KeyObject {
     readonly asymmetricKeyType?: string
     export(form: { type: 'spki'; format: 'pem' }): string

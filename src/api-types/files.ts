@@ -13,6 +13,8 @@ const BucketSummary = z.object({
   blueprint: z.string(),
   bucket: z.string(),
   createdAt: z.string(),
+  /** By which requests without a key reach its public objects. */
+  publicNames: z.optional(z.array(z.string())),
   ...Usage,
 })
 
@@ -26,8 +28,26 @@ export const BlueprintFiles = z.object({
   quotaBytes: z.optional(z.int()),
 })
 
-const OfBlueprint = z.strictObject({
-  blueprint: z.string().check(z.minLength(1), z.maxLength(128)),
+const Name = z.string().check(z.minLength(1), z.maxLength(128))
+
+const OfBlueprint = z.strictObject({ blueprint: Name })
+
+const Position = z.strictObject({
+  blueprint: Name,
+  bucket: Name,
+  prefix: z.optional(z.string()),
+  /** The key or folder after which the page begins. */
+  after: z.optional(z.string()),
+})
+
+/** A folder has only a name, and the input that lists it. */
+const BrowsedEntry = z.object({
+  name: z.string(),
+  opens: z.optional(Position),
+  sizeBytes: z.optional(z.int()),
+  contentType: z.optional(z.string()),
+  modifiedAt: z.optional(z.string()),
+  isPublic: z.optional(z.boolean()),
 })
 
 export const listBuckets = adminSpec({
@@ -60,6 +80,42 @@ export const getAccessKey = adminSpec({
     accessKeyId: z.string(),
     secretAccessKey: z.string(),
   }),
+})
+
+export const browseBucket = adminSpec({
+  name: 'browse',
+  description: 'List a page of the folders and objects below a prefix',
+  right: 'administer',
+  readOnly: true,
+  input: Position,
+  output: z.object({
+    entries: z.array(BrowsedEntry),
+    breadcrumbs: z.array(z.object({ label: z.string(), opens: Position })),
+    nextPage: z.optional(Position),
+  }),
+})
+
+export const publishBucket = adminSpec({
+  name: 'publish',
+  description:
+    "Let everybody read a bucket's objects with the ACL public-read, under a public name",
+  right: 'administer',
+  audit: { action: 'create', subject: 'public name of the bucket {bucket} of {blueprint}' },
+  input: z.strictObject({
+    blueprint: Name,
+    bucket: Name,
+    name: z.optional(Name).check(z.describe("Unique in the cluster. By default the bucket's own.")),
+  }),
+  output: z.object({ name: z.string(), url: z.string() }),
+})
+
+export const unpublishBucket = adminSpec({
+  name: 'unpublish',
+  description: 'Remove the public names of a bucket',
+  right: 'administer',
+  audit: { action: 'delete', subject: 'public names of the bucket {bucket} of {blueprint}' },
+  input: z.strictObject({ blueprint: Name, bucket: Name }),
+  output: z.object({ names: z.array(z.string()) }),
 })
 
 export const purgeFiles = adminSpec({

@@ -1,9 +1,20 @@
-import { getAccessKey, getFileStats, listBuckets, purgeFiles } from '../api-types/files.ts'
+import {
+  browseBucket,
+  getAccessKey,
+  getFileStats,
+  listBuckets,
+  publishBucket,
+  purgeFiles,
+  unpublishBucket,
+} from '../api-types/files.ts'
 import { err, ok } from '../base/result.ts'
 import { type AdminMethod, defineAdminMethod } from '../slice/index.ts'
+import { browse } from './browse.ts'
 import type { FileService } from './file-service.ts'
 import { REGION } from './operations/buckets.ts'
+import { BUCKET_NAME_RULE, isBucketName } from './protocol/request.ts'
 import { type Refusal, refuse } from './refusal.ts'
+import type { OwnedBucket, PublicName } from './store/public-names.ts'
 import { chargedBytes } from './store/quota.ts'
 import { addUsage, type BucketUsage, NO_USAGE, readUsage } from './store/usage.ts'
 
@@ -21,11 +32,17 @@ const STOPPED = refuse('ServiceUnavailable', 'The purge was stopped. Run it agai
 export function adminMethods(current: () => Administered | undefined): AdminMethod[] {
   return [
     defineAdminMethod(listBuckets, async () => {
-      const all = await usageByBlueprint(current()?.service)
+      const service = current()?.service
+      if (service === undefined) return STARTING
+      const all = await usageByBlueprint(service)
       if (!all.ok) return all
+      const published = await service.publicNames.list()
+      if (!published.ok) return unavailable(published.error)
       const buckets = [...all.value].flatMap(([blueprint, own]) =>
         own.map(({ name, createdMs, ...usage }) => {
-          return { blueprint, bucket: name, createdAt: new Date(createdMs).toISOString(), ...usage }
+          const createdAt = new Date(createdMs).toISOString()
+          const publicNames = namesOf(published.value, { blueprint, bucket: name })
+          return { blueprint, bucket: name, createdAt, publicNames, ...usage }
         }),
       )
       return ok({ buckets })
@@ -60,6 +77,47 @@ export function adminMethods(current: () => Administered | undefined): AdminMeth
       return unknown(blueprint, withKeys)
     }),
 
+    defineAdminMethod(browseBucket, async (position) => {
+      const service = current()?.service
+      if (service === undefined) return STARTING
+      const found = await requireBucket(service, position)
+      if (!found.ok) return found
+      const page = await browse(service.storeOf(position.blueprint), position)
+      if (page.ok) return page
+      const { kind, detail } = page.error
+      return kind === 'KeyTooLongError' ? err({ kind: 'invalid', detail }) : unavailable(page.error)
+    }),
+
+    defineAdminMethod(publishBucket, async ({ blueprint, bucket, name = bucket }) => {
+      const administered = current()
+      if (administered === undefined) return STARTING
+      const { service, endpoint } = administered
+      if (service.secretOf(blueprint) === undefined) return unknown(blueprint, service.served())
+      const found = await requireBucket(service, { blueprint, bucket })
+      if (!found.ok) return found
+      if (!isBucketName(name)) return err({ kind: 'invalid', detail: BUCKET_NAME_RULE })
+      const added = await service.publicNames.add({ name, blueprint, bucket })
+      if (added.ok) return ok({ name, url: `${endpoint()}/${name}/` })
+      if (added.error.kind !== 'BucketAlreadyExists') return unavailable(added.error)
+      const next = `Choose another: aether files publish ${blueprint} ${bucket} --as NAME`
+      return err({ kind: 'conflict', detail: added.error.detail, next })
+    }),
+
+    defineAdminMethod(unpublishBucket, async (owned) => {
+      const service = current()?.service
+      if (service === undefined) return STARTING
+      const found = await requireBucket(service, owned)
+      if (!found.ok) return found
+      const published = await service.publicNames.list()
+      if (!published.ok) return unavailable(published.error)
+      const names = namesOf(published.value, owned)
+      for (const name of names) {
+        const removed = await service.publicNames.remove(name)
+        if (!removed.ok) return unavailable(removed.error)
+      }
+      return ok({ names })
+    }),
+
     defineAdminMethod(purgeFiles, async ({ blueprint }, { signal }) => {
       const service = current()?.service
       if (service === undefined) return STARTING
@@ -84,6 +142,22 @@ async function usageByBlueprint(service: FileService | undefined) {
     all.set(blueprint, buckets.value)
   }
   return ok(all)
+}
+
+async function requireBucket(service: FileService, { blueprint, bucket }: OwnedBucket) {
+  const blueprints = await service.blueprints()
+  if (!blueprints.ok) return unavailable(blueprints.error)
+  if (!blueprints.value.includes(blueprint)) return unknown(blueprint, blueprints.value)
+  const found = await service.storeOf(blueprint).buckets.get(bucket)
+  if (found.ok) return found
+  if (found.error.kind !== 'NoSuchBucket') return unavailable(found.error)
+  const detail = `${blueprint} has no bucket '${bucket}'.`
+  return err({ kind: 'not-found', detail, next: 'See its buckets: aether files list' })
+}
+
+function namesOf(published: readonly PublicName[], { blueprint, bucket }: OwnedBucket): string[] {
+  const own = published.filter((each) => each.blueprint === blueprint && each.bucket === bucket)
+  return own.map(({ name }) => name)
 }
 
 function unknown(blueprint: string, known: Iterable<string>) {

@@ -1,26 +1,34 @@
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Download, Reply } from './operations/call.ts'
+import type { Download, Reply, ReplyHeaders } from './operations/call.ts'
 import type { RequestHead } from './protocol/request.ts'
 import { formatXml } from './protocol/xml.ts'
 import type { ErrorCode, Outcome, Refusal } from './refusal.ts'
 
 const REPLY_STATUS: Readonly<Record<Reply['kind'], number>> = {
   ok: 200,
+  created: 201,
   'no-content': 204,
   partial: 206,
+  'see-other': 303,
   'not-modified': 304,
 }
+
+const BODILESS: readonly Reply['kind'][] = ['no-content', 'not-modified']
 
 /** All others are 400. */
 const ERROR_STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   AccessDenied: 403,
+  AccessForbidden: 403,
   InvalidAccessKeyId: 403,
   QuotaExceeded: 403,
   RequestTimeTooSkewed: 403,
   SignatureDoesNotMatch: 403,
   NoSuchBucket: 404,
+  NoSuchCORSConfiguration: 404,
   NoSuchKey: 404,
+  NoSuchLifecycleConfiguration: 404,
+  NoSuchTagSet: 404,
   NoSuchUpload: 404,
   BucketNotEmpty: 409,
   MissingContentLength: 411,
@@ -45,6 +53,7 @@ export class Exchange {
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
   #awaitsContinue: boolean
+  #furtherHeaders: ReplyHeaders | undefined
 
   constructor(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean) {
     this.#request = request
@@ -77,12 +86,16 @@ export class Exchange {
     }
   }
 
-  /** Resolves with the refusal that the client got, or that ended its download. */
-  async send(outcome: Outcome<Reply>): Promise<Refusal | undefined> {
+  /**
+   * Resolves with the refusal that the client got, or that ended its download. `further` headers go
+   * with a refusal too.
+   */
+  async send(outcome: Outcome<Reply>, further?: ReplyHeaders): Promise<Refusal | undefined> {
+    this.#furtherHeaders = further
     if (!outcome.ok) return this.refuse(outcome.error)
     const { kind, headers, body } = outcome.value
     if (typeof body === 'function') return this.#download(outcome.value, body)
-    const hasLength = kind === 'ok' && headers?.['content-length'] === undefined
+    const hasLength = !BODILESS.includes(kind) && headers?.['content-length'] === undefined
     const length = hasLength && { 'content-length': `${body?.length ?? 0}` }
     this.#writeHead(REPLY_STATUS[kind], { ...headers, ...length })
     this.#response.end(body)
@@ -151,7 +164,11 @@ export class Exchange {
 
   #writeHead(status: number, headers: Reply['headers']): void {
     const request = this.#request
-    this.#response.writeHead(status, { 'x-amz-request-id': this.id, ...headers })
+    this.#response.writeHead(status, {
+      'x-amz-request-id': this.id,
+      ...this.#furtherHeaders,
+      ...headers,
+    })
     if (request.readableEnded) return
     request.resume()
     if (request.complete) return

@@ -5,6 +5,7 @@ import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
 import type { BoundListener, Log, Metrics, NodeTls } from 'aether/slice'
 import { Exchange } from './exchange.http.ts'
 import type { FileService } from './file-service.ts'
+import { withForm } from './form.http.ts'
 
 /** The first byte of a TLS handshake. No HTTP request begins with it. */
 const HANDSHAKE_RECORD = 0x16
@@ -21,6 +22,9 @@ const KEEP_ALIVE_MS = 75_000
 /** For the requests that are under way when the service stops. */
 const CLOSE_MS = 5_000
 
+/** Clients choose the names, so the log takes only this many. */
+const UNKNOWN_HEADERS_MAX = 100
+
 /** Serves S3 over HTTP, and on the same port over TLS if the node has a certificate. */
 export class S3Server {
   readonly #service: FileService
@@ -31,6 +35,7 @@ export class S3Server {
   readonly #listeners: net.Server[] = []
   readonly #sockets = new Set<net.Socket>()
   readonly #answering = new Set<Promise<void>>()
+  readonly #unknownHeaders = new Set<string>()
   #certificate: string | undefined
   #secureContext: SecureContext | undefined
 
@@ -101,10 +106,24 @@ export class S3Server {
     void answering.then(() => this.#answering.delete(answering))
   }
 
+  #logUnknown(header: string, operation: string): void {
+    const logged = this.#unknownHeaders
+    if (logged.has(header) || logged.size >= UNKNOWN_HEADERS_MAX) return
+    logged.add(header)
+    this.#log.warn({ header, operation }, 'a client sends an unknown header, which has no effect')
+  }
+
   async #answer(exchange: Exchange): Promise<void> {
     try {
-      const { operation, outcome } = await this.#service.answer(exchange.head, exchange.body())
-      const refusal = await exchange.send(outcome)
+      const { head } = exchange
+      const pieces = exchange.body()
+      const contentType = head.headers.get('content-type') ?? ''
+      const { operation, outcome, corsHeaders, unknownHeaders } = await this.#service.answer(head, {
+        pieces,
+        withForm: (use) => withForm(contentType, pieces, use),
+      })
+      for (const header of unknownHeaders ?? []) this.#logUnknown(header, operation)
+      const refusal = await exchange.send(outcome, corsHeaders)
       this.#count({ operation, result: refusal?.kind ?? 'ok' })
       if (refusal?.kind !== 'InternalError') return
       this.#log.error({ requestId: exchange.id, operation }, refusal.detail)

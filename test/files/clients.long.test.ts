@@ -77,20 +77,27 @@ const SERVERS = {
 }
 
 describe.each(hasGarage ? ['aether', 'garage'] : ['aether'])('against %s', (name) => {
-  test.skipIf(!isInstalled('aws', '--version'))('aws s3 sync goes up and down', async () => {
-    const server = SERVERS[name]()
-    const { cwd, succeed } = shellFor(server)
-    await succeed('aws s3 mb s3://synced')
-    await Promise.all([succeed('aws s3 sync tree s3://synced'), server.killDuring('synced')])
-    expect(await succeed('aws s3 sync tree s3://synced')).toBe('')
-    await succeed('aws s3 mv s3://synced/large.bin s3://synced/moved.bin')
-    await succeed('aws s3 sync s3://synced back')
-    for (const [file, size] of Object.entries(FILES)) {
-      const read = readFileSync(join(cwd, 'back', file.replace('large', 'moved')))
-      expect(md5(read), file).toBe(md5(bytesOf(file, size)))
-    }
-    await succeed('aws s3 rb --force s3://synced')
-  })
+  test.skipIf(!isInstalled('aws-current', '--version'))(
+    'aws s3 sync goes up and down',
+    async () => {
+      const server = SERVERS[name]()
+      const { cwd, succeed } = shellFor(server)
+      await succeed('aws-current s3 mb s3://synced')
+      await Promise.all([
+        succeed('aws-current s3 sync tree s3://synced'),
+        server.killDuring('synced'),
+      ])
+      expect(await succeed('aws-current s3 sync tree s3://synced')).toBe('')
+      await succeed('aws-current s3 mv s3://synced/large.bin s3://synced/moved.bin')
+      await succeed('aws-current s3 sync s3://synced/many s3://synced/copied')
+      await succeed('aws-current s3 sync s3://synced back')
+      for (const [file, size] of Object.entries(FILES)) {
+        const read = readFileSync(join(cwd, 'back', file.replace('large', 'moved')))
+        expect(md5(read), file).toBe(md5(bytesOf(file, size)))
+      }
+      await succeed('aws-current s3 rb --force s3://synced')
+    },
+  )
 
   test.skipIf(!isInstalled('rclone', 'version'))('rclone check finds no difference', async () => {
     const server = SERVERS[name]()

@@ -3,8 +3,9 @@ import { Readable } from 'node:stream'
 import { GetObjectCommand, PutObjectCommand, type S3 } from '@aws-sdk/client-s3'
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
-import { bytesOf, download, MIB, md5, outcomeOf } from './client.ts'
+import { bytesOf, download, MIB, md5, outcomeOf, uploadParts } from './client.ts'
 import { FilesFixture } from './fixture.ts'
+import { Signer } from './signer.ts'
 
 let files: FilesFixture
 let s3: S3
@@ -141,21 +142,97 @@ test.each(['CRC32', 'CRC32C', 'CRC64NVME', 'SHA1', 'SHA256'])('checks %s', async
 test('answers 501 to what it does not implement, and leaves the object alone', async () => {
   await s3.putObject({ Bucket, Key, Body: 'kept' })
   const calls = [
-    s3.putObjectTagging({ Bucket, Key, Tagging: { TagSet: [] } }),
-    s3.deleteObjectTagging({ Bucket, Key }),
-    s3.putObjectAcl({ Bucket, Key, ACL: 'private' }),
-    s3.putObject({ Bucket, Key, ACL: 'public-read' }),
+    s3.putObjectLegalHold({ Bucket, Key, LegalHold: { Status: 'ON' } }),
+    s3.putObjectAcl({ Bucket, Key, GrantRead: 'id=other' }),
+    s3.putObject({ Bucket, Key, ACL: 'public-read-write' }),
+    s3.putObject({ Bucket, Key, ExpectedBucketOwner: 'other' }),
+    s3.putObject({ Bucket, Key, ObjectLockMode: 'COMPLIANCE' }),
+    s3.putObject({ Bucket, Key, WebsiteRedirectLocation: '/other' }),
+    s3.putObject({ Bucket, Key, StorageClass: 'GLACIER' }),
+    s3.deleteObject({ Bucket, Key, IfMatchSize: 1 }),
+    s3.putBucketAcl({ Bucket, ACL: 'public-read' }),
     s3.putObject({ Bucket, Key, ServerSideEncryption: 'AES256' }),
-    s3.putObject({ Bucket, Key, Tagging: 'a=b' }),
     s3.putObject({ Bucket, Key, WriteOffsetBytes: 4 }),
     s3.renameObject({ Bucket, Key, RenameSource: 'other' }),
     s3.deleteObject({ Bucket, Key, VersionId: 'older' }),
     s3.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }),
     s3.getBucketPolicy({ Bucket }),
-    s3.deleteBucketCors({ Bucket }),
+    s3.deleteBucketWebsite({ Bucket }),
   ]
   expect(await Promise.all(calls.map(outcomeOf))).toEqual(calls.map(() => '501 NotImplemented'))
   expect(`${await download(s3, Bucket, Key)}`).toBe('kept')
+})
+
+test('passes a header that it does not know, and logs its name once', async () => {
+  const signer = new Signer(files.endpoint, files.credentials())
+  const put = (headers) => signer.send('PUT', `/${Bucket}/${Key}`, headers, 'new')
+  expect(await put({ 'x-amz-of-next-year': '1' })).toBe('200')
+  expect(await put({ 'x-amz-of-next-year': '2' })).toBe('200')
+  expect(files.logged.splice(0)).toMatchObject([{ header: 'x-amz-of-next-year' }])
+  // As version 2 of the AWS CLI copies.
+  const copy = {
+    'x-amz-copy-source': `${Bucket}/${Key}`,
+    'x-amz-object-annotation-directive': 'EXCLUDE',
+  }
+  expect(await signer.send('PUT', `/${Bucket}/copy`, copy)).toBe('200')
+})
+
+test.each([
+  'if-older',
+  'write-offset',
+  'rename-to',
+  'checksum-blake3',
+  'grant-list',
+  'new-owner',
+  'client-encryption',
+  'object-lock-forever',
+  'version-label',
+])('refuses the unknown header x-amz-%s, which could change the result', async (name) => {
+  const signer = new Signer(files.endpoint, files.credentials())
+  const headers = { [`x-amz-${name}`]: '1' }
+  expect(await signer.send('PUT', `/${Bucket}/${Key}`, headers, 'new')).toBe('501 NotImplemented')
+})
+
+test('keeps the tags of an object, which a copy takes over or replaces', async () => {
+  const tagsOf = async (key) => (await s3.getObjectTagging({ Bucket, Key: key })).TagSet
+  const { ETag } = await s3.putObject({ Bucket, Key, Body: 'a', Tagging: 'b=%E2%82%AC&a' })
+  const tags = [
+    { Key: 'a', Value: '' },
+    { Key: 'b', Value: '€' },
+  ]
+  const CopySource = `${Bucket}/${Key}`
+  await s3.copyObject({ Bucket, Key: 'same', CopySource })
+  await s3.copyObject({ Bucket, Key: 'none', CopySource, TaggingDirective: 'REPLACE' })
+  await s3.completeMultipartUpload(await uploadParts(s3, Bucket, 'parts', ['a'], { Tagging: 'a' }))
+  const all = await Promise.all([Key, 'same', 'none', 'parts'].map(tagsOf))
+  expect(all).toEqual([tags, tags, [], tags.slice(0, 1)])
+
+  await s3.putObjectTagging({ Bucket, Key, Tagging: { TagSet: tags.slice(1) } })
+  expect(await s3.headObject({ Bucket, Key })).toMatchObject({ ETag, TagCount: 1 })
+  const twice = s3.putObjectTagging({ Bucket, Key, Tagging: { TagSet: [...tags, ...tags] } })
+  expect(await outcomeOf(twice)).toBe('400 InvalidTag')
+  await s3.deleteObjectTagging({ Bucket, Key })
+  expect(await tagsOf(Key)).toEqual([])
+  expect(await outcomeOf(s3.deleteObjectTagging({ Bucket, Key: 'no' }))).toBe('404 NoSuchKey')
+})
+
+test('gives the attributes of an object, with a page of its parts', async () => {
+  const bodies = [bytesOf('first', 5 * MIB), 'end']
+  const upload = await uploadParts(s3, Bucket, Key, bodies, { ChecksumAlgorithm: 'SHA256' })
+  const { ETag, ChecksumSHA256 } = await s3.completeMultipartUpload(upload)
+  const ObjectAttributes = ['ETag', 'Checksum', 'ObjectParts', 'ObjectSize']
+  const asked = { Bucket, Key, ObjectAttributes, PartNumberMarker: '1' }
+  const { ChecksumSHA256: ofLast } = upload.MultipartUpload.Parts[1]
+  expect(await s3.getObjectAttributes(asked)).toMatchObject({
+    ETag: JSON.parse(ETag),
+    ObjectSize: 5 * MIB + 3,
+    Checksum: { ChecksumSHA256: ChecksumSHA256.replace('-2', ''), ChecksumType: 'COMPOSITE' },
+    ObjectParts: {
+      TotalPartsCount: 2,
+      IsTruncated: false,
+      Parts: [{ PartNumber: 2, Size: 3, ChecksumSHA256: ofLast }],
+    },
+  })
 })
 
 test('refuses requests without a valid signature', async () => {

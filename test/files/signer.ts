@@ -40,6 +40,20 @@ export class Signer {
     return { ...headers, authorization: `AWS4-HMAC-SHA256 ${fields.join(', ')}` }
   }
 
+  /** The fields of a form that is valid for a minute, with a condition for each of `given`. */
+  form(given: Record<string, string>, conditions = [], expiresMs = Date.now() + 60_000) {
+    const fields = {
+      ...given,
+      'X-Amz-Algorithm': 'AWS4-HMAC-SHA256',
+      'X-Amz-Credential': `${this.#accessKeyId}/${this.#scope}`,
+      'X-Amz-Date': this.#time,
+    }
+    const exact = Object.entries(fields).map(([name, value]) => ({ [name]: value }))
+    const document = { expiration: new Date(expiresMs), conditions: [...exact, ...conditions] }
+    const Policy = Buffer.from(JSON.stringify(document)).toString('base64')
+    return { ...fields, Policy, 'X-Amz-Signature': hmac(this.#key, Policy).toString('hex') }
+  }
+
   /** A request whose body the caller writes. */
   begin(method: string, target: string, headers = {}, agent?: Agent) {
     const options = { method, path: target, headers: this.headers(method, target, headers), agent }

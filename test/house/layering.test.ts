@@ -121,7 +121,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
       'messaging',
     ],
   },
-  busboy: { in: ['maven'], doesIo: true },
+  busboy: { in: ['base', 'maven', 'files'], doesIo: true },
   commander: { in: ['cli'], doesIo: true },
   esbuild: { in: ['cli'], doesIo: true },
   got: { in: ['node', 'cli'], doesIo: true },

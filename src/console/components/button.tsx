@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { Icon, type IconName } from './icon.tsx'
 
 export type ButtonProps = {
-  readonly kind?: 'plain' | 'primary' | 'danger' | 'quiet' | undefined
+  readonly kind?: 'plain' | 'primary' | 'danger' | 'quiet' | 'link' | undefined
   readonly icon?: IconName | undefined
   /** For screen readers, where the text alone is missing or says too little. */
   readonly label?: string | undefined

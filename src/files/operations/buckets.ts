@@ -1,4 +1,5 @@
 import { ok } from '../../base/result.ts'
+import { isPublicByHeader, requirePrivateBucket } from '../protocol/acl.ts'
 import { INVALID_BUCKET_NAME, isBucketName, readCount } from '../protocol/request.ts'
 import { textOf } from '../protocol/xml.ts'
 import { notImplemented, refuse } from '../refusal.ts'
@@ -34,6 +35,8 @@ export const listBuckets: Operation = async (call) => {
 export const createBucket: Operation = async (call) => {
   const { bucket } = call.request
   if (!isBucketName(bucket)) return INVALID_BUCKET_NAME
+  const isPrivate = requirePrivateBucket(isPublicByHeader(call.request.headers))
+  if (!isPrivate.ok) return isPrivate
   const configuration = await readXml(call, 'CreateBucketConfiguration')
   if (!configuration.ok) return configuration
   const other = configuration.value?.children.find(({ name, children }) => {

@@ -27,7 +27,7 @@ export type Receiver = {
 export type Download = (receiver: Receiver) => Promise<Outcome>
 
 export type Reply = {
-  readonly kind: 'ok' | 'no-content' | 'partial' | 'not-modified'
+  readonly kind: 'ok' | 'created' | 'no-content' | 'partial' | 'see-other' | 'not-modified'
   readonly headers?: ReplyHeaders
   readonly body?: Uint8Array | Download
 }

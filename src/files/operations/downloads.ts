@@ -5,24 +5,13 @@ import { checkRead, httpDate, PRECONDITION_FAILED, rangeOf } from '../protocol/c
 import { overridesOf } from '../protocol/metadata.ts'
 import { type Request, readCount } from '../protocol/request.ts'
 import { type Outcome, refuse } from '../refusal.ts'
+import type { BlueprintStore } from '../store/blueprint-store.ts'
 import { type OpenObject, readObject, withGrace } from '../store/object-reader.ts'
-import {
-  type Call,
-  type Download,
-  type Operation,
-  type Receiver,
-  type Reply,
-  type ReplyHeaders,
-  xmlReply,
-} from './call.ts'
+import type { Download, Operation, Receiver, Reply, ReplyHeaders } from './call.ts'
 
-export const getObject: Operation = async (call) => {
-  const object = await call.store.objects.open(call.request)
-  if (!object.ok) return object
-  const head = headOf(call.request, object.value)
-  if (!head.ok) return head
-  const { range, ...reply } = head.value
-  return ok(range === undefined ? reply : { ...reply, body: bodyOf(call, object.value, range) })
+export const getObject: Operation = async ({ request, store }) => {
+  const object = await store.objects.open(request)
+  return object.ok ? downloadReply(request, store, object.value) : object
 }
 
 export const headObject: Operation = async ({ request, store }) => {
@@ -34,10 +23,17 @@ export const headObject: Operation = async ({ request, store }) => {
   return record.ok ? headOf(request, { record: record.value }) : record
 }
 
-/** No object has tags. The AWS CLI asks for them before it copies a large one. */
-export const getObjectTagging: Operation = async ({ request, store }) => {
-  const record = await store.objects.head(request)
-  return record.ok ? xmlReply('Tagging', { TagSet: '' }) : record
+/** The answer to a GET or HEAD of an object that was found. */
+export function downloadReply(
+  request: Request,
+  store: BlueprintStore,
+  object: OpenObject,
+): Outcome<Reply> {
+  const head = headOf(request, object)
+  if (!head.ok) return head
+  const { range, ...reply } = head.value
+  if (range === undefined || request.method === 'HEAD') return ok(reply)
+  return ok({ ...reply, body: bodyOf(store, object, range) })
 }
 
 export function checksumHeaders(checksum: Checksum | undefined): ReplyHeaders {
@@ -69,6 +65,7 @@ function headOf(request: Request, object: OpenObject): Outcome<Reply & { range?:
     ...overrides.value,
     ...validators,
     ...(hasChecksum && checksumHeaders(record.checksum)),
+    ...(record.tags && { 'x-amz-tagging-count': `${record.tags.length}` }),
     ...(hasPart && content.kind === 'parts' && { 'x-amz-mp-parts-count': `${content.count}` }),
     ...(isPartial && {
       'content-range': `bytes ${range.start}-${range.end - 1}/${record.sizeBytes}`,
@@ -96,7 +93,11 @@ function rangeOfPart(request: Request, { record, layout }: OpenObject): Outcome<
   return ok({ start, end: start + sizeBytes })
 }
 
-function bodyOf({ store }: Call, object: OpenObject, range: ByteRange): Uint8Array | Download {
+function bodyOf(
+  store: BlueprintStore,
+  object: OpenObject,
+  range: ByteRange,
+): Uint8Array | Download {
   if (object.bytes !== undefined) return object.bytes.subarray(range.start, range.end)
   const stream = async (receiver: Receiver) => {
     for await (const piece of readObject(store.partition, object, range)) {

@@ -1,7 +1,6 @@
 import { ok } from '../../base/result.ts'
 import { ALGORITHMS, type ChecksumMethod, checksumHeader, isCrc } from '../protocol/checksum.ts'
 import { copyRangeOf } from '../protocol/conditions.ts'
-import { metadataOf } from '../protocol/metadata.ts'
 import { type Headers, type Request, readCount } from '../protocol/request.ts'
 import { malformedXml } from '../protocol/xml.ts'
 import { NO_SUCH_UPLOAD, notImplemented, type Outcome, refuse } from '../refusal.ts'
@@ -18,17 +17,23 @@ import {
   xmlReply,
 } from './call.ts'
 import { PAGE_SIZE_MAX } from './listings.ts'
-import { BODY_BYTES_MAX, checkCopySource, copySourceOf, preconditionOf } from './objects.ts'
+import {
+  BODY_BYTES_MAX,
+  checkCopySource,
+  copySourceOf,
+  descriptionOf,
+  preconditionOf,
+} from './objects.ts'
 
 /** As in S3. */
 const PARTS_MAX = 10_000
 
 export const createMultipartUpload: Operation = async ({ request, store }) => {
-  const metadata = metadataOf(request.headers)
-  if (!metadata.ok) return metadata
+  const description = descriptionOf(request.headers)
+  if (!description.ok) return description
   const method = checksumMethodOf(request.headers)
   if (!method.ok) return method
-  const id = await store.uploads.create(request, metadata.value, method.value)
+  const id = await store.uploads.create(request, description.value, method.value)
   if (!id.ok) return id
   const fields = { Bucket: request.bucket, Key: request.key, UploadId: id.value }
   const headers = method.value && {

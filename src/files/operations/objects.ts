@@ -1,4 +1,5 @@
 import { ok } from '../../base/result.ts'
+import { isPublicByHeader } from '../protocol/acl.ts'
 import { checkRead, checkWrite, matches, PRECONDITION_FAILED } from '../protocol/conditions.ts'
 import { metadataOf } from '../protocol/metadata.ts'
 import {
@@ -8,10 +9,11 @@ import {
   parseName,
   splitOnce,
 } from '../protocol/request.ts'
+import { tagsOfHeader } from '../protocol/tags.ts'
 import { childrenOf, malformedXml, textOf, type XmlElement } from '../protocol/xml.ts'
 import { notImplemented, type Outcome, refuse } from '../refusal.ts'
 import type { Precondition } from '../store/objects.ts'
-import type { ObjectName, ObjectRecord } from '../store/records.ts'
+import type { Description, ObjectName, ObjectRecord } from '../store/records.ts'
 import {
   type Call,
   checksumField,
@@ -31,26 +33,41 @@ const DELETES_MAX = 1_000
 
 export const putObject: Operation = async (call) => {
   const { request, store } = call
-  const metadata = metadataOf(request.headers)
-  if (!metadata.ok) return metadata
+  const description = descriptionOf(request.headers)
+  if (!description.ok) return description
   const payload = call.payload({ bytesMax: BODY_BYTES_MAX, needsSize: true })
   if (!payload.ok) return payload
-  const options = { metadata: metadata.value, precondition: preconditionOf(call) }
+  const options = { ...description.value, precondition: preconditionOf(call) }
   const stored = await store.objects.put(request, payload.value, options)
-  if (!stored.ok) return stored
-  const { etag, checksum } = stored.value
-  return ok({ kind: 'ok', headers: { etag: `"${etag}"`, ...checksumHeaders(checksum) } })
+  return stored.ok ? ok({ kind: 'ok', headers: storedHeaders(stored.value) }) : stored
 }
 
-/** The copy keeps the ETag and the checksum of its source, since no byte is read. */
+/** What the headers of an upload say of its object. */
+export function descriptionOf(headers: Headers): Outcome<Description> {
+  const metadata = metadataOf(headers)
+  if (!metadata.ok) return metadata
+  const tags = tagsOfHeader(headers)
+  if (!tags.ok) return tags
+  const isPublic = isPublicByHeader(headers)
+  if (!isPublic.ok) return isPublic
+  return ok({ metadata: metadata.value, tags: tags.value, isPublic: isPublic.value || undefined })
+}
+
+/** The headers of the answer to an upload. */
+export function storedHeaders({ etag, checksum }: ObjectRecord) {
+  return { etag: `"${etag}"`, ...checksumHeaders(checksum) }
+}
+
+/** The copy keeps the ETag and the checksum of its source, since no byte is read, but not its ACL. */
 export const copyObject: Operation = async (call) => {
   const { request, store } = call
   const { headers } = request
   const from = copySourceOf(headers)
   if (!from.ok) return from
   const directive = headers.get('x-amz-metadata-directive') ?? 'COPY'
-  if (directive !== 'COPY' && directive !== 'REPLACE') {
-    return refuse('InvalidArgument', 'x-amz-metadata-directive must be COPY or REPLACE.')
+  const tagDirective = headers.get('x-amz-tagging-directive') ?? 'COPY'
+  if ([directive, tagDirective].some((each) => each !== 'COPY' && each !== 'REPLACE')) {
+    return refuse('InvalidArgument', 'The directives for metadata and tags are COPY or REPLACE.')
   }
   const isSame = from.value.bucket === request.bucket && from.value.key === request.key
   if (isSame && directive === 'COPY') {
@@ -58,8 +75,8 @@ export const copyObject: Operation = async (call) => {
       'An object can be copied onto itself only with x-amz-metadata-directive: REPLACE.'
     return refuse('InvalidRequest', detail)
   }
-  const metadata = metadataOf(headers)
-  if (!metadata.ok) return metadata
+  const given = descriptionOf(headers)
+  if (!given.ok) return given
   const algorithm = headers.get('x-amz-checksum-algorithm')?.toUpperCase()
   const derive = (source: ObjectRecord) => {
     const allowed = checkCopySource(headers, source)
@@ -67,7 +84,11 @@ export const copyObject: Operation = async (call) => {
     if (algorithm !== undefined && algorithm !== source.checksum?.algorithm) {
       return notImplemented('another checksum for a copy than that of its source')
     }
-    return ok(directive === 'COPY' ? source : { ...source, metadata: metadata.value })
+    return ok({
+      metadata: directive === 'COPY' ? source.metadata : given.value.metadata,
+      tags: tagDirective === 'COPY' ? source.tags : given.value.tags,
+      isPublic: given.value.isPublic,
+    })
   }
   const precondition = preconditionOf(call)
   const copied = await store.objects.copy(from.value, request, { derive, precondition })

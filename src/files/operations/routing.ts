@@ -1,39 +1,41 @@
 /**
- * Which operation a request asks for. Every parameter and every `x-amz-` header has to be one that
- * the operation honours: a `PUT ?tagging` that was taken for an upload would destroy the object.
+ * Which operation a request asks for. Every parameter has to be one that the operation honours: a
+ * `PUT ?retention` that was taken for an upload would destroy the object.
  */
 import { ok } from '../../base/result.ts'
-import { ALGORITHMS, checksumHeader } from '../protocol/checksum.ts'
-import { OVERRIDES, USER_METADATA_PREFIX } from '../protocol/metadata.ts'
-import { headerValueOf, type Request } from '../protocol/request.ts'
-import { SIGNATURE_PARAMETERS } from '../protocol/signature.ts'
-import { notImplemented, type Outcome, refuse } from '../refusal.ts'
+import { OVERRIDES } from '../protocol/metadata.ts'
+import type { Request } from '../protocol/request.ts'
+import { notImplemented, type Outcome } from '../refusal.ts'
+import * as acls from './acls.ts'
+import { checkHeaders, type HeaderRules, withQueryHeaders } from './amz-headers.ts'
+import { getObjectAttributes } from './attributes.ts'
+import { bucketCors, bucketLifecycle, bucketTagging } from './bucket-settings.ts'
 import * as buckets from './buckets.ts'
 import type { Operation } from './call.ts'
 import * as downloads from './downloads.ts'
 import * as listings from './listings.ts'
 import * as multipart from './multipart.ts'
+import * as tags from './object-tags.ts'
 import * as objects from './objects.ts'
 
-export type Route = {
-  /** As in the API reference of S3. */
-  readonly name: string
+export type Route = HeaderRules & {
   readonly run: Operation
   /** The parameter that selects it among the routes of its method. */
   readonly selector?: string
-  /** Whether `x-amz-copy-source` selects it. */
-  readonly isCopy?: true
   readonly parameters?: readonly string[]
-  /** The `x-amz-` headers that it honours besides those of its kind. */
-  readonly headers?: readonly string[]
+  /** It is answered without a signature too, for a public object. */
+  readonly isDownload?: true
 }
 
 const LISTING = ['prefix', 'delimiter', 'encoding-type']
 const DOWNLOAD = ['partNumber', 'versionId', ...OVERRIDES]
 const PART = { selector: 'uploadId', parameters: ['partNumber'] }
+const VERSION = ['versionId']
+const ACL = ['x-amz-acl']
+const DESCRIPTION = [...ACL, 'x-amz-tagging']
 
 /** By method and target. The first that matches is taken. */
-const ROUTES: Readonly<Record<string, readonly Route[]>> = {
+export const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   'GET service': [
     {
       name: 'ListBuckets',
@@ -41,11 +43,26 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
       parameters: ['prefix', 'max-buckets', 'continuation-token'],
     },
   ],
-  'PUT bucket': [{ name: 'CreateBucket', run: buckets.createBucket }],
+  'PUT bucket': [
+    { name: 'PutBucketAcl', run: acls.putBucketAcl, selector: 'acl', headers: ACL },
+    { name: 'PutBucketCors', run: bucketCors.put, selector: 'cors' },
+    { name: 'PutBucketLifecycleConfiguration', run: bucketLifecycle.put, selector: 'lifecycle' },
+    { name: 'PutBucketTagging', run: bucketTagging.put, selector: 'tagging' },
+    { name: 'CreateBucket', run: buckets.createBucket, headers: ACL },
+  ],
   'HEAD bucket': [{ name: 'HeadBucket', run: buckets.headBucket }],
-  'DELETE bucket': [{ name: 'DeleteBucket', run: buckets.deleteBucket }],
+  'DELETE bucket': [
+    { name: 'DeleteBucketCors', run: bucketCors.delete, selector: 'cors' },
+    { name: 'DeleteBucketLifecycle', run: bucketLifecycle.delete, selector: 'lifecycle' },
+    { name: 'DeleteBucketTagging', run: bucketTagging.delete, selector: 'tagging' },
+    { name: 'DeleteBucket', run: buckets.deleteBucket },
+  ],
   'POST bucket': [{ name: 'DeleteObjects', run: objects.deleteObjects, selector: 'delete' }],
   'GET bucket': [
+    { name: 'GetBucketAcl', run: acls.getBucketAcl, selector: 'acl' },
+    { name: 'GetBucketCors', run: bucketCors.get, selector: 'cors' },
+    { name: 'GetBucketLifecycleConfiguration', run: bucketLifecycle.get, selector: 'lifecycle' },
+    { name: 'GetBucketTagging', run: bucketTagging.get, selector: 'tagging' },
     { name: 'GetBucketLocation', run: buckets.getBucketLocation, selector: 'location' },
     { name: 'GetBucketVersioning', run: buckets.getBucketVersioning, selector: 'versioning' },
     {
@@ -72,7 +89,9 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
       parameters: [...LISTING, 'max-keys', 'marker'],
     },
   ],
-  'HEAD object': [{ name: 'HeadObject', run: downloads.headObject, parameters: DOWNLOAD }],
+  'HEAD object': [
+    { name: 'HeadObject', run: downloads.headObject, parameters: DOWNLOAD, isDownload: true },
+  ],
   'GET object': [
     {
       name: 'ListParts',
@@ -80,10 +99,36 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
       selector: 'uploadId',
       parameters: ['max-parts', 'part-number-marker'],
     },
-    { name: 'GetObjectTagging', run: downloads.getObjectTagging, selector: 'tagging' },
-    { name: 'GetObject', run: downloads.getObject, parameters: DOWNLOAD },
+    { name: 'GetObjectAcl', run: acls.getObjectAcl, selector: 'acl', parameters: VERSION },
+    {
+      name: 'GetObjectAttributes',
+      run: getObjectAttributes,
+      selector: 'attributes',
+      parameters: VERSION,
+      headers: ['x-amz-object-attributes', 'x-amz-max-parts', 'x-amz-part-number-marker'],
+    },
+    {
+      name: 'GetObjectTagging',
+      run: tags.getObjectTagging,
+      selector: 'tagging',
+      parameters: VERSION,
+    },
+    { name: 'GetObject', run: downloads.getObject, parameters: DOWNLOAD, isDownload: true },
   ],
   'PUT object': [
+    {
+      name: 'PutObjectAcl',
+      run: acls.putObjectAcl,
+      selector: 'acl',
+      parameters: VERSION,
+      headers: ACL,
+    },
+    {
+      name: 'PutObjectTagging',
+      run: tags.putObjectTagging,
+      selector: 'tagging',
+      parameters: VERSION,
+    },
     {
       name: 'UploadPartCopy',
       run: multipart.uploadPartCopy,
@@ -92,11 +137,16 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
       ...PART,
     },
     { name: 'UploadPart', run: multipart.uploadPart, ...PART },
-    { name: 'CopyObject', run: objects.copyObject, isCopy: true },
-    { name: 'PutObject', run: objects.putObject },
+    { name: 'CopyObject', run: objects.copyObject, isCopy: true, headers: DESCRIPTION },
+    { name: 'PutObject', run: objects.putObject, headers: DESCRIPTION },
   ],
   'POST object': [
-    { name: 'CreateMultipartUpload', run: multipart.createMultipartUpload, selector: 'uploads' },
+    {
+      name: 'CreateMultipartUpload',
+      run: multipart.createMultipartUpload,
+      selector: 'uploads',
+      headers: DESCRIPTION,
+    },
     {
       name: 'CompleteMultipartUpload',
       run: multipart.completeMultipartUpload,
@@ -105,58 +155,24 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   ],
   'DELETE object': [
     { name: 'AbortMultipartUpload', run: multipart.abortMultipartUpload, selector: 'uploadId' },
-    { name: 'DeleteObject', run: objects.deleteObject, parameters: ['versionId'] },
+    {
+      name: 'DeleteObjectTagging',
+      run: tags.deleteObjectTagging,
+      selector: 'tagging',
+      parameters: VERSION,
+    },
+    { name: 'DeleteObject', run: objects.deleteObject, parameters: VERSION },
   ],
 }
 
-/** The `x-amz-` headers that are honoured or ask for nothing, with any value. */
-const HEADERS: ReadonlySet<string> = new Set([
-  'x-amz-date',
-  'x-amz-content-sha256',
-  'x-amz-decoded-content-length',
-  'x-amz-security-token',
-  'x-amz-user-agent',
-  'x-amz-api-version',
-  'x-amz-te',
-  'x-amz-request-payer',
-  'x-amz-mp-object-size',
-  'x-amz-checksum-algorithm',
-  'x-amz-checksum-mode',
-  'x-amz-checksum-type',
-  'x-amz-sdk-checksum-algorithm',
-  'x-amz-metadata-directive',
-  'x-amz-tagging-directive',
-])
+export type Routed = {
+  readonly route: Route
+  /** The `x-amz-` parameters of a presigned URL are among its headers. */
+  readonly request: Request
+  readonly unknownHeaders: readonly string[]
+}
 
-const COPY_HEADERS: ReadonlySet<string> = new Set([
-  'x-amz-copy-source',
-  'x-amz-copy-source-if-match',
-  'x-amz-copy-source-if-modified-since',
-  'x-amz-copy-source-if-none-match',
-  'x-amz-copy-source-if-unmodified-since',
-])
-
-/** A copy has no body that these could be checked against. */
-const BODY_HEADERS: ReadonlySet<string> = new Set([
-  'x-amz-trailer',
-  ...ALGORITHMS.map(checksumHeader),
-])
-
-/** Headers of features that do not exist here, and the values that ask for what is the case. */
-const DEFAULTS: ReadonlyMap<string, readonly string[]> = new Map([
-  ['x-amz-acl', ['', 'private', 'bucket-owner-full-control']],
-  ['x-amz-storage-class', ['STANDARD']],
-  ['x-amz-tagging', ['']],
-  ['x-amz-object-ownership', ['BucketOwnerEnforced']],
-  ['x-amz-bucket-object-lock-enabled', ['false', 'False']],
-  ['x-amz-bypass-governance-retention', ['true', 'True', 'false', 'False']],
-])
-
-/** The SDK for JavaScript puts this, the CRC-32 of no bytes, into every presigned upload. */
-const EMPTY_CRC32 = 'AAAAAA=='
-
-/** In the request that it gives, the `x-amz-` parameters of a presigned URL are headers. */
-export function route(signed: Request): Outcome<{ route: Route; request: Request }> {
+export function route(signed: Request): Outcome<Routed> {
   const hoisted = withQueryHeaders(signed)
   if (!hoisted.ok) return hoisted
   const request = hoisted.value
@@ -172,35 +188,6 @@ export function route(signed: Request): Outcome<{ route: Route; request: Request
     return notImplemented(`${method}${other === undefined ? '' : ` ?${other}`} on the ${target}`)
   }
   if ((query.get('versionId') ?? 'null') !== 'null') return notImplemented('versions of objects')
-  for (const [name, value] of headers) {
-    if (!name.startsWith('x-amz-') || name.startsWith(USER_METADATA_PREFIX)) continue
-    if (honours(found, name) || DEFAULTS.get(name)?.includes(value)) continue
-    return notImplemented(
-      DEFAULTS.has(name) ? `${name}: ${value}` : `the header ${name} for ${found.name}`,
-    )
-  }
-  return ok({ route: found, request })
-}
-
-function honours({ isCopy, headers = [] }: Route, name: string): boolean {
-  const ofKind = isCopy ? COPY_HEADERS : BODY_HEADERS
-  return HEADERS.has(name) || ofKind.has(name) || headers.includes(name)
-}
-
-function withQueryHeaders(request: Request): Outcome<Request> {
-  if (!request.parameters.some(([name]) => /^x-amz-/i.test(name))) return ok(request)
-  const query = new Map(request.query)
-  const headers = new Map(request.headers)
-  for (const [name, text] of request.query) {
-    if (!/^x-amz-/i.test(name)) continue
-    query.delete(name)
-    if (SIGNATURE_PARAMETERS.includes(name)) continue
-    if (name === checksumHeader('CRC32') && text === EMPTY_CRC32) continue
-    const value = headerValueOf(text)
-    if (value === undefined || !/^[\w!#$%&'*+.^`|~-]+$/.test(name)) {
-      return refuse('InvalidArgument', `The parameter ${name} is not valid as a header.`)
-    }
-    headers.set(name.toLowerCase(), value)
-  }
-  return ok({ ...request, query, headers })
+  const unknown = checkHeaders(found, headers)
+  return unknown.ok ? ok({ route: found, request, unknownHeaders: unknown.value }) : unknown
 }

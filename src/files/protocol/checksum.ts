@@ -22,6 +22,7 @@ export type ChecksumMethod = {
 export type Checksum = ChecksumMethod & { readonly value: string }
 
 export type Digests = {
+  readonly sizeBytes: number
   /** In hex. */
   readonly md5: string
   readonly sha256: Digest
@@ -36,6 +37,7 @@ export class Digester {
   readonly #md5 = createHash('md5')
   readonly #sha256 = createHash('sha256')
   readonly #checksum: RunningHash | undefined
+  #sizeBytes = 0
 
   constructor(algorithm: Algorithm | undefined) {
     this.#algorithm = algorithm
@@ -44,6 +46,7 @@ export class Digester {
 
   /** Returns its argument. */
   update(bytes: Uint8Array): Uint8Array {
+    this.#sizeBytes += bytes.length
     this.#md5.update(bytes)
     this.#sha256.update(bytes)
     this.#checksum?.update(bytes)
@@ -55,6 +58,7 @@ export class Digester {
     const algorithm = this.#algorithm
     const value = this.#checksum?.digest().toBase64() ?? ''
     return {
+      sizeBytes: this.#sizeBytes,
       md5: this.#md5.digest('hex'),
       sha256: this.#sha256.digest('hex') as Digest,
       checksum: algorithm && { algorithm, type: 'FULL_OBJECT', value },

@@ -20,11 +20,15 @@ export const USER_METADATA_PREFIX = 'x-amz-meta-'
 /** What S3 allows for all headers of an upload; for those of the user it allows 2 KB. */
 const METADATA_BYTES_MAX = 8 * 1_024
 
+export function isMetadata(name: string): boolean {
+  return STANDARD.includes(name) || name.startsWith(USER_METADATA_PREFIX)
+}
+
 export function metadataOf(headers: Headers): Outcome<Record<string, string>> {
   const metadata: Record<string, string> = { 'content-type': 'binary/octet-stream' }
   let sizeBytes = 0
   for (const [name, given] of headers) {
-    if (!STANDARD.includes(name) && !name.startsWith(USER_METADATA_PREFIX)) continue
+    if (!isMetadata(name)) continue
     const value = name === 'content-encoding' ? withoutAwsChunked(given) : given
     if (value !== '' || name.startsWith(USER_METADATA_PREFIX)) metadata[name] = value
     sizeBytes += name.length + value.length

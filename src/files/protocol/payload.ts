@@ -46,7 +46,7 @@ export class Payload {
   /** Reads nothing yet. `raw` may end early, but does not throw. */
   static open(
     headers: Headers,
-    { payloadHash, chain }: Signed,
+    { payloadHash, chain }: Pick<Signed, 'payloadHash' | 'chain'>,
     raw: AsyncIterable<Uint8Array>,
     options: PayloadOptions,
   ): Outcome<Payload> {
@@ -90,6 +90,9 @@ export class Payload {
       }
       for (const piece of decoded.value) {
         takenBytes += piece.length
+        if (sizeBytes === undefined && takenBytes > bytesMax) {
+          this.#verdict = refuse('EntityTooLarge', `At most ${bytesMax} bytes are allowed.`)
+        }
         if (takenBytes > (sizeBytes ?? bytesMax)) return
         yield digester.update(piece)
       }

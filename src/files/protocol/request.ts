@@ -17,6 +17,8 @@ export type Request = {
   readonly method: string
   /** As it was sent. */
   readonly path: string
+  /** The same, but with the bucket in front also if that is named by the host. */
+  readonly fullPath: string
   /** Decoded, in their order. */
   readonly parameters: readonly (readonly [name: string, value: string])[]
   readonly query: ReadonlyMap<string, string>
@@ -46,9 +48,18 @@ export function parseRequest(head: RequestHead, domains: readonly string[]): Out
     parameters.push([name, value])
   }
   const hosted = bucketOfHost(headers.get('host') ?? '', domains)
-  const name = parseName(hosted === undefined ? path.slice(1) : hosted + path)
+  const fullPath = hosted === undefined ? path : `/${hosted}${path}`
+  const name = parseName(fullPath.slice(1))
   if (!name.ok) return name
-  return ok({ method, path, parameters, query: new Map(parameters), headers, ...name.value })
+  return ok({
+    method,
+    path,
+    fullPath,
+    parameters,
+    query: new Map(parameters),
+    headers,
+    ...name.value,
+  })
 }
 
 /** `bucket/key`, percent-encoded. */
@@ -68,11 +79,11 @@ export function isBucketName(name: string): boolean {
   )
 }
 
-export const INVALID_BUCKET_NAME = refuse(
-  'InvalidBucketName',
+export const BUCKET_NAME_RULE =
   'A bucket name has 3 to 63 lower-case letters, digits, dots and hyphens, begins and ends ' +
-    'with a letter or digit, and is no IP address.',
-)
+  'with a letter or digit, and is no IP address.'
+
+export const INVALID_BUCKET_NAME = refuse('InvalidBucketName', BUCKET_NAME_RULE)
 
 export function isKeyTooLong(key: string): boolean {
   return key.length > KEY_BYTES_MAX / 3 && utf8(key).length > KEY_BYTES_MAX
@@ -116,6 +127,11 @@ export function headerValueOf(text: string): string | undefined {
   const bytes = utf8(text)
   if (bytes.some((byte) => (byte < 0x20 && byte !== 0x09) || byte === 0x7f)) return undefined
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')
+}
+
+/** The bytes of a text that has one character for each, as the values of headers do. */
+export function bytesOfHeader(text: string): Uint8Array {
+  return Uint8Array.from(text, (character) => character.charCodeAt(0))
 }
 
 /** What precedes and what follows the first `separator`; the latter is empty without one. */

@@ -1,6 +1,6 @@
 /**
- * AWS Signature Version 4, in the `Authorization` header or in the query of a presigned URL. Any
- * region is accepted. See "Authenticating Requests" in the API reference of Amazon S3.
+ * AWS Signature Version 4, in the `Authorization` header, the query of a presigned URL or a form.
+ * Any region is accepted. See "Authenticating Requests" in the API reference of Amazon S3.
  */
 import { createHmac, hash, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
@@ -8,13 +8,16 @@ import { hmacSha256, sha256Hex } from '../../base/hash.ts'
 import { remembered } from '../../base/remembered.ts'
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
+import type { FormFields } from './form.ts'
 import {
+  bytesOfHeader,
   percentDecode,
   percentEncode,
   percentEncodePath,
   type Request,
   splitOnce,
 } from './request.ts'
+import { checkPresignedV2, isSignatureV2 } from './signature-v2.ts'
 
 const ALGORITHM = 'AWS4-HMAC-SHA256'
 
@@ -23,6 +26,11 @@ export const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD'
 /** Both as in S3. */
 const SKEW_MS_MAX = 15 * 60_000
 const EXPIRES_SECONDS_MAX = 7 * 86_400
+
+const SCOPE = /^\d{8}\/[\w.-]{0,64}\/s3\/aws4_request$/
+
+const CREDENTIAL_FORM =
+  'The credential must be <access key>/<day of the request>/<region>/s3/aws4_request.'
 
 /** The parameters that make a URL a presigned one. */
 export const SIGNATURE_PARAMETERS = [
@@ -39,8 +47,11 @@ export type Signed = {
   readonly accessKeyId: string
   /** The value of `x-amz-content-sha256`. */
   readonly payloadHash: string
-  readonly chain: SignatureChain
+  /** For a body in signed chunks, which only version 4 has. */
+  readonly chain?: SignatureChain
 }
+
+type SecretOf = (accessKeyId: string) => string | undefined
 
 /** What a request says of its signature. */
 type Claim = {
@@ -52,23 +63,69 @@ type Claim = {
   readonly payloadHash: string
 }
 
+/** The access key that a request names, not yet verified. Undefined for an anonymous request. */
+export function claimedAccessKey({ headers, query }: Request): string | undefined {
+  const authorization = headers.get('authorization')
+  const credential =
+    query.get('X-Amz-Credential') ??
+    query.get('AWSAccessKeyId') ??
+    (authorization && (/Credential=([^/]*)/.exec(authorization)?.[1] ?? ''))
+  return credential?.split('/')[0] ?? (query.has('X-Amz-Algorithm') ? '' : undefined)
+}
+
+/** The same for a form. */
+export function claimedFormKey(fields: FormFields): string | undefined {
+  return (fields.get('x-amz-credential') ?? fields.get('awsaccesskeyid'))?.split('/')[0]
+}
+
+/** Gives the access key that has signed the form's policy, with version 4 or 2. */
+export function verifyForm(fields: FormFields, secretOf: SecretOf): Outcome<string> {
+  const accessKeyId = claimedFormKey(fields)
+  if (accessKeyId === undefined) return UNSIGNED_FORM
+  const credential = fields.get('x-amz-credential')
+  const signature = fields.get(credential === undefined ? 'signature' : 'x-amz-signature')
+  const policy = fields.get('policy')
+  if (policy === undefined || signature === undefined) {
+    return refuse('InvalidArgument', 'The form needs its policy and signature before its file.')
+  }
+  const secret = secretOf(accessKeyId)
+  if (secret === undefined) return UNKNOWN_KEY
+  if (credential === undefined) {
+    return isSignatureV2(signature, secret, utf8(policy)) ? ok(accessKeyId) : WRONG_SIGNATURE
+  }
+  const [, scope] = splitOnce(credential, '/')
+  if (fields.get('x-amz-algorithm') !== ALGORITHM || !SCOPE.test(scope)) {
+    return refuse('InvalidArgument', `x-amz-algorithm must be ${ALGORITHM}. ${CREDENTIAL_FORM}`)
+  }
+  const isSigned = isSignature(signature, signingKeyOf(`${scope} ${secret}`), [policy])
+  return isSigned ? ok(accessKeyId) : WRONG_SIGNATURE
+}
+
+/** `headers` are those of the request with those in its query. Version 2 signs them like that. */
 export function verifySignature(
   request: Request,
-  secretOf: (accessKeyId: string) => string | undefined,
+  secretOf: SecretOf,
   nowMs: number,
+  headers = request.headers,
 ): Outcome<Signed> {
+  const accessKeyId = request.query.get('AWSAccessKeyId')
+  if (accessKeyId === undefined) return verifyV4(request, secretOf, nowMs)
+  const secret = secretOf(accessKeyId)
+  if (secret === undefined) return UNKNOWN_KEY
+  const checked = checkPresignedV2({ ...request, headers }, secret, nowMs)
+  return checked.ok ? ok({ accessKeyId, payloadHash: UNSIGNED_PAYLOAD }) : checked
+}
+
+function verifyV4(request: Request, secretOf: SecretOf, nowMs: number): Outcome<Signed> {
   const isPresigned = request.query.has('X-Amz-Algorithm')
   const claim = isPresigned ? claimOfQuery(request, nowMs) : claimOfHeader(request, nowMs)
   if (!claim.ok) return claim
   const { credential, signedHeaders, signature, time, payloadHash } = claim.value
   const [accessKeyId, scope] = splitOnce(credential, '/')
-  if (
-    !/^\d{8}\/[\w.-]{0,64}\/s3\/aws4_request$/.test(scope) ||
-    !time.startsWith(scope.slice(0, 8))
-  ) {
+  if (!SCOPE.test(scope) || !time.startsWith(scope.slice(0, 8))) {
     return refuse(
       isPresigned ? 'AuthorizationQueryParametersError' : 'AuthorizationHeaderMalformed',
-      'The credential must be <access key>/<day of the request>/<region>/s3/aws4_request.',
+      CREDENTIAL_FORM,
     )
   }
   const secret = secretOf(accessKeyId)
@@ -130,15 +187,22 @@ export const WRONG_SIGNATURE = refuse(
 
 const OTHER_VERSION = refuse(
   'InvalidRequest',
-  `Please use ${ALGORITHM}: only signature version 4 is supported (s3v4 in boto3 and the AWS CLI).`,
+  `Please use ${ALGORITHM} (s3v4 in boto3): signature version 2 works only in URLs and forms.`,
 )
 
-function claimOfHeader({ headers, query }: Request, nowMs: number): Outcome<Claim> {
+const UNSIGNED_FORM = refuse(
+  'AccessDenied',
+  'A form needs a signed policy, as createPresignedPost or generate_presigned_post makes it.',
+)
+
+export const MUST_BE_SIGNED = refuse(
+  'AccessDenied',
+  'This request must be signed. aether files key shows the keys.',
+)
+
+function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
   const authorization = headers.get('authorization')
-  if (authorization === undefined) {
-    if (query.has('AWSAccessKeyId')) return OTHER_VERSION
-    return refuse('AccessDenied', 'Requests must be signed. aether files key shows the keys.')
-  }
+  if (authorization === undefined) return MUST_BE_SIGNED
   const [algorithm, rest] = splitOnce(authorization, ' ')
   if (algorithm !== ALGORITHM) return OTHER_VERSION
   const fields = new Map(rest.split(',').map((field) => splitOnce(field.trim(), '=')))
@@ -207,8 +271,7 @@ function canonicalRequest(
     '\n',
   )
   if (!/[\x80-\xff]/.test(text)) return sha256Hex(text)
-  const bytes = Uint8Array.from(text, (character) => character.charCodeAt(0))
-  return hash('sha256', bytes, 'hex')
+  return hash('sha256', bytesOfHeader(text), 'hex')
 }
 
 /** A key lasts for a day. Its argument is the scope, a space, and the secret. */

@@ -6,11 +6,24 @@ import { type Outcome, refuse } from '../refusal.ts'
 
 /** Child elements by name. A list repeats its element, and undefined leaves it out. */
 export type XmlFields = { readonly [name: string]: XmlValue | readonly XmlValue[] }
-type XmlValue = string | number | boolean | undefined | XmlFields
+type XmlValue = string | number | boolean | undefined | XmlFields | XmlTyped
+
+/** The content of an element with an `xsi:type`. */
+export class XmlTyped {
+  readonly type: string
+  readonly fields: XmlFields
+
+  constructor(type: string, fields: XmlFields) {
+    this.type = type
+    this.fields = fields
+  }
+}
 
 export type XmlElement = { readonly name: string; text: string; readonly children: XmlElement[] }
 
 const NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/'
+
+const SCHEMA_NAMESPACE = 'http://www.w3.org/2001/XMLSchema-instance'
 
 /** 10,000 parts with four fields each. */
 const ELEMENTS_MAX = 60_000
@@ -68,10 +81,14 @@ export function malformedXml(reason: string): Outcome<never> {
 
 function formatValue(value: Exclude<XmlValue, undefined>): string {
   if (typeof value !== 'object') return String(value).replace(SPECIAL, escapeCharacter)
+  if (value instanceof XmlTyped) return formatValue(value.fields)
   let xml = ''
   for (const [name, field] of Object.entries(value)) {
     for (const each of Array.isArray(field) ? field : [field]) {
-      if (each !== undefined) xml += `<${name}>${formatValue(each)}</${name}>`
+      if (each === undefined) continue
+      const type =
+        each instanceof XmlTyped ? ` xmlns:xsi="${SCHEMA_NAMESPACE}" xsi:type="${each.type}"` : ''
+      xml += `<${name}${type}>${formatValue(each)}</${name}>`
     }
   }
   return xml

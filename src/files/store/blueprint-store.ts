@@ -2,11 +2,13 @@ import { ok } from '../../base/result.ts'
 import { type Outcome, storeFailure } from '../refusal.ts'
 import { Buckets } from './buckets.ts'
 import { abortAbandoned, collectGarbage } from './collector.ts'
+import { Expiry } from './expiry.ts'
 import type { Host } from './host.ts'
 import { Objects } from './objects.ts'
 import { allDone, type MayDelete, Partition } from './partition.ts'
 import { Quota } from './quota.ts'
 import { BUCKETS, OBJECTS } from './records.ts'
+import { scanAll } from './scan-all.ts'
 import type { Transfers } from './transfers.ts'
 import { Uploads } from './uploads.ts'
 
@@ -21,6 +23,7 @@ export class BlueprintStore {
   readonly objects: Objects
   readonly uploads: Uploads
   readonly buckets: Buckets
+  readonly expiry: Expiry
 
   constructor(host: Host, blueprint: string, transfers: Transfers) {
     this.partition = new Partition(host, blueprint)
@@ -29,6 +32,12 @@ export class BlueprintStore {
     this.objects = new Objects(this.partition, this.quota, transfers)
     this.uploads = new Uploads(this.partition, this.objects, this.quota, transfers)
     this.buckets = new Buckets(this.partition, this.uploads)
+    this.expiry = new Expiry({
+      partition: this.partition,
+      buckets: this.buckets,
+      objects: this.objects,
+      uploads: this.uploads,
+    })
   }
 
   /** Records the blueprint first, so that its buckets are found after it has been deleted. */
@@ -83,12 +92,6 @@ export class BlueprintStore {
 
 /** The blueprints that may have buckets, also those that no longer require the service. */
 export async function readOwners(host: Host): Promise<Outcome<readonly string[]>> {
-  const owners: string[] = []
-  for (let options = {}; ; ) {
-    const page = await host.map.space(OWNERS).scan(OWNERS, '', options)
-    if (!page.ok) return storeFailure(page.error)
-    owners.push(...page.value.entries.map(({ sortKey }) => sortKey))
-    if (page.value.next === undefined) return ok(owners)
-    options = { after: page.value.next }
-  }
+  const entries = await scanAll(host, OWNERS)
+  return entries.ok ? ok(entries.value.map(({ sortKey }) => sortKey)) : entries
 }

@@ -1,7 +1,17 @@
+import { VALUE_BYTES_MAX } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import { noSuchBucket, type Outcome, refuse } from '../refusal.ts'
 import { ALWAYS, allDone, type MayDelete, type Partition } from './partition.ts'
-import { BUCKETS, type BucketRecord, OBJECTS, type Table, UPLOADS, USAGE } from './records.ts'
+import {
+  BUCKETS,
+  type BucketRecord,
+  type BucketSettings,
+  OBJECTS,
+  SETTINGS,
+  type Table,
+  UPLOADS,
+  USAGE,
+} from './records.ts'
 import type { Uploads } from './uploads.ts'
 
 /** Their usage is read every second while a blueprint writes. */
@@ -24,6 +34,31 @@ export class Buckets {
     const found = await this.#partition.get(BUCKETS, name)
     if (!found.ok) return found
     return found.value === undefined ? noSuchBucket(name) : ok(found.value)
+  }
+
+  async settings(name: string): Promise<Outcome<BucketSettings>> {
+    const bucket = await this.get(name)
+    const found = bucket.ok ? await this.#partition.get(SETTINGS, bucket.value.id) : bucket
+    return found.ok ? ok(found.value ?? {}) : found
+  }
+
+  /** Undefined removes the setting. */
+  set<Setting extends keyof BucketSettings>(
+    name: string,
+    setting: Setting,
+    value: BucketSettings[Setting],
+  ): Promise<Outcome> {
+    return this.#partition.transact([BUCKETS.prefix + name], async (transaction) => {
+      const bucket = await transaction.get(BUCKETS, name)
+      if (bucket === undefined) return noSuchBucket(name)
+      const settings = { ...(await transaction.get(SETTINGS, bucket.id)), [setting]: value }
+      if (SETTINGS.encode(settings).length > VALUE_BYTES_MAX) {
+        const detail = `The rules and tags of a bucket take at most ${VALUE_BYTES_MAX} bytes.`
+        return refuse('EntityTooLarge', detail)
+      }
+      transaction.put(SETTINGS, bucket.id, settings)
+      return ok(undefined)
+    })
   }
 
   /** Succeeds when it exists already. */
@@ -73,6 +108,7 @@ export class Buckets {
       const allowed = mayDelete()
       if (!allowed.ok) return allowed
       transaction.delete(BUCKETS, name)
+      transaction.delete(SETTINGS, bucket.id)
       for (const { key } of counters.value.rows) transaction.delete(USAGE, key)
       return ok(undefined)
     })

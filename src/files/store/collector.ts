@@ -20,7 +20,7 @@ export async function collectGarbage(
   const collected = await partition.forEachPage(GARBAGE, '', (rows) => {
     const due = rows.filter(({ value }) => value.dueMs <= untilMs)
     count += due.length
-    return forEach(due, async ({ key }) => {
+    return forEachRow(due, async ({ key }) => {
       const allowed = mayDelete()
       return allowed.ok ? collect(partition, key, untilMs) : allowed
     })
@@ -36,7 +36,7 @@ export function abortAbandoned(
 ): Promise<Outcome> {
   return partition.forEachPage(UPLOADS, '', (rows) => {
     const idle = rows.filter(({ value }) => value.activeMs <= idleSinceMs)
-    return forEach(idle, async ({ key, value }) => {
+    return forEachRow(idle, async ({ key, value }) => {
       const name = { bucket: key.slice(0, key.indexOf('/')), key: value.key, id: value.id }
       const aborted = await uploads.abort(name, idleSinceMs)
       return aborted.ok || aborted.error.kind !== 'NoSuchUpload' ? aborted : ok(undefined)
@@ -67,7 +67,7 @@ async function remove(partition: Partition, garbage: GarbageRecord): Promise<Out
   const kept = new Set(garbage.kept)
   return partition.forEachPage(PARTS, `${garbage.upload}/`, (rows) => {
     const unused = rows.filter(({ value }) => !kept.has(value.number))
-    return forEach(unused, ({ key }) => removePart(partition, key))
+    return forEachRow(unused, ({ key }) => removePart(partition, key))
   })
 }
 
@@ -83,7 +83,7 @@ function removePart(partition: Partition, key: string): Promise<Outcome> {
 }
 
 /** Begins nothing after the first refusal. */
-async function forEach<Value>(
+export async function forEachRow<Value>(
   rows: readonly Row<Value>[],
   work: (row: Row<Value>) => Promise<Outcome>,
 ): Promise<Outcome> {

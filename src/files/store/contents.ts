@@ -46,7 +46,7 @@ export async function putBlob(partition: Partition, source: Source): Promise<Out
     })
   const stored = await host.blobs.put(
     pieces(),
-    { sizeBytes: source.sizeBytes },
+    source.mayBeShorter ? { maxBytes: source.sizeBytes } : { sizeBytes: source.sizeBytes },
     undefined,
     reference,
   )

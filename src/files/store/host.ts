@@ -1,5 +1,6 @@
 import type { ServiceBlobs } from 'aether/slice'
 import type { Timer } from '../../base/clock.ts'
+import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { DistributedMap } from '../../base/port.ts'
 
@@ -11,6 +12,8 @@ export type Host = {
   readonly blobs: ServiceBlobs
   /** Milliseconds since 1970. */
   nowMs(): number
+  /** For what is deleted by its age, and for the times that this is counted from. */
+  readonly deletionClock: DeletionClock
   /** 32 hex digits, unique in the cluster. Later ones sort after earlier ones. */
   newId(): string
   newRequestId(): RequestId

@@ -8,12 +8,13 @@ import {
   BUCKETS,
   CONTENTS,
   type Content,
+  type Description,
   INLINE,
-  type Metadata,
   OBJECTS,
   type ObjectName,
   type ObjectRecord,
   objectKey,
+  objectRecord,
 } from './records.ts'
 import { readWhole, type Source } from './source.ts'
 import type { Transaction } from './transaction.ts'
@@ -23,11 +24,11 @@ import { countChange } from './usage.ts'
 /** Decides whether a write may replace or delete the current object, atomically with it. */
 export type Precondition = (current: ObjectRecord | undefined) => Outcome
 
-export type PutOptions = { readonly metadata: Metadata; readonly precondition: Precondition }
+export type PutOptions = Description & { readonly precondition: Precondition }
 
 export type CopyOptions = {
-  /** Gives the copy's record, or refuses this source. */
-  readonly derive: (source: ObjectRecord) => Outcome<ObjectRecord>
+  /** Describes the copy, or refuses this source. */
+  readonly derive: (source: ObjectRecord) => Outcome<Description>
   readonly precondition: Precondition
 }
 
@@ -101,11 +102,17 @@ export class Objects {
     const { host } = this.#partition
     const work = async (transaction: Transaction) => {
       const source = await transaction.get(OBJECTS, objectKey(from))
-      const derived = source === undefined ? NO_SUCH_KEY : derive(source)
+      if (source === undefined) return NO_SUCH_KEY
+      const derived = derive(source)
       if (!derived.ok) return derived
-      const content = await shareContent(transaction, derived.value.content, host.newId())
+      const content = await shareContent(transaction, source.content, host.newId())
       if (!content.ok) return content
-      const record = { ...derived.value, content: content.value, modifiedMs: host.nowMs() }
+      const record = objectRecord(
+        source,
+        content.value,
+        derived.value,
+        host.deletionClock.stampMs(),
+      )
       return this.replace(transaction, to, record, precondition)
     }
     return this.#quota.within(
@@ -113,6 +120,17 @@ export class Objects {
       () => this.#sizeOf(to),
       () => this.#partition.transact([...readsOf(from), ...readsOf(to)], work),
     )
+  }
+
+  /** For tags and the ACL, which change neither the object's bytes nor its time. */
+  update(name: ObjectName, change: (current: ObjectRecord) => ObjectRecord): Promise<Outcome> {
+    return this.#partition.transact(readsOf(name), async (transaction) => {
+      const current = await transaction.get(OBJECTS, objectKey(name))
+      if (current !== undefined)
+        return ok(void transaction.put(OBJECTS, objectKey(name), change(current)))
+      const bucket = await transaction.get(BUCKETS, name.bucket)
+      return bucket === undefined ? noSuchBucket(name.bucket) : NO_SUCH_KEY
+    })
   }
 
   /** Succeeds when there is no such object. */
@@ -183,14 +201,14 @@ export class Objects {
     name: ObjectName,
     source: Source,
     content: Content,
-    { metadata, precondition }: PutOptions,
+    options: PutOptions,
   ): Promise<Outcome<ObjectRecord>> {
     const digests = source.verify()
     if (!digests.ok) return digests
-    const { md5: etag, checksum } = digests.value
-    const modifiedMs = this.#partition.host.nowMs()
-    const record = { sizeBytes: source.sizeBytes, etag, modifiedMs, metadata, checksum, content }
-    return this.replace(transaction, name, record, precondition)
+    const { sizeBytes, md5: etag, checksum } = digests.value
+    const modifiedMs = this.#partition.host.deletionClock.stampMs()
+    const record = objectRecord({ sizeBytes, etag, checksum }, content, options, modifiedMs)
+    return this.replace(transaction, name, record, options.precondition)
   }
 
   /** Undefined when the bucket exists and the object does not. */

@@ -4,6 +4,7 @@
  * are in data directories and backups.
  *
  *     bucket/<name>                     BucketRecord
+ *     settings/<bucket id>              BucketSettings
  *     usage/<bucket id>/<node>          Usage: what that node's writes have added, or removed
  *     object/<bucket>/<key>             ObjectRecord
  *     inline/<id>                       the bytes of a small object
@@ -15,6 +16,9 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
 import type { Checksum, ChecksumMethod } from '../protocol/checksum.ts'
+import type { CorsRule } from '../protocol/cors.ts'
+import type { LifecycleRule } from '../protocol/lifecycle.ts'
+import type { Tags } from '../protocol/tags.ts'
 
 export type BucketRecord = {
   /** Differs from that of an earlier bucket of the same name. */
@@ -24,6 +28,13 @@ export type BucketRecord = {
   readonly location?: string | undefined
   /** Set by a deletion while it checks that the bucket is empty. Any write removes it. */
   readonly deletion?: string | undefined
+}
+
+/** Apart from the bucket's record, which every write reads. */
+export type BucketSettings = {
+  readonly cors?: readonly CorsRule[] | undefined
+  readonly lifecycle?: readonly LifecycleRule[] | undefined
+  readonly tags?: Tags | undefined
 }
 
 export type Usage = {
@@ -37,14 +48,47 @@ export type Usage = {
 /** `Content-Type`, `x-amz-meta-…` and the like, by their names in lower case. */
 export type Metadata = Readonly<Record<string, string>>
 
+/** What a client says of an object when it stores one. */
+export type Description = {
+  readonly metadata: Metadata
+  readonly tags?: Tags | undefined
+  /** Its ACL is `public-read`. */
+  readonly isPublic?: true | undefined
+}
+
 export type ObjectRecord = {
   readonly sizeBytes: number
   /** Without quotes. */
   readonly etag: string
   readonly modifiedMs: number
   readonly metadata: Metadata
+  readonly tags?: Tags | undefined
+  /**
+   * Equals `modifiedMs` if the object is public. With a flag, a copy would be public too when a
+   * process of 0.3.0 has made it, which keeps the fields that it does not know.
+   */
+  readonly publicMs?: number | undefined
   readonly checksum?: Checksum | undefined
   readonly content: Content
+}
+
+export function isPublic({ publicMs, modifiedMs }: ObjectRecord): boolean {
+  return publicMs === modifiedMs
+}
+
+export function withPublic(record: ObjectRecord, isWanted: boolean): ObjectRecord {
+  return { ...record, publicMs: isWanted ? record.modifiedMs : undefined }
+}
+
+/** The record of an object with these bytes. */
+export function objectRecord(
+  { sizeBytes, etag, checksum }: Pick<ObjectRecord, 'sizeBytes' | 'etag' | 'checksum'>,
+  content: Content,
+  { metadata, tags, isPublic }: Description,
+  modifiedMs: number,
+): ObjectRecord {
+  const publicMs = isPublic && modifiedMs
+  return { sizeBytes, etag, modifiedMs, metadata, tags, publicMs, checksum, content }
 }
 
 /** Where the bytes of an object are. The id of `parts` is that of their upload. */
@@ -72,7 +116,7 @@ export type Segment = {
   readonly end: number
 }
 
-export type UploadRecord = {
+export type UploadRecord = Description & {
   readonly id: string
   readonly key: string
   readonly createdMs: number
@@ -81,7 +125,6 @@ export type UploadRecord = {
   /** Grows with each stored part. */
   readonly revision: number
   readonly sizeBytes: number
-  readonly metadata: Metadata
   readonly checksumMethod?: ChecksumMethod | undefined
 }
 
@@ -112,6 +155,7 @@ export type Table<Value> = {
 }
 
 export const BUCKETS = jsonTable<BucketRecord>('bucket/')
+export const SETTINGS = jsonTable<BucketSettings>('settings/')
 export const USAGE = jsonTable<Usage>('usage/')
 export const OBJECTS = jsonTable<ObjectRecord>('object/')
 export const CONTENTS = jsonTable<ContentRecord>('content/')

@@ -5,6 +5,8 @@ import type { Outcome } from '../refusal.ts'
 /** Bytes to be stored. They are read once. */
 export type Source = {
   readonly sizeBytes: number
+  /** `sizeBytes` is only an upper bound. */
+  readonly mayBeShorter?: true
   /** Never more than `sizeBytes`. On a failure they end early, and `verify` says why. */
   pieces(): AsyncIterable<Uint8Array>
   /** After the last piece: whether the bytes were complete and intact. May be asked again. */

@@ -10,10 +10,11 @@ import type { Quota } from './quota.ts'
 import {
   BUCKETS,
   CONTENTS,
+  type Description,
   GARBAGE,
-  type Metadata,
   type ObjectName,
   type ObjectRecord,
+  objectRecord,
   PARTS,
   type PartRecord,
   partKey,
@@ -57,13 +58,14 @@ export class Uploads {
   /** Resolves with the upload's id. */
   create(
     { bucket, key }: ObjectName,
-    metadata: Metadata,
+    description: Description,
     checksumMethod: ChecksumMethod | undefined,
   ): Promise<Outcome<string>> {
     const { host } = this.#partition
     const id = host.newId()
-    const times = { createdMs: host.nowMs(), activeMs: host.nowMs() }
-    const upload = { id, key, ...times, revision: 0, sizeBytes: 0, metadata, checksumMethod }
+    const createdMs = host.deletionClock.stampMs()
+    const times = { createdMs, activeMs: createdMs }
+    const upload = { id, key, ...times, revision: 0, sizeBytes: 0, ...description, checksumMethod }
     const work = async (transaction: Transaction) => {
       transaction.put(UPLOADS, uploadKey({ bucket, key, id }), upload)
       const counted = await countChange(transaction, host.node, bucket, { uploads: 1 })
@@ -170,8 +172,12 @@ export class Uploads {
       }
       const ended = await this.#end(transaction, name, current)
       if (!ended.ok) return ended
-      const { metadata } = current
-      const record = { sizeBytes, etag, modifiedMs: host.nowMs(), metadata, checksum, content }
+      const record = objectRecord(
+        { sizeBytes, etag, checksum },
+        content,
+        current,
+        host.deletionClock.stampMs(),
+      )
       return this.#objects.replace(transaction, name, record, precondition)
     })
   }

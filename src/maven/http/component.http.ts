@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
-import { PassThrough, pipeline, type Readable } from 'node:stream'
 import busboy from 'busboy'
+import { formParts } from '../../base/form-parts.http.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { findWritable } from '../access/writable.ts'
@@ -98,9 +98,6 @@ const ONE_REPOSITORY = 'The address names several repositories. Name one.'
 
 const NO_FORM = 'Send a form (multipart/form-data), as curl does with -F.'
 
-/** A part of the form: a field with its value, or a file. */
-type Part = { readonly name: string | undefined; readonly content: string | Readable }
-
 /**
  * Passes the parts to `upload` as they arrive. After a refusal the rest of the body is discarded.
  */
@@ -111,7 +108,7 @@ async function readForm(
 ): Promise<Result<void, Refusal>> {
   let count = 0
   try {
-    for await (const { name = '', content } of partsOf(body, form)) {
+    for await (const { name = '', content } of formParts(body, form)) {
       count += 1
       if (count > PARTS_MAX) {
         return err(refusal('too-large', `A form has at most ${PARTS_MAX} fields and files.`))
@@ -134,24 +131,4 @@ function formOf({ headers }: IncomingMessage): busboy.Busboy | undefined {
   } catch {
     return undefined
   }
-}
-
-/** An unread file holds back everything after it, so only some pieces wait in memory. */
-function partsOf(body: AsyncIterable<Uint8Array>, form: busboy.Busboy): AsyncIterable<Part> {
-  const parts = new PassThrough({ objectMode: true })
-  form.on('field', (name, content) => parts.write({ name, content }))
-  form.on('file', (name, content) => {
-    // Readers get the error; without a reader it must not end the process.
-    content.on('error', () => {})
-    parts.write({ name, content })
-  })
-  form.on('finish', () => parts.end())
-  form.on('error', (cause) => parts.destroy(cause as Error))
-  pipeline(copiesOf(body), form, () => {})
-  return parts
-}
-
-/** Copies, since the form keeps pieces for longer than they are valid. */
-async function* copiesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  for await (const piece of body) yield Buffer.from(piece)
 }

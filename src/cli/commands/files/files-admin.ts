@@ -1,4 +1,10 @@
-import { getAccessKey, getFileStats, listBuckets } from '../../../api-types/files.ts'
+import {
+  getAccessKey,
+  getFileStats,
+  listBuckets,
+  publishBucket,
+  unpublishBucket,
+} from '../../../api-types/files.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
@@ -12,12 +18,18 @@ const FILES = 'files'
 export async function filesList(session: Session): Outcome {
   const listed = await callAdmin(session, FILES, listBuckets, {})
   if (!listed.ok) return listed
-  const rows = listed.value.buckets.map(({ blueprint, bucket, objects, sizeBytes, uploads }) => {
-    return [blueprint, bucket, `${objects}`, showBytes(sizeBytes), `${uploads}`]
-  })
+  const rows = listed.value.buckets.map((each) => [
+    each.blueprint,
+    each.bucket,
+    `${each.objects}`,
+    showBytes(each.sizeBytes),
+    `${each.uploads}`,
+    each.publicNames?.join(', ') ?? '',
+  ])
   const none =
     'No bucket yet. Create one: eval "$(aether files key BLUEPRINT)"; aws s3 mb s3://NAME'
-  const table = plainTable(['blueprint', 'bucket', 'objects', 'size', 'open uploads'], rows)
+  const headings = ['blueprint', 'bucket', 'objects', 'size', 'open uploads', 'public name']
+  const table = plainTable(headings, rows)
   return ok({ data: listed.value, text: rows.length === 0 ? none : table })
 }
 
@@ -52,4 +64,29 @@ export async function filesKey(blueprint: string, session: Session): Outcome {
     return `export ${name}='${plain(value).replaceAll("'", "'\\''")}'`
   })
   return ok({ data: key.value, text: lines.join('\n') })
+}
+
+/** `aether files publish shop uploads --as shop-uploads` */
+export async function filesPublish(
+  blueprint: string,
+  bucket: string,
+  name: string | undefined,
+  session: Session,
+): Outcome {
+  const published = await callAdmin(session, FILES, publishBucket, { blueprint, bucket, name })
+  if (!published.ok) return published
+  const text = [
+    `Objects of ${bucket} with the ACL public-read are served at ${published.value.url}<key>`,
+    `To upload one: aws s3 cp --acl public-read FILE s3://${bucket}/`,
+  ]
+  return ok({ data: published.value, text: text.map(plain).join('\n') })
+}
+
+/** `aether files unpublish shop uploads` */
+export async function filesUnpublish(blueprint: string, bucket: string, session: Session): Outcome {
+  const removed = await callAdmin(session, FILES, unpublishBucket, { blueprint, bucket })
+  if (!removed.ok) return removed
+  const names = removed.value.names.join(', ')
+  const text = names === '' ? `${bucket} has no public name.` : `Removed the public name ${names}.`
+  return ok({ data: removed.value, text: plain(text) })
 }

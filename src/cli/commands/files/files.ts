@@ -23,6 +23,22 @@ export function defineFiles(
     .action((blueprint: string) =>
       run(async (session) => (await admin()).filesKey(blueprint, session)),
     )
+  files
+    .command('publish <blueprint> <bucket>')
+    .description("let everybody read a bucket's objects that have the ACL public-read")
+    .option(
+      '--as <name>',
+      "its public name, which is unique in the cluster (default: the bucket's)",
+    )
+    .action((blueprint: string, bucket: string, { as }: { as?: string }) =>
+      run(async (session) => (await admin()).filesPublish(blueprint, bucket, as, session)),
+    )
+  files
+    .command('unpublish <blueprint> <bucket>')
+    .description('serve no object of a bucket without a signature')
+    .action((blueprint: string, bucket: string) =>
+      run(async (session) => (await admin()).filesUnpublish(blueprint, bucket, session)),
+    )
 }
 
 function admin(): Promise<typeof import('./files-admin.ts')> {

@@ -2,11 +2,10 @@ import { useState } from 'preact/hooks'
 import type { AdminMethodInfo, AdminSpec } from '../../../slice/index.ts'
 import type { PanelAction } from '../../../slice/service/index.ts'
 import { callService } from '../../api/client.ts'
-import { useLoad } from '../../api/use-load.ts'
 import { Dialog } from '../../components/dialog.tsx'
-import { Loaded } from '../../components/feedback.tsx'
 import { Checkbox, Field, Form, type FormValues, Select, TextArea } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
+import { BrowsedAnswer } from './browsed-answer.tsx'
 import { PanelAnswer } from './panel-answer.tsx'
 import { enteredValue, fill, fixedInput, type InputField, openFields } from './panel-values.ts'
 
@@ -57,7 +56,7 @@ export function ActionDialog({ service, action, method, row, onChange, onClose }
       onClose={onClose}
     >
       {needsNoForm ? (
-        <LoadedAnswer action={action} load={(signal) => invoke({}, signal)} />
+        <BrowsedAnswer view={action} load={invoke} />
       ) : answer !== undefined ? (
         <PanelAnswer label="Results" view={action} answer={answer} />
       ) : (
@@ -74,19 +73,6 @@ export function ActionDialog({ service, action, method, row, onChange, onClose }
         </Form>
       )}
     </Dialog>
-  )
-}
-
-type AnswerProps = {
-  readonly action: PanelAction
-  readonly load: (signal: AbortSignal) => Promise<unknown>
-}
-
-function LoadedAnswer({ action, load }: AnswerProps) {
-  return (
-    <Loaded from={useLoad(load, [])}>
-      {(answer) => <PanelAnswer label="Results" view={action} answer={answer} />}
-    </Loaded>
   )
 }
 

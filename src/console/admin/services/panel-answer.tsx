@@ -1,12 +1,13 @@
 import type { ComponentChildren } from 'preact'
 import type { PanelField, PanelView } from '../../../slice/service/index.ts'
+import { Button } from '../../components/button.tsx'
 import { CodeBlock } from '../../components/code.tsx'
 import { Empty } from '../../components/feedback.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { showBytes, showDuration, showNumber } from '../../format.ts'
 import { Figures } from '../components/figures.tsx'
-import { belongsTo, rowsAt, textOf, valueAt } from './panel-values.ts'
+import { belongsTo, inputAt, rowsAt, textOf, valueAt } from './panel-values.ts'
 
 type AnswerProps = {
   readonly label: string
@@ -15,25 +16,35 @@ type AnswerProps = {
   /** Shows only the rows of this blueprint, and no figures. */
   readonly blueprint?: string | undefined
   readonly actionsOf?: ((row: unknown) => ComponentChildren) | undefined
+  /** Makes a link of the first cell of each row that has the field `opens`. */
+  readonly onOpen?: (input: object) => void
 }
 
 type Row = { readonly key: string; readonly value: unknown }
 
 /** The answer of an admin method as figures and a table. */
-export function PanelAnswer({ label, view, answer, blueprint, actionsOf }: AnswerProps) {
+export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen }: AnswerProps) {
   const { figures = [], columns = [], empty = 'Nothing yet.' } = view
   const [, state = empty, advice] = /^(.*?)\.(?:\s+(.*))?$/s.exec(empty) ?? []
   const all = view.rows === undefined ? [] : rowsAt(answer, view.rows)
   const values = all.filter((row) => blueprint === undefined || belongsTo(row, blueprint))
   const rows = values.map((value, index) => ({ key: `${index}`, value }))
-  const shown = columns.map((column): Column<Row> => {
+  const shown = columns.map((column, index): Column<Row> => {
     const isNumber =
       column.format !== 'time' &&
       values.some((row) => typeof valueAt(row, column.field) === 'number')
     return {
       title: column.label,
       ...(isNumber && { kind: 'number' }),
-      cell: ({ value }) => show(value, column),
+      cell: ({ value }) => {
+        const input = index === 0 && onOpen ? inputAt(value, 'opens') : undefined
+        if (input === undefined) return show(value, column)
+        return (
+          <Button kind="link" onClick={() => onOpen?.(input)}>
+            {show(value, column)}
+          </Button>
+        )
+      },
       sortBy: ({ value }) => {
         const found = valueAt(value, column.field)
         return typeof found === 'number' ? found : textOf(found)
@@ -82,7 +93,7 @@ function PanelFigures({ figures, answer }: FiguresProps) {
 
 function show(source: unknown, { field, format }: PanelField): ComponentChildren {
   const value = valueAt(source, field)
-  if (value === undefined || value === null) return <span class="faint">–</span>
+  if (textOf(value) === '') return <span class="faint">–</span>
   if (typeof value === 'boolean') return value ? 'yes' : 'no'
   if (format === 'code') return <code class="breakable">{textOf(value)}</code>
   if (format === 'time') {

@@ -17,6 +17,12 @@ export function rowsAt(answer: unknown, path: string): readonly unknown[] {
   return Array.isArray(found) ? found : []
 }
 
+/** An input for the same method, which an answer offers as a link. */
+export function inputAt(value: unknown, path: string): object | undefined {
+  const found = valueAt(value, path)
+  return typeof found === 'object' && found !== null ? found : undefined
+}
+
 export function belongsTo(row: unknown, blueprint: string): boolean {
   const named = valueAt(row, 'blueprint')
   return named === undefined

@@ -1,0 +1,110 @@
+/** What is answered without a signature: CORS, and the download of public objects. */
+import { ok } from '../base/result.ts'
+import type { Reply, ReplyHeaders } from './operations/call.ts'
+import { downloadReply } from './operations/downloads.ts'
+import { corsHeaders, VARY } from './protocol/cors.ts'
+import type { Request } from './protocol/request.ts'
+import { type Outcome, refuse } from './refusal.ts'
+import type { BlueprintStore } from './store/blueprint-store.ts'
+import type { OwnedBucket, PublicNames } from './store/public-names.ts'
+import { isPublic } from './store/records.ts'
+
+export type Directory = {
+  readonly publicNames: PublicNames
+  storeOf(blueprint: string): BlueprintStore
+  /** The blueprints that require the service. Only their buckets are served. */
+  served(): readonly string[]
+}
+
+/**
+ * All buckets share one origin, and hold what users have uploaded. So a browser may show a public
+ * object, but runs no script of it.
+ */
+const PUBLIC_HEADERS = {
+  'x-content-type-options': 'nosniff',
+  'content-security-policy': 'sandbox',
+  vary: VARY,
+}
+
+/** The same for a missing object, so that the answer tells nothing of private keys. */
+const NOT_PUBLIC = refuse(
+  'AccessDenied',
+  'Without a signature only objects with the ACL public-read can be read, and there is none of ' +
+    'this name. Upload it with that ACL, or sign the request.',
+)
+
+/** The bucket that has the public name in the request. */
+export async function publicBucket(
+  directory: Directory,
+  name: string,
+): Promise<Outcome<OwnedBucket>> {
+  const found = await directory.publicNames.find(name)
+  if (!found.ok) return found
+  if (found.value && directory.served().includes(found.value.blueprint)) return ok(found.value)
+  return refuse(
+    'AccessDenied',
+    `Requests must be signed, since no bucket has the public name '${name}'. To serve its ` +
+      `public-read objects, an administrator gives it one: aether files publish BLUEPRINT ${name}`,
+  )
+}
+
+/** GetObject or HeadObject. */
+export async function publicDownload(
+  request: Request,
+  bucket: string,
+  store: BlueprintStore,
+): Promise<Outcome<Reply>> {
+  if ([...request.query.keys()].some((name) => name.startsWith('response-'))) {
+    return refuse('InvalidRequest', 'Only a signed request can choose the headers of its answer.')
+  }
+  const object = await store.objects.open({ bucket, key: request.key })
+  if (!object.ok) return object.error.kind === 'NoSuchKey' ? NOT_PUBLIC : object
+  if (!isPublic(object.value.record)) return NOT_PUBLIC
+  const reply = downloadReply(request, store, object.value)
+  if (!reply.ok) return reply
+  return ok({ ...reply.value, headers: { ...PUBLIC_HEADERS, ...reply.value.headers } })
+}
+
+/**
+ * Only the preflight of a presigned URL names a blueprint. Any other is allowed if a bucket of its
+ * name allows it. That grants nothing: the request that follows needs its signature, and its answer
+ * is readable only by the rules of its own bucket.
+ */
+export async function preflight(
+  directory: Directory,
+  request: Request,
+  blueprint: string | undefined,
+): Promise<Outcome<Reply>> {
+  const { bucket, headers } = request
+  if (!headers.has('origin') || !headers.has('access-control-request-method')) {
+    return refuse('BadRequest', 'A preflight needs Origin and Access-Control-Request-Method.')
+  }
+  const named = blueprint === undefined ? await directory.publicNames.find(bucket) : ok(undefined)
+  if (!named.ok) return named
+  const served = directory.served()
+  const candidates = [named.value ?? [], served.map((each) => ({ blueprint: each, bucket }))]
+    .flat()
+    .filter((each) => served.includes(each.blueprint))
+    .filter((each) => each.blueprint === (blueprint ?? each.blueprint))
+  for (const candidate of candidates) {
+    const allowed = await crossOriginHeaders(directory, request, candidate)
+    if (!allowed.ok) return allowed
+    if (allowed.value !== undefined) return ok({ kind: 'ok', headers: allowed.value })
+  }
+  return refuse(
+    'AccessForbidden',
+    `No CORS rule of the bucket '${bucket}' allows this origin, method and headers. Set one: ` +
+      `aws s3api put-bucket-cors --bucket ${bucket} --cors-configuration file://cors.json`,
+  )
+}
+
+/** Undefined when no CORS rule of the bucket allows the request, or there is no such bucket. */
+export async function crossOriginHeaders(
+  directory: Directory,
+  { method, headers }: Request,
+  { blueprint, bucket }: OwnedBucket,
+): Promise<Outcome<ReplyHeaders | undefined>> {
+  const settings = await directory.storeOf(blueprint).buckets.settings(bucket)
+  if (!settings.ok) return settings.error.kind === 'NoSuchBucket' ? ok(undefined) : settings
+  return ok(corsHeaders(settings.value.cors ?? [], method, headers))
+}

@@ -1,0 +1,46 @@
+import { ok } from '../base/result.ts'
+import { isKeyTooLong, KEY_TOO_LONG } from './protocol/request.ts'
+import type { BlueprintStore } from './store/blueprint-store.ts'
+import { list } from './store/listing.ts'
+import type { OwnedBucket } from './store/public-names.ts'
+import { isPublic, OBJECTS } from './store/records.ts'
+
+type Position = OwnedBucket & {
+  readonly prefix?: string | undefined
+  readonly after?: string | undefined
+}
+
+/** What fits into a dialog with some scrolling. */
+const PAGE_SIZE = 100
+
+/** A page of a bucket as the console shows it: folders first, and the way to other pages. */
+export async function browse(store: BlueprintStore, position: Position) {
+  const { blueprint, bucket, prefix = '', after = '' } = position
+  if (isKeyTooLong(prefix) || isKeyTooLong(after)) return KEY_TOO_LONG
+  const query = { bucket, prefix, delimiter: '/', after, countMax: PAGE_SIZE }
+  const listing = await list(store.partition, OBJECTS, query)
+  if (!listing.ok) return listing
+  const { rows, commonPrefixes, last } = listing.value
+  const at = (folder: string) => ({ blueprint, bucket, prefix: folder })
+  const parentLength = prefix.lastIndexOf('/') + 1
+  const folders = commonPrefixes.map((each) => ({
+    name: each.slice(parentLength),
+    opens: at(each),
+  }))
+  const objects = rows.map(({ key, value }) => ({
+    // Tools mark a folder with an empty object of the folder's own name.
+    name: key.slice(parentLength) || '.',
+    sizeBytes: value.sizeBytes,
+    contentType: value.metadata['content-type'],
+    modifiedAt: new Date(value.modifiedMs).toISOString(),
+    isPublic: isPublic(value),
+  }))
+  const parents = [...prefix.matchAll(/([^/]*)\//g)].map(({ 0: whole, 1: name, index }) => {
+    return { label: name || '/', opens: at(prefix.slice(0, index + whole.length)) }
+  })
+  return ok({
+    entries: [...folders, ...objects],
+    breadcrumbs: [{ label: bucket, opens: at('') }, ...parents],
+    nextPage: last && { blueprint, bucket, prefix, after: last.key },
+  })
+}

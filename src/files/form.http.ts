@@ -1,0 +1,101 @@
+import { Readable } from 'node:stream'
+import busboy from 'busboy'
+import { type FormPart, formParts } from '../base/form-parts.http.ts'
+import { ok } from '../base/result.ts'
+import type { Form, FormFile } from './protocol/form.ts'
+import { type Outcome, refuse } from './refusal.ts'
+
+/** The fields are read before their sender is known. S3 allows 20 KB for them. */
+const FIELDS_BYTES_MAX = 32 * 1_024
+const PARTS_MAX = 128
+
+const NO_FORM = refuse('InvalidArgument', 'A POST to a bucket must be multipart/form-data.')
+
+const NO_FILE = refuse('InvalidArgument', 'The form has no field named file.')
+
+const MALFORMED = refuse('MalformedPOSTRequest', 'The body is no complete multipart/form-data.')
+
+const FIELDS_TOO_LARGE = refuse(
+  'MaxPostPreDataLengthExceededError',
+  `Before its file a form has at most ${PARTS_MAX - 1} fields and ${FIELDS_BYTES_MAX} bytes. ` +
+    'The file needs a file name: curl -F file=@photo.jpg',
+)
+
+/** Reads a form up to its file, and passes it to `use`. As in S3, later fields are ignored. */
+export async function withForm<Value>(
+  contentType: string,
+  body: AsyncIterable<Uint8Array>,
+  use: (form: Form) => Promise<Outcome<Value>>,
+): Promise<Outcome<Value>> {
+  const parser = parserFor(contentType)
+  if (parser === undefined) return NO_FORM
+  const pieces = body[Symbol.asyncIterator]()
+  // Without `return`, so that the rest can be read when the parser has left.
+  const shared = { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) }
+  const parts = formParts(shared, parser)[Symbol.asyncIterator]()
+  try {
+    const form = await readUpToFile(parts).catch(() => MALFORMED)
+    return form.ok ? await use(form.value) : form
+  } finally {
+    parser.destroy()
+    void discard(shared)
+  }
+}
+
+/** A browser shows the answer only when it has sent the whole form. */
+async function discard(pieces: AsyncIterable<Uint8Array>): Promise<void> {
+  for await (const _ of pieces);
+}
+
+function parserFor(contentType: string): busboy.Busboy | undefined {
+  if (!/^multipart\/form-data\b/i.test(contentType)) return undefined
+  const limits = { parts: PARTS_MAX + 1, fieldSize: FIELDS_BYTES_MAX }
+  try {
+    return busboy({ headers: { 'content-type': contentType }, limits, defParamCharset: 'utf8' })
+  } catch {
+    return undefined
+  }
+}
+
+async function readUpToFile(parts: AsyncIterator<FormPart>): Promise<Outcome<Form>> {
+  const fields = new Map<string, string>()
+  let sizeBytes = 0
+  for (let count = 0; count < PARTS_MAX; count++) {
+    const { done, value: part } = await parts.next()
+    if (done) return NO_FILE
+    if ('isTruncated' in part && part.isTruncated) break
+    const name = part.name?.toLowerCase() ?? ''
+    if (name === 'file') return ok({ fields, file: fileOf(part) })
+    // Some libraries give every field a file name.
+    const pieces: Buffer[] = []
+    sizeBytes += name.length
+    for await (const piece of streamOf(part)) {
+      sizeBytes += piece.length
+      if (sizeBytes > FIELDS_BYTES_MAX) return FIELDS_TOO_LARGE
+      pieces.push(piece)
+    }
+    if (fields.has(name)) return refuse('InvalidArgument', `The form has ${name} twice.`)
+    fields.set(name, Buffer.concat(pieces).toString())
+  }
+  return FIELDS_TOO_LARGE
+}
+
+function fileOf(part: FormPart): FormFile {
+  let isComplete = false
+  return {
+    name: ('fileName' in part && part.fileName) || '',
+    async *pieces() {
+      try {
+        yield* streamOf(part)
+        isComplete = true
+      } catch {
+        // `isComplete` tells the reader.
+      }
+    },
+    isComplete: () => isComplete,
+  }
+}
+
+function streamOf({ content }: FormPart): AsyncIterable<Buffer> {
+  return typeof content === 'string' ? Readable.from([Buffer.from(content)]) : content
+}

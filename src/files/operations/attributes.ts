@@ -1,0 +1,74 @@
+import { ok } from '../../base/result.ts'
+import type { Checksum } from '../protocol/checksum.ts'
+import { checkRead, httpDate, PRECONDITION_FAILED } from '../protocol/conditions.ts'
+import type { XmlFields } from '../protocol/xml.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import { type Layout, PARTS } from '../store/records.ts'
+import { type Call, checksumField, type Operation, xmlReply } from './call.ts'
+import { PAGE_SIZE_MAX } from './listings.ts'
+
+const ATTRIBUTES = ['ETag', 'Checksum', 'ObjectParts', 'StorageClass', 'ObjectSize']
+
+export const getObjectAttributes: Operation = async (call) => {
+  const { request, store } = call
+  const wanted = (request.headers.get('x-amz-object-attributes') ?? '').split(/\s*,\s*/)
+  if (!wanted.every((name) => ATTRIBUTES.includes(name))) {
+    return refuse('InvalidArgument', `x-amz-object-attributes takes ${ATTRIBUTES.join(', ')}.`)
+  }
+  const object = await store.objects.open(request)
+  if (!object.ok) return object
+  const { record, layout } = object.value
+  const headers = { 'last-modified': httpDate(record.modifiedMs) }
+  const condition = checkRead(request.headers, record)
+  if (condition === 'failed') return PRECONDITION_FAILED
+  if (condition === 'not-modified') return ok({ kind: 'not-modified', headers })
+  const hasParts = layout !== undefined && wanted.includes('ObjectParts')
+  const parts = hasParts ? await partFields(call, record.content.id, layout) : ok(undefined)
+  if (!parts.ok) return parts
+  const all: XmlFields = {
+    ETag: record.etag,
+    Checksum: record.checksum && checksumFields(record.checksum),
+    ObjectParts: parts.value,
+    StorageClass: 'STANDARD',
+    ObjectSize: record.sizeBytes,
+  }
+  const fields = Object.entries(all).filter(([name]) => wanted.includes(name))
+  return xmlReply('GetObjectAttributesResponse', Object.fromEntries(fields), headers)
+}
+
+/** Here a composite checksum comes without its number of parts. */
+function checksumFields(checksum: Checksum): XmlFields {
+  const value = checksum.value.replace(/-\d+$/, '')
+  return { ...checksumField({ ...checksum, value }), ChecksumType: checksum.type }
+}
+
+/** Parts count from 1 without gaps, as for the `partNumber` of a download. */
+async function partFields(
+  { request, store }: Call,
+  upload: string,
+  layout: Layout,
+): Promise<Outcome<XmlFields>> {
+  const givenMax = request.headers.get('x-amz-max-parts') ?? `${PAGE_SIZE_MAX}`
+  const givenMarker = request.headers.get('x-amz-part-number-marker') ?? '0'
+  if (!/^\d+$/.test(givenMax) || !/^\d+$/.test(givenMarker)) {
+    return refuse('InvalidArgument', 'x-amz-max-parts and x-amz-part-number-marker take numbers.')
+  }
+  const countMax = Math.min(Number(givenMax), PAGE_SIZE_MAX)
+  const marker = Number(givenMarker)
+  const stored = await store.partition.all(PARTS, `${upload}/`)
+  if (!stored.ok) return stored
+  const checksums = new Map(stored.value.map(({ value }) => [value.number, value.checksum]))
+  const shown = layout.slice(marker, marker + countMax)
+  return ok({
+    PartsCount: layout.length,
+    PartNumberMarker: marker,
+    NextPartNumberMarker: marker + shown.length,
+    MaxParts: countMax,
+    IsTruncated: marker + shown.length < layout.length,
+    Part: shown.map(([number, sizeBytes], at) => ({
+      PartNumber: marker + at + 1,
+      Size: sizeBytes,
+      ...checksumField(checksums.get(number)),
+    })),
+  })
+}

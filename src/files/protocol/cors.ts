@@ -1,0 +1,120 @@
+/** The CORS rules of a bucket: their XML, and the headers that follow from them. */
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import type { Headers } from './request.ts'
+import { childrenOf, malformedXml, textOf, type XmlElement, type XmlFields } from './xml.ts'
+
+/** Origins and headers may have one `*`. */
+export type CorsRule = {
+  readonly id?: string | undefined
+  readonly origins: readonly string[]
+  readonly methods: readonly string[]
+  readonly headers: readonly string[]
+  readonly exposedHeaders: readonly string[]
+  readonly maxAgeSeconds?: number | undefined
+}
+
+/** As in S3. */
+const RULES_MAX = 100
+const METHODS = ['GET', 'PUT', 'POST', 'DELETE', 'HEAD']
+
+const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/
+
+/** So that no cache gives the answer for one origin to another. */
+export const VARY = 'Origin, Access-Control-Request-Headers, Access-Control-Request-Method'
+
+export function parseCors(document: XmlElement): Outcome<readonly CorsRule[]> {
+  const elements = childrenOf(document, 'CORSRule')
+  if (elements.length === 0 || elements.length > RULES_MAX) {
+    return malformedXml(`it must have 1 to ${RULES_MAX} <CORSRule>`)
+  }
+  const rules: CorsRule[] = []
+  for (const element of elements) {
+    const rule = parseRule(element)
+    if (!rule.ok) return rule
+    rules.push(rule.value)
+  }
+  return ok(rules)
+}
+
+export function corsFields(rules: readonly CorsRule[]): XmlFields {
+  const CORSRule = rules.map((rule) => ({
+    ID: rule.id,
+    AllowedOrigin: rule.origins,
+    AllowedMethod: rule.methods,
+    AllowedHeader: rule.headers,
+    ExposeHeader: rule.exposedHeaders,
+    MaxAgeSeconds: rule.maxAgeSeconds,
+  }))
+  return { CORSRule }
+}
+
+/** The headers of the first rule that allows the request, or the one that a preflight announces. */
+export function corsHeaders(
+  rules: readonly CorsRule[],
+  method: string,
+  headers: Headers,
+): Record<string, string> | undefined {
+  const origin = headers.get('origin')
+  if (origin === undefined) return undefined
+  const wantedMethod = headers.get('access-control-request-method') ?? method
+  const wantedHeaders = (headers.get('access-control-request-headers') ?? '')
+    .toLowerCase()
+    .split(/[\s,]+/)
+    .filter((name) => name !== '')
+  const allows = (rule: CorsRule, name: string) =>
+    rule.headers.some((pattern) => matches(pattern.toLowerCase(), name))
+  const rule = rules.find(
+    (each) =>
+      each.origins.some((pattern) => matches(pattern, origin)) &&
+      each.methods.includes(wantedMethod) &&
+      wantedHeaders.every((name) => allows(each, name)),
+  )
+  if (rule === undefined) return undefined
+  const { origins, methods, exposedHeaders, maxAgeSeconds } = rule
+  const isForAll = origins.includes('*')
+  return {
+    'access-control-allow-origin': isForAll ? '*' : origin,
+    'access-control-allow-methods': methods.join(', '),
+    ...(!isForAll && { 'access-control-allow-credentials': 'true' }),
+    ...(wantedHeaders.length > 0 && { 'access-control-allow-headers': wantedHeaders.join(', ') }),
+    ...(exposedHeaders.length > 0 && {
+      'access-control-expose-headers': exposedHeaders.join(', '),
+    }),
+    ...(maxAgeSeconds !== undefined && { 'access-control-max-age': `${maxAgeSeconds}` }),
+    vary: VARY,
+  }
+}
+
+function parseRule(element: XmlElement): Outcome<CorsRule> {
+  const all = (name: string) => childrenOf(element, name).map(({ text }) => text.trim())
+  const origins = all('AllowedOrigin')
+  const methods = all('AllowedMethod')
+  const headers = all('AllowedHeader')
+  const exposedHeaders = all('ExposeHeader')
+  const [maxAge] = all('MaxAgeSeconds')
+  if (origins.length === 0 || methods.length === 0) {
+    return malformedXml('a <CORSRule> needs <AllowedOrigin> and <AllowedMethod>')
+  }
+  if (maxAge !== undefined && !/^\d{1,9}$/.test(maxAge)) {
+    return malformedXml('<MaxAgeSeconds> must be a whole number')
+  }
+  const method = methods.find((each) => !METHODS.includes(each))
+  if (method !== undefined) {
+    return refuse('InvalidRequest', `A CORS rule can allow ${METHODS.join(', ')}, not ${method}.`)
+  }
+  const pattern = [...origins, ...headers].find((each) => each.split('*').length > 2)
+  if (pattern !== undefined) return refuse('InvalidRequest', `${pattern} has more than one *.`)
+  const exposed = exposedHeaders.find((each) => !HEADER_NAME.test(each) || each.includes('*'))
+  if (exposed !== undefined) {
+    return refuse('InvalidRequest', `<ExposeHeader> takes the name of one header, not ${exposed}.`)
+  }
+  const maxAgeSeconds = maxAge === undefined ? undefined : Number(maxAge)
+  return ok({ id: textOf(element, 'ID'), origins, methods, headers, exposedHeaders, maxAgeSeconds })
+}
+
+function matches(pattern: string, value: string): boolean {
+  const [start = '', end] = pattern.split('*')
+  if (end === undefined) return value === start
+  return value.startsWith(start) && value.slice(start.length).endsWith(end)
+}

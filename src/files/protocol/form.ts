@@ -1,0 +1,113 @@
+/** The HTML form of a browser's upload, and its policy. See "POST Policy" in S3's API reference. */
+import { text } from '../../base/bytes.ts'
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+
+/** Names are in lower case. */
+export type FormFields = ReadonlyMap<string, string>
+
+export type FormFile = {
+  readonly name: string
+  /** They end early when the form does. */
+  pieces(): AsyncIterable<Uint8Array>
+  /** After the last piece. */
+  isComplete(): boolean
+}
+
+export type Form = { readonly fields: FormFields; readonly file: FormFile }
+
+/** The sizes that a policy allows for the file; both are included. */
+export type SizeRange = { readonly bytesMin: number; readonly bytesMax: number }
+
+type FieldCondition = { readonly field: string; readonly value: string; readonly isPrefix: boolean }
+
+type Policy = SizeRange & {
+  readonly expiresMs: number
+  readonly conditions: readonly FieldCondition[]
+}
+
+/** The fields that need no condition. */
+const UNCONDITIONAL = /^(?:policy|signature|awsaccesskeyid|x-amz-signature|x-ignore-.*)$/
+
+/** `fields` include `bucket`. Each must meet its conditions, and have at least one. */
+export function checkPolicy(fields: FormFields, nowMs: number): Outcome<SizeRange> {
+  const policy = parsePolicy(fields.get('policy') ?? '')
+  if (!policy.ok) return policy
+  const { expiresMs, conditions, bytesMin, bytesMax } = policy.value
+  if (nowMs > expiresMs) return denied('Policy expired.')
+  const failed = conditions.find((each) => !isMet(each, fields.get(each.field) ?? ''))
+  if (failed !== undefined) {
+    const shown = [failed.isPrefix ? 'starts-with' : 'eq', `$${failed.field}`, failed.value]
+    return denied(`Policy Condition failed: ${JSON.stringify(shown)}`)
+  }
+  const named = new Set(conditions.map(({ field }) => field))
+  const extra = [...fields.keys()].filter((name) => !named.has(name) && !UNCONDITIONAL.test(name))
+  if (extra.length > 0) return denied(`Extra input fields: ${extra.join(', ')}`)
+  return ok({ bytesMin, bytesMax })
+}
+
+function isMet({ field, value, isPrefix }: FieldCondition, given: string): boolean {
+  if (!isPrefix) return given === value
+  // A browser takes the last of several types, so `image/png, text/html` is no image.
+  const values = field === 'content-type' ? given.split(/\s*,\s*/) : [given]
+  return values.every((each) => each.startsWith(value))
+}
+
+function parsePolicy(encoded: string): Outcome<Policy> {
+  let document: { readonly expiration?: unknown; readonly conditions?: unknown } | null
+  try {
+    document = JSON.parse(text(Uint8Array.fromBase64(encoded)))
+  } catch {
+    return invalid('it must be JSON in base 64')
+  }
+  const { expiration, conditions: listed } = document ?? {}
+  const isTime = typeof expiration === 'string' && /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(expiration)
+  const expiresMs = isTime ? Date.parse(expiration) : Number.NaN
+  if (Number.isNaN(expiresMs)) return invalid('it needs an expiration such as 2030-01-01T12:00:00Z')
+  if (!Array.isArray(listed)) return invalid('it needs a list of conditions')
+
+  const conditions: FieldCondition[] = []
+  let bytesMin = 0
+  let bytesMax = Number.POSITIVE_INFINITY
+  for (const condition of listed) {
+    const [operator, first, second] = asList(condition)
+    const name = typeof operator === 'string' ? operator.toLowerCase() : ''
+    if (name === 'content-length-range' && isSize(first) && isSize(second)) {
+      bytesMin = Math.max(bytesMin, Number(first))
+      bytesMax = Math.min(bytesMax, Number(second))
+    } else if ((name === 'eq' || name === 'starts-with') && isField(first) && isScalar(second)) {
+      const field = first.slice(1).toLowerCase()
+      conditions.push({ field, value: `${second}`, isPrefix: name === 'starts-with' })
+    } else {
+      return invalid(`${JSON.stringify(condition)} is no condition`)
+    }
+  }
+  return ok({ expiresMs, conditions, bytesMin, bytesMax })
+}
+
+/** `{"acl": "private"}` is short for `["eq", "$acl", "private"]`. Empty when it is not valid. */
+function asList(condition: unknown): readonly unknown[] {
+  if (Array.isArray(condition)) return condition.length === 3 ? condition : []
+  const [entry, other] = typeof condition === 'object' ? Object.entries(condition ?? {}) : []
+  return entry === undefined || other !== undefined ? [] : ['eq', `$${entry[0]}`, entry[1]]
+}
+
+function isScalar(value: unknown): value is string | number {
+  return typeof value === 'string' || typeof value === 'number'
+}
+
+function isSize(value: unknown): boolean {
+  return isScalar(value) && /^\d+$/.test(`${value}`)
+}
+
+function isField(value: unknown): value is string {
+  return typeof value === 'string' && value.startsWith('$')
+}
+
+function invalid(reason: string): Outcome<never> {
+  return refuse('InvalidPolicyDocument', `The policy is not valid: ${reason}.`)
+}
+
+function denied(reason: string): Outcome<never> {
+  return refuse('AccessDenied', `Invalid according to Policy: ${reason}`)
+}

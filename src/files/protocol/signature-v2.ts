@@ -1,0 +1,74 @@
+/**
+ * AWS Signature Version 2, in presigned URLs and forms only: boto3 and s3cmd make those with it by
+ * default. See "Signing and authenticating REST requests" in the user guide of Amazon S3.
+ */
+import { createHmac, timingSafeEqual } from 'node:crypto'
+import { utf8 } from '../../base/bytes.ts'
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import { OVERRIDES } from './metadata.ts'
+import { bytesOfHeader, headerValueOf, type Request } from './request.ts'
+
+/** The parameters that make a URL a presigned one. */
+export const V2_PARAMETERS = ['AWSAccessKeyId', 'Expires', 'Signature']
+
+/** The headers other than `x-amz-…` that are signed. boto3 repeats them in the query. */
+export const V2_HEADERS = ['content-md5', 'content-type']
+
+/** Only these parameters are signed, so each that selects another operation has to be here. */
+export const SUBRESOURCES = [
+  'acl',
+  'attributes',
+  'cors',
+  'delete',
+  'lifecycle',
+  'location',
+  'partNumber',
+  'tagging',
+  'uploadId',
+  'uploads',
+  'versionId',
+  'versioning',
+  'versions',
+  ...OVERRIDES,
+].sort()
+
+const WRONG_SIGNATURE = refuse(
+  'SignatureDoesNotMatch',
+  'The signature does not match. Check the secret key, and that Content-Type is sent only if the ' +
+    'URL was made with it: signature version 2 covers that header.',
+)
+
+/** `request` has the `x-amz-` parameters of the URL among its headers. */
+export function checkPresignedV2(request: Request, secret: string, nowMs: number): Outcome {
+  const { method, query, headers, bucket, key } = request
+  const expires = query.get('Expires') ?? ''
+  if (!/^\d+$/.test(expires) || !query.has('Signature')) {
+    return refuse('AccessDenied', `A presigned URL needs ${V2_PARAMETERS.join(', ')}.`)
+  }
+  if (nowMs > 1_000 * Number(expires)) return refuse('AccessDenied', 'Request has expired')
+  const amzNames = [...headers.keys()].filter((name) => name.startsWith('x-amz-')).sort()
+  const lines = [
+    method,
+    ...V2_HEADERS.map((name) => headers.get(name) ?? ''),
+    expires,
+    ...amzNames.map((name) => `${name}:${headers.get(name)?.trim()}`),
+  ]
+  const selectors = SUBRESOURCES.filter((name) => query.has(name)).map((name) => {
+    return query.get(name) === '' ? name : `${name}=${query.get(name)}`
+  })
+  const search = headerValueOf(selectors.length === 0 ? '' : `?${selectors.join('&')}`)
+  // Clients differ in whether the path of a bucket ends with a slash.
+  const paths = bucket !== '' && key === '' ? [`/${bucket}`, `/${bucket}/`] : [request.fullPath]
+  const isSignedWith = (path: string) => {
+    const signed = bytesOfHeader([...lines, path + search].join('\n'))
+    return isSignatureV2(query.get('Signature') ?? '', secret, signed)
+  }
+  return search !== undefined && paths.some(isSignedWith) ? ok(undefined) : WRONG_SIGNATURE
+}
+
+export function isSignatureV2(given: string, secret: string, signed: Uint8Array): boolean {
+  if (!/^[A-Za-z0-9+/]{27}=$/.test(given)) return false
+  const expected = createHmac('sha1', utf8(secret)).update(signed).digest()
+  return timingSafeEqual(Uint8Array.fromBase64(given), expected)
+}

@@ -1,0 +1,57 @@
+/** The tags of objects and buckets. */
+import { ok } from '../../base/result.ts'
+import { type Outcome, refuse } from '../refusal.ts'
+import { type Headers, percentDecode, splitOnce } from './request.ts'
+import { childrenOf, malformedXml, textOf, type XmlElement, type XmlFields } from './xml.ts'
+
+/** Ascending by key. */
+export type Tags = readonly (readonly [key: string, value: string])[]
+
+/** As in S3. */
+export const OBJECT_TAGS_MAX = 10
+export const BUCKET_TAGS_MAX = 50
+const KEY_LENGTH_MAX = 128
+const VALUE_LENGTH_MAX = 256
+
+/** From `x-amz-tagging`, which has the form of a query. Undefined for none. */
+export function tagsOfHeader(headers: Headers): Outcome<Tags | undefined> {
+  const tags: [string, string][] = []
+  for (const pair of headers.get('x-amz-tagging')?.split('&') ?? []) {
+    if (pair === '') continue
+    const [key, value] = splitOnce(pair.replaceAll('+', ' '), '=').map(percentDecode)
+    if (key === undefined || value === undefined || /[^ -~]/.test(pair)) {
+      return refuse('InvalidArgument', 'x-amz-tagging must be percent-encoded: a=1&b=2.')
+    }
+    tags.push([key, value])
+  }
+  return checkTags(tags, OBJECT_TAGS_MAX)
+}
+
+/** From `<Tagging>`. Undefined for none. */
+export function parseTags(document: XmlElement, countMax: number): Outcome<Tags | undefined> {
+  const [set] = childrenOf(document, 'TagSet')
+  if (set === undefined) return malformedXml('<TagSet> is missing')
+  const tags = childrenOf(set, 'Tag').map((tag) => {
+    return [textOf(tag, 'Key') ?? '', textOf(tag, 'Value') ?? ''] as const
+  })
+  return checkTags(tags, countMax)
+}
+
+export function tagFields(tags: Tags = []): XmlFields {
+  return { TagSet: { Tag: tags.map(([Key, Value]) => ({ Key, Value })) } }
+}
+
+function checkTags(tags: Tags, countMax: number): Outcome<Tags | undefined> {
+  if (tags.length > countMax) return refuse('InvalidTag', `At most ${countMax} tags are allowed.`)
+  if (new Map(tags).size < tags.length) return refuse('InvalidTag', 'Two tags have the same key.')
+  const isValid = tags.every(([key, value]) => {
+    return key !== '' && key.length <= KEY_LENGTH_MAX && value.length <= VALUE_LENGTH_MAX
+  })
+  if (isValid) return ok(tags.length === 0 ? undefined : tags.toSorted(byKey))
+  const detail = `A key has 1 to ${KEY_LENGTH_MAX} characters, a value up to ${VALUE_LENGTH_MAX}.`
+  return refuse('InvalidTag', detail)
+}
+
+function byKey([a]: Tags[number], [b]: Tags[number]): number {
+  return a < b ? -1 : 1
+}

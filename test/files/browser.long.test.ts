@@ -1,0 +1,129 @@
+/** Chromium with the links and forms of the newest boto3, on three nodes and beside Garage. */
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { launchChromium } from '../console/chromium.ts'
+import { checkPage, openConsole, see } from '../console/fixture.ts'
+import { download, s3Client } from './client.ts'
+import { hasGarage, startGarage } from './garage.ts'
+import { FilesSite } from './site.ts'
+
+let site: FilesSite
+let origin: string
+const pages = createServer((_request, response) => response.end('<!doctype html>'))
+
+beforeAll(async () => {
+  site = await FilesSite.open()
+  execFileSync('python3', ['-m', 'venv', join(site.directory, 'python')])
+  const packages = ['boto3', 'django-storages', 's3cmd']
+  execFileSync(join(site.directory, 'python/bin/pip'), ['install', '--quiet', ...packages])
+  await once(pages.listen(0, '127.0.0.1'), 'listening')
+  origin = `http://127.0.0.1:${pages.address().port}`
+}, 600_000)
+afterAll(async () => {
+  pages.close()
+  await site?.close()
+})
+
+/** Creates the bucket with one object and a CORS rule. */
+function sign({ endpoint, credentials }, bucket: string) {
+  const env = {
+    HOME: site.directory,
+    AWS_EC2_METADATA_DISABLED: 'true',
+    AWS_ENDPOINT_URL_S3: endpoint,
+    AWS_DEFAULT_REGION: 'us-east-1',
+    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+  }
+  const args = [join(import.meta.dirname, 'sign.py'), bucket, 'a b+c/ä €.txt', origin]
+  return JSON.parse(`${execFileSync(join(site.directory, 'python/bin/python'), args, { env })}`)
+}
+
+function aether() {
+  return { endpoint: site.endpoint('n1'), credentials: site.credentials }
+}
+
+async function newPage() {
+  const browser = await launchChromium()
+  onTestFinished(() => browser.close())
+  return browser.newPage()
+}
+
+/** The status that a page gets for a PUT, a form, and a form whose file is too large. */
+async function uploadFromPage(uploads): Promise<number[]> {
+  const page = await newPage()
+  await page.goto(origin)
+  return page.evaluate(async ({ put, form }) => {
+    const post = (text) => {
+      const body = new FormData()
+      for (const [name, value] of Object.entries(form.fields)) body.set(name, value)
+      body.set('file', new File([text], 'form.txt'))
+      const request = new XMLHttpRequest()
+      // A progress bar makes the browser send a preflight, which names no key.
+      request.upload.onprogress = () => {}
+      request.open('POST', form.url)
+      request.send(body)
+      return new Promise((done) => request.addEventListener('loadend', () => done(request.status)))
+    }
+    const headers = { 'content-type': 'text/plain' }
+    const { status } = await fetch(put, { method: 'PUT', body: 'put', headers })
+    return [status, await post('posted'), await post('a'.repeat(5_000_000))]
+  }, uploads)
+}
+
+test('the default links of boto3, django-storages and s3cmd work', async () => {
+  for (const [library, url] of Object.entries(sign(aether(), 'linked').links)) {
+    expect(await (await fetch(url)).text(), library).toBe('hello')
+  }
+})
+
+test.each(['v2', 'v4'])('a page uploads with signatures of %s', async (version) => {
+  expect(await uploadFromPage(sign(aether(), 'uploads')[version])).toEqual([200, 204, 400])
+  expect(`${await download(site.client('n3'), 'uploads', `${version}/form.txt`)}`).toBe('posted')
+})
+
+test.skipIf(!hasGarage)('Garage takes the same uploads', async () => {
+  const garage = await startGarage(join(site.directory, 'garage'))
+  onTestFinished(() => garage.stop())
+  const statuses = await uploadFromPage(sign(garage, 'uploads').v4)
+  expect(statuses.slice(0, 2)).toEqual([200, 204])
+  const s3 = s3Client(garage.endpoint, garage.credentials)
+  expect(`${await download(s3, 'uploads', 'v4/form.txt')}`).toBe('posted')
+})
+
+test('a published page is shown by every node, and runs no script', async () => {
+  const [s3, Bucket] = [site.client('n1'), 'pages']
+  await s3.createBucket({ Bucket })
+  const Body = '<p>still</p><script>document.body.textContent = "ran"</script>'
+  await s3.putObject({ Bucket, Key: 'a.html', Body, ContentType: 'text/html', ACL: 'public-read' })
+  expect(await site.succeed('files publish shop pages --as shop-pages')).toContain('/shop-pages/')
+  expect(await site.succeed('files list', 'n2')).toMatch(/pages .* shop-pages/)
+  const page = await newPage()
+  await page.goto(`${site.endpoint('n3')}/shop-pages/a.html`)
+  expect(await page.innerText('body')).toBe('still')
+  await site.succeed('files unpublish shop pages')
+  expect((await fetch(`${site.endpoint('n2')}/shop-pages/a.html`)).status).toBe(403)
+})
+
+test('the console browses a bucket', async () => {
+  const [s3, Bucket] = [site.client('n1'), 'photos']
+  await s3.createBucket({ Bucket })
+  const numbered = Array.from({ length: 101 }, (_, at) => `2026/<b>/${1_000 + at}.jpg`)
+  await Promise.all(['top.txt', ...numbered].map((Key) => s3.putObject({ Bucket, Key, Body: 'a' })))
+  const token = site.arena.cluster.credentials['Authorization']?.replace('Bearer ', '')
+  const page = await openConsole(site.arena.node('n2').origin, '/services/files', { token })
+  const row = page.getByRole('row').filter({ hasText: Bucket })
+  await row.waitFor()
+  await checkPage(page, 'files')
+  await row.getByRole('button', { name: 'Browse' }).click()
+  await see(page, 'top.txt')
+  await checkPage(page, 'files-bucket')
+  for (const name of ['2026/', '<b>/', 'Next page'])
+    await page.getByRole('button', { name }).click()
+  await see(page, '1100.jpg')
+  await checkPage(page, 'files-folder')
+  await page.getByRole('button', { name: Bucket }).click()
+  await see(page, 'top.txt')
+})
