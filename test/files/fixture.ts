@@ -23,6 +23,9 @@ export class FilesFixture {
   #port = 0
   #buckets = 0
 
+  /** For processes that are made later. Without it they are on a node of 0.3.0. */
+  deletionClock
+
   static async open(): Promise<FilesFixture> {
     const files = new FilesFixture()
     files.node = await ContextNode.open()
@@ -42,7 +45,8 @@ export class FilesFixture {
   /** A further process on the same stores, as on another node. */
   serviceOn(node: string, { map, blobs } = this.node.client('files')): FileService {
     const clock = { nowMs: () => Date.now() + this.aheadMs }
-    const host = hostOf({ environment: { node }, map, blobs, clock, newRequestId: randomUUID })
+    const { deletionClock } = this
+    const host = hostOf({ environment: { node }, map, blobs, clock, deletionClock, newRequestId: randomUUID })
     const service = new FileService(host, ['localhost'])
     service.use(this.#blueprints)
     return service

@@ -74,6 +74,16 @@ test('makes an object of the listed parts, and serves ranges across them', async
   )
 })
 
+test('a node whose clock is ahead aborts no upload of the others', async () => {
+  const upload = await uploadParts(s3, Bucket, Key, ['one'])
+  files.deletionClock = { reachedMs: Date.now, stampMs: Date.now }
+  files.aheadMs = 30 * DAY_MS
+  await files.serviceOn('n2').cleanUp(files.log)
+  files.deletionClock = undefined
+  files.aheadMs = 0
+  expect(await s3.completeMultipartUpload(upload)).toMatchObject({ Key })
+})
+
 test('refuses lists of parts that are wrong, and keeps the upload', async () => {
   const upload = await uploadParts(s3, Bucket, Key, ['one', 'two'], { ChecksumAlgorithm: 'SHA256' })
   const [one, two] = upload.MultipartUpload.Parts

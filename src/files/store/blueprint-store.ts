@@ -48,7 +48,7 @@ export class BlueprintStore {
 
   /** Aborts the uploads that have been idle for `uploadExpiryMs`, and removes what is due. */
   async cleanUp(uploadExpiryMs: number): Promise<Outcome<unknown>> {
-    const nowMs = this.partition.host.nowMs()
+    const nowMs = this.partition.host.deletionClock.reachedMs()
     const aborted = await abortAbandoned(this.partition, this.uploads, nowMs - uploadExpiryMs)
     return aborted.ok ? collectGarbage(this.partition, nowMs) : aborted
   }

@@ -75,7 +75,7 @@ function removePart(partition: Partition, key: string): Promise<Outcome> {
   return partition.transact([PARTS.prefix + key], async (transaction) => {
     const part = await transaction.get(PARTS, key)
     for (const { id } of part?.segments ?? []) {
-      await removeUse(transaction, id, partition.host.nowMs())
+      await removeUse(transaction, id, partition.host.deletionClock.stampMs())
     }
     transaction.delete(PARTS, key)
     return ok(undefined)

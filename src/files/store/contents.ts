@@ -40,7 +40,7 @@ export async function putBlob(partition: Partition, source: Source): Promise<Out
     partition.transact([CONTENTS.prefix + id], async (transaction) => {
       // As a condition: a repetition of this write that arrives late must not make garbage of it.
       await transaction.get(CONTENTS, id)
-      const dueMs = host.nowMs() + PENDING_MS
+      const dueMs = host.deletionClock.stampMs() + PENDING_MS
       transaction.put(GARBAGE, id, { kind: 'pending', blob: { digest, reference }, dueMs })
       return ok(undefined)
     })
@@ -123,7 +123,7 @@ export async function extendGrace(partition: Partition, id: string): Promise<Out
   if (!found.ok || found.value === undefined) return found.ok ? ok(undefined) : found
   return partition.transact([], async (transaction) => {
     const garbage = await transaction.get(GARBAGE, id)
-    const dueMs = partition.host.nowMs() + GRACE_MS
+    const dueMs = partition.host.deletionClock.stampMs() + GRACE_MS
     if (garbage !== undefined) transaction.put(GARBAGE, id, { ...garbage, dueMs })
     return ok(undefined)
   })

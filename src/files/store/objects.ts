@@ -145,7 +145,7 @@ export class Objects {
       const allowed = precondition?.(current)
       if (allowed?.ok === false) return allowed
       transaction.delete(OBJECTS, objectKey(name))
-      await removeContent(transaction, current.content, host.nowMs())
+      await removeContent(transaction, current.content, host.deletionClock.stampMs())
       const change = { objects: -1, sizeBytes: -current.sizeBytes }
       return countChange(transaction, host.node, name.bucket, change)
     })
@@ -166,7 +166,8 @@ export class Objects {
     })
     const allowed = counted.ok ? precondition(current) : counted
     if (!allowed.ok) return allowed
-    if (current !== undefined) await removeContent(transaction, current.content, host.nowMs())
+    if (current !== undefined)
+      await removeContent(transaction, current.content, host.deletionClock.stampMs())
     transaction.put(OBJECTS, objectKey(name), record)
     return ok(record)
   }

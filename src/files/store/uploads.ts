@@ -226,7 +226,7 @@ export class Uploads {
         const used = await use(transaction, id)
         if (!used.ok) return used
       }
-      const nowMs = host.nowMs()
+      const nowMs = host.deletionClock.stampMs()
       const replaced = await transaction.get(PARTS, key)
       for (const { id } of replaced?.segments ?? []) await removeUse(transaction, id, nowMs)
       const part = { number: name.number, sizeBytes, etag, modifiedMs: nowMs, checksum, segments }
