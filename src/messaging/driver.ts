@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServiceView, Slice, SliceContext } from 'aether/slice'
 import { utf8 } from '../base/bytes.ts'
+import { deletionClockOf } from '../base/deletion-clock.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
 import { TokenCheck } from '../slice/service/index.ts'
 import { adminMethods } from './api/admin-methods.ts'
@@ -140,7 +141,8 @@ export const slice: Slice = {
   stop: () => messaging?.stop(),
 }
 
-function storesOf({ map, blobs, clock, log, newRequestId }: SliceContext): Stores {
+function storesOf(context: SliceContext): Stores {
+  const { map, blobs, clock, log, newRequestId } = context
   return {
     space: map.space('logs'),
     blobs,
@@ -148,6 +150,7 @@ function storesOf({ map, blobs, clock, log, newRequestId }: SliceContext): Store
     tails: new TailBudget(),
     readAhead: new ReadAhead(),
     clock,
+    deletionClock: deletionClockOf(context),
     timers: systemClock,
     logger: log,
     newRequestId,

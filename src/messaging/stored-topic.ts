@@ -117,7 +117,7 @@ export class StoredTopic implements LogOwner {
 
   async applyRetention(): Promise<void> {
     for (const log of this.logs) {
-      const offset = retainedFrom(log.state, this.settings, this.#stores.clock.nowMs())
+      const offset = retainedFrom(log.state, this.settings, this.#stores.deletionClock.reachedMs())
       if (offset > log.startOffset) await log.deleteBefore(offset)
     }
   }

@@ -22,6 +22,8 @@ const STAYS = { isGone: false, onGone: () => () => {} }
 export class World {
   readonly timers = new VirtualClock()
   nowMs = Date.UTC(2026, 0)
+  /** How wrong the clock of the owner's machine is. */
+  ownClockAheadMs = 0
   /** Stands between the service and the map: `write` makes the write. */
   intercept = (write) => write()
   readonly keys = new Set<string>()
@@ -51,7 +53,8 @@ export class World {
       blocks: new BlockCache(blobs),
       tails: new TailBudget(),
       readAhead: new ReadAhead(),
-      clock: { nowMs: () => this.nowMs },
+      clock: { nowMs: () => this.nowMs + this.ownClockAheadMs },
+      deletionClock: { reachedMs: () => this.nowMs, stampMs: () => this.nowMs },
       timers: this.timers,
       logger: SILENT,
       newRequestId: () => crypto.randomUUID(),

@@ -183,6 +183,16 @@ test('retention deletes by age and by size, and releases the blobs', async () =>
   expect([next.startOffset, next.endOffset, next.sizeBytes]).toEqual([5, 5, 0])
 })
 
+test('retention goes by the time of the cluster, whatever the clock of the owner shows', async () => {
+  const broker = await world.takeOver()
+  const log = await logOf(broker)
+  world.ownClockAheadMs = -30 * DAY_MS
+  got(await log.append(batchOf(['a'])))
+  world.ownClockAheadMs = 30 * DAY_MS
+  await broker.maintain()
+  expect(await readAll(log)).toEqual(['0 - a'])
+})
+
 test('the quota refuses appends until something is deleted', async () => {
   const broker = await world.takeOver({ quota: 2_500 })
   const [one, other] = [await logOf(broker, 'one'), await logOf(broker, 'other')]

@@ -30,10 +30,10 @@ export async function compact(
   log: Log,
   settings: CompactionSettings,
 ): Promise<Outcome<void>> {
-  const nowMs = stores.clock.nowMs()
+  const nowMs = stores.deletionClock.reachedMs()
   if (nowMs - (log.state.tail[0]?.storedMs ?? nowMs) >= settings.segmentMs) await log.seal()
   const all = log.state.segments
-  const young = all.findIndex(({ storedMs }) => nowMs - storedMs < settings.compactionLagMs)
+  const young = all.findIndex(({ storedMs }) => Math.max(0, nowMs - storedMs) < settings.compactionLagMs)
   const segments = young < 0 ? all : all.slice(0, young)
   const pass = new Pass(stores, log, nowMs - settings.tombstoneMs)
   const dirtyBytes = sizeOf(segments.filter(isDirty))
@@ -97,7 +97,7 @@ class Pass {
   }
 
   async #rewrite(group: readonly Segment[]): Promise<Outcome<void>> {
-    const { blobs, clock } = this.#stores
+    const { blobs, deletionClock } = this.#stores
     const pieces: Uint8Array[] = []
     const compacted = { endOffset: 0, atMs: 0, hasTombstones: false }
     let facts = { endOffset: 0, storedMs: 0, compacted }
@@ -121,7 +121,7 @@ class Pass {
           if (batchHeader(kept).recordCount > 0) pieces.push(kept)
         }
       }
-      const cleanMs = isDirty(segment) ? clock.nowMs() : (segment.compacted?.atMs ?? 0)
+      const cleanMs = isDirty(segment) ? deletionClock.stampMs() : (segment.compacted?.atMs ?? 0)
       compacted.atMs = Math.max(compacted.atMs, cleanMs)
       compacted.endOffset = Math.min(endOffset, this.#endOffset)
       facts = { endOffset, storedMs, compacted }

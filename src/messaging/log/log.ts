@@ -235,7 +235,7 @@ export class Log implements Partition {
   }
 
   async #writeChunk(parts: readonly Uint8Array[]): Promise<Outcome<void>> {
-    const nowMs = this.#stores.clock.nowMs()
+    const nowMs = this.#stores.deletionClock.stampMs()
     const place = { offset: this.endOffset, slot: this.state.nextSlot, nowMs }
     const { chunk, operations } = newChunk(parts, place)
     const written = await this.#write(operations)

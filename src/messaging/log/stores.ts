@@ -1,4 +1,4 @@
-import type { BlobStore, Log, MapSpace, RequestId } from 'aether/slice'
+import type { BlobStore, DeletionClock, Log, MapSpace, RequestId } from 'aether/slice'
 import type { Clock, MonotonicClock } from '../../base/clock.ts'
 import type { ReadAhead } from '../consumers/read-ahead.ts'
 import type { BlockCache } from './block-cache.ts'
@@ -12,6 +12,8 @@ export type Stores = {
   readonly tails: TailBudget
   readonly readAhead: ReadAhead
   readonly clock: Clock
+  /** For retention and compaction, and the stamps that they go by. */
+  readonly deletionClock: DeletionClock
   readonly timers: MonotonicClock
   readonly logger: Log
   newRequestId(): RequestId
