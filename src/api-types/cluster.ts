@@ -63,6 +63,13 @@ const Partitions = z.object({
   awaitsUpgrade: z.optional(z.boolean()),
 })
 
+/** `cluster/time/cluster-clock.ts` explains the fields. */
+const Clocks = z.object({
+  isKnown: z.boolean(),
+  offsets: z.array(z.object({ node: z.string(), aheadMs: z.number() })),
+  jump: z.optional(z.object({ byMs: z.number(), waitMs: z.number() })),
+})
+
 /** The cluster as the answering node sees it; `cluster/membership/admin.ts` explains the fields. */
 export const ClusterStatus = z.object({
   cluster: z.string(),
@@ -74,6 +81,7 @@ export const ClusterStatus = z.object({
   waiting: z.array(z.object({ id: z.string(), address: z.string() })),
   partitions: z.optional(Partitions),
   copies: z.optional(Copies),
+  clocks: z.optional(Clocks),
 })
 export type ClusterStatus = Infer<typeof ClusterStatus>
 

@@ -68,7 +68,7 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
 async function write(
   directory: BackupDirectory,
   lock: DirectoryLock,
-  { lease, origin, aetherVersion }: BackupStart,
+  { lease, origin, aetherVersion, nowMs }: BackupStart,
   options: CreateOptions,
 ): Promise<Created> {
   const { source, keyFile, keep } = options
@@ -90,7 +90,7 @@ async function write(
   }
   const key = found ?? (await BackupKey.create(keyFile))
   await directory.storage.removePartial()
-  const createdMs = Date.now()
+  const createdMs = nowMs ?? Date.now()
   const control = await source.control()
   const copy = new BackupCopy(directory, await directory.listObjects(), options)
   const copied = await copy.run(previous)

@@ -25,6 +25,11 @@ export type BackupStart = {
   readonly lease: string
   readonly origin: string
   readonly aetherVersion: string
+  /**
+   * The cluster's time, which dates the backup and so decides which ones are pruned. Absent from
+   * servers up to 0.3.0.
+   */
+  readonly nowMs?: number | undefined
 }
 
 export type PageQuery = {

@@ -1,3 +1,4 @@
+import type { DeletionClock } from '../base/deletion-clock.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { BlobStore } from '../base/port.ts'
 import type { BlobCache, ChunkStore } from '../storage/index.ts'
@@ -22,6 +23,7 @@ export type NodeBlobsOptions = {
   readonly chunks: ChunkStore
   readonly cache: BlobCache
   readonly outside: OutsideStore | undefined
+  readonly clock: DeletionClock
   readonly report: Report
 }
 
@@ -65,6 +67,7 @@ export class NodeBlobs {
     this.upkeep = upkeep
     this.pause = new DeletionPause({
       space: map.space(PAUSE_SPACE),
+      clock: options.clock,
       release: (digest, reference) => this.store.releaseNow(digest, [reference]),
     })
     this.store = createBlobStore({

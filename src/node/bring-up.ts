@@ -51,6 +51,7 @@ export class BringUp {
       audit: (action, subject) => this.#audit(action, subject),
       control: { control: cluster.control, newRequestId, worthAsking },
       map: cluster.map,
+      reachedMs: () => cluster.deletionClock.reachedMs(),
       isKnownByAll: (feature) => cluster.isKnownByAll(feature),
       onChange: (state) => http.useAccess(state),
       log: parts.log,

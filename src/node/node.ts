@@ -25,6 +25,7 @@ import { lazyHandler } from './http/lazy-handler.ts'
 import { HttpServer } from './http/server.ts'
 import { TlsIdentity } from './http/tls.ts'
 import { BUNDLED_JAVA_LIBRARY } from './java-library.ts'
+import { showClocks } from './metrics/clock-metrics.ts'
 import { consensusMeter, showCluster } from './metrics/cluster-metrics.ts'
 import { showInstances } from './metrics/instance-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
@@ -127,6 +128,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
       dropped: cluster.dropped,
       partitions: cluster.partitions,
     })
+    showClocks(metrics.registry, cluster.clockStatus)
     showReplication(metrics.registry, () => cluster.health())
     showCopies(metrics.registry, () => cluster.members.status())
     showObjectStorage(metrics.registry, cluster)

@@ -10,6 +10,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { text, utf8 } from '../../base/bytes.ts'
+import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { BlobReference, Digest, RequestId } from '../../base/ids.ts'
 import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -36,6 +37,7 @@ const ATTEMPTS_MAX = 32
 export type DeletionPauseOptions = {
   readonly space: MapSpace
   readonly release: (digest: Digest, reference: BlobReference) => Outcome<void>
+  readonly clock: DeletionClock
   /** `LEASE_MS` if absent. */
   readonly leaseMs?: number
   /** `CHECK_MS` if absent. */
@@ -76,6 +78,12 @@ export class DeletionPause {
     return changed.ok ? ok(undefined) : changed
   }
 
+  /** Whether released blobs stay for now. True too when that is unknown. */
+  async isPaused(): Promise<boolean> {
+    const leases = await this.#options.space.get(PARTITION_KEY, LEASES)
+    return !leases.ok || leases.value !== undefined
+  }
+
   /** Records the release for later if there is a lease, and resolves with whether it has. */
   async defer(digest: Digest, references: readonly BlobReference[]): Outcome<boolean> {
     const leases = await this.#options.space.get(PARTITION_KEY, LEASES)
@@ -114,13 +122,13 @@ export class DeletionPause {
 
   /** Resolves with whether neither a lease nor a deferred release is left. */
   async #releaseDeferred(): Promise<boolean> {
-    const { space, release } = this.#options
+    const { space, release, clock } = this.#options
     for (let after = DEFERRED; !this.#isClosed; ) {
       // Scanned before the leases are read: a backup that begins later cannot see these records.
       const page = await space.scan(PARTITION_KEY, DEFERRED, { after, limit: OPERATIONS_MAX })
       if (!page.ok) return false
       const leases = await this.#change((all) => {
-        for (const [id, expiryMs] of all) if (expiryMs < Date.now()) all.delete(id)
+        for (const [id, expiryMs] of all) if (expiryMs < clock.reachedMs()) all.delete(id)
       })
       if (!leases.ok || leases.value.size > 0) return false
       const keys = page.value.entries.map(({ sortKey }) => sortKey)
@@ -167,6 +175,6 @@ export class DeletionPause {
   }
 
   #expiryMs(): number {
-    return Date.now() + (this.#options.leaseMs ?? LEASE_MS)
+    return this.#options.clock.stampMs() + (this.#options.leaseMs ?? LEASE_MS)
   }
 }

@@ -31,6 +31,8 @@ export type AccessControlOptions = {
   readonly settings: AccessSettings
   readonly control: ControlAccess
   readonly map: DistributedMap
+  /** The time by which expired tokens are deleted: see `DeletionClock`. */
+  readonly reachedMs: () => number
   readonly isKnownByAll: (feature: Feature) => boolean
   /** Called after each change that can affect a request, first when everything has been read. */
   readonly onChange: (state: AccessState) => void
@@ -94,6 +96,7 @@ export class AccessControl {
       settings: signIn,
       users,
       cipher: new TokenCipher(control, 'access/refresh-key'),
+      reachedMs: options.reachedMs,
       log,
     })
     const provider = () => accounts.provider()

@@ -1,5 +1,6 @@
 import type { DistributedMap } from '../../base/port.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import type { ClockStatus } from '../../cluster/time/index.ts'
 import type { Verifier } from '../../cluster/verify/index.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import type { Authenticator } from '../access/authenticator.ts'
@@ -38,6 +39,7 @@ export type ApiParts = NodeRouteParts &
     /** Whether a service runs inside the node. */
     readonly isInline: (service: string) => boolean
     readonly members: ClusterAdmin
+    readonly clockStatus: () => ClockStatus
     readonly verifier: Verifier
     readonly restarts: RestartRequests
     /** The services that have admin methods now; asked for each request to one of them. */
@@ -48,11 +50,11 @@ export type ApiParts = NodeRouteParts &
 export function routeTable(parts: ApiParts): Route[] {
   return [
     ...nodeRoutes(parts),
-    ...clusterRoutes(parts.members, parts.restarts),
+    ...clusterRoutes(parts.members, parts.restarts, parts.clockStatus),
     ...nodeReportRoutes(parts.platform, parts.control),
     ...verifyRoutes(parts.verifier),
     ...accessRoutes(parts),
-    ...auditRoutes(parts.auditor.log),
+    ...auditRoutes(parts.auditor),
     ...webhookRoutes(parts.auditor.webhooks),
     ...backupRoutes(parts),
     ...blueprintRoutes(parts.platform),

@@ -91,20 +91,24 @@ export class AuditLog {
     return ok({ entries })
   }
 
-  /** Deletes the months that are no longer kept, as far as the map answers. */
-  async deleteExpired(nowMs: number, signal: AbortSignal): Promise<void> {
+  /** Deletes the months that are no longer kept, as far as the map answers. Counts the entries. */
+  async deleteExpired(nowMs: number, signal: AbortSignal): Promise<number> {
+    let count = 0
     for (let back = MONTHS_KEPT; back < MONTHS_KEPT + MONTHS_SWEPT; back++) {
       const month = monthOf(nowMs, back)
       for (let after: string | undefined = ''; after !== undefined && !signal.aborted; ) {
         const page = await this.#space.scan(month, '', { after, limit: OPERATIONS_MAX })
-        if (!page.ok) return
+        if (!page.ok) return count
         const { entries, next }: typeof page.value = page.value
         const deletes = entries.map(({ sortKey }) => ({ kind: 'delete' as const, sortKey }))
         const requestId = this.#options.newRequestId()
-        if (deletes.length > 0) await this.#space.write(month, deletes, { requestId })
+        if (deletes.length === 0) break
+        const written = await this.#space.write(month, deletes, { requestId })
+        if (written.ok) count += deletes.length
         after = next
       }
     }
+    return count
   }
 
   /** All entries after a descending key, in pages, from both places. */

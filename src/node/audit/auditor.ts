@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore, DistributedMap } from '../../base/port.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
@@ -12,6 +13,7 @@ import { Webhooks } from './webhooks.ts'
 export type AuditorOptions = {
   readonly control: ControlStore
   readonly map: DistributedMap
+  readonly clock: DeletionClock
   readonly newRequestId: () => RequestId
   readonly isKnownByAll: (feature: 'audit') => boolean
   /** Whether this node is the one that sends webhooks and deletes old entries. */
@@ -27,6 +29,7 @@ export function auditorOf(cluster: Cluster, newRequestId: () => RequestId, log: 
   return new Auditor({
     control: cluster.control,
     map: cluster.map,
+    clock: cluster.deletionClock,
     newRequestId,
     isKnownByAll: cluster.isKnownByAll,
     isLeader: () => isLeader(cluster.members.status()),
@@ -38,6 +41,7 @@ export function auditorOf(cluster: Cluster, newRequestId: () => RequestId, log: 
 export class Auditor implements AuditRecorder {
   readonly log: AuditLog
   readonly webhooks: Webhooks
+  readonly #clock: DeletionClock
   readonly #isLeader: () => boolean
   readonly #writer: BatchWriter
   readonly #processId = randomBytes(6).toString('hex')
@@ -47,12 +51,13 @@ export class Auditor implements AuditRecorder {
   #sweep: Promise<void> | undefined
 
   constructor(options: AuditorOptions) {
-    const { control, map, newRequestId, isKnownByAll, isLeader, log } = options
+    const { control, map, clock, newRequestId, isKnownByAll, isLeader, log } = options
     const writer = new BatchWriter({
       newRequestId,
       onDropped: ({ value }) => log.error({ event: value }, DROPPED),
     })
     this.#writer = writer
+    this.#clock = clock
     this.#isLeader = isLeader
     this.log = new AuditLog({
       map,
@@ -60,14 +65,19 @@ export class Auditor implements AuditRecorder {
       newRequestId,
       isKnownByAll: () => isKnownByAll('audit'),
     })
-    this.webhooks = new Webhooks({ control, map, writer, newRequestId, isLeader, log })
+    this.webhooks = new Webhooks({ control, map, clock, writer, newRequestId, isLeader, log })
   }
 
   start(): void {
     this.#timer = setInterval(() => {
-      if (this.#isLeader()) this.#sweep = this.log.deleteExpired(Date.now(), this.#closing.signal)
+      if (this.#isLeader()) this.#sweep = this.#deleteExpired()
     }, SWEEP_INTERVAL_MS).unref()
     void this.webhooks.follow()
+  }
+
+  /** The time that a new entry gets. */
+  nowMs(): number {
+    return this.#clock.stampMs()
   }
 
   record(event: AuditEvent): Promise<void> {
@@ -76,7 +86,7 @@ export class Auditor implements AuditRecorder {
   }
 
   enqueue(event: AuditEvent): void {
-    const entry = entryOf(event, Date.now())
+    const entry = entryOf(event, this.nowMs())
     this.#count += 1
     this.log.append(entry, this.#idOf(COUNT_MAX - this.#count))
     this.webhooks.publish(entry, this.#idOf(this.#count))
@@ -87,6 +97,15 @@ export class Auditor implements AuditRecorder {
     clearInterval(this.#timer)
     this.#closing.abort()
     await Promise.all([this.webhooks.close(), this.#sweep, this.#writer.close()])
+  }
+
+  async #deleteExpired(): Promise<void> {
+    const reachedMs = this.#clock.reachedMs()
+    if (reachedMs === 0) return
+    const count = await this.log.deleteExpired(reachedMs, this.#closing.signal)
+    if (count === 0) return
+    const detail = `${count} entries, for their age`
+    this.enqueue({ by: 'aether', action: 'purge', subject: 'audit log', detail })
   }
 
   /** Orders this node's events of one millisecond. */

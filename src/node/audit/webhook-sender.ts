@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import type { Webhook, WebhookMessage } from './webhook.ts'
@@ -11,6 +12,7 @@ export type WebhookSenderOptions = {
   readonly deliver: (message: WebhookMessage) => Promise<Result<void, DeliveryFailure>>
   /** Whether this node is the one that sends. */
   readonly isLeader: () => boolean
+  readonly clock: DeletionClock
   readonly log: Log
   readonly signal: AbortSignal
 }
@@ -43,8 +45,8 @@ export async function runSender(options: WebhookSenderOptions): Promise<void> {
 
 /** Stops at the first message that has to be repeated; resolves with whether there was none. */
 async function sendPage(page: readonly Queued[], options: WebhookSenderOptions): Promise<boolean> {
-  const { webhook, queue, deliver, isLeader, log, signal } = options
-  const done = page.filter(({ timeMs }) => Date.now() - timeMs > EXPIRY_MS)
+  const { webhook, queue, deliver, isLeader, clock, log, signal } = options
+  const done = page.filter(({ timeMs }) => clock.reachedMs() - timeMs > EXPIRY_MS)
   if (done.length > 0) log.warn({ webhook: webhook.name, count: done.length }, DROPPED)
   let attempt: Attempt | undefined
   for (const queued of page.slice(done.length)) {

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts'
+import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore, DistributedMap, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -18,6 +19,7 @@ export type WebhooksOptions = {
   readonly newRequestId: () => RequestId
   /** Whether this node is the one that sends. */
   readonly isLeader: () => boolean
+  readonly clock: DeletionClock
   readonly log: Log
 }
 
@@ -146,7 +148,7 @@ export class Webhooks {
   }
 
   #start(webhook: Webhook): Running {
-    const { isLeader, log } = this.#options
+    const { isLeader, clock, log } = this.#options
     const queue = this.#queueOf(webhook)
     const stop = new AbortController()
     const { signal } = stop
@@ -155,6 +157,7 @@ export class Webhooks {
       queue,
       deliver: (message) => deliver(webhook, message, signal),
       isLeader,
+      clock,
       log,
       signal,
     })

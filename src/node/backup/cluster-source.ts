@@ -30,7 +30,7 @@ export class ClusterSource implements BackupSource {
   }
 
   async begin(): Promise<BackupStart> {
-    const { transfer, version } = this.#parts
+    const { transfer, deletionClock, version } = this.#parts
     requireFeature(this.#parts)
     const restore = await readRestore(this.#parts)
     if (restore?.isFinished === false) {
@@ -41,7 +41,8 @@ export class ClusterSource implements BackupSource {
       )
     }
     const origin = await this.#origin()
-    return { lease: unwrap(await transfer.pause.acquire()), origin, aetherVersion: version }
+    const lease = unwrap(await transfer.pause.acquire())
+    return { lease, origin, aetherVersion: version, nowMs: deletionClock.stampMs() }
   }
 
   async renew(lease: string): Promise<boolean> {
@@ -53,7 +54,7 @@ export class ClusterSource implements BackupSource {
     requireFeature(this.#parts)
     if (createdMs !== undefined) {
       // The clock of the machine that took the backup may be ahead.
-      const value = String(Math.min(createdMs, Date.now()))
+      const value = String(Math.min(createdMs, this.#parts.deletionClock.stampMs()))
       const operation = { kind: 'put', key: LAST_BACKUP, value } as const
       unwrap(await control.write([operation], { requestId: newRequestId() }))
     }

@@ -78,7 +78,7 @@ async function backUpIfDue(options: ScheduleOptions): Promise<number> {
   using backups = await openBackups(directory, '.')
   // A store that does not answer must not hold up the end of the node.
   using _ = addAbortListener(signal, () => backups.storage.close())
-  const ageMs = await newestAgeMs(backups)
+  const ageMs = await newestAgeMs(backups, parts.deletionClock.stampMs())
   if (ageMs < every) return every - ageMs
   const { backup, addedBytes, removed, damage, isNewKey } = await createBackup({
     source: new ClusterSource(parts),
@@ -95,14 +95,14 @@ async function backUpIfDue(options: ScheduleOptions): Promise<number> {
   const isWhole = unreadableBlobs.length === 0
   if (!isWhole) log.error({ id, unreadableBlobs }, LACKS_FILES)
   options.onOutcome(isWhole ? undefined : LACKS_FILES)
-  return Math.max(0, backup.createdMs + every - Date.now())
+  return Math.max(0, backup.createdMs + every - parts.deletionClock.stampMs())
 }
 
 /** Backups from the future, made under a wrong clock, do not count. */
-async function newestAgeMs(directory: BackupDirectory): Promise<number> {
+async function newestAgeMs(directory: BackupDirectory, nowMs: number): Promise<number> {
   for (const id of (await directory.ids()).reverse()) {
     const backup = await directory.readBackup(id)
-    const ageMs = backup.ok ? Date.now() - backup.value.createdMs : -Infinity
+    const ageMs = backup.ok ? nowMs - backup.value.createdMs : -Infinity
     if (ageMs > -RETRY_MS) return ageMs
   }
   return Infinity

@@ -27,6 +27,7 @@ afterEach(async () => {
 /** What one process of a node has; all of them share the map. */
 function startNode(options: { leaseMs?: number } = {}) {
   const pause: DeletionPause = new DeletionPause({
+    clock: { reachedMs: Date.now, stampMs: Date.now },
     space: map.space(PAUSE_SPACE),
     release: (digest, reference) => store.releaseNow(digest, [reference]),
     checkMs: 5,

@@ -74,6 +74,6 @@ test('months before the thirteen that are kept are deleted', async () => {
   for (let at = 0; at < 150; at++) append(expired + at)
   await writer.flush()
   expect(await readAll({ count: 1_000 }, kept)).toHaveLength(151)
-  await log.deleteExpired(NOW_MS, new AbortController().signal)
+  expect(await log.deleteExpired(NOW_MS, new AbortController().signal)).toBe(150)
   expect(await readAll({ count: 1_000 }, kept)).toEqual([kept])
 })

@@ -1,6 +1,8 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { weakness } from '../../../api-types/cluster-strength.ts'
+import { roughDuration } from '../../output/duration.ts'
 import { table } from '../../output/table.ts'
+import { describeClocks } from './clocks.ts'
 import { describeCopies } from './copies.ts'
 import { describeMoves } from './moves.ts'
 
@@ -10,7 +12,7 @@ export function formatStatus(status: ClusterStatus): string {
   const lines = [`cluster ${cluster} as ${self} sees it: epoch ${epoch}, slot ${slot}`]
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
-  lines.push(...describeMoves(status), '')
+  lines.push(...describeClocks(status), ...describeMoves(status), '')
   const rows = members.map((member) => [
     member.id,
     member.role,
@@ -68,16 +70,8 @@ function gigabytes(sizeBytes: number): string {
 function uptimeOf({ state, isConnected, vitals }: Member): string {
   if (state === 'down') return '-'
   if (vitals === undefined || !isConnected) return '?'
-  const seconds = Math.max(0, Math.round((Date.now() - vitals.startedMs) / 1_000))
-  const unit = UNITS.find(({ size }) => seconds >= 2 * size) ?? { name: 's', size: 1 }
-  return `${Math.floor(seconds / unit.size)} ${unit.name}`
+  return roughDuration(Date.now() - vitals.startedMs)
 }
-
-const UNITS = [
-  { name: 'd', size: 86_400 },
-  { name: 'h', size: 3_600 },
-  { name: 'min', size: 60 },
-]
 
 function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.length === 0) return `${self} does not know the members yet`

@@ -30,6 +30,8 @@ export type AccountsOptions = {
   readonly settings: SignInSettings
   readonly users: UserStore
   readonly cipher: TokenCipher
+  /** The time by which expired tokens are deleted: see `DeletionClock`. */
+  readonly reachedMs: () => number
   readonly log: Log
 }
 
@@ -129,7 +131,7 @@ export class Accounts {
       const lifetimeMsMax = Math.min(settings.tokenLifetime, user.signedInMs + uncheckedMs - nowMs)
       if ((lifetimeMs ?? 0) > lifetimeMsMax) return err({ kind: 'too-long', lifetimeMsMax })
       token = { ...fields, createdMs: nowMs, expiresMs: nowMs + (lifetimeMs ?? lifetimeMsMax) }
-      return withToken(user, { ...token, sha256: digestOf(text) }, nowMs)
+      return withToken(user, { ...token, sha256: digestOf(text) }, this.#options.reachedMs())
     })
     return changed.ok ? ok({ ...token, token: text }) : changed
   }
@@ -194,7 +196,7 @@ export class Accounts {
       expiresMs: nowMs + Math.min(settings.tokenLifetime, uncheckedMs),
     }
     const changed = await users.change(account.name, (user) =>
-      afterSignIn(user, account, { ...token, sha256: digestOf(text) }, nowMs),
+      afterSignIn(user, account, { ...token, sha256: digestOf(text) }, nowMs, this.#options.reachedMs()),
     )
     if (!changed.ok) return changed
     const groups = changed.value.after?.groups ?? []

@@ -15,16 +15,20 @@ export type UserRefusal = {
   readonly kind: 'other-account' | 'name-taken' | 'too-many' | 'unknown-token' | 'signed-out'
 }
 
-/** The record after a sign-in that has issued `token`. It ends a suspension. */
+/**
+ * The record after a sign-in that has issued `token`. It ends a suspension, and drops the tokens
+ * that had expired by `reachedMs`.
+ */
 export function afterSignIn(
   user: UserRecord | undefined,
   account: Account,
   token: TokenRecord,
   nowMs: number,
+  reachedMs: number,
 ): Result<UserRecord, UserRefusal> {
   // A new person with the name of an earlier one must not inherit their grants.
   if (user !== undefined && user.subject !== account.subject) return err({ kind: 'other-account' })
-  const valid = user?.tokens.filter((each) => !isExpired(each, nowMs)) ?? []
+  const valid = user?.tokens.filter((each) => !isExpired(each, reachedMs)) ?? []
   const logins = [...valid.filter(({ isLogin }) => isLogin), token].slice(-LOGIN_TOKENS_MAX)
   // Some providers issue a refresh token only at the first consent. A refused one is of no use.
   const earlierRefreshToken = user?.leftMs === undefined ? user?.refreshToken : undefined
@@ -46,9 +50,9 @@ export function afterSignIn(
 export function withToken(
   user: UserRecord,
   token: TokenRecord,
-  nowMs: number,
+  reachedMs: number,
 ): Result<UserRecord, UserRefusal> {
-  const valid = user.tokens.filter((each) => !isExpired(each, nowMs))
+  const valid = user.tokens.filter((each) => !isExpired(each, reachedMs))
   if (valid.some(({ name }) => name === token.name)) return err({ kind: 'name-taken' })
   if (valid.length >= OWN_TOKENS_MAX) return err({ kind: 'too-many' })
   return ok({ ...user, tokens: [...valid, token] })

@@ -1,17 +1,17 @@
 import { AUDIT_COUNT_MAX, listAudit } from '../../../api-types/audit.ts'
 import { err } from '../../../base/result.ts'
-import type { AuditLog } from '../../audit/audit-log.ts'
+import type { Auditor } from '../../audit/auditor.ts'
 import { unanswered } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 
 const DEFAULT_COUNT = 50
 
-export function auditRoutes(log: AuditLog): Route[] {
+export function auditRoutes(auditor: Pick<Auditor, 'log' | 'nowMs'>): Route[] {
   return [
     route(listAudit, async ({ query }) => {
       const wanted = Math.floor(Number(query.count)) || DEFAULT_COUNT
       const count = Math.max(1, Math.min(wanted, AUDIT_COUNT_MAX))
-      const page = await log.query({ ...query, count }, Date.now())
+      const page = await auditor.log.query({ ...query, count }, auditor.nowMs())
       return page.ok ? page : err(unanswered(page.error, 'aether cluster status'))
     }),
   ]

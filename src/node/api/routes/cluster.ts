@@ -11,6 +11,7 @@ import {
 import type { NodeId } from '../../../base/ids.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { ClusterAdmin } from '../../../cluster/membership/index.ts'
+import type { ClockStatus } from '../../../cluster/time/index.ts'
 import { unanswered } from '../api-refusal.ts'
 import {
   addRefusal,
@@ -23,13 +24,13 @@ import type { RestartRequests } from '../restart-requests.ts'
 import { type Route, route } from '../route.ts'
 
 /** A change is answered when it is committed. */
-export function clusterRoutes(admin: ClusterAdmin, restarts: RestartRequests): Route[] {
+export function clusterRoutes(admin: ClusterAdmin, restarts: RestartRequests, clockStatus: () => ClockStatus): Route[] {
   const setDraining = async (id: NodeId, isDraining: boolean) => {
     const refusal = await admin.data.setDraining(id, isDraining)
     return refusal ? err(drainRefusal(id, refusal)) : ok(admin.status())
   }
   return [
-    route(getCluster, () => ok(admin.status())),
+    route(getCluster, () => ok({ ...admin.status(), clocks: clockStatus() })),
 
     route(addMember, async ({ body }) => {
       const id = body.id as NodeId

@@ -1,0 +1,26 @@
+import type { ClusterStatus } from '../../../api-types/cluster.ts'
+import { CLOCK_OFFSET_MAX_MS } from '../../../base/deletion-clock.ts'
+import { roughDuration } from '../../output/duration.ts'
+
+/** A line about clocks that differ or have jumped; none while all that are known agree. */
+export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
+  if (clocks === undefined || !hasQuorum) return []
+  const { isKnown, offsets, jump } = clocks
+  if (!isKnown) {
+    return ['clocks: too few voters report their time, so this node deletes nothing for its age']
+  }
+  if (jump !== undefined) {
+    const jumped = `JUMPED ${roughDuration(Math.abs(jump.byMs))}`
+    const how = jump.byMs > 0 ? `${jumped} forward, or the machine was off` : `${jumped} back`
+    const wait = `for another ${roughDuration(jump.waitMs)}`
+    return [`clock: ${how}; ${wait} deletions go by the earlier time. Check the machine's date.`]
+  }
+  const wrong = offsets
+    .filter(({ aheadMs }) => Math.abs(aheadMs) > CLOCK_OFFSET_MAX_MS)
+    .map(({ node, aheadMs }) => {
+      return `${node} is ${roughDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`
+    })
+  if (wrong.length === 0) return []
+  const next = "Check the machines' time service."
+  return [`clocks: DIFFER, ${wrong.join(', ')}; deletions go by the time of the majority. ${next}`]
+}

@@ -1,0 +1,25 @@
+import { Gauge, type Registry } from 'prom-client'
+import type { ClockStatus } from '../../cluster/time/index.ts'
+
+/** Metrics of the time that decides deletions, under `aether_clock_`. */
+export function showClocks(registry: Registry, status: () => ClockStatus): void {
+  const registers = [registry]
+  new Gauge({
+    name: 'aether_clock_offset_seconds',
+    help: "How far a member's clock is ahead of the time that the cluster trusts; absent when that is unknown.",
+    labelNames: ['member'],
+    registers,
+    collect() {
+      this.reset()
+      for (const { node, aheadMs } of status().offsets) this.set({ member: node }, aheadMs / 1_000)
+    },
+  })
+  new Gauge({
+    name: 'aether_clock_known',
+    help: '0 when too few voters report their time: this node then deletes nothing for its age.',
+    registers,
+    collect() {
+      this.set(status().isKnown ? 1 : 0)
+    },
+  })
+}
