@@ -121,7 +121,7 @@ export const slice = defineSlice({
     )
     const serverId = context.newRequestId()
     const outside = { serverId, remotes, log, sleep, count, uploadBytesMax, privateGroups }
-    storage = new RemoteStorage({ store, tree, repositories, sleep })
+    storage = new RemoteStorage({ store, tree, repositories, audit, sleep })
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (home: string) => proxies?.forget(home)
     const anyIn = (repository: string) => active(sources).anyIn(repository)

@@ -1,4 +1,5 @@
 /** Connects what decides which artifacts stay: trash, clean-up, quotas, blocks, download counts. */
+import { bytesToFree } from '../base/disk-shortage.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { AdminMethod, AuditRecorder, InlineContext, WriteAudit } from '../slice/index.ts'
 import { blockMethods } from './blocks/block-admin.ts'
@@ -80,6 +81,7 @@ export class Lifecycle {
     const { control, map, hosting } = context
     const account = (repository: Member, change: Amount) => this.#account(repository, change)
     const newRequestId = () => store.newRequestId()
+    const isShortOfSpace = async () => hosting === undefined || bytesToFree(await hosting.freeSpace()) > 0
     this.#parts = parts
     this.store = store
     this.tree = tree
@@ -92,6 +94,11 @@ export class Lifecycle {
       tree,
       facts,
       account,
+      isShortOfSpace,
+      onTrashSkipped: ({ repository, path }) => {
+        const subject = `${repository}/${path}`
+        parts.audit.enqueue({ by: SERVER, action: 'purge', subject, detail: 'the disk is full' })
+      },
       onPruned: (file) =>
         parts.audit.enqueue({ by: SERVER, action: 'clean-up', detail: 'surplus build', ...file }),
     })
@@ -112,8 +119,8 @@ export class Lifecycle {
     const isStopping = () => this.#isClosed
     const expiry = new TrashExpiry({
       trash: this.trash,
-      nowMs: () => store.nowMs(),
-      freeSpace: async () => hosting?.freeSpace(),
+      clock: store,
+      hosting,
       audit: this.#auditAs('purge'),
       log,
     })

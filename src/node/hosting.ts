@@ -1,15 +1,16 @@
+import { type DiskSpace, majorityDisk } from '../base/disk-shortage.ts'
 import type { RequestId } from '../base/ids.ts'
 import { err, ok } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import { artifactsInUse, runningJars, setMinVersion } from '../platform/index.ts'
+import { artifactsInUse, isLeader, runningJars, setMinVersion } from '../platform/index.ts'
 import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
-import type { Hosting } from '../slice/index.ts'
+import type { Hosting, Reclaim } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { RESTORE } from './backup/control-keys.ts'
 import { compareVersions } from './services/bundled.ts'
 
 type HostingParts = {
-  readonly cluster: Pick<Cluster, 'control' | 'blobs' | 'isKnownByAll'>
+  readonly cluster: Pick<Cluster, 'control' | 'blobs' | 'isKnownByAll' | 'members' | 'transfer' | 'offloadStatus'>
   /** The data directory. */
   readonly data: string
   readonly newRequestId: () => RequestId
@@ -28,7 +29,8 @@ export function hostingFor(
   const { control } = cluster
   const isKnownByAll = () => cluster.isKnownByAll('min-version')
   return {
-    freeSpace: () => localDisk.freeSpace(data),
+    freeSpace: async () => decidingDisk(cluster, await localDisk.freeSpace(data)),
+    reclaim: reclaimOf(cluster),
     artifactsInUse: () => artifactsInUse(control, cluster.blobs),
     runningJars: () => runningJars(control),
     async restoreState() {
@@ -38,6 +40,28 @@ export function hostingFor(
     async requireVersion(version) {
       if (version !== undefined && !(await waitForFeature(isKnownByAll))) return err(OLDER_NODES)
       return setMinVersion({ control, newRequestId, compare: compareVersions }, service, version)
+    },
+  }
+}
+
+function decidingDisk(cluster: HostingParts['cluster'], own: DiskSpace): DiskSpace {
+  const { self, members } = cluster.members.status()
+  const disks = members.map(({ id, state, vitals }) => {
+    if (id === self) return own
+    // The report of a member that is out of reach may be old.
+    if (state !== 'up' || vitals === undefined) return undefined
+    return { freeBytes: vitals.diskFreeBytes, totalBytes: vitals.diskTotalBytes }
+  })
+  return majorityDisk(disks)
+}
+
+function reclaimOf({ members, transfer, offloadStatus }: HostingParts['cluster']): Reclaim {
+  return {
+    isAllowed: async () => isLeader(members.status()) && !(await transfer.pause.isPaused()),
+    async freesDisk(digest) {
+      if (offloadStatus() !== undefined) return false
+      const references = await transfer.blobs.references(digest)
+      return references.ok && references.value?.length === 1
     },
   }
 }

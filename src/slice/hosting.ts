@@ -1,10 +1,17 @@
+import type { DiskSpace } from '../base/disk-shortage.ts'
+import type { Digest } from '../base/ids.ts'
 import type { Unavailable } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
 
 /** What a service may ask of the node and the platform that run it. */
 export type Hosting = {
-  /** Of the file system with this node's data. */
-  freeSpace(): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>
+  /**
+   * The disk that decides deletions for space: a majority of the members is at least as short. On
+   * nodes up to 0.3.0 it is their own.
+   */
+  freeSpace(): Promise<DiskSpace>
+  /** Absent on nodes up to 0.3.0. */
+  readonly reclaim?: Reclaim
   /** The coordinates of the jars that blueprints and services run. */
   artifactsInUse(): Promise<Result<readonly string[], Unavailable>>
   /** The same jars, with who runs them. */
@@ -16,6 +23,14 @@ export type Hosting = {
    * of them runs, or a node that would not keep to this.
    */
   requireVersion(version: string | undefined): Promise<Result<void, VersionRefusal>>
+}
+
+/** Whether a deletion for space would bring any. */
+export type Reclaim = {
+  /** True on one node of the cluster, and on none while a backup keeps deleted blobs. */
+  readonly isAllowed: () => Promise<boolean>
+  /** Whether the blob lies on the disks, and goes when one reference is released. */
+  readonly freesDisk: (digest: Digest) => Promise<boolean>
 }
 
 export type RunningJar = {

@@ -259,7 +259,7 @@ export class Cleanup {
   ): Promise<Result<boolean, Refusal>> {
     const candidate = await this.#candidate(home, examined, ranking)
     if (!candidate.ok) return candidate
-    return ok(isRemovable(this.#options.repository, candidate.value, this.#parts.store.nowMs()))
+    return ok(isRemovable(this.#options.repository, candidate.value, this.#parts.store.reachedMs()))
   }
 
   #count(artifact: string, amount: Amount): void {
@@ -323,7 +323,7 @@ export class Cleanup {
     ranking: Ranking,
   ): Promise<Result<boolean, Refusal>> {
     const timeMs = newestTimeMs(facts)
-    if (!isRecent({ timeMs }, [], this.#parts.store.nowMs())) return ok(false)
+    if (!isRecent({ timeMs }, [], this.#parts.store.reachedMs())) return ok(false)
     const build = facts.findLast((file) => file.timeMs === timeMs)?.fileVersion ?? version
     const files = facts.filter((file) => file.fileVersion === build || file.assigned)
     // An artifact of which no version is complete is published without POMs.

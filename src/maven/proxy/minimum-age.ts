@@ -79,7 +79,7 @@ export class MinimumAge {
   }
 
   #isFresh(proxy: ProxyRepository, sinceMs: number): boolean {
-    return proxy.minAge !== undefined && this.#parts.store.nowMs() - sinceMs < minAgeMs(proxy)
+    return proxy.minAge !== undefined && this.#parts.store.wallMs() - sinceMs < minAgeMs(proxy)
   }
 
   /** Of the version's POM; undefined when that cannot be had. */

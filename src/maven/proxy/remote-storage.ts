@@ -1,6 +1,7 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import type { Condition } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import type { AuditRecorder } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
@@ -8,12 +9,14 @@ import type { ProxyRepository, Repositories } from '../repositories/repository.t
 import { evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
 import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { describeAmount } from '../store/version-audit.ts'
 import type { ExpectedSums } from './arrival.ts'
 
 export type RemoteStorageParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly repositories: Repositories
+  readonly audit: Pick<AuditRecorder, 'enqueue'>
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -175,6 +178,11 @@ export class RemoteStorage {
           left = { files: left.files - 1, bytes: left.bytes - sizeBytes }
         }
       }
+    }
+    if (left.files < files) {
+      const amount = describeAmount({ files: files - left.files, bytes: bytes - left.bytes })
+      const subject = `copies in ${proxy.name}`
+      this.#parts.audit.enqueue({ by: 'aether', action: 'evict', subject, detail: amount })
     }
     // What came while this counted.
     const { usage } = before.value

@@ -94,6 +94,11 @@ export class ArtifactStore {
     return this.#clock.stampMs()
   }
 
+  /** This machine's own clock, for what must not happen early although it deletes nothing. */
+  wallMs(): number {
+    return this.#parts.clock.nowMs()
+  }
+
   /** The time by which ages decide a deletion; 0 while it is unknown. */
   reachedMs(): number {
     return this.#clock.reachedMs()

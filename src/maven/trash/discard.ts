@@ -20,6 +20,8 @@ export type DiscardParts = {
   readonly store: ArtifactStore
   /** Accounts for files that come, or go if the amount is negative. Refuses beyond a quota. */
   readonly account: (repository: Member, change: Amount) => Promise<Result<void, Refusal>>
+  /** Whether the cluster as a whole is short of space, and not just one of its nodes. */
+  readonly isShortOfSpace: () => Promise<boolean>
 }
 
 /** `purgedFiles` of the files are not in the trash. */
@@ -38,23 +40,25 @@ type Discarded = {
 /** Each round means that another request has changed a file. More mean that something is wrong. */
 const ATTEMPTS_MAX = 20
 
-/** Moves the entries to the trash. On a full disk they are deleted for good, which frees space. */
+/** Moves the entries to the trash. On full disks they are deleted for good, which frees space. */
 export async function discard(
-  { store, account }: DiscardParts,
+  parts: DiscardParts,
   discarded: Discarded,
 ): Promise<Result<Removed, Refusal>> {
+  const { store, account, isShortOfSpace } = parts
   const { repository, home, entries, trashAs } = discarded
   let item = trashAs && { ...trashAs, ...amountIn(entries), repository: repository.name, home }
   const listed = item && (await putItem(store, item))
   if (listed?.ok === false) {
-    if (listed.error.kind !== 'no-space') return err(storeRefusal(listed.error))
+    const isFull = listed.error.kind === 'no-space' && (await isShortOfSpace())
+    if (!isFull) return err(storeRefusal(listed.error))
     item = undefined
   }
   let trashed = NOTHING
   let purged = NOTHING
   let failure: Refusal | undefined
   for (const batch of essentialsFirst(entries, ({ sortKey }) => sortKey, MOVES_PER_WRITE)) {
-    const moved = await discardBatch(store, discarded, batch, item && trashPrefix(item))
+    const moved = await discardBatch(parts, discarded, batch, item && trashPrefix(item))
     if (!moved.ok) {
       failure = moved.error
       break
@@ -75,7 +79,7 @@ export async function discard(
 }
 
 async function discardBatch(
-  store: ArtifactStore,
+  { store, isShortOfSpace }: DiscardParts,
   { repository, home, precondition, trashAs }: Discarded,
   batch: readonly Entry[],
   trashPrefix: string | undefined,
@@ -87,7 +91,7 @@ async function discardBatch(
     const moves = entries.map((entry) => ({ entry, to: prefix && prefix + entry.sortKey }))
     const moved = moves.length > 0 ? await moveEntries(store, partitionKey, moves) : ok(undefined)
     if (moved.ok) return ok({ amount: amountIn(entries), isTrashed: prefix !== undefined })
-    if (moved.error.kind === 'no-space' && prefix !== undefined) {
+    if (moved.error.kind === 'no-space' && prefix !== undefined && (await isShortOfSpace())) {
       prefix = undefined
       continue
     }

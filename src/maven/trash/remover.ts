@@ -21,6 +21,8 @@ import type { Deletion } from './trash-index.ts'
 
 export type RemoverParts = DiscardParts & {
   readonly facts: FactSource
+  /** Called for files that were deleted for good, since the disks had no room for the trash. */
+  readonly onTrashSkipped: (files: ChangedFiles) => void
   readonly tree: Tree
   /** Gets the files of surplus builds. A deploy is under way, so it must not wait for a write. */
   readonly onPruned: (event: Pick<AuditEvent, 'subject' | 'artifact'>) => void
@@ -218,7 +220,9 @@ export class Remover {
       precondition,
     })
     if (removed.ok && removed.value.files > 0) {
-      await onRemoved?.({ ...removed.value, repository: repository.name, home, version, path })
+      const changed = { ...removed.value, repository: repository.name, home, version, path }
+      await onRemoved?.(changed)
+      if (deletion !== undefined && changed.purgedFiles > 0) this.#parts.onTrashSkipped(changed)
     }
     return removed
   }

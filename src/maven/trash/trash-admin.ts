@@ -17,12 +17,12 @@ import {
 } from '../../slice/index.ts'
 import { groupIdOfDirectory } from '../access/group-id.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
-import { groupIdOfHome, parseSelector, versionName } from '../model/selector.ts'
+import { groupIdOfHome, parseSelector } from '../model/selector.ts'
 import { auditFiles, type ChangedFiles, describeAmount } from '../store/version-audit.ts'
 import { type DeleteParts, findRepositoryOf } from './delete-target.ts'
 import type { Remover } from './remover.ts'
 import { type ItemFilter, isSelected, RETENTION_MS, type Trash } from './trash.ts'
-import { newDeletion, type TrashItem } from './trash-index.ts'
+import { itemName, newDeletion, type TrashItem } from './trash-index.ts'
 
 type Parts = DeleteParts & { readonly remover: Remover; readonly trash: Trash }
 
@@ -71,7 +71,7 @@ async function list(parts: Parts, input: z.output<typeof listTrash.input>, call:
     const { repository, files, bytes } = item
     const { id, cause, by, timeMs } = item.deletion
     const times = { deletedMs: timeMs, expiresMs: timeMs + RETENTION_MS }
-    return { name: nameOf(item), repository, files, bytes, deletion: id, cause, by, ...times }
+    return { name: itemName(item), repository, files, bytes, deletion: id, cause, by, ...times }
   })
   return ok({ items, total: listed.value.total })
 }
@@ -93,7 +93,7 @@ async function restore(parts: Parts, input: Filter, { principal, progress, audit
   const [first] = skipped
   if (rest.items === 0) return err(first ? refusal('exists', first.reason) : notInTrash(input))
   const listed = skipped.map(({ item, reason }) => {
-    return { name: nameOf(item), repository: item.repository, reason }
+    return { name: itemName(item), repository: item.repository, reason }
   })
   return ok({ deletion: deletionId, ...rest, skipped: listed })
 }
@@ -143,10 +143,6 @@ function filterOf(
 
 function groupIdOf({ home, version }: TrashItem): string | undefined {
   return version === undefined ? groupIdOfDirectory(home) : groupIdOfHome(home)
-}
-
-function nameOf({ home, version, path }: TrashItem): string {
-  return version !== undefined && path === `${home}/${version}` ? versionName(home, version) : path
 }
 
 function subjectOf({ target, repository, deletion }: Filter): string {

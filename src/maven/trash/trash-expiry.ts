@@ -1,88 +1,130 @@
-import type { Log, WriteAudit } from '../../slice/index.ts'
+import { bytesToFree, type DiskSpace, uploadFloorBytes } from '../../base/disk-shortage.ts'
+import type { Hosting, Log, Reclaim, WriteAudit } from '../../slice/index.ts'
+import { addAmounts, NOTHING } from '../store/entry-move.ts'
+import type { ArtifactStore } from '../store/store.ts'
 import { describeAmount } from '../store/version-audit.ts'
-import { type ItemFilter, RETENTION_MS, type Trash } from './trash.ts'
-
-type DiskSpace = { readonly freeBytes: number; readonly totalBytes: number }
+import { RETENTION_MS, type Trash } from './trash.ts'
+import { itemName, type TrashItem } from './trash-index.ts'
 
 export type TrashExpiryParts = {
   readonly trash: Trash
-  readonly nowMs: () => number
-  /** Of this node's disk; undefined when that is unknown. */
-  readonly freeSpace: () => Promise<DiskSpace | undefined>
+  readonly clock: Pick<ArtifactStore, 'nowMs' | 'reachedMs'>
+  readonly hosting: Pick<Hosting, 'freeSpace' | 'reclaim'> | undefined
   readonly audit: WriteAudit
   readonly log: Log
 }
 
-const MiB = 1_024 * 1_024
-
 /** Items expire to the hour. */
 const EXPIRY_INTERVAL_MS = 60 * 60_000
 
-/** Purged bytes leave the disk within this time, unless other files share them. */
+/** Purged bytes leave the disk within this time. */
 const SWEEP_MS_MAX = 2 * 60_000
 
-/**
- * How many bytes the trash should give up. A disk is short below 5% or 5 GiB, whichever is less,
- * and in any case before the store refuses uploads, which it does at 512 MiB or a quarter.
- */
-export function bytesToFree({ freeBytes, totalBytes }: DiskSpace): number {
-  const comfortable = Math.min(totalBytes * 0.05, 5_120 * MiB)
-  const needed = Math.min(totalBytes * 0.375, 768 * MiB)
-  return Math.max(0, Math.max(comfortable, needed) - freeBytes)
-}
+/** Finding that the trash cannot help reads all of it. */
+const RETRY_MS = 60_000
 
-/** Purges what has been in the trash for too long, and the oldest items when the disk is short. */
+/** A purge that does not end the shortage has to free this much, or this share of a small disk. */
+const USEFUL_BYTES = 64 * 1_024 * 1_024
+const USEFUL_SHARE = 0.01
+
+/** The items that an entry of the audit log names. */
+const NAMED_MAX = 10
+
+const PURGED = 'disk space is short: purged the oldest trash'
+const CANNOT_HELP =
+  'disk space is short, and the trash stays since it would free too little; free space by other means, or see aether trash purge'
+
+/** Purges what has been in the trash for too long, and the oldest items when disks are short. */
 export class TrashExpiry {
   readonly #parts: TrashExpiryParts
   #expiredMs: number
   /** Purged, and not yet seen as free space. Purging as much again would empty the trash. */
   #unswept = { bytes: 0, untilMs: 0 }
   #lastFreeBytes = 0
+  /** When the trash was last found too small for the current shortage. */
+  #tooSmallMs: number | undefined
 
   constructor(parts: TrashExpiryParts) {
     this.#parts = parts
     // The first time is a minute after the start, for nodes that never run for an hour.
-    this.#expiredMs = parts.nowMs() - EXPIRY_INTERVAL_MS + 60_000
+    this.#expiredMs = parts.clock.nowMs() - EXPIRY_INTERVAL_MS + 60_000
   }
 
   /** Call it every few seconds. What fails is tried again when it is next due. */
   async poll(isStopping: () => boolean): Promise<void> {
-    const nowMs = this.#parts.nowMs()
-    if (Math.abs(nowMs - this.#expiredMs) >= EXPIRY_INTERVAL_MS) {
-      this.#expiredMs = nowMs
-      const isExpired: ItemFilter = ({ deletion }) => nowMs - deletion.timeMs >= RETENTION_MS
-      await this.#purge('after 14 days', (item) => !isStopping() && isExpired(item))
+    const { trash, clock, hosting } = this.#parts
+    if (Math.abs(clock.nowMs() - this.#expiredMs) >= EXPIRY_INTERVAL_MS) {
+      this.#expiredMs = clock.nowMs()
+      const isDue = ({ deletion }: TrashItem) =>
+        !isStopping() && clock.reachedMs() - deletion.timeMs >= RETENTION_MS
+      await this.#audited('after 14 days', (onPurged) => trash.purgeOldest(isDue, onPurged))
     }
-    const space = await this.#parts.freeSpace()
-    if (space !== undefined) await this.#makeRoom(space, isStopping)
+    // An older node knows only its own disk.
+    if (hosting?.reclaim === undefined) return
+    await this.#makeRoom(await hosting.freeSpace(), hosting.reclaim, isStopping)
   }
 
-  async #makeRoom(space: DiskSpace, isStopping: () => boolean): Promise<void> {
-    const { nowMs, log } = this.#parts
-    const sweptBytes = Math.max(0, space.freeBytes - this.#lastFreeBytes)
-    const { bytes, untilMs } = this.#unswept
-    const unsweptBytes = nowMs() < untilMs ? Math.max(0, bytes - sweptBytes) : 0
-    this.#unswept = { bytes: unsweptBytes, untilMs }
-    this.#lastFreeBytes = space.freeBytes
-    let missingBytes = bytesToFree(space) - unsweptBytes
-    if (missingBytes <= 0) return
-    const purgedBytes = await this.#purge('since a disk is short of space', (item) => {
-      const isDue = missingBytes > 0 && !isStopping()
-      missingBytes -= item.bytes
-      return isDue
-    })
+  async #makeRoom(measured: DiskSpace, reclaim: Reclaim, isStopping: () => boolean): Promise<void> {
+    const { trash, clock, log } = this.#parts
+    const unsweptBytes = this.#stillUnswept(measured.freeBytes)
+    const space = { freeBytes: measured.freeBytes + unsweptBytes, totalBytes: measured.totalBytes }
+    const missingBytes = bytesToFree(space)
+    if (missingBytes === 0) {
+      this.#tooSmallMs = undefined
+      return
+    }
+    const isResting = Math.abs(clock.nowMs() - (this.#tooSmallMs ?? 0)) < RETRY_MS
+    if (isResting || !(await reclaim.isAllowed())) return
+    const found = await trash.oldestToFree(missingBytes, reclaim.freesDisk, isStopping)
+    if (!found.ok || isStopping()) return
+    const { items, bytes } = found.value
+    if (!isUseful(bytes, space)) {
+      if (this.#tooSmallMs === undefined) log.warn({ trashBytes: bytes, ...measured }, CANNOT_HELP)
+      this.#tooSmallMs = clock.nowMs()
+      return
+    }
+    const purgedBytes = await this.#audited('since disk space is short', (onPurged) =>
+      trash.purgeItems(items, isStopping, onPurged),
+    )
     if (purgedBytes === 0) return
-    // Later purges do not extend the time, or shared bytes would be waited for without end.
-    const until = unsweptBytes > 0 ? untilMs : nowMs() + SWEEP_MS_MAX
-    this.#unswept = { bytes: unsweptBytes + purgedBytes, untilMs: until }
-    log.warn({ purgedBytes, ...space }, 'the disk is short of space: purged the oldest trash')
+    // Later purges do not extend the time: other programs may take the space as it gets free.
+    const untilMs = unsweptBytes > 0 ? this.#unswept.untilMs : clock.nowMs() + SWEEP_MS_MAX
+    this.#unswept = { bytes: unsweptBytes + Math.min(bytes, purgedBytes), untilMs }
+    log.warn({ purgedBytes, ...measured }, PURGED)
   }
 
-  /** Resolves with the bytes that were purged. */
-  async #purge(why: string, isDue: ItemFilter): Promise<number> {
-    const purged = await this.#parts.trash.purgeOldest(isDue)
-    if (!purged.ok || purged.value.items === 0) return 0
-    await this.#parts.audit('trash', { detail: `${describeAmount(purged.value)}, ${why}` })
-    return purged.value.bytes
+  #stillUnswept(freeBytes: number): number {
+    const sweptBytes = Math.max(0, freeBytes - this.#lastFreeBytes)
+    const { bytes, untilMs } = this.#unswept
+    const leftBytes = this.#parts.clock.nowMs() < untilMs ? Math.max(0, bytes - sweptBytes) : 0
+    this.#unswept = { bytes: leftBytes, untilMs }
+    this.#lastFreeBytes = freeBytes
+    return leftBytes
   }
+
+  /** Records what was purged, also if `purge` fails halfway. Resolves with the bytes. */
+  async #audited(
+    why: string,
+    purge: (onPurged: (item: TrashItem) => void) => Promise<unknown>,
+  ): Promise<number> {
+    let amount = NOTHING
+    let count = 0
+    const names: string[] = []
+    await purge((item) => {
+      amount = addAmounts(amount, item)
+      if (++count <= NAMED_MAX) names.push(itemName(item))
+    })
+    if (count === 0) return 0
+    const more = count > NAMED_MAX ? ` and ${count - NAMED_MAX} more` : ''
+    const detail = `${describeAmount(amount)}, ${why}: ${names.join(', ')}${more}`
+    await this.#parts.audit('trash', { detail })
+    return amount.bytes
+  }
+}
+
+/** Whether freeing so many bytes ends the shortage, or at least lets uploads go on for a while. */
+function isUseful(bytes: number, space: DiskSpace): boolean {
+  if (bytes >= bytesToFree(space)) return true
+  const usefulBytes = Math.min(USEFUL_BYTES, space.totalBytes * USEFUL_SHARE)
+  return bytes >= usefulBytes && space.freeBytes + bytes > uploadFloorBytes(space)
 }

@@ -8,6 +8,7 @@ import type { Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { PluginPrefix } from '../metadata/metadata.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { versionName } from '../model/selector.ts'
 import type { Amount } from '../store/entry-move.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { pagesIn, type Stream } from '../store/walk.ts'
@@ -46,6 +47,11 @@ export function newDeletion(store: ArtifactStore, by: string, cause: Deletion['c
   const timeMs = store.nowMs()
   const unique = sha256Hex(store.newRequestId()).slice(0, 5)
   return { id: timeMs.toString(36).padStart(9, '0') + unique, timeMs, by, cause }
+}
+
+/** `g:a:v`, or the path of what is no whole version. */
+export function itemName({ home, version, path }: TrashItem): string {
+  return version !== undefined && path === `${home}/${version}` ? versionName(home, version) : path
 }
 
 /** What precedes the original sort keys of the item's entries. */

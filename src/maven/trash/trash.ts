@@ -1,3 +1,4 @@
+import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf, type Selector } from '../model/selector.ts'
@@ -19,7 +20,7 @@ import { forEachOf, type Stream } from '../store/walk.ts'
 import type { DiscardParts } from './discard.ts'
 import { dropItem, type IndexedItem, itemsIn, type TrashItem, trashPrefix } from './trash-index.ts'
 
-export type TrashParts = DiscardParts & {
+export type TrashParts = Pick<DiscardParts, 'store' | 'account'> & {
   readonly tree: Tree
   readonly repositories: Repositories
 }
@@ -40,6 +41,9 @@ export type Restored = TrashTotal & {
 
 /** Long enough to notice a mistake after a holiday. */
 export const RETENTION_MS = 14 * 24 * 60 * 60_000
+
+/** Smaller items stay when a disk is short: a release would be lost for next to no space. */
+const FREED_BYTES_MIN = 64 * 1_024
 
 /** More than anyone reads. */
 const SKIPPED_MAX = 100
@@ -114,7 +118,7 @@ export class Trash {
   }
 
   /** Deletes items for good, oldest first, up to the first that is not `isDue`. */
-  purgeOldest(isDue: ItemFilter): Promise<Result<TrashTotal, Refusal>> {
+  purgeOldest(isDue: ItemFilter, onPurged: (item: TrashItem) => void): Promise<Result<TrashTotal, Refusal>> {
     const { store } = this.#parts
     async function* due(): Stream<IndexedItem> {
       for await (const found of itemsIn(store)) {
@@ -122,7 +126,46 @@ export class Trash {
         yield found
       }
     }
-    return this.#purgeAll(due())
+    return this.#purgeAll(due(), onPurged)
+  }
+
+  /**
+   * The oldest items that free `wantedBytes` of the disks together, or all that free any, and the
+   * bytes that they free.
+   */
+  async oldestToFree(
+    wantedBytes: number,
+    freesDisk: (digest: Digest) => Promise<boolean>,
+    isCancelled: () => boolean,
+  ): Promise<Result<{ items: readonly IndexedItem[]; bytes: number }, Refusal>> {
+    const items: IndexedItem[] = []
+    let bytes = 0
+    for await (const found of this.#items((item) => item.bytes >= FREED_BYTES_MIN)) {
+      if (!found.ok) return found
+      if (bytes >= wantedBytes || isCancelled()) break
+      const entries = await this.#entriesOf(found.value.item)
+      if (!entries.ok) return entries
+      let freedBytes = 0
+      for (const { inline, sums, sizeBytes } of entries.value.flatMap((it) => recordIn(it) ?? [])) {
+        if (inline || (await freesDisk(sums.sha256))) freedBytes += sizeBytes
+      }
+      if (freedBytes < FREED_BYTES_MIN) continue
+      items.push(found.value)
+      bytes += freedBytes
+    }
+    return ok({ items, bytes })
+  }
+
+  /** Deletes these items for good, until `isCancelled`. */
+  purgeItems(
+    items: readonly IndexedItem[],
+    isCancelled: () => boolean,
+    onPurged: (item: TrashItem) => void,
+  ): Promise<Result<TrashTotal, Refusal>> {
+    async function* each(): Stream<IndexedItem> {
+      for (const item of items) if (!isCancelled()) yield ok(item)
+    }
+    return this.#purgeAll(each(), onPurged)
   }
 
   async *#items(matches: ItemFilter, deletionId?: string): Stream<IndexedItem> {
@@ -142,8 +185,10 @@ export class Trash {
       const moves = entries.value.map((entry) => ({ entry, to: undefined }))
       const moved = await this.#move(indexed.item, moves)
       if (!moved.ok) return moved
-      if (moves.length > 0) total = withItem(total, amountIn(entries.value))
-      onPurged?.(indexed.item)
+      if (moves.length > 0) {
+        total = withItem(total, amountIn(entries.value))
+        onPurged?.(indexed.item)
+      }
       return dropItem(this.#parts.store, indexed)
     })
     return done.ok ? ok(total) : done

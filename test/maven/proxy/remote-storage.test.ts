@@ -71,6 +71,8 @@ test('evicts what was not used for the longest time, and never what was deployed
   expect(await isHere(jarOf('c'))).toBe(true)
   expect(await isHere(own)).toBe(true)
   expect(await isHere(jarOf('b'))).toBe(false)
+  const audited = { action: 'evict', subject: 'copies in central', detail: '1 file, 30 KB' }
+  expect(proxy.events).toContainEqual(expect.objectContaining(audited))
 })
 
 test('refuses a release that has changed at its server since it was evicted', async () => {

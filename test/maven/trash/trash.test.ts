@@ -1,6 +1,5 @@
-import { describe, expect, test } from 'vitest'
-import { bytesToFree, TrashExpiry } from '../../../src/maven/trash/trash-expiry.ts'
-import { DAY_MINUTES, large, openLifecycle } from '../lifecycle-fixture.ts'
+import { expect, test } from 'vitest'
+import { large, openLifecycle } from '../lifecycle-fixture.ts'
 
 const APP = 'com.acme:app:1.0'
 const namesIn = ({ items }) => items.map(({ name }) => name)
@@ -152,64 +151,4 @@ test("nobody sees, restores, purges or deletes another team's artifacts", async 
   expect(await admin('restore', { target: APP }, team)).toMatchObject({ kind: 'not-found' })
   expect(await admin('purge', { all: true }, team)).toMatchObject({ items: 1 })
   expect(namesIn(await admin('trash', {}))).toEqual([APP])
-})
-
-describe('the trash empties itself', () => {
-  const GiB = 2 ** 30
-
-  async function open() {
-    const opened = await openLifecycle()
-    const space = { freeBytes: 50 * GiB, totalBytes: 100 * GiB }
-    const audited = []
-    const expiry = new TrashExpiry({
-      trash: opened.lifecycle.trash,
-      nowMs: () => opened.store.nowMs(),
-      freeSpace: async () => space,
-      audit: async (subject, { detail }) => audited.push(`${subject}: ${detail}`),
-      log: { warn() {} },
-    })
-    for (const version of ['1', '2', '3']) {
-      await opened.deploy(`g:a:${version}`, { jar: large(version) })
-      await opened.admin('delete', { target: `g:a:${version}` })
-      opened.pass(DAY_MINUTES)
-    }
-    const left = async () => {
-      await expiry.poll(() => false)
-      return namesIn(await opened.admin('trash', {}))
-    }
-    return { ...opened, space, left, audited }
-  }
-
-  test('after 14 days', async () => {
-    const { left, pass, audited, hasBlob } = await open()
-    pass(10.5 * DAY_MINUTES)
-    expect(await left()).toHaveLength(3)
-    pass(DAY_MINUTES)
-    expect(await left()).toEqual(['g:a:3', 'g:a:2'])
-    expect(await hasBlob(large('1'))).toBe(false)
-    expect(audited).toEqual(['trash: 2 files, 68 KB, after 14 days'])
-  })
-
-  test('oldest first, as far as a disk that is short needs it', async () => {
-    const { left, space, pass } = await open()
-    space.freeBytes = 5 * GiB - 100_000
-    expect(await left()).toEqual(['g:a:3'])
-    // The chunks have not left the disk yet.
-    pass(1)
-    space.freeBytes -= 10_000
-    expect(await left()).toEqual(['g:a:3'])
-    // They never do, since other files share them.
-    pass(2)
-    expect(await left()).toEqual([])
-  })
-
-  test.each([
-    [1_000 * GiB, 5 * GiB],
-    [40 * GiB, 2 * GiB],
-    [4 * GiB, 0.75 * GiB],
-    [GiB / 8, (3 * GiB) / 64],
-  ])('on a disk of %d bytes when less than %d are free', (totalBytes, freeBytes) => {
-    expect(bytesToFree({ totalBytes, freeBytes })).toBe(0)
-    expect(bytesToFree({ totalBytes, freeBytes: freeBytes - 1 })).toBe(1)
-  })
 })

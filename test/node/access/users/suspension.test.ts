@@ -9,7 +9,7 @@ import { afterSignIn } from '../../../../src/node/access/users/user.ts'
 const DAY = 86_400_000
 const ACCOUNT = { name: 'alice', subject: '1', groups: ['a'] }
 const BUILDS = { name: 'builds', expiresMs: 90 * DAY }
-const ALICE = afterSignIn(undefined, { ...ACCOUNT, refreshToken: 'r' }, BUILDS, 0).value
+const ALICE = afterSignIn(undefined, { ...ACCOUNT, refreshToken: 'r' }, BUILDS, 0, 0).value
 const REFUSED = afterCheck(ALICE, { kind: 'refused', reason: 'gone' }, 1)
 
 test('seven days without a confirmation suspend, counted from the check that was due', () => {
@@ -31,8 +31,8 @@ test('a refusal holds through an outage, and a confirmation brings all tokens ba
 
 test('a sign-in of the same person ends a suspension, and forgets the refused token', () => {
   const login = { name: 'login', isLogin: true }
-  const { value: user } = afterSignIn(REFUSED, ACCOUNT, login, 2)
+  const { value: user } = afterSignIn(REFUSED, ACCOUNT, login, 2, 2)
   expect([suspensionOf(user), user.refreshToken]).toEqual([undefined, undefined])
   expect(user.tokens).toEqual([BUILDS, login])
-  expect(afterSignIn(REFUSED, { ...ACCOUNT, subject: '2' }, login, 2).ok).toBe(false)
+  expect(afterSignIn(REFUSED, { ...ACCOUNT, subject: '2' }, login, 2, 2).ok).toBe(false)
 })
