@@ -32,7 +32,12 @@ export const beginBackup = endpoint({
   method: 'POST',
   path: '/backup/lease',
   summary: 'Pause the deletion of blobs for five minutes',
-  response: z.object({ lease: z.string(), origin: z.string(), aetherVersion: z.string(), nowMs: z.optional(z.number()) }),
+  response: z.object({
+    lease: z.string(),
+    origin: z.string(),
+    aetherVersion: z.string(),
+    nowMs: z.optional(z.number()),
+  }),
 })
 
 export const renewBackup = endpoint({

@@ -5,7 +5,10 @@ export type DiskSpace = { readonly freeBytes: number; readonly totalBytes: numbe
 const MiB = 1_024 * 1_024
 
 /** Stands for a disk that nobody has measured: nothing is deleted for it. */
-const UNKNOWN: DiskSpace = { freeBytes: Number.MAX_SAFE_INTEGER, totalBytes: Number.MAX_SAFE_INTEGER }
+const UNKNOWN: DiskSpace = {
+  freeBytes: Number.MAX_SAFE_INTEGER,
+  totalBytes: Number.MAX_SAFE_INTEGER,
+}
 
 /** With less free space than this the store refuses uploads. */
 export function uploadFloorBytes({ totalBytes }: DiskSpace): number {

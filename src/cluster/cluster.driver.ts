@@ -174,7 +174,17 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
     const takeovers = new TakeoverLog({ self, health: () => map.replicas.health(), report })
     member.roles.partitions.follow((table) => takeovers.follow(table))
     const cache = new BlobCache(options.cacheBytesMax)
-    const blobs = new NodeBlobs({ self, isAlone, member, map, chunks, cache, outside, clock: clock.deletionClock, report })
+    const blobs = new NodeBlobs({
+      self,
+      isAlone,
+      member,
+      map,
+      chunks,
+      cache,
+      outside,
+      clock: clock.deletionClock,
+      report,
+    })
     const checks = new NodeChecks({ directory, isAlone, member, map, blobs, report })
     const vitals = new LastVitals(member)
     member.roles.onCaughtUp = () => {

@@ -81,7 +81,8 @@ export class Lifecycle {
     const { control, map, hosting } = context
     const account = (repository: Member, change: Amount) => this.#account(repository, change)
     const newRequestId = () => store.newRequestId()
-    const isShortOfSpace = async () => hosting === undefined || bytesToFree(await hosting.freeSpace()) > 0
+    const isShortOfSpace = async () =>
+      hosting === undefined || bytesToFree(await hosting.freeSpace()) > 0
     this.#parts = parts
     this.store = store
     this.tree = tree

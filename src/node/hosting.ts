@@ -10,7 +10,10 @@ import { RESTORE } from './backup/control-keys.ts'
 import { compareVersions } from './services/bundled.ts'
 
 type HostingParts = {
-  readonly cluster: Pick<Cluster, 'control' | 'blobs' | 'isKnownByAll' | 'members' | 'transfer' | 'offloadStatus'>
+  readonly cluster: Pick<
+    Cluster,
+    'control' | 'blobs' | 'isKnownByAll' | 'members' | 'transfer' | 'offloadStatus'
+  >
   /** The data directory. */
   readonly data: string
   readonly newRequestId: () => RequestId

@@ -22,6 +22,8 @@ test.each([
   [[0, 0, 50, 50], 0],
   [[0, 0, 3, 50, undefined], 2],
 ])('members with %j GiB free have to free %d', (free, expected) => {
-  const disks = free.map((it) => (it === undefined ? it : { freeBytes: it * GiB, totalBytes: 100 * GiB }))
+  const disks = free.map((it) =>
+    it === undefined ? it : { freeBytes: it * GiB, totalBytes: 100 * GiB },
+  )
   expect(bytesToFree(majorityDisk(disks))).toBe(expected * GiB)
 })

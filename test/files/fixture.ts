@@ -46,7 +46,14 @@ export class FilesFixture {
   serviceOn(node: string, { map, blobs } = this.node.client('files')): FileService {
     const clock = { nowMs: () => Date.now() + this.aheadMs }
     const { deletionClock } = this
-    const host = hostOf({ environment: { node }, map, blobs, clock, deletionClock, newRequestId: randomUUID })
+    const host = hostOf({
+      environment: { node },
+      map,
+      blobs,
+      clock,
+      deletionClock,
+      newRequestId: randomUUID,
+    })
     const service = new FileService(host, ['localhost'])
     service.use(this.#blueprints)
     return service

@@ -118,7 +118,10 @@ export class Trash {
   }
 
   /** Deletes items for good, oldest first, up to the first that is not `isDue`. */
-  purgeOldest(isDue: ItemFilter, onPurged: (item: TrashItem) => void): Promise<Result<TrashTotal, Refusal>> {
+  purgeOldest(
+    isDue: ItemFilter,
+    onPurged: (item: TrashItem) => void,
+  ): Promise<Result<TrashTotal, Refusal>> {
     const { store } = this.#parts
     async function* due(): Stream<IndexedItem> {
       for await (const found of itemsIn(store)) {

@@ -33,7 +33,9 @@ export async function compact(
   const nowMs = stores.deletionClock.reachedMs()
   if (nowMs - (log.state.tail[0]?.storedMs ?? nowMs) >= settings.segmentMs) await log.seal()
   const all = log.state.segments
-  const young = all.findIndex(({ storedMs }) => Math.max(0, nowMs - storedMs) < settings.compactionLagMs)
+  const young = all.findIndex(
+    ({ storedMs }) => Math.max(0, nowMs - storedMs) < settings.compactionLagMs,
+  )
   const segments = young < 0 ? all : all.slice(0, young)
   const pass = new Pass(stores, log, nowMs - settings.tombstoneMs)
   const dirtyBytes = sizeOf(segments.filter(isDirty))

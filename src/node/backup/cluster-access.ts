@@ -6,7 +6,10 @@ import type { Result } from '../../base/result.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { RESTORE } from './control-keys.ts'
 
-export type BackupParts = Pick<Cluster, 'control' | 'transfer' | 'deletionClock' | 'isKnownByAll'> & {
+export type BackupParts = Pick<
+  Cluster,
+  'control' | 'transfer' | 'deletionClock' | 'isKnownByAll'
+> & {
   readonly version: string
   readonly newRequestId: () => RequestId
 }

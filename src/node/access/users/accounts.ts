@@ -196,7 +196,13 @@ export class Accounts {
       expiresMs: nowMs + Math.min(settings.tokenLifetime, uncheckedMs),
     }
     const changed = await users.change(account.name, (user) =>
-      afterSignIn(user, account, { ...token, sha256: digestOf(text) }, nowMs, this.#options.reachedMs()),
+      afterSignIn(
+        user,
+        account,
+        { ...token, sha256: digestOf(text) },
+        nowMs,
+        this.#options.reachedMs(),
+      ),
     )
     if (!changed.ok) return changed
     const groups = changed.value.after?.groups ?? []

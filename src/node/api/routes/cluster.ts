@@ -24,7 +24,11 @@ import type { RestartRequests } from '../restart-requests.ts'
 import { type Route, route } from '../route.ts'
 
 /** A change is answered when it is committed. */
-export function clusterRoutes(admin: ClusterAdmin, restarts: RestartRequests, clockStatus: () => ClockStatus): Route[] {
+export function clusterRoutes(
+  admin: ClusterAdmin,
+  restarts: RestartRequests,
+  clockStatus: () => ClockStatus,
+): Route[] {
   const setDraining = async (id: NodeId, isDraining: boolean) => {
     const refusal = await admin.data.setDraining(id, isDraining)
     return refusal ? err(drainRefusal(id, refusal)) : ok(admin.status())

@@ -21,7 +21,9 @@ test('the name of a token is free again when it has expired', () => {
 test('a sign-in on a node whose clock is ahead deletes no token that is still valid', () => {
   const user = withToken(signIn(undefined, 'login'), { name: 'builds', expiresMs: 10 }, 0).value
   const namesAt = (reachedMs: number) =>
-    afterSignIn(user, ALICE, { name: 'new', isLogin: true }, 99, reachedMs).value.tokens.map(({ name }) => name)
+    afterSignIn(user, ALICE, { name: 'new', isLogin: true }, 99, reachedMs).value.tokens.map(
+      ({ name }) => name,
+    )
   expect(namesAt(9)).toContain('builds')
   expect(namesAt(10)).not.toContain('builds')
 })
