@@ -303,7 +303,8 @@ export class ClusterMember implements ClusterAdmin {
 
   #stateMayHaveChanged(): void {
     this.#membersMayHaveChanged()
-    this.roles.partitions.refresh()
+    // A joining node replays tables from before it was added, which may name an earlier disk.
+    if (this.#home.identity.hasJoined) this.roles.partitions.refresh()
   }
 
   /** Connects to the current members, and notices when this node was removed. */

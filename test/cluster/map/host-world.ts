@@ -37,6 +37,8 @@ export class HostWorld {
   readonly #disks = new Map<NodeId, DiskTwin>()
   /** The table: row by number. */
   readonly #rows: PartitionRow[] = []
+  /** Rows that a node has in place of the table's, by node and number. */
+  readonly #outdated = new Map<string, PartitionRow | undefined>()
   readonly #listeners = new Map<NodeId, readonly (() => void)[]>()
   #requests = 0
 
@@ -113,7 +115,7 @@ export class HostWorld {
       cluster: {
         network: this.network.join(id),
         directory: {
-          row: (partition) => this.#rows[partition],
+          row: (partition) => this.#outdated.get(`${id} ${partition}`) ?? this.#rows[partition],
           follow: (listener) => {
             listeners.push(listener)
             listener()
@@ -183,6 +185,13 @@ export class HostWorld {
   /** The table changes these parts of a row. */
   change(partition: number, parts: Partial<PartitionRow>): void {
     this.#set(partition, { ...(this.#rows[partition] as PartitionRow), ...parts })
+  }
+
+  /** One node has this earlier row, as while it replays the log; with undefined the current one. */
+  outdate(place: number, partition: number, row: PartitionRow | undefined): void {
+    const id = this.idOf(place)
+    this.#outdated.set(`${id} ${partition}`, row)
+    for (const listener of this.#listeners.get(id) ?? []) listener()
   }
 
   #set(number: number, row: PartitionRow, unaware: readonly number[] = []): void {

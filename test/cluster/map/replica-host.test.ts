@@ -1,3 +1,4 @@
+import { setImmediate as turn } from 'node:timers/promises'
 import { afterEach, expect, test } from 'vitest'
 import type { NodeId, PartitionId, RequestId } from '../../../src/base/ids.ts'
 import { REPLICA_CHANNEL } from '../../../src/cluster/wire/index.ts'
@@ -205,4 +206,38 @@ test('a node with data gives them to those that its partitions grow to', async (
   world.elect(P, 3)
   await writeUntilOk(3, P, 'm', 'without the first')
   expect(await world.node(3).read(P, 'k199')).toMatchObject({ ok: true, text: '199' })
+})
+
+test('a node that was asked while it had an outdated table catches up without a write', async () => {
+  world = await HostWorld.start([P])
+  world.elect(P, 1)
+  await writeUntilOk(1, P, 'k', 'first')
+  await eventually(() => expect(world.node(1).host.opened(P)?.isBusy).toBe(false))
+  world.kill(3)
+  const [n1, n2, n3] = world.ids
+  world.outdate(3, P, { replicas: [n1, n2], primary: n1, epoch: 1 })
+  const asked = Promise.withResolvers<void>()
+  world.network.observe = (_, to) => void (to === n3 && asked.resolve())
+  const node = await world.open(n3)
+  await asked.promise
+  // The frame arrives in the next turn.
+  await turn()
+  await turn()
+  world.outdate(3, P, undefined)
+  expect([...node.behind]).toEqual([P])
+  await eventually(() => expect([...node.behind]).toEqual([]))
+})
+
+test('an outdated table does not make a node that has caught up count as behind', async () => {
+  world = await HostWorld.start([P])
+  world.change(P, { epoch: 3 })
+  await writeUntilOk(1, P, 'k', 'first')
+  world.kill(3)
+  const [n1, n2, n3] = world.ids
+  world.outdate(3, P, { replicas: world.ids, primary: n1, epoch: 1 })
+  const node = await world.open(n3)
+  await eventually(() => expect([...node.behind]).toEqual([]))
+  world.outdate(3, P, { replicas: [n1, n2], primary: n1, epoch: 2 })
+  world.outdate(3, P, undefined)
+  expect([...node.behind]).toEqual([])
 })

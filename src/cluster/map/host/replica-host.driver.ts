@@ -239,7 +239,9 @@ export class ReplicaHost {
   #configure(hosted: Hosted): void {
     const placement = this.#placements.of(hosted.partition)
     if (placement === undefined || placement.epoch <= (hosted.placement?.epoch ?? 0)) return
-    if (this.#placements.isElsewhere(hosted.partition)) hosted.isCurrent = false
+    // A node that replays the consensus log passes rows that are older than its data.
+    const isOutdated = placement.epoch < hosted.replica.status().promised
+    if (!isOutdated && this.#placements.isElsewhere(hosted.partition)) hosted.isCurrent = false
     hosted.placement = placement
     if (hasFollowers(placement)) this.#ticker.start()
     this.#step(hosted, { kind: 'configure', placement })

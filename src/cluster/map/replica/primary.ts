@@ -205,9 +205,14 @@ export class Primary {
     this.#reads.confirmed(from, turn)
   }
 
-  /** Asks how far that replica has come, so that it hears how far it should have. */
+  /**
+   * Asks how far that replica has come, so that it hears how far it should have. It may be another
+   * process or disk by now, so its acknowledgements are void, and ticks ask until it answers.
+   */
   reached(peer: NodeId): void {
-    if (this.#followers.includes(peer)) this.#append([peer], undefined)
+    if (!this.#followers.includes(peer)) return
+    this.#acks.delete(peer)
+    this.#append([peer], undefined)
   }
 
   tick(): void {
