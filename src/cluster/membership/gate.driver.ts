@@ -54,6 +54,7 @@ export class Gate {
     }
     const verdict = admission(hello, this.#view())
     if (verdict.admit) {
+      this.#waiting.forget(hello.node, hello.incarnation)
       return verdict.pin === undefined ? verdict : { admit: false, reason: 'not-a-member' }
     }
     const { node: id, incarnation, address, epoch } = hello

@@ -25,6 +25,11 @@ export class WaitingList {
     if (oldest !== undefined && this.#waiting.size > WAITING_MAX) this.#waiting.delete(oldest)
   }
 
+  /** This disk was admitted. Left here, it could be added again after it is lost and removed. */
+  forget(id: NodeId, incarnation: string): void {
+    if (this.#waiting.get(id)?.incarnation === incarnation) this.#waiting.delete(id)
+  }
+
   /** The nodes that have asked recently, ascending. */
   list(tick: number): readonly Applicant[] {
     for (const [id, { lastTick }] of this.#waiting) {

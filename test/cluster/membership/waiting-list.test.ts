@@ -36,3 +36,12 @@ test('a roster is named by its nodes and their addresses, in any order', () => {
   expect(name([n1, 'a:1'], [n2, 'a:2'])).not.toBe(name([n1, 'a:1']))
   expect(name([n1, 'a:1'])).not.toBe(name([n1, 'b:1']))
 })
+
+test('a disk that was admitted waits no longer, and another one of that node still does', () => {
+  const list = new WaitingList()
+  list.note(applicant('n4', 'new'), 1)
+  list.forget('n4' as NodeId, 'old')
+  expect(list.list(2)).toEqual([applicant('n4', 'new')])
+  list.forget('n4' as NodeId, 'new')
+  expect(list.list(2)).toEqual([])
+})
