@@ -10,17 +10,37 @@ export type Tolerance = {
   /** Whether the member may go on checking, fetching or lacking chunks. */
   readonly chunksOf: (member: Member) => boolean
   readonly underReplicated: number
+  /** Whether chunks may lack copies. */
+  readonly lackingChunks: boolean
+  /** Whether the service may fail to serve on that node. */
+  readonly outage: (outage: ServiceOutage) => boolean
 }
 
-const NO_TOLERANCE: Tolerance = { chunksOf: () => false, underReplicated: 0 }
+type ServiceOutage = NonNullable<ClusterStatus['serviceOutages']>[number]
 
-/** Why a cluster is not at full strength; undefined when all data has all its copies. */
+const NO_TOLERANCE: Tolerance = {
+  chunksOf: () => false,
+  underReplicated: 0,
+  lackingChunks: false,
+  outage: () => false,
+}
+
+/** `caching does not serve on n2: it keeps failing (ended with code 1)` */
+export function describeOutage({ service, node, reason }: ServiceOutage): string {
+  return `${service} does not serve on ${node}: ${reason}`
+}
+
+/** `, counted 40 s ago`; empty when the age of the count of chunks is unknown. */
+export function describeCountAge({ copies }: ClusterStatus): string {
+  const ageMs = copies?.chunksAgeMs
+  return ageMs === undefined ? '' : `, counted ${Math.round(ageMs / 1_000)} s ago`
+}
+
+/** Why a cluster is not at full strength; undefined when all copies are there and services serve. */
 export function weakness(status: ClusterStatus): string | undefined {
   const reason = unreadiness(status, NO_TOLERANCE)
   if (reason !== undefined) return reason
   const { copies, members, partitions } = status
-  const lacking = copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
-  if (lacking > 0) return `${lacking} chunks lack copies`
   if (copies?.damagedRecords) return `${copies.damagedRecords} records are damaged`
   // Without references, only a node with all partitions knows which chunks it should have.
   const holdsPart = ({ replicas }: Member) => replicas > 0 && replicas < (partitions?.total ?? 0)
@@ -41,9 +61,15 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   if (partitions === undefined) return 'the partitions are not assigned to members yet'
   const { underReplicated, total, lost } = partitions
   if (lost !== undefined) return `${lost} of ${total} partitions are lost`
-  return underReplicated <= tolerance.underReplicated
-    ? undefined
-    : `${underReplicated} of ${total} partitions are under-replicated`
+  if (underReplicated > tolerance.underReplicated) {
+    return `${underReplicated} of ${total} partitions are under-replicated`
+  }
+  const lacking = status.copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
+  if (lacking > 0 && !tolerance.lackingChunks) {
+    return `${lacking} chunks lack copies${describeCountAge(status)}`
+  }
+  const outage = status.serviceOutages?.find((each) => !tolerance.outage(each))
+  return outage && describeOutage(outage)
 }
 
 /** Why one member has not caught up; undefined when it has. */

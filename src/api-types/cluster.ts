@@ -1,5 +1,6 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
+import { Outage } from './services.ts'
 
 /** A member's last report about itself, which may be old if it is down. */
 const Vitals = z.object({
@@ -22,6 +23,7 @@ const Copies = z.object({
   isCounted: z.boolean(),
   partitions: CopyCounts,
   chunks: CopyCounts,
+  chunksAgeMs: z.optional(z.number()),
   damagedRecords: z.number(),
   unreferencedBytes: z.number(),
 })
@@ -82,6 +84,8 @@ export const ClusterStatus = z.object({
   partitions: z.optional(Partitions),
   copies: z.optional(Copies),
   clocks: z.optional(Clocks),
+  /** Where a required service does not serve. Absent from servers up to 0.3.0. */
+  serviceOutages: z.optional(z.array(z.extend(Outage, { service: z.string() }))),
 })
 export type ClusterStatus = Infer<typeof ClusterStatus>
 

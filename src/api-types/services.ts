@@ -2,6 +2,10 @@ import * as z from 'zod/mini'
 import { Lifecycle } from './blueprints.ts'
 import { endpoint, type Infer } from './endpoint.ts'
 
+/** A node on which a service should serve, and is not known to. */
+export const Outage = z.object({ node: z.string(), reason: z.string() })
+export type Outage = Infer<typeof Outage>
+
 /** An infrastructure service as administrators see it. */
 export const Service = z.object({
   name: z.string(),
@@ -9,9 +13,12 @@ export const Service = z.object({
   description: z.optional(z.string()),
   /** What runs, or would run if a blueprint required it. */
   version: z.string(),
+  /** `ACTIVE` as soon as one node serves it; see `outages`. */
   state: z.enum(['ACTIVE', 'STARTING', 'FAILED', 'AVAILABLE']),
   /** Absent when it does not run. */
   lifecycle: z.optional(Lifecycle),
+  /** Absent when it serves on all nodes, or is not to run. `error` is from the process's log. */
+  outages: z.optional(z.array(z.extend(Outage, { error: z.optional(z.string()) }))),
   /** The service runs inside the node, and changes its version when nodes restart. */
   isInside: z.boolean(),
   /** The version that `aether infra upgrade` takes. */

@@ -88,6 +88,7 @@ export class NodeBlobs {
   get health(): ReplicationHealth['chunks'] {
     const { repair, fetcher, census, backfill, isIndexed } = this.upkeep
     const { missing, lost, isCatchingUp } = repair.totals
+    const { byCopies, lastCopies } = census.latest
     return {
       missing,
       lost,
@@ -96,8 +97,9 @@ export class NodeBlobs {
       isCatchingUp,
       isIndexed,
       isBusy: performance.now() - this.#usedMs < BUSY_MS,
-      byCopies: census.latest.byCopies,
-      lastCopies: census.latest.lastCopies,
+      byCopies,
+      lastCopies,
+      censusAgeMs: census.ageMs,
       unreferencedBytes: backfill.unreferencedBytes,
     }
   }

@@ -37,6 +37,8 @@ export type ReplicationHealth = {
     /** As in `Census`, of the partitions that this node leads. */
     readonly byCopies: readonly number[]
     readonly lastCopies: ReadonlyMap<NodeId, number>
+    /** How old these two are; undefined when they are empty. */
+    readonly censusAgeMs: number | undefined
     /** The size of the cluster's blobs from before blobs had references. */
     readonly unreferencedBytes: number
   }

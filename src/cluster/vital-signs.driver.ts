@@ -48,6 +48,7 @@ export class VitalSigns {
       removedBlobs: 0,
       level: LEVEL,
       clockMs: Date.now(),
+      censusAgeMs: chunks.censusAgeMs,
       storage: {
         isIndexed: chunks.isIndexed,
         isCatchingUp: chunks.isCatchingUp,

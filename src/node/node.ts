@@ -31,6 +31,7 @@ import { showInstances } from './metrics/instance-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
 import { showCopies, showReplication } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
+import { showServices } from './metrics/service-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
 import { objectStorageOf, showObjectStorage } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
@@ -174,6 +175,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const applications = createApplications(parts, options, node)
   const { platform, calls, adminServices } = applications
   authenticator.useInstances(platform)
+  showServices(metrics.registry, () => platform.services.serving())
   const host = (): RepositoryHost =>
     repositoryHost({
       cluster,

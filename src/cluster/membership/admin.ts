@@ -95,7 +95,14 @@ export type MemberStatus = {
 /** A member's report about itself. */
 export type MemberVitals = Omit<
   Vitals,
-  'lagging' | 'uploadsBegun' | 'oldestUpload' | 'removedBlobs' | 'level' | 'clockMs' | 'storage'
+  | 'lagging'
+  | 'uploadsBegun'
+  | 'oldestUpload'
+  | 'removedBlobs'
+  | 'level'
+  | 'clockMs'
+  | 'censusAgeMs'
+  | 'storage'
 > & { readonly storage?: Pick<StorageVitals, 'isCatchingUp' | 'lostChunks'> }
 
 export type PartitionStatus = {

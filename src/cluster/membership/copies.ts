@@ -17,6 +17,8 @@ export type CopyStatus = {
    */
   readonly partitions: readonly CopyCount[]
   readonly chunks: readonly CopyCount[]
+  /** How old the oldest count in `chunks` is; absent when there is none, or no age is known. */
+  readonly chunksAgeMs?: number
   /** Records that a member has found damaged, and could not repair. */
   readonly damagedRecords: number
   /** The size of the blobs from before blobs had references; it never comes back. */
@@ -33,10 +35,13 @@ export function copyStatus(
   for (const { chunksByCopies } of known) {
     for (const [copies, count] of chunksByCopies.entries()) add(chunks, copies, count)
   }
+  const up = health.filter(({ state }) => state !== 'down')
+  const ages = up.flatMap(({ vitals }) => vitals?.censusAgeMs ?? [])
   return {
     isCounted: known.length > 0 && reports.every((report) => report?.isIndexed === true),
     partitions: listed(table === undefined ? [] : partitionsByCopies(table, health)),
     chunks: listed(chunks),
+    ...(ages.length > 0 && { chunksAgeMs: Math.max(...ages) }),
     damagedRecords: known.reduce((sum, { damagedRecords }) => sum + damagedRecords, 0),
     unreferencedBytes: Math.max(0, ...known.map(({ unreferencedBytes }) => unreferencedBytes)),
   }

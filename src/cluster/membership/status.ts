@@ -111,7 +111,14 @@ function lagging(id: NodeId, health: readonly MemberHealth[]): number {
 /** Leaves out what only other nodes need. */
 function shown(vitals: Vitals): MemberVitals {
   const { lagging: _lagging, uploadsBegun: _begun, oldestUpload: _oldest, ...others } = vitals
-  const { removedBlobs: _removed, level: _level, clockMs: _clock, storage, ...rest } = others
+  const {
+    removedBlobs: _removed,
+    level: _level,
+    clockMs: _clock,
+    censusAgeMs: _age,
+    storage,
+    ...rest
+  } = others
   if (storage === undefined) return rest
   return {
     ...rest,

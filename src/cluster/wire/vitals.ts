@@ -47,6 +47,8 @@ export type Vitals = {
   readonly storage?: StorageVitals | undefined
   /** Its wall clock when it made this report. Absent from nodes up to 0.3.0. */
   readonly clockMs?: number | undefined
+  /** How old `chunksByCopies` is. Absent when that is empty, and from nodes up to 0.3.0. */
+  readonly censusAgeMs?: number | undefined
 }
 
 /** A node's report about its records and chunks; `ReplicationHealth` explains the fields. */
@@ -95,13 +97,14 @@ const known = record<Vitals>({
   level: whole(FIRST_LEVEL),
   storage: maybe(storage, undefined),
   clockMs: maybe(whole(0), undefined),
+  censusAgeMs: maybe(whole(0), undefined),
 })
 
 /** Nodes of the first release send this many values. */
 const FIRST_LENGTH = 12
 
 /** What stands for each later value when a node does not send it. */
-const LATER_DEFAULTS = [FIRST_LEVEL, null, null]
+const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null]
 
 /**
  * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is

@@ -50,7 +50,7 @@ export type ApiParts = NodeRouteParts &
 export function routeTable(parts: ApiParts): Route[] {
   return [
     ...nodeRoutes(parts),
-    ...clusterRoutes(parts.members, parts.restarts, parts.clockStatus),
+    ...clusterRoutes(parts.members, parts.restarts, parts.clockStatus, parts.platform.services),
     ...nodeReportRoutes(parts.platform, parts.control),
     ...verifyRoutes(parts.verifier),
     ...accessRoutes(parts),

@@ -82,6 +82,10 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
       },
     })
   }
+  gauge('aether_chunks_count_age_seconds', 'Age of the count of chunks that lack copies, or 0.', {
+    registers,
+    now: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
+  })
   gauge('aether_chunks_counted', '0 while the copies of chunks are not counted, in an upgrade.', {
     registers,
     now: () => Number(status().copies.isCounted),

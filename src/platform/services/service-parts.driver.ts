@@ -84,7 +84,16 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
     report,
   })
   return {
-    registry: new Services({ self, inside, store, catalog, state, statusReports, isKnownByAll }),
+    registry: new Services({
+      self,
+      inside,
+      store,
+      catalog,
+      state,
+      statusReports,
+      members,
+      isKnownByAll,
+    }),
     feed: new ServiceFeed({
       self,
       isAlone,

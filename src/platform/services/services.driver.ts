@@ -1,7 +1,8 @@
-import type { Service } from '../../api-types/services.ts'
+import type { Outage, Service } from '../../api-types/services.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Requirement } from '../../blueprint/index.ts'
+import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { SliceState } from '../../slice/index.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
@@ -19,6 +20,7 @@ import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import type { Bundled, ServiceCatalog } from './catalog.driver.ts'
 import { descriptorOf } from './descriptors.ts'
+import { outagesInside, outagesOf } from './outages.ts'
 import { jarsIn, rebuilt, versionsOn, withNext } from './service-change.ts'
 import type { ServiceStore } from './service-store.driver.ts'
 
@@ -30,7 +32,15 @@ export type ServicesOptions = {
   readonly catalog: ServiceCatalog
   readonly state: PlatformState
   readonly statusReports: StatusReports
+  readonly members: Pick<ClusterAdmin, 'status'>
   readonly isKnownByAll: (feature: 'service-descriptors') => boolean
+}
+
+/** A service that is to run, with the members on which it serves, and the others. */
+export type ServiceServing = {
+  readonly service: string
+  readonly serving: readonly NodeId[]
+  readonly outages: readonly Outage[]
 }
 
 /** The infrastructure services: which there are, and which version of each runs. */
@@ -54,6 +64,19 @@ export class Services {
       .filter((it) => it.blueprint === SERVICE_OWNER && it.slice === name && it.isNodeUp)
       .map(lifecycleOf)
     return (['ACTIVE', 'FAILED'] as const).find((it) => found.includes(it)) ?? found[0]
+  }
+
+  /** The required services that run in processes of their own, ascending by name. Asks nobody. */
+  serving(): readonly ServiceServing[] {
+    const { state, statusReports, inside } = this.#options
+    const required = [...requiredBy(state.records)].filter((name) => name !== inside)
+    if (required.length === 0) return []
+    const { members } = this.#options.members.status()
+    return required.sort().map((service) => {
+      const outages = outagesOf(service, members, statusReports.reports)
+      const serving = members.filter(({ id }) => outages.every(({ node }) => node !== id))
+      return { service, serving: serving.map(({ id }) => id), outages }
+    })
   }
 
   /**
@@ -221,6 +244,7 @@ export class Services {
     const record = this.#options.state.records.services.get(name)?.record
     const { next, failure } = record ?? {}
     const lifecycle = this.lifecycleOf(name)
+    const outages = this.#outagesOf(name)
     const { compare } = this.#options.catalog
     const newest = stored.at(-1) ?? bundled.at(-1) ?? ''
     // Of several builds of one version that of this program.
@@ -232,12 +256,19 @@ export class Services {
       version,
       lifecycle,
       state: lifecycle === undefined ? 'AVAILABLE' : isFinal(lifecycle) ? lifecycle : 'STARTING',
+      outages: outages.length > 0 ? [...outages] : undefined,
       isInside: name === this.#options.inside,
       newer: record && this.#newest(record, [...stored, ...bundled], true),
       deployed: record && this.#newest(record, stored, false),
       next: next && { version: next.version, nodes: next.nodes },
       failure,
     }
+  }
+
+  #outagesOf(name: string): readonly Outage[] {
+    const { inside, members } = this.#options
+    if (name === inside) return outagesInside(members.status().members)
+    return this.serving().find(({ service }) => service === name)?.outages ?? []
   }
 
   /**

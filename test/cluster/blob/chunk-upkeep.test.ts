@@ -161,6 +161,19 @@ describe('the census', () => {
     })
   })
 
+  test('ends with the lack, without another count, and tells its age meanwhile', async () => {
+    await open()
+    await put('n1')
+    await heldOn(['n1', 'n2', 'n3'])
+    const { census } = world.node('n1').upkeep
+    expect(census.ageMs).toBeUndefined()
+    world.crash('n3')
+    await eventually(() => expect(censusOf('n1').byCopies).toEqual([0, 0, 1]))
+    await eventually(() => expect(census.ageMs).toBeGreaterThan(0))
+    world.place(['n1', 'n2'])
+    expect([censusOf('n1').byCopies, census.ageMs]).toEqual([[], undefined])
+  })
+
   test('knows the files whose references were lost with their partitions', async () => {
     await open()
     await put('n1')

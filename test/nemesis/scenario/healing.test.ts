@@ -126,7 +126,9 @@ test('damage is repaired or named, and space comes back while a member is down',
   await expect
     .poll(async () => (await arena.status('n1')).copies.chunks[0]?.count, PATIENT)
     .toBeGreaterThanOrEqual(onFifth.length)
-  expect(await status(arena, 'n1')).toMatch(/^chunks: \d+ chunks with two copies$/m)
+  expect(await status(arena, 'n1')).toMatch(
+    /^chunks: \d+ chunks with two copies, counted \d+ s ago$/m,
+  )
   const [kept, deleted] = [FILES.slice(0, 20), FILES.slice(20)]
   for (const { path } of deleted) expect(await send(arena, 'n1', 'DELETE', path)).toBe(204)
   expect((await run(arena, 'n1', 'trash', 'purge', '--all')).exitCode).toBe(0)

@@ -44,10 +44,16 @@ test('two at once take turns: no two nodes are away together', async () => {
 })
 
 test('a node that has restarted can be stopped, killed and started as before', async () => {
-  await restart('n1')
-  await cluster.node('n1').stop()
-  await cluster.node('n1').start()
-  await cluster.node('n1').ready()
+  const node = cluster.node('n1')
+  for (const end of ['stop', 'kill'] as const) {
+    await restart('n1')
+    const { pid } = node
+    await node[end]()
+    expect(() => process.kill(pid, 0)).toThrow('ESRCH')
+    await node.start()
+    await node.ready()
+  }
+  expect(node.crashes).toEqual([])
 })
 
 test('with a node down nothing is restarted', async () => {

@@ -1,6 +1,6 @@
 /** Caches on three real nodes, as a Redis client of the blueprint sees them. */
 import { readdirSync, writeFileSync } from 'node:fs'
-import { connect } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
@@ -149,4 +149,28 @@ test('a persistent cache outlives the power of all machines, and goes with the d
   expect((await site.run(['cache', 'list'])).stdout).toMatch(/shop\/kept +500 /)
   expect(await site.run(['blueprint', 'delete', 'shop', '--data'])).toMatchObject({ exitCode: 0 })
   await until(() => files().length === 0)
+})
+
+test('a node on which the port of the caches is taken is named until it is free', async () => {
+  const { host, port } = addressOf('n2')
+  const squatter = createServer().listen(port, host)
+  const printed = async (...command: string[]) => (await site.run(command)).stdout
+  const metrics = async () => {
+    const headers = site.arena.cluster.credentials
+    return (await fetch(`${site.arena.node('n1').origin}/metrics`, { headers })).text()
+  }
+  try {
+    await apply()
+    await until(async () => /ACTIVE, not on n2\n.*EADDRINUSE/s.test(await printed('infra', 'list')))
+    expect(await printed('cluster', 'status')).toMatch(/^services: caching does not serve on n2: /m)
+    expect(JSON.parse(await printed('cluster', 'status', '--json')).serviceOutages).toEqual([
+      { service: 'caching', node: 'n2', reason: expect.any(String) },
+    ])
+    expect(await metrics()).toContain('aether_service_up{service="caching",member="n2"} 0')
+  } finally {
+    squatter.close()
+  }
+  await until(async () => (await printed('cluster', 'status')).includes('strength: full'))
+  expect(await printed('infra', 'list')).not.toContain('n2')
+  expect(await metrics()).toContain('aether_service_up{service="caching",member="n2"} 1')
 })

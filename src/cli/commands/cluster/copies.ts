@@ -1,15 +1,18 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
+import { describeCountAge } from '../../../api-types/cluster-strength.ts'
 import { showBytes } from '../../../base/quantity.ts'
 
 type Counts = NonNullable<ClusterStatus['copies']>['chunks']
 
 /** What lacks copies, a line each for records and chunks. Empty at full strength. */
-export function describeCopies({ copies, hasQuorum }: ClusterStatus): string[] {
+export function describeCopies(status: ClusterStatus): string[] {
+  const { copies, hasQuorum } = status
   if (copies === undefined || !hasQuorum) return []
   const { partitions, chunks, damagedRecords, unreferencedBytes } = copies
   const lines: string[] = []
   if (partitions.length > 0) lines.push(`records: ${byCopies(partitions, 'partitions')}`)
-  if (chunks.length > 0) lines.push(`chunks: ${byCopies(chunks, 'chunks')}`)
+  if (chunks.length > 0)
+    lines.push(`chunks: ${byCopies(chunks, 'chunks')}${describeCountAge(status)}`)
   if (damagedRecords > 0) lines.push(`damaged records: ${damagedRecords}; aether verify names them`)
   if (unreferencedBytes > 0) {
     const size = showBytes(unreferencedBytes)

@@ -4,8 +4,8 @@ import type { Tolerance } from '../../../api-types/cluster-strength.ts'
 type Member = ClusterStatus['members'][number]
 
 /**
- * The copies that were missing before a rolling restart. It does not wait for those: an upgrade may
- * be what brings them back.
+ * The copies and services that were missing before a rolling restart. It does not wait for those:
+ * an upgrade may be what brings them back.
  */
 export class MissingBefore {
   /** The most chunks that each member has lacked before its restart. */
@@ -31,7 +31,13 @@ export class MissingBefore {
       status.members.every((member) => this.#hasRestarted(member))
     // No restart brings back the replicas of a removed member.
     const { removed = [], underReplicated = 0 } = this.#first.partitions ?? {}
+    // A count that neither explains is of copies on their way, and ends by itself.
+    const isLacking = status.members.some(({ vitals }) => (vitals?.missingChunks ?? 0) > 0)
+    const { serviceOutages = [] } = this.#first
     return {
+      lackingChunks: isUpgraded || removed.length > 0 || isLacking,
+      outage: ({ service, node }) =>
+        serviceOutages.some((before) => before.service === service && before.node === node),
       chunksOf: (member) => isUpgraded || this.#hasCaughtUp(member),
       underReplicated: removed.length > 0 ? underReplicated : 0,
     }

@@ -41,7 +41,7 @@ export async function clusterRollingRestart(flags: RollingRestartFlags, session:
   const text =
     run.lastWeakness === undefined
       ? `${nodes.length} nodes restarted; all are healthy, and every partition has all its replicas`
-      : `${nodes.length} nodes restarted; aether cluster status shows when all copies are there`
+      : `${nodes.length} nodes restarted; aether cluster status shows what is still missing`
   const services = changes.value.length === 0 ? {} : { services: changes.value }
   return ok({
     data: { restarted: nodes, ...services },

@@ -5,6 +5,7 @@ import { table } from '../../output/table.ts'
 import { describeClocks } from './clocks.ts'
 import { describeCopies } from './copies.ts'
 import { describeMoves } from './moves.ts'
+import { describeServices } from './services.ts'
 
 /** The status for people: a summary, a table, and the next command. */
 export function formatStatus(status: ClusterStatus): string {
@@ -12,7 +13,7 @@ export function formatStatus(status: ClusterStatus): string {
   const lines = [`cluster ${cluster} as ${self} sees it: epoch ${epoch}, slot ${slot}`]
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
-  lines.push(...describeClocks(status), ...describeMoves(status), '')
+  lines.push(...describeServices(status), ...describeClocks(status), ...describeMoves(status), '')
   const rows = members.map((member) => [
     member.id,
     member.role,

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { describeOutage } from '../../../api-types/cluster-strength.ts'
 import * as api from '../../../api-types/services.ts'
 import { err, ok } from '../../../base/result.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
@@ -17,8 +18,9 @@ export async function listServices(session: Session): Outcome {
   const answer = await callApi(session.server, api.listServices)
   if (!answer.ok) return answer
   const { services, installable = [] } = answer.value
-  const rows = services.map(({ name, version, state, lifecycle = state, newer = '' }) => {
-    return [name, version, lifecycle, newer]
+  const rows = services.map((service) => {
+    const { name, version, newer = '' } = service
+    return [name, version, stateOf(service), newer]
   })
   const notes = services.flatMap(noteOn)
   if (services.some(({ newer }) => newer !== undefined)) {
@@ -96,8 +98,17 @@ async function installJar(jar: string, session: Session): Outcome {
   return deployService(jar, slice.value.manifest, session)
 }
 
-function noteOn({ name, next, failure }: api.Service): string[] {
+function stateOf({ state, lifecycle, outages }: api.Service): string {
+  if (state !== 'ACTIVE' || outages === undefined) return lifecycle ?? state
+  return `ACTIVE, not on ${outages.map(({ node }) => node).join(', ')}`
+}
+
+function noteOn({ name, next, failure, outages = [] }: api.Service): string[] {
   const notes: string[] = []
+  for (const { node, reason, error } of outages) {
+    notes.push(describeOutage({ service: name, node, reason }))
+    if (error !== undefined) notes.push(`  ${error}`)
+  }
   if (next !== undefined) {
     const where = next.nodes.length === 0 ? 'no node yet' : next.nodes.join(', ')
     notes.push(`${name} ${next.version} runs on ${where}`)

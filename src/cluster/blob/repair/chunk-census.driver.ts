@@ -41,6 +41,9 @@ export const UNREADABLE_MAX = 1_000
 /** The pause after a count is this many times its duration. */
 const REST = 10
 
+/** The longest such pause once a member has gone, come back or caught up. */
+const REST_AFTER_CHANGE_MS = 5_000
+
 /** While no member's state changes, only deploys and deletes change the numbers. */
 const REFRESH_MS = 60_000
 
@@ -52,18 +55,30 @@ const UNREADABLE = 'some files have no readable copy; aether cluster status name
  */
 export class ChunkCensus {
   readonly #options: ChunkCensusOptions
-  #latest: Census = emptyCensus()
+  /** The partitions in which chunks lacked copies, and when the count of each began. */
+  readonly #lacking = new Map<PartitionId, { readonly census: Census; readonly atMs: number }>()
   #situation = ''
-  #notBeforeMs = 0
-  #refreshAtMs = 0
+  #states = ''
+  #endedMs = 0
+  #restMs = 0
   #tableChanges = 0
 
   constructor(options: ChunkCensusOptions) {
     this.#options = options
   }
 
+  /** A partition's count ends as soon as its replicas are complete, or another node leads it. */
   get latest(): Census {
-    return this.#latest
+    this.#forgetSettled()
+    return this.#sum()
+  }
+
+  /** How old the oldest count in `latest` is; undefined when no chunk lacks a copy. */
+  get ageMs(): number | undefined {
+    this.#forgetSettled()
+    if (this.#lacking.size === 0) return undefined
+    const oldestMs = Math.min(...[...this.#lacking.values()].map(({ atMs }) => atMs))
+    return Math.round(performance.now() - oldestMs)
   }
 
   tableChanged(): void {
@@ -73,15 +88,15 @@ export class ChunkCensus {
   /** Counts again if anything has changed. Call it regularly, once all chunks have references. */
   async advance(signal: AbortSignal): Promise<void> {
     const begunMs = performance.now()
-    if (begunMs < this.#notBeforeMs) return
     const members = this.#options.members()
+    const states = JSON.stringify([...members].map(([id, { state }]) => [id, state]))
     const situation = JSON.stringify([this.#tableChanges, ...members])
-    if (situation === this.#situation && begunMs < this.#refreshAtMs) return
+    if (begunMs - this.#endedMs < this.#pauseMs(states, situation)) return
     await this.#count(members, signal)
-    const endedMs = performance.now()
+    this.#states = states
     this.#situation = situation
-    this.#notBeforeMs = endedMs + REST * (endedMs - begunMs)
-    this.#refreshAtMs = endedMs + REFRESH_MS
+    this.#endedMs = performance.now()
+    this.#restMs = REST * (this.#endedMs - begunMs)
   }
 
   /** Counts now, and asks every replica instead of trusting its last heartbeat. */
@@ -90,36 +105,69 @@ export class ChunkCensus {
     for (const [id, member] of members) {
       if (member.state === 'complete') members.set(id, { ...member, state: 'incomplete' })
     }
-    await this.#count(members, signal)
+    const census = await this.#count(members, signal)
     // The census may have counted copies that were on their way.
     this.#situation = ''
-    return this.#latest
+    return census
   }
 
-  async #count(members: ReadonlyMap<NodeId, MemberChunks>, signal: AbortSignal): Promise<void> {
+  #pauseMs(states: string, situation: string): number {
+    if (states !== this.#states) return Math.min(this.#restMs, REST_AFTER_CHANGE_MS)
+    return situation === this.#situation ? Math.max(this.#restMs, REFRESH_MS) : this.#restMs
+  }
+
+  #forgetSettled(): void {
+    if (this.#lacking.size === 0) return
+    const members = this.#options.members()
+    for (const partition of this.#lacking.keys()) {
+      if (!this.#isSuspect(partition, members)) this.#lacking.delete(partition)
+    }
+  }
+
+  #isSuspect(partition: PartitionId, members: Count['members']): boolean {
+    const { placement } = this.#options
+    const replicas = placement.leads(partition) ? (placement.row(partition)?.replicas ?? []) : []
+    return replicas.some((id) => members.get(id)?.state !== 'complete')
+  }
+
+  #sum(): Census {
+    return sumOf([...this.#lacking.values()].map(({ census }) => census))
+  }
+
+  async #count(members: Count['members'], signal: AbortSignal): Promise<Census> {
     const { catalog, placement, report } = this.#options
-    const census = emptyCensus()
-    const isSuspect = (partition: PartitionId) =>
-      placement.leads(partition) &&
-      placement.row(partition)?.replicas.some((id) => members.get(id)?.state !== 'complete')
-    const suspects = PARTITIONS.some(isSuspect) ? await catalog.partitions() : []
-    for (const partition of suspects.filter(isSuspect)) {
+    const known = this.#sum().unreadable
+    const isSuspect = (partition: PartitionId) => this.#isSuspect(partition, members)
+    const used = PARTITIONS.some(isSuspect) ? await catalog.partitions() : []
+    const suspects = new Set(used.filter(isSuspect))
+    for (const partition of this.#lacking.keys()) {
+      if (!suspects.has(partition)) this.#lacking.delete(partition)
+    }
+    const silent = new Set<NodeId>()
+    const counts: Census[] = []
+    for (const partition of suspects) {
+      const atMs = performance.now()
       const replicas = placement.row(partition)?.replicas ?? []
+      const census = emptyCensus()
       for await (const batch of inBatches(catalog.chunksIn(partition), HOLDS_MAX)) {
         signal.throwIfAborted()
-        await this.#countBatch(batch, { replicas, members, census })
+        await this.#countBatch(batch, { replicas, members, silent, census })
       }
+      counts.push(census)
+      if (census.byCopies.length > 0) this.#lacking.set(partition, { census, atMs })
+      else this.#lacking.delete(partition)
     }
-    const found = [...census.unreadable].filter((blob) => !this.#latest.unreadable.has(blob))
-    this.#latest = census
+    const sum = sumOf(counts)
+    const found = [...sum.unreadable].filter((blob) => !known.has(blob))
     if (found.length > 0) report('warn', UNREADABLE, { sha256: found.slice(0, 10) })
+    return sum
   }
 
   async #countBatch(batch: readonly ReferencedChunk[], count: Count): Promise<void> {
     const { replicas, members, census } = count
     const digests = batch.map(({ entry }) => entry.digest)
-    const held = await Promise.all(replicas.map((id) => this.#heldBy(id, members, digests)))
-    const silent = replicas.filter((id, at) => held[at] === undefined && members.has(id))
+    const held = await Promise.all(replicas.map((id) => this.#heldBy(id, count, digests)))
+    const unknown = replicas.filter((id, at) => held[at] === undefined && members.has(id))
     for (const [position, chunk] of batch.entries()) {
       const holders = replicas.filter((_, at) => held[at]?.[position])
       if (holders.length === replicas.length) continue
@@ -133,7 +181,7 @@ export class ChunkCensus {
       while (census.byCopies.length <= holders.length) census.byCopies.push(0)
       census.byCopies[holders.length] = (census.byCopies[holders.length] ?? 0) + 1
       if (holders.length > 1) continue
-      for (const id of holders.length === 1 ? holders : silent) {
+      for (const id of holders.length === 1 ? holders : unknown) {
         census.lastCopies.set(id, (census.lastCopies.get(id) ?? 0) + 1)
       }
     }
@@ -142,20 +190,24 @@ export class ChunkCensus {
   /** Undefined for a node that is down, was removed or does not answer. */
   async #heldBy(
     id: NodeId,
-    members: Count['members'],
+    { members, silent }: Count,
     digests: readonly Digest[],
   ): Promise<readonly boolean[] | undefined> {
     const { chunks, placement, peers } = this.#options
     const state = members.get(id)?.state ?? 'down'
     if (state !== 'incomplete') return state === 'down' ? undefined : digests.map(() => true)
-    if (id !== placement.self) return peers?.holds(id, digests)
-    return Promise.all(digests.map((digest) => chunks.has(digest)))
+    if (id === placement.self) return Promise.all(digests.map((digest) => chunks.has(digest)))
+    const held = silent.has(id) ? undefined : await peers?.holds(id, digests)
+    if (held === undefined) silent.add(id)
+    return held
   }
 }
 
 type Count = {
   readonly replicas: readonly NodeId[]
   readonly members: ReadonlyMap<NodeId, MemberChunks>
+  /** Members that have not answered. Asking again would cost a time-out for each partition. */
+  readonly silent: Set<NodeId>
   readonly census: ReturnType<typeof emptyCensus>
 }
 
@@ -165,6 +217,22 @@ function emptyCensus() {
     lastCopies: new Map<NodeId, number>(),
     unreadable: new Set<Digest>(),
   }
+}
+
+function sumOf(counts: readonly Census[]): Census {
+  const sum = emptyCensus()
+  for (const { byCopies, lastCopies, unreadable } of counts) {
+    for (const [copies, chunks] of byCopies.entries()) {
+      sum.byCopies[copies] = (sum.byCopies[copies] ?? 0) + chunks
+    }
+    for (const [id, chunks] of lastCopies) {
+      sum.lastCopies.set(id, (sum.lastCopies.get(id) ?? 0) + chunks)
+    }
+    for (const blob of unreadable) {
+      if (sum.unreadable.size < UNREADABLE_MAX) sum.unreadable.add(blob)
+    }
+  }
+  return sum
 }
 
 async function* inBatches<T>(items: AsyncIterable<T>, size: number): AsyncGenerator<T[]> {

@@ -4,9 +4,14 @@ import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import type { PageProps } from '../../page-route.ts'
-import { StateBadge } from '../components/state-badge.tsx'
 import { loadPanels, PanelCard } from './panel-card.tsx'
-import { ServiceChange, UpgradeButton, useServices } from './service-state.tsx'
+import {
+  ServiceChange,
+  ServiceOutages,
+  ServiceState,
+  UpgradeButton,
+  useServices,
+} from './service-state.tsx'
 
 export function ServicePage({ params: { name } }: PageProps<'name'>) {
   const listed = useServices()
@@ -20,7 +25,7 @@ export function ServicePage({ params: { name } }: PageProps<'name'>) {
         service && (
           <>
             <Badge>{service.version}</Badge>
-            <StateBadge state={service.state} />
+            <ServiceState service={service} />
           </>
         )
       }
@@ -34,6 +39,7 @@ export function ServicePage({ params: { name } }: PageProps<'name'>) {
             </Empty>
           ) : (
             <>
+              <ServiceOutages service={service} />
               <ServiceChange service={service} />
               {service.state === 'AVAILABLE' ? (
                 <NotRunning name={name} />

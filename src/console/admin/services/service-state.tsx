@@ -3,6 +3,7 @@ import { call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Notice } from '../../components/feedback.tsx'
+import { StateBadge } from '../components/state-badge.tsx'
 import { REGULARLY } from '../refresh.ts'
 
 export function useServices() {
@@ -10,6 +11,26 @@ export function useServices() {
     (signal) => call<typeof listServices>('GET', '/services', { signal }),
     [],
     REGULARLY,
+  )
+}
+
+/** `degraded` for a service that serves on some nodes only. */
+export function ServiceState({ service: { state, outages } }: { readonly service: Service }) {
+  return <StateBadge state={state === 'ACTIVE' && outages ? 'degraded' : state} />
+}
+
+export function ServiceOutages({ service: { name, outages = [] } }: { readonly service: Service }) {
+  return (
+    <>
+      {outages.map(({ node, reason, error }) => (
+        <Notice key={node} tone="warning">
+          <strong>
+            {name} does not serve on {node}:
+          </strong>{' '}
+          {reason}. {error && <code>{error}</code>}
+        </Notice>
+      ))}
+    </>
   )
 }
 

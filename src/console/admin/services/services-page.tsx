@@ -8,8 +8,13 @@ import { Card, Page } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
-import { StateBadge } from '../components/state-badge.tsx'
-import { ServiceChange, UpgradeButton, useServices } from './service-state.tsx'
+import {
+  ServiceChange,
+  ServiceOutages,
+  ServiceState,
+  UpgradeButton,
+  useServices,
+} from './service-state.tsx'
 
 export function ServicesPage() {
   const listed = useServices()
@@ -31,6 +36,9 @@ export function ServicesPage() {
       <Loaded from={listed}>
         {({ services, installable = [] }) => (
           <>
+            {services.map((service) => (
+              <ServiceOutages key={service.name} service={service} />
+            ))}
             {services.map((service) => (
               <ServiceChange key={service.name} service={service} />
             ))}
@@ -79,7 +87,7 @@ const COLUMNS: readonly Column<Service>[] = [
       </Link>
     ),
   },
-  { title: 'State', cell: ({ state }) => <StateBadge state={state} /> },
+  { title: 'State', cell: (service) => <ServiceState service={service} /> },
   { title: 'Version', cell: ({ version }) => version },
   { title: 'Description', isOptional: true, cell: ({ description }) => description },
 ]

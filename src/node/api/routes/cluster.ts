@@ -10,8 +10,9 @@ import {
 } from '../../../api-types/cluster.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { err, ok } from '../../../base/result.ts'
-import type { ClusterAdmin } from '../../../cluster/membership/index.ts'
+import type { ClusterAdmin, ClusterStatus } from '../../../cluster/membership/index.ts'
 import type { ClockStatus } from '../../../cluster/time/index.ts'
+import type { Services } from '../../../platform/services/services.driver.ts'
 import { unanswered } from '../api-refusal.ts'
 import {
   addRefusal,
@@ -28,24 +29,31 @@ export function clusterRoutes(
   admin: ClusterAdmin,
   restarts: RestartRequests,
   clockStatus: () => ClockStatus,
+  services: Pick<Services, 'serving'>,
 ): Route[] {
+  const answerWith = (status: ClusterStatus) => {
+    const serviceOutages = services
+      .serving()
+      .flatMap(({ service, outages }) => outages.map((outage) => ({ service, ...outage })))
+    return ok({ ...status, clocks: clockStatus(), serviceOutages })
+  }
   const setDraining = async (id: NodeId, isDraining: boolean) => {
     const refusal = await admin.data.setDraining(id, isDraining)
-    return refusal ? err(drainRefusal(id, refusal)) : ok(admin.status())
+    return refusal ? err(drainRefusal(id, refusal)) : answerWith(admin.status())
   }
   return [
-    route(getCluster, () => ok({ ...admin.status(), clocks: clockStatus() })),
+    route(getCluster, () => answerWith(admin.status())),
 
     route(addMember, async ({ body }) => {
       const id = body.id as NodeId
       const added = await admin.add(id)
-      return added.ok ? added : err(addRefusal(id, added.error))
+      return added.ok ? answerWith(added.value) : err(addRefusal(id, added.error))
     }),
 
     route(removeMember, async ({ params, query }) => {
       const id = params.id as NodeId
       const removed = await admin.remove(id, query.force)
-      return removed.ok ? removed : err(removeRefusal(id, removed.error))
+      return removed.ok ? answerWith(removed.value) : err(removeRefusal(id, removed.error))
     }),
 
     route(drainMember, ({ params }) => setDraining(params.id as NodeId, true)),
@@ -54,7 +62,7 @@ export function clusterRoutes(
 
     route(setReplicas, async ({ body }) => {
       const refusal = await admin.data.setReplicas(body.count)
-      return refusal ? err(moveRefusal(refusal)) : ok(admin.status())
+      return refusal ? err(moveRefusal(refusal)) : answerWith(admin.status())
     }),
 
     route(restartMember, async ({ body }) => {
@@ -75,7 +83,7 @@ export function clusterRoutes(
 
     route(acceptLoss, async () => {
       const refusal = await admin.data.acceptLoss()
-      return refusal ? err(unanswered(refusal, 'Try again.')) : ok(admin.status())
+      return refusal ? err(unanswered(refusal, 'Try again.')) : answerWith(admin.status())
     }),
   ]
 }

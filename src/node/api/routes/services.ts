@@ -1,15 +1,23 @@
-import { installService, listServices, upgradeService } from '../../../api-types/services.ts'
+import {
+  installService,
+  listServices,
+  type Service,
+  upgradeService,
+} from '../../../api-types/services.ts'
 import { ok } from '../../../base/result.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
+import { withErrors } from '../../../platform/services/outage-errors.driver.ts'
 import { fromPlatform } from '../platform-refusal.ts'
 import { type Route, route } from '../route.ts'
 
-export function serviceRoutes({ services }: Platform): Route[] {
+export function serviceRoutes({ services, statusReports, logs }: Platform): Route[] {
   return [
     route(listServices, async () => {
       const listed = await services.list()
       if (!listed.ok) return fromPlatform(listed)
-      return ok({ services: listed.value, installable: await services.installable(listed.value) })
+      const explain = (service: Service) => withErrors(service, statusReports.reports, logs)
+      const explained = await Promise.all(listed.value.map(explain))
+      return ok({ services: explained, installable: await services.installable(listed.value) })
     }),
 
     route(installService, async ({ body }) => fromPlatform(await services.install(body.name))),

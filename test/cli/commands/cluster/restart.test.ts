@@ -24,6 +24,8 @@ class Cluster {
   }))
   underReplicated = 0
   removed: string[] = []
+  lackingChunks = 0
+  serviceOutages: object[] = []
   readonly asked: string[] = []
   /** Called with each request; true when it has been answered. */
   intercept: (line: string) => number | undefined = () => undefined
@@ -64,7 +66,11 @@ class Cluster {
       removed: this.removed,
     }
     const log = { cluster: 'builds', epoch: 1, slot: 1 }
-    return { ...log, self: 'n1', hasQuorum: true, members: this.members, waiting: [], partitions }
+    const chunks = this.lackingChunks > 0 ? [{ copies: 2, count: this.lackingChunks }] : []
+    const copies = { isCounted: true, partitions: [], chunks, chunksAgeMs: 2_400 }
+    const { members, serviceOutages } = this
+    const data = { partitions, copies, serviceOutages }
+    return { ...log, ...data, self: 'n1', hasQuorum: true, members, waiting: [] }
   }
 }
 
@@ -104,6 +110,10 @@ const WEAKNESSES: readonly [string, (cluster: Cluster, member: Member) => void][
   ['n2 lacks 4 chunks', (_, { vitals }) => Object.assign(vitals, FETCHING)],
   ['n2 is checking its chunks', (_, { vitals }) => Object.assign(vitals, { hasAllChunks: false })],
   ['9 of 1024 partitions', (cluster) => Object.assign(cluster, { underReplicated: 9 })],
+  [
+    '2 chunks lack copies, counted 2 s ago',
+    (cluster) => Object.assign(cluster, { lackingChunks: 2 }),
+  ],
 ]
 
 test('no node is asked while anything is missing', async () => {
@@ -123,12 +133,34 @@ test('no node is asked while anything is missing', async () => {
 test('chunks that were missing before only cause a warning', async () => {
   const cluster = new Cluster()
   Object.assign(cluster.members[1].vitals, LACKING)
+  cluster.lackingChunks = 4
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([0, 3])
   expect(stdout.match(/^warning: .*/gm)).toEqual([
     'warning: n2 lacks 4 chunks; going on, since that was so before',
   ])
   expect(stdout).not.toContain('all are healthy')
+})
+
+const OUTAGE = { service: 'caching', node: 'n1', reason: 'it keeps failing' }
+
+test('a service that did not serve before only causes a warning', async () => {
+  const cluster = Object.assign(new Cluster(), { serviceOutages: [OUTAGE] })
+  const { exitCode, stdout } = await cluster.run('--timeout', '1')
+  expect([exitCode, cluster.asked.length]).toEqual([0, 3])
+  expect(stdout).toContain('warning: caching does not serve on n1: it keeps failing; going on')
+})
+
+test('a service that does not serve after a restart ends it', async () => {
+  const cluster = new Cluster()
+  const { restart } = cluster
+  cluster.restart = (member) => {
+    restart(member)
+    cluster.serviceOutages = [OUTAGE]
+  }
+  const { exitCode, stderr } = await cluster.run('--timeout', '1')
+  expect([exitCode, cluster.asked.length]).toEqual([1, 1])
+  expect(stderr).toContain('caching does not serve on n1: it keeps failing')
 })
 
 test('the replicas of a removed member only cause a warning', async () => {

@@ -1,0 +1,19 @@
+import { Gauge, type Registry } from 'prom-client'
+import type { ServiceServing } from '../../platform/services/services.driver.ts'
+
+/** Metrics of the services of the whole cluster, as in its status. */
+export function showServices(registry: Registry, serving: () => readonly ServiceServing[]): void {
+  new Gauge({
+    name: 'aether_service_up',
+    help: 'Whether a service that is to run serves on the member: 1 or 0.',
+    labelNames: ['service', 'member'],
+    registers: [registry],
+    collect() {
+      this.reset()
+      for (const { service, serving: members, outages } of serving()) {
+        for (const member of members) this.set({ service, member }, 1)
+        for (const { node } of outages) this.set({ service, member: node }, 0)
+      }
+    },
+  })
+}

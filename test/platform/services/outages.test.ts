@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest'
+import { SERVICE_OWNER } from '../../../src/platform/agent/tasks.ts'
+import { outagesInside, outagesOf } from '../../../src/platform/services/outages.ts'
+
+const UP = { id: 'n1', state: 'up', isConnected: true, vitals: { isReady: true } }
+
+function reasonsFor(processes: readonly object[], member: object = UP): string[] {
+  const own = { blueprint: SERVICE_OWNER, slice: 'caching', restarts: 0 }
+  const instances = processes.map((process) => ({ ...own, ...process }))
+  return outagesOf('caching', [member], [{ node: 'n1', instances }]).map(({ reason }) => reason)
+}
+
+test('a service serves where one of its processes is healthy', () => {
+  expect(reasonsFor([{ state: 'starting' }, { state: 'healthy' }])).toEqual([])
+})
+
+test.each([
+  [{ state: 'failed', reason: 'ended with code 1' }, 'it keeps failing (ended with code 1)'],
+  [{ state: 'starting' }, 'it is starting'],
+  [{ state: 'starting', restarts: 2 }, 'it is being restarted'],
+  [{ state: 'unhealthy', reason: 'no answer' }, 'it fails its health checks (no answer)'],
+  [{ state: 'healthy', slice: 'files' }, 'the node has not reported a process of it'],
+  [{ state: 'healthy', blueprint: 'shop' }, 'the node has not reported a process of it'],
+])('a process %j is an outage: %s', (process, reason) => {
+  expect(reasonsFor([process])).toEqual([reason])
+})
+
+test('the last report of a node that is down or not reached proves nothing', () => {
+  const healthy = [{ state: 'healthy' }]
+  expect(reasonsFor(healthy, { ...UP, state: 'down' })).toEqual(['the node is down'])
+  expect(reasonsFor(healthy, { ...UP, isConnected: false })).toEqual([
+    'not checked, since the node is not reached',
+  ])
+})
+
+test('the service inside the nodes serves where they are ready', () => {
+  const starting = { ...UP, id: 'n2', vitals: { isReady: false } }
+  expect(outagesInside([UP, starting])).toEqual([{ node: 'n2', reason: 'the node is not ready' }])
+})
