@@ -52,6 +52,8 @@ export function weakness(status: ClusterStatus): string | undefined {
 export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string | undefined {
   const { members, hasQuorum, partitions, self } = status
   if (members.length === 0) return `${self} does not know the members yet`
+  const stalled = members.find(({ isDiskStalled }) => isDiskStalled)
+  if (stalled !== undefined) return `the disk of ${stalled.id} has stalled`
   if (!hasQuorum) return `${self} does not reach enough voters`
   const away = members.find(({ state }) => state !== 'up')
   for (const { id } of away === undefined ? members : [away]) {
@@ -82,6 +84,9 @@ export function memberUnreadiness(
   if (member === undefined) return `${id} is no longer a member`
   const { state, isConnected, vitals, behindSlots, replicasBehind } = member
   if (state !== 'up') return `${id} is ${state}`
+  if (member.duplicateAt !== undefined) {
+    return `two processes claim to be ${id}: stop the clone at ${member.duplicateAt}`
+  }
   if (!isConnected) return `${self} does not reach ${id}`
   if (vitals?.isReady !== true) return `${id} is not ready`
   if (behindSlots === undefined || behindSlots > BEHIND_SLOTS_MAX) {

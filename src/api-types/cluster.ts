@@ -11,6 +11,8 @@ const Vitals = z.object({
   diskTotalBytes: z.number(),
   diskFreeBytes: z.number(),
   isFull: z.boolean(),
+  /** The longest that a sync has taken lately, or is waiting. Absent up to 0.3.0. */
+  diskWaitMs: z.optional(z.number()),
   missingChunks: z.number(),
   hasAllChunks: z.boolean(),
   /** Absent for members, and from servers, up to 0.2.0. */
@@ -41,6 +43,8 @@ const Member = z.object({
   isDraining: z.optional(z.boolean()),
   remaining: z.optional(z.array(z.string())),
   isAbsent: z.optional(z.boolean()),
+  isDiskStalled: z.optional(z.boolean()),
+  duplicateAt: z.optional(z.string()),
   vitals: z.optional(Vitals),
 })
 

@@ -6,7 +6,8 @@ import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
 import type { ObjectStore } from '../object-store/index.ts'
 import { ChunkCache } from '../storage/chunk-cache.disk.ts'
-import { localDisk } from '../storage/disk.ts'
+import { localDisk, timedDisk } from '../storage/disk.ts'
+import { DiskWatch } from '../storage/disk-watch.disk.ts'
 import { BlobCache } from '../storage/index.ts'
 import { openLevelStore } from '../storage/level.disk.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
@@ -14,6 +15,7 @@ import type { OffloadStatus, OutsideStore } from './blob/offload/offload.driver.
 import type { ConsensusMeter } from './control/consensus.driver.ts'
 import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
 import type { Feature } from './feature.ts'
+import { LastVitals } from './last-vitals.driver.ts'
 import { localDataOf } from './local-data.driver.ts'
 import { openReplicatedMap, type ReplicatedMap } from './map/map.driver.ts'
 import type { Founding } from './membership/consensus-directory.driver.ts'
@@ -53,6 +55,8 @@ export type ClusterOptions = {
   /** Undefined for a node without a cluster. */
   readonly peering: Peering | undefined
   readonly meter: ConsensusMeter
+  /** Called with the time of each sync in the data directory. */
+  readonly onSynced: (durationMs: number) => void
   readonly report: Report
 }
 
@@ -115,6 +119,8 @@ export type Cluster = {
   readonly failed: Promise<unknown>
   /** The state of the replicas that this node holds and leads. */
   health(): ReplicationHealth
+  /** Whether the disk of this node completes its syncs. */
+  readonly disk: Pick<DiskWatch, 'waitMs' | 'isStalled'>
   /** Undefined without an object store. */
   offloadStatus(): OffloadStatus | undefined
   /** Publishes this node's vitals to all nodes. */
@@ -152,21 +158,36 @@ const KEPT =
  */
 export async function openCluster(options: ClusterOptions): Promise<Cluster> {
   const directory = resolve(options.directory)
-  const storage = await openStorage({ disk: localDisk, directory, openStore: openLevelStore })
+  const watch = new DiskWatch({
+    directory,
+    // Only in a cluster can others take over before a deploy needs the disk.
+    isProbed: options.peering !== undefined,
+    onSynced: options.onSynced,
+    report: options.report,
+  })
+  const storage = await openStorage({
+    disk: timedDisk(watch.time),
+    directory,
+    openStore: (path) => openLevelStore(path, watch.time),
+  })
   try {
-    return await openOn(storage, { ...options, directory })
+    return await openOn(storage, watch, { ...options, directory })
   } catch (cause) {
     await storage.close()
     throw cause
   }
 }
 
-async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluster> {
+async function openOn(
+  storage: Storage,
+  watch: DiskWatch,
+  options: ClusterOptions,
+): Promise<Cluster> {
   const { chunks } = storage
   const { directory, peering, report } = options
   const self = peering?.id ?? ALONE
   const outside = await openOutside(storage, options)
-  const member = await openMember(storage, self, options)
+  const member = await openMember(storage, watch, self, options)
   try {
     const isAlone = peering === undefined
     const clock = await NodeClock.open({ self, directory, member, report })
@@ -213,6 +234,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
         records: map.repair.health(),
         scrubbedMs: checks.scrubbedMs,
       }),
+      disk: watch,
       offloadStatus: () => blobs.upkeep.offload?.status,
       setVitals: (current) => vitals.set(current),
       unavailableReason: () => member.unavailableReason(),
@@ -220,6 +242,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
       start: async () => {
         clock.start()
         await start(member, peering?.listen)
+        watch.start()
         blobs.start()
         checks.start()
       },
@@ -232,6 +255,7 @@ async function openOn(storage: Storage, options: ClusterOptions): Promise<Cluste
           () => blobs.close(),
           () => member.close(),
           () => map.close(),
+          () => watch.close(),
           () => storage.close(),
         ]),
     }
@@ -258,12 +282,13 @@ async function openOutside(
 
 function openMember(
   storage: Storage,
+  watch: DiskWatch,
   self: NodeId,
   options: ClusterOptions,
 ): Promise<ClusterMember> {
   const { directory, peering, meter, report } = options
   return ClusterMember.open({
-    disk: localDisk,
+    disk: timedDisk(watch.time),
     directory,
     storage,
     cluster: peering?.name ?? DEFAULT_NAME,
@@ -276,29 +301,6 @@ function openMember(
     meter,
     report,
   })
-}
-
-/** The last published vitals, so that a part can be updated before all are measured again. */
-class LastVitals {
-  readonly #member: ClusterMember
-  #last: Vitals | undefined
-
-  constructor(member: ClusterMember) {
-    this.#member = member
-  }
-
-  get last(): Vitals | undefined {
-    return this.#last
-  }
-
-  set(vitals: Vitals): void {
-    this.#last = vitals
-    this.#member.roles.setVitals(vitals)
-  }
-
-  change(part: Partial<Vitals>): void {
-    if (this.#last !== undefined) this.set({ ...this.#last, ...part })
-  }
 }
 
 async function handOver({ roles }: ClusterMember, report: Report): Promise<void> {

@@ -76,6 +76,8 @@ export const FEATURES = {
   search: 5,
   /** `FORMATION_CHANNEL`. Sent at once: older nodes drop it, and wait for no founder. */
   formation: 6,
+  /** The refusal `duplicate`. Sent at once: older nodes take it for malformed, and dial again. */
+  duplicates: 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -47,6 +47,7 @@ export class VitalSigns {
       oldestUpload: 0,
       removedBlobs: 0,
       level: LEVEL,
+      diskWaitMs: this.#options.diskWaitMs(),
       clockMs: Date.now(),
       censusAgeMs: chunks.censusAgeMs,
       storage: {
@@ -76,6 +77,7 @@ export class VitalSigns {
 export type VitalSignsOptions = {
   readonly isReady: () => boolean
   readonly freeSpace: () => Promise<{ readonly freeBytes: number; readonly totalBytes: number }>
+  readonly diskWaitMs: () => number
   readonly health: () => ReplicationHealth
   readonly say: (vitals: Vitals) => void
 }

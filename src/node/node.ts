@@ -26,7 +26,7 @@ import { HttpServer } from './http/server.ts'
 import { TlsIdentity } from './http/tls.ts'
 import { BUNDLED_JAVA_LIBRARY } from './java-library.ts'
 import { showClocks } from './metrics/clock-metrics.ts'
-import { consensusMeter, showCluster } from './metrics/cluster-metrics.ts'
+import { consensusMeter, showCluster, syncMeter } from './metrics/cluster-metrics.ts'
 import { showInstances } from './metrics/instance-metrics.ts'
 import { NodeMetrics } from './metrics/metrics.ts'
 import { showCopies, showReplication } from './metrics/replication-metrics.ts'
@@ -121,6 +121,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     objectStorage: await objectStorageOf(config.storage),
     peering: config.cluster,
     meter: consensusMeter(metrics.registry),
+    onSynced: syncMeter(metrics.registry),
     report,
   })
   try {
@@ -257,6 +258,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
 
 function reasonNotReady(http: HttpServer, { cluster, loaded }: NodeParts): string | undefined {
   if (http.isDraining) return 'the node is stopping'
+  if (cluster.disk.isStalled) return 'the disk of this node has stalled: it does not complete syncs'
   return cluster.unavailableReason() ?? cluster.catchUpReason() ?? loaded.slices.notReadyReason()
 }
 
@@ -334,6 +336,7 @@ function vitalSigns(cluster: Cluster, { data }: Config, isReady: () => boolean):
   return new VitalSigns({
     isReady,
     freeSpace: () => localDisk.freeSpace(data),
+    diskWaitMs: () => cluster.disk.waitMs,
     health: () => cluster.health(),
     say: (vitals) => cluster.setVitals(vitals),
   })

@@ -1,15 +1,19 @@
 import fs from 'node:fs'
 import { mkdir, readdir, rename, unlink } from 'node:fs/promises'
-import { type Disk, type DiskFile, errorCode, PAGE_BYTES } from './file-system.ts'
+import {
+  type Disk,
+  type DiskFile,
+  errorCode,
+  PAGE_BYTES,
+  type TimeSync,
+  UNTIMED,
+} from './file-system.ts'
 
 /**
  * The machine's own file systems. File descriptors, not FileHandle objects: half the cost per read.
  */
 export const localDisk: Disk = {
-  async open(path, mode) {
-    const descriptor = await openDescriptor(path, mode === 'read' ? 'r' : 'wx+')
-    return new LocalFile(descriptor, mode === 'create-uncached' ? openDirect(path) : undefined)
-  },
+  open: (path, mode) => openFile(path, mode, UNTIMED),
   async exists(path) {
     // Synchronous: reading the cached directory is faster than a hop to a thread and back.
     return fs.statSync(path, { throwIfNoEntry: false }) !== undefined
@@ -43,6 +47,24 @@ export const localDisk: Disk = {
   },
 }
 
+/** `localDisk`, whose syncs are timed. */
+export function timedDisk(time: TimeSync): Disk {
+  return {
+    ...localDisk,
+    open: (path, mode) => openFile(path, mode, time),
+    syncDirectory: (directory) => time(localDisk.syncDirectory(directory)),
+  }
+}
+
+async function openFile(
+  path: string,
+  mode: Parameters<Disk['open']>[1],
+  time: TimeSync,
+): Promise<DiskFile> {
+  const descriptor = await openDescriptor(path, mode === 'read' ? 'r' : 'wx+')
+  return new LocalFile(descriptor, time, mode === 'create-uncached' ? openDirect(path) : undefined)
+}
+
 /**
  * File systems without a limit of their own say that they have 8 EiB, of which a double has no
  * exact number.
@@ -56,10 +78,12 @@ const WRITTEN_AT_ONCE_BYTES_MAX = 64 * 1_024
 
 class LocalFile implements DiskFile {
   readonly #descriptor: number
+  readonly #time: TimeSync
   /** The same file with direct writes; undefined once its file system has refused them. */
   #direct: number | undefined
 
-  constructor(descriptor: number, direct?: number) {
+  constructor(descriptor: number, time: TimeSync, direct?: number) {
+    this.#time = time
     this.#descriptor = descriptor
     this.#direct = direct
   }
@@ -100,7 +124,7 @@ class LocalFile implements DiskFile {
   }
 
   datasync(): Promise<void> {
-    return settle((done) => fs.fdatasync(this.#descriptor, done))
+    return this.#time(settle((done) => fs.fdatasync(this.#descriptor, done)))
   }
 
   async close(): Promise<void> {

@@ -45,6 +45,11 @@ export interface DiskFile {
   close(): Promise<void>
 }
 
+/** Is shown each sync of a disk when it begins, and returns it. */
+export type TimeSync = (syncing: Promise<void>) => Promise<void>
+
+export const UNTIMED: TimeSync = (syncing) => syncing
+
 export const PAGE_BYTES = 4_096
 
 /**

@@ -11,6 +11,7 @@ export {
   type StageOutcome,
 } from './chunk-store.ts'
 export { takeGroup } from './commit-queue.ts'
+export { STALLED_MS } from './disk-progress.ts'
 export {
   type Engine,
   type EngineEntry,

@@ -1,7 +1,7 @@
 import { Level } from 'level'
 import { AetherError } from '../base/fault.ts'
 import type { EngineEntry, EngineOperation, EngineRange } from './engine.ts'
-import { errorCode } from './file-system.ts'
+import { errorCode, type TimeSync, UNTIMED } from './file-system.ts'
 import type { LevelStore } from './level-store.ts'
 
 /**
@@ -32,7 +32,10 @@ const STEP_ENTRIES_MAX = 1_024
  * process has it, with `data-damaged` when LevelDB cannot make sense of it, with `disk-failed`
  * otherwise.
  */
-export async function openLevelStore(directory: string): Promise<LevelStore<Snapshot>> {
+export async function openLevelStore(
+  directory: string,
+  time = UNTIMED,
+): Promise<LevelStore<Snapshot>> {
   const database: Database = new Level(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',
@@ -44,7 +47,7 @@ export async function openLevelStore(directory: string): Promise<LevelStore<Snap
   } catch (error) {
     throw openFault(directory, error)
   }
-  return new ClassicLevelStore(database)
+  return new ClassicLevelStore(database, time)
 }
 
 type Database = Level<Uint8Array, Uint8Array>
@@ -64,9 +67,11 @@ type Snapshot = {
 
 class ClassicLevelStore implements LevelStore<Snapshot> {
   readonly #database: Database
+  readonly #time: TimeSync
 
-  constructor(database: Database) {
+  constructor(database: Database, time: TimeSync) {
     this.#database = database
+    this.#time = time
   }
 
   get(key: Uint8Array, snapshot: Snapshot): Uint8Array | undefined {
@@ -105,7 +110,8 @@ class ClassicLevelStore implements LevelStore<Snapshot> {
     operations: readonly EngineOperation[],
     { sync }: { readonly sync: boolean },
   ): Promise<void> {
-    return this.#database.batch(operations.map(batchOperation), { sync })
+    const writing = this.#database.batch(operations.map(batchOperation), { sync })
+    return sync ? this.#time(writing) : writing
   }
 
   async compact(start: Uint8Array, end: Uint8Array): Promise<void> {

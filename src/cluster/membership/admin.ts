@@ -88,6 +88,10 @@ export type MemberStatus = {
   readonly remaining?: readonly string[]
   /** Present when it has been down for longer than `replace_after`. */
   readonly isAbsent?: true
+  /** Present when its last report says that its disk does not complete syncs in time. */
+  readonly isDiskStalled?: true
+  /** The host of a second process that claims to be this member, and is refused. */
+  readonly duplicateAt?: string
   /** The member's last report, perhaps old if the member is down; undefined without one. */
   readonly vitals: MemberVitals | undefined
 }
@@ -95,6 +99,8 @@ export type MemberStatus = {
 /** A member's report about itself. */
 export type MemberVitals = Omit<
   Vitals,
+  | 'isWithdrawn'
+  | 'duplicates'
   | 'lagging'
   | 'uploadsBegun'
   | 'oldestUpload'

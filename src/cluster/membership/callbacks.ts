@@ -5,4 +5,4 @@ export type TransportCallbacks = Pick<
   TransportOptions,
   'counts' | 'hello' | 'admit' | 'onMessage' | 'onConnected' | 'onDisconnected' | 'onRefused'
 > &
-  Required<Pick<TransportOptions, 'onUnreachable' | 'onMistrusted' | 'onDrain'>>
+  Required<Pick<TransportOptions, 'onUnreachable' | 'onMistrusted' | 'onDuplicate' | 'onDrain'>>

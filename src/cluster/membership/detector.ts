@@ -12,17 +12,21 @@
  * 4. A member is *steady* when a majority of the voters, and this node, has not seen it down for a
  *    while, which doubles with each time it was. A majority, since a node that was cut off or has
  *    just started has not seen what happened.
+ * 5. A node that withdraws for its stalled disk reports that it hears nobody. So it is down for
+ *    all, also for nodes up to 0.3.0, while its heartbeats still say why.
  */
 import type { NodeId } from '../../base/ids.ts'
 import type { Progress } from '../partition/index.ts'
 import { quorum } from '../rabia/index.ts'
 import type { Heartbeat, Vitals } from '../wire/index.ts'
 import { SilenceLimit } from './silence-limit.ts'
+import { Withdrawal } from './withdrawal.ts'
 
 export class Detector {
   readonly #self: NodeId
   /** This node itself is among them. */
   readonly #members = new Map<NodeId, Watched>()
+  readonly #withdrawal = new Withdrawal()
   #voters: readonly NodeId[] = []
   #isLeaving = false
   #progress: Progress = { tableVersion: 0, behind: '' }
@@ -65,13 +69,18 @@ export class Detector {
         this.#progress = input.progress
         return []
       case 'vitals':
-        this.#vitals = input.vitals
+        this.#setVitals(input.vitals)
         return []
       case 'tick':
         this.#nowMs += Math.min(input.elapsedMs, STRIDE_MAX_MS)
         this.#mutedMs += input.elapsedMs
+        this.#reviewDisks(input.elapsedMs)
         return [...this.#sendHeartbeat(), ...this.#review()]
     }
+  }
+
+  get isWithdrawn(): boolean {
+    return this.#withdrawal.isWithdrawn
   }
 
   /** All members as this node sees them, itself included; ascending by id. */
@@ -124,6 +133,22 @@ export class Detector {
     }
   }
 
+  #setVitals(vitals: Vitals): void {
+    this.#vitals = { ...vitals, isWithdrawn: this.isWithdrawn }
+  }
+
+  #reviewDisks(elapsedMs: number): void {
+    if (this.#vitals === undefined) return
+    const othersMs = this.#voters.flatMap((id) => {
+      const { state, lastHeartbeat } = this.#members.get(id) ?? {}
+      const vitals = state === 'down' ? undefined : lastHeartbeat?.vitals
+      return vitals === undefined ? [] : [vitals.diskWaitMs ?? 0]
+    })
+    const ownMs = this.#vitals.diskWaitMs ?? 0
+    this.#withdrawal.tick(elapsedMs, { ownMs, othersMs, voters: this.#voters.length })
+    if (this.#vitals.isWithdrawn !== this.isWithdrawn) this.#setVitals(this.#vitals)
+  }
+
   #hear(from: NodeId, { hears, steady, ...rest }: Heartbeat): void {
     const member = this.#members.get(from)
     if (member === undefined) return
@@ -153,7 +178,7 @@ export class Detector {
   #heartbeat(): Heartbeat {
     const steady = [...this.#members.keys()].filter((id) => this.#holdsSteady(id))
     return {
-      hears: this.#heard(),
+      hears: this.isWithdrawn ? NOBODY : this.#heard(),
       steady,
       isLeaving: this.#isLeaving,
       progress: this.#progress,
@@ -235,7 +260,7 @@ export class Detector {
 
   /** Undefined when `a` has not reported lately. */
   #hears(a: NodeId, b: NodeId): boolean | undefined {
-    if (a === this.#self) return this.#isHeard(b)
+    if (a === this.#self) return !this.isWithdrawn && this.#isHeard(b)
     return this.#isHeard(a) ? this.#members.get(a)?.lastHeartbeat?.hears.has(b) : undefined
   }
 

@@ -4,7 +4,7 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { Situation } from '../partition/directory.driver.ts'
 import type { Report } from '../report.ts'
-import { decodeHeartbeat, encodeHeartbeat } from '../wire/index.ts'
+import { type Duplicate, decodeHeartbeat, encodeHeartbeat, type Vitals } from '../wire/index.ts'
 import {
   Detector,
   type DetectorEffect,
@@ -12,6 +12,7 @@ import {
   type MemberHealth,
   type MemberState,
 } from './detector.ts'
+import { Duplicates } from './duplicates.ts'
 import { progressOf, standingsOf } from './standing.ts'
 
 export class Liveness {
@@ -21,10 +22,13 @@ export class Liveness {
   readonly #options: LivenessOptions
   /** Members that have stopped by plan and are not back. */
   readonly #leavers = new Set<NodeId>()
+  readonly #duplicates: Duplicates
+  #wasWithdrawn = false
   #tickedMs = performance.now()
 
   constructor(options: LivenessOptions) {
     this.#detector = new Detector(options.self)
+    this.#duplicates = new Duplicates(options.self, options.report)
     this.#options = options
   }
 
@@ -32,9 +36,25 @@ export class Liveness {
     return this.#detector.health()
   }
 
-  /** Everything but ticks and heartbeats. */
-  take(input: Exclude<DetectorInput, { readonly kind: 'tick' | 'heartbeat' }>): void {
+  /** As `Withdrawal.isWithdrawn`. */
+  get isWithdrawn(): boolean {
+    return this.#detector.isWithdrawn
+  }
+
+  /** Everything but ticks, heartbeats and vitals. */
+  take(input: Exclude<DetectorInput, { readonly kind: 'tick' | 'heartbeat' | 'vitals' }>): void {
     this.#step(input)
+  }
+
+  /** Publishes this node's vitals, with the second processes that it has refused. */
+  setVitals(measured: Vitals): void {
+    const duplicates = this.#duplicates.list(performance.now())
+    this.#step({ kind: 'vitals', vitals: { ...measured, duplicates } })
+    this.#duplicates.review(this.health())
+  }
+
+  refusedDuplicate(duplicate: Duplicate): void {
+    this.#duplicates.refused(duplicate, performance.now())
   }
 
   /** The current state of the members, of which `voters` vote. */
@@ -73,6 +93,10 @@ export class Liveness {
     const elapsedMs = nowMs - this.#tickedMs
     this.#tickedMs = nowMs
     this.#step({ kind: 'tick', elapsedMs })
+    if (this.isWithdrawn === this.#wasWithdrawn) return
+    this.#wasWithdrawn = this.isWithdrawn
+    if (this.isWithdrawn) this.#options.report('warn', WITHDRAWN, {})
+    else this.#options.report('info', 'this node takes part in the cluster again', {})
   }
 
   #step(input: DetectorInput): void {
@@ -84,6 +108,8 @@ export class Liveness {
 
   #log({ id, state, was, without, silentMs }: Extract<DetectorEffect, { kind: 'changed' }>): void {
     const { self, report } = this.#options
+    // A node that has withdrawn has no contact by its own choice.
+    if (this.isWithdrawn || this.#wasWithdrawn) return
     if (id === self) {
       if (state === 'down') report('warn', CUT_OFF, { withoutContact: without })
       else if (was === 'down') report('info', 'this node is in contact with the others again', {})
@@ -93,10 +119,19 @@ export class Liveness {
     if (state === 'leaving') this.#leavers.add(id)
     if (state === 'up') this.#leavers.delete(id)
     if (this.#leavers.has(id)) this.#logLeaver(id, state)
+    else if (state !== 'up' && this.#hasWithdrawn(id)) this.#logWithdrawn(id, state)
     else if (state === 'down') report('warn', DOWN, { ...member, withoutContact: without })
     else if (state === 'suspected')
       report('warn', SUSPECTED, { ...member, withoutContact: without })
     else report('info', 'a member is in contact again', { member: id })
+  }
+
+  #hasWithdrawn(member: NodeId): boolean {
+    return this.health().some(({ id, vitals }) => id === member && vitals?.isWithdrawn)
+  }
+
+  #logWithdrawn(member: NodeId, state: MemberState): void {
+    if (state === 'down') this.#options.report('warn', DISK_STALLED, { member })
   }
 
   #logLeaver(member: NodeId, state: MemberState): void {
@@ -117,5 +152,7 @@ const CUT_OFF =
   'this node has lost contact with a majority of the voters, and the others consider it down'
 const DOWN =
   'a member is down: a majority of the voters has no contact with it, and others take over its partitions'
+const DISK_STALLED = 'a member is down: its disk has stalled, and others take over its partitions'
+const WITHDRAWN = 'this node withdraws from the cluster until its disk is fast again'
 const SUSPECTED =
   'this node has no contact with a member; it is down if a majority of the voters has none either'

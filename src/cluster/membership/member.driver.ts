@@ -193,6 +193,7 @@ export class ClusterMember implements ClusterAdmin {
       contacts: [...this.#contacts().keys()],
       refusals: this.#links.refusals,
       awaitedFounders: this.#links.awaitedFounders,
+      isWithdrawn: this.roles.liveness.isWithdrawn,
       stalled: this.#consensus.stalled,
       unaware: this.#departure.unaware,
       latest: this.#gate.latest,
@@ -347,7 +348,9 @@ export class ClusterMember implements ClusterAdmin {
 
   #tickRoles(): void {
     const isBound = this.#gate.ownEpoch > 0 && this.#find(this.#options.self)?.incarnation
-    if (isBound) this.roles.tick(votersOf(this.#members))
+    if (!isBound) return
+    this.roles.tick(votersOf(this.#members))
+    if (!this.#isAlone) this.#links.review()
   }
 }
 

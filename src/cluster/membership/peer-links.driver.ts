@@ -72,12 +72,16 @@ export class PeerLinks {
     for (const peer of to) this.network.send(peer, channel, payload)
   }
 
-  /** Pauses and resumes links; call it when the health of the members may have changed. */
+  /**
+   * Pauses all links while this node waits for founders or has withdrawn, and those to members that
+   * have withdrawn, so that nothing waits for them. Call it when their health may have changed.
+   */
   review(): void {
-    const health = this.#options.liveness.health()
+    const { liveness } = this.#options
+    const health = liveness.health()
     if (health.some(({ progress }) => progress?.tableVersion)) this.#formation.end()
-    const isApart = this.#formation.awaited.length > 0
-    const paused = health.filter(() => isApart)
+    const isApart = this.#formation.awaited.length > 0 || liveness.isWithdrawn
+    const paused = health.filter(({ vitals }) => isApart || vitals?.isWithdrawn)
     this.network.pause(new Set(paused.map(({ id }) => id)))
   }
 
@@ -116,6 +120,7 @@ export class PeerLinks {
       onDrain: (peer) => this.network.drained(peer),
       onUnreachable: (peer, reason, isRefused) => this.#unreachable(peer, reason, isRefused),
       onMistrusted: (host, reason) => this.#reachability.mistrusted(host, reason),
+      onDuplicate: (node, host) => this.#options.liveness.refusedDuplicate({ node, host }),
       onRefused: (peer, reason, epoch) => {
         this.#reachability.refused(peer, reason, epoch)
         onRefused(peer, reason, epoch)

@@ -5,6 +5,9 @@ import type { RefusalReason } from '../wire/index.ts'
 /** Several times the nodes of a cluster. */
 const MISTRUSTED_MAX = 64
 
+const DUPLICATE =
+  'another process with the same id and a copy of this data directory is in the cluster: this one is refused while that one answers'
+
 /** Logs why peers are not reached; a repeated reason is logged once. */
 export class Reachability {
   readonly #report: Report
@@ -55,7 +58,8 @@ export class Reachability {
 
   refused(peer: NodeId, reason: RefusalReason, epoch: number): void {
     if (this.#refusals.get(peer) !== reason) {
-      this.#report('warn', 'a node does not admit this one', { peer, reason, epoch })
+      const message = reason === 'duplicate' ? DUPLICATE : 'a node does not admit this one'
+      this.#report('warn', message, { peer, reason, epoch })
     }
     this.#refusals.set(peer, reason)
   }

@@ -71,7 +71,7 @@ export class Roles {
 
   /** Publishes this node's vitals to the other nodes. */
   setVitals(vitals: Vitals): void {
-    this.liveness.take({ kind: 'vitals', vitals })
+    this.liveness.setVitals(vitals)
   }
 
   /**

@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/ids.ts'
+import { STALLED_MS } from '../../storage/index.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
 import {
   behindIn,
@@ -17,6 +18,7 @@ import type { ClusterStatus, MemberStatus, MemberVitals, PartitionStatus } from 
 import { missingQuorum } from './change-rules.ts'
 import { copyStatus } from './copies.ts'
 import type { MemberHealth } from './detector.ts'
+import { duplicateHost } from './duplicates.ts'
 import { progressOf } from './standing.ts'
 import type { Observations } from './view.ts'
 import type { Applicant } from './waiting-list.ts'
@@ -59,6 +61,7 @@ function memberStatuses(known: Known): readonly MemberStatus[] {
     const member = health.find((each) => each.id === id)
     const held = partitionsOf(id, table)
     const heldBytes = moves.heldBytes(id)
+    const duplicateAt = duplicateHost(id, health)
     return {
       id,
       address,
@@ -75,9 +78,15 @@ function memberStatuses(known: Known): readonly MemberStatus[] {
       ...(heldBytes !== undefined && { heldBytes }),
       ...(isDraining(table, id) && { isDraining: true as const, remaining: remainsOn(id) }),
       ...(table?.excluded?.get(id) === 'absent' && { isAbsent: true as const }),
+      ...(isDiskStalled(member?.vitals) && { isDiskStalled: true as const }),
+      ...(duplicateAt !== undefined && { duplicateAt }),
       vitals: member?.vitals === undefined ? undefined : shown(member.vitals),
     }
   })
+}
+
+function isDiskStalled(vitals: Vitals | undefined): boolean {
+  return vitals?.isWithdrawn === true || (vitals?.diskWaitMs ?? 0) >= STALLED_MS
 }
 
 /** During moves tables follow each other about as fast as heartbeats. */
@@ -109,7 +118,11 @@ function lagging(id: NodeId, health: readonly MemberHealth[]): number {
 }
 
 /** Leaves out what only other nodes need. */
-function shown(vitals: Vitals): MemberVitals {
+function shown({
+  isWithdrawn: _withdrawn,
+  duplicates: _duplicates,
+  ...vitals
+}: Vitals): MemberVitals {
   const { lagging: _lagging, uploadsBegun: _begun, oldestUpload: _oldest, ...others } = vitals
   const {
     removedBlobs: _removed,

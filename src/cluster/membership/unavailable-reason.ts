@@ -13,6 +13,7 @@ export function unavailableReason(view: MemberView): string | undefined {
     const when = unaware.length > 0 ? `when enough of ${listed(unaware)} know it` : 'soon'
     return `was removed from the cluster, and stops ${when}`
   }
+  if (view.isWithdrawn) return WITHDRAWN
   if (committed.epoch === 0) return explainJoining(self, contacts, refusals)
   const { awaitedFounders: awaited = [] } = view
   if (awaited.length > 0) {
@@ -21,6 +22,7 @@ export function unavailableReason(view: MemberView): string | undefined {
   }
   const missing = missingQuorum(committed, view)
   if (missing === undefined) return undefined
+  if ([...refusals.values()].includes('duplicate')) return explainDuplicate(self)
   const { absent, reached, voters, needed } = missing
   const waits = `waits for ${listed(absent)}: ${reached} of ${voters} voters can be reached, and ${needed} are needed`
   const stranded = latest === undefined ? [] : [explainStranding(view, latest, absent)]
@@ -41,6 +43,8 @@ export type MemberView = Pick<Observations, 'self' | 'connected'> & {
   readonly refusals: ReadonlyMap<NodeId, RefusalReason>
   /** The founders without whose answer this one forms no cluster. */
   readonly awaitedFounders?: readonly NodeId[]
+  /** As `Withdrawal.isWithdrawn`. */
+  readonly isWithdrawn?: boolean
   readonly stalled: string | undefined
   /** If this node was removed, the voters that do not know it yet. */
   readonly unaware: readonly NodeId[] | undefined
@@ -59,6 +63,10 @@ function explainStranding(
   const known = `${node}, which this node does not know, is at epoch ${epoch} of the members, this node at ${committed.epoch}`
   const way = `run \`aether cluster remove ${self}\` on ${node}; here empty the data directory, set \`join = true\` in [cluster] and start; then run \`aether cluster add ${self}\` on ${node}`
   return `${known}: if ${listed(absent, 'or')} does not come back with the disk that it had, ${way}`
+}
+
+function explainDuplicate(self: NodeId): string {
+  return `two processes claim to be ${self}, and this one is refused while the other answers: stop the clone. For a further node, give it an empty data directory, another id and \`join = true\``
 }
 
 function explainRefusals(nodes: readonly NodeId[], refusals: MemberView['refusals']): string[] {
@@ -91,7 +99,11 @@ const REFUSALS: Readonly<Record<RefusalReason, string>> = {
   removed: 'says that this node was removed',
   'foreign-cluster': 'belongs to a cluster with another name',
   'foreign-roster': 'forms a cluster with other [cluster.peers]',
+  duplicate: 'is connected to another process with the id and the data of this node',
 }
+
+const WITHDRAWN =
+  'the disk of this node has stalled, and the others go on without it until its syncs are fast again'
 
 function listed(nodes: readonly NodeId[], word: 'and' | 'or' = 'and'): string {
   return nodes.length < 2

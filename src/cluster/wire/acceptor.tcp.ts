@@ -1,12 +1,24 @@
 import { randomBytes } from 'node:crypto'
 import type { Server, Socket } from 'node:net'
-import type { NodeId } from '../../base/ids.ts'
 import { err } from '../../base/result.ts'
-import { Connection } from './connection.tcp.ts'
+import { Claims } from './claims.ts'
+import { Connection, SILENT_TICKS_MAX } from './connection.tcp.ts'
 import type { DropReason } from './count.ts'
-import { AcceptingHandshake, type Introduction, NONCE_BYTES } from './handshake.ts'
+import {
+  AcceptingHandshake,
+  type Introduction,
+  NONCE_BYTES,
+  type SessionKeys,
+} from './handshake.ts'
 import { type BoundSocket, serverWith } from './socket.tcp.ts'
-import type { Address, Admission, Hello, TransportLimits, TransportOptions } from './transport.ts'
+import type {
+  Address,
+  Admission,
+  Hello,
+  RefusalReason,
+  TransportLimits,
+  TransportOptions,
+} from './transport.ts'
 
 /**
  * Accepts the connections on which peers send. Each is a stranger until its handshake is complete
@@ -17,10 +29,12 @@ export class Acceptor {
   readonly #server: Server
   /** By their remote address, oldest first. Their memory, time and number are limited. */
   readonly #strangers = new Map<string, Stranger>()
-  readonly #guests = new Map<NodeId, Guest>()
+  readonly #guests: Claims<Guest>
 
   constructor(options: AcceptorOptions) {
     this.#options = options
+    // A silent connection ends with the tick after its last excused one.
+    this.#guests = new Claims((SILENT_TICKS_MAX + 2) * options.limits.pingMs)
     const { tls, onMistrusted } = options.transport
     this.#server = serverWith(
       tls,
@@ -51,12 +65,17 @@ export class Acceptor {
   }
 
   tick(): void {
-    for (const { connection } of this.#guests.values()) connection.tick()
+    const { limits, transport } = this.#options
+    for (const { connection } of this.#guests.holders) connection.tick()
+    for (const second of this.#guests.tick(limits.pingMs)) {
+      this.#refuse(second, 'duplicate')
+      transport.onDuplicate?.(second.hello.node, second.host)
+    }
   }
 
   /** Ends the connections of peers that are no longer welcome. */
   recheck(isWelcome: (hello: Hello) => boolean): void {
-    for (const { connection, hello } of [...this.#guests.values()]) {
+    for (const { connection, hello } of this.#guests.holders) {
       if (!isWelcome(hello)) connection.end('the membership has changed')
     }
   }
@@ -114,27 +133,25 @@ export class Acceptor {
       nonce: randomBytes(NONCE_BYTES),
       channelBinding: channelBinding(),
     })
-    let hello: Hello | undefined
+    let guest: Guest | undefined
     const connection = new Connection(socket, {
       onPiece: (piece) => {
-        const met = hello === undefined ? handshake.meet(piece) : err('malformed' as const)
+        const met = guest === undefined ? handshake.meet(piece) : err('malformed' as const)
         if (!met.ok) return this.#reject({ connection, key, fault: met.error })
-        const introduced = met.value
-        hello = introduced.hello
-        this.#admit(introduced).then(
-          (admission) =>
-            this.#answer({ connection, hello: introduced.hello, key, handshake, admission }),
+        const host = socket.remoteAddress ?? ''
+        const introduced = { connection, hello: met.value.hello, key, host, handshake }
+        guest = introduced
+        this.#admit(met.value).then(
+          (admission) => this.#conclude(introduced, admission),
           () => connection.end('this node could not decide on it'),
         )
       },
       onMessage: (channel, payload) => {
-        if (hello !== undefined) transport.onMessage(hello.node, channel, payload)
+        if (guest !== undefined) transport.onMessage(guest.hello.node, channel, payload)
       },
       onDropped: (fault) => this.#blame(key, fault),
       onEnd: () => {
-        if (hello && this.#guests.get(hello.node)?.connection === connection) {
-          this.#guests.delete(hello.node)
-        }
+        if (guest !== undefined) this.#ended(guest)
       },
     })
     connection.sendPiece(handshake.greet())
@@ -147,24 +164,44 @@ export class Acceptor {
     return this.#options.transport.admit(hello, sought)
   }
 
-  #answer({ connection, hello, key, handshake, admission: decision }: Conclusion): void {
+  /** Answers at once, unless another connection speaks for the node: then `Claims` decides when. */
+  #conclude(guest: Guest, decision: Admission): void {
+    const { connection, hello, key } = guest
     if (connection.hasEnded) return
     // The membership may have changed meanwhile; it cannot change from here to the end of this
     // function.
     const admission = decision.admit ? this.#options.confirm(hello) : decision
-    const { answer, keys } = handshake.answer(this.#options.transport.hello(), admission)
-    connection.sendPiece(answer)
     if (!admission.admit) {
-      this.#blame(key, 'refused')
-      connection.finish()
+      this.#refuse(guest, admission.reason)
       return
     }
+    const holder = this.#guests.add(hello.node, guest)
+    if (holder !== undefined) {
+      // A machine that has restarted answers with a reset, which ends the remnant at once.
+      holder.connection.sendFrame([])
+      return
+    }
+    connection.open(this.#answer(guest, admission))
     this.#forget(key)
-    connection.open(keys)
-    // The peer sends on one connection only, so the earlier one is a remnant.
-    this.#guests.get(hello.node)?.connection.end('replaced by a newer connection')
-    this.#guests.set(hello.node, { connection, hello })
     this.#options.onAdmitted(hello)
+  }
+
+  #ended(guest: Guest): void {
+    for (const next of this.#guests.end(guest.hello.node, guest)) {
+      this.#conclude(next, { admit: true })
+    }
+  }
+
+  #refuse(guest: Guest, reason: RefusalReason): void {
+    this.#answer(guest, { admit: false, reason })
+    this.#blame(guest.key, 'refused')
+    guest.connection.finish()
+  }
+
+  #answer({ connection, handshake }: Guest, admission: Admission): SessionKeys {
+    const { answer, keys } = handshake.answer(this.#options.transport.hello(), admission)
+    connection.sendPiece(answer)
+    return keys
   }
 
   #reject({ connection, key, fault }: Rejection): void {
@@ -197,18 +234,20 @@ type Stranger = {
   isBlamed: boolean
 }
 
-type Guest = { readonly connection: Connection; readonly hello: Hello }
+/** A connection whose other end has proved to know the secret. */
+type Guest = {
+  readonly connection: Connection
+  readonly hello: Hello
+  /** Its key among the strangers, until it is admitted. */
+  readonly key: string
+  readonly host: string
+  readonly handshake: AcceptingHandshake
+}
 
 type Rejection = {
   readonly connection: Connection
   readonly key: string
   readonly fault: DropReason
-}
-
-type Conclusion = Guest & {
-  readonly key: string
-  readonly handshake: AcceptingHandshake
-  readonly admission: Admission
 }
 
 /** The same for a raw socket and for the TLS socket around it. */

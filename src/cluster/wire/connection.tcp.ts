@@ -153,4 +153,4 @@ export type ConnectionEvents = {
 }
 
 /** The other side is gone after this many silent ticks; one or two lost packets are harmless. */
-const SILENT_TICKS_MAX = 3
+export const SILENT_TICKS_MAX = 3

@@ -176,6 +176,7 @@ export class Dialer {
         return connection.end(`${hello.node} answers at its address`)
       if (!admission.admit) {
         transport.onRefused(this.#peer.id, admission.reason, hello.epoch)
+        if (admission.reason === 'duplicate') this.#options.onDuplicate()
         return connection.end(`it refuses this node: ${admission.reason}`)
       }
       connection.open(keys)
@@ -280,6 +281,8 @@ export type DialerOptions = {
   readonly transport: TransportOptions
   readonly limits: TransportLimits
   readonly dial: Dial
+  /** The peer has refused this process, since another one speaks for its node. */
+  readonly onDuplicate: () => void
 }
 
 /** Whether `incarnation` is the one that is committed for `peer`, if one is. */

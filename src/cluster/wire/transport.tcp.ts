@@ -28,6 +28,9 @@ export class TcpTransport implements Transport {
   readonly #ticker: NodeJS.Timeout
   #peers = new Map<NodeId, Peer>()
   readonly #dialers = new Map<NodeId, Dialer>()
+  /** As they were set last; `#peers` is empty instead while this process stands back. */
+  #wanted: readonly Peer[] = []
+  #standingBack: NodeJS.Timeout | undefined
 
   constructor(options: TransportOptions) {
     assert(options.secret.length >= SECRET_BYTES_MIN, 'the secret of the cluster is too short')
@@ -49,12 +52,28 @@ export class TcpTransport implements Transport {
 
   async close(): Promise<void> {
     clearInterval(this.#ticker)
+    clearTimeout(this.#standingBack)
     this.#setPeers([], 'this node is shutting down')
     await this.#acceptor.close()
   }
 
   setPeers(peers: readonly Peer[]): void {
-    this.#setPeers(peers, 'it is no longer a member')
+    this.#wanted = peers
+    if (this.#standingBack === undefined) this.#setPeers(peers, 'it is no longer a member')
+  }
+
+  /**
+   * Ends all connections for a while, because one peer hears another process of this node. If each
+   * of the two kept the peers that it has reached first, both could vote in the node's name.
+   */
+  #standBack(): void {
+    this.#setPeers([], 'another process speaks for this node')
+    // Random, so that two processes that stand back together do not return together.
+    const pauseMs = this.#limits.backOffMaxMs * (1 + Math.random())
+    this.#standingBack = setTimeout(() => {
+      this.#standingBack = undefined
+      this.setPeers(this.#wanted)
+    }, pauseMs)
   }
 
   #setPeers(peers: readonly Peer[], reason: string): void {
@@ -86,7 +105,12 @@ export class TcpTransport implements Transport {
   }
 
   #dialerOf(peer: Peer): Dialer {
-    return new Dialer(peer, { transport: this.#options, limits: this.#limits, dial: this.#dial })
+    return new Dialer(peer, {
+      transport: this.#options,
+      limits: this.#limits,
+      dial: this.#dial,
+      onDuplicate: () => this.#standBack(),
+    })
   }
 
   #confirm({ node, incarnation }: Hello): Admission {

@@ -70,6 +70,8 @@ export type TransportOptions = {
    * operator. Called each time.
    */
   onMistrusted?(host: string, reason: string): void
+  /** A second process of `peer`, at `host`, was refused since the first answers. Called each time. */
+  onDuplicate?(peer: NodeId, host: string): void
   /** A full queue to `peer`, other than that of consensus, has room again. */
   onDrain?(peer: NodeId): void
 }
@@ -115,6 +117,7 @@ export const REFUSAL_REASONS = [
   'removed',
   'foreign-cluster',
   'foreign-roster',
+  'duplicate',
 ] as const
 
 export type Address = { readonly host: string; readonly port: number }

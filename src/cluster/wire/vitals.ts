@@ -13,8 +13,8 @@ import {
 } from './field.ts'
 
 /**
- * A node's report about itself, for operators and background work. Apart from `isFull` no role
- * depends on it, and no quorum at all.
+ * A node's report about itself, for operators and background work. Apart from the state of its
+ * disk no role depends on it, and no quorum at all.
  */
 export type Vitals = {
   /** Random for each start of the process. */
@@ -49,7 +49,16 @@ export type Vitals = {
   readonly clockMs?: number | undefined
   /** How old `chunksByCopies` is. Absent when that is empty, and from nodes up to 0.3.0. */
   readonly censusAgeMs?: number | undefined
+  /** As `DiskProgress.waitMs`. This and the next two are absent from nodes up to 0.3.0. */
+  readonly diskWaitMs?: number | undefined
+  /** The node takes no part while its disk is stalled: see `Withdrawal`. */
+  readonly isWithdrawn?: boolean | undefined
+  /** The processes that it has refused lately, since another one speaks for their node. */
+  readonly duplicates?: readonly Duplicate[] | undefined
 }
+
+/** A second process of `node`, and the host that it connects from. */
+export type Duplicate = { readonly node: NodeId; readonly host: string }
 
 /** A node's report about its records and chunks; `ReplicationHealth` explains the fields. */
 export type StorageVitals = {
@@ -98,13 +107,16 @@ const known = record<Vitals>({
   storage: maybe(storage, undefined),
   clockMs: maybe(whole(0), undefined),
   censusAgeMs: maybe(whole(0), undefined),
+  diskWaitMs: maybe(whole(0), undefined),
+  isWithdrawn: maybe(flag, undefined),
+  duplicates: maybe(list(record<Duplicate>({ node, host: word(0, 255) })), undefined),
 })
 
 /** Nodes of the first release send this many values. */
 const FIRST_LENGTH = 12
 
 /** What stands for each later value when a node does not send it. */
-const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null]
+const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null]
 
 /**
  * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is

@@ -1,6 +1,6 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client'
 import type { ConsensusMeter } from '../../cluster/control/consensus.driver.ts'
-import type { ClusterStatus } from '../../cluster/membership/index.ts'
+import type { ClusterStatus, MemberStatus } from '../../cluster/membership/index.ts'
 import { DROP_REASONS, type FrameCounts } from '../../cluster/wire/index.ts'
 
 /** Metrics of the consensus log, under `aether_consensus_`. */
@@ -51,6 +51,17 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
   }
 }
 
+/** Returns the function that counts a sync in the data directory. */
+export function syncMeter(registry: Registry): (durationMs: number) => void {
+  const syncs = new Histogram({
+    name: 'aether_disk_sync_duration_seconds',
+    help: 'The time of completed syncs in the data directory.',
+    buckets: [0.000_3, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30],
+    registers: [registry],
+  })
+  return (durationMs) => syncs.observe(durationMs / 1_000)
+}
+
 /**
  * Metrics of the nodes' progress and connections, under `aether_consensus_` and `aether_cluster_`.
  */
@@ -73,6 +84,7 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
     },
   })
   showDisk(registry, cluster.status)
+  showMemberFaults(registry, cluster.status)
   showPeers(registry, cluster.status)
   showPartitions(registry, cluster)
   new Counter({
@@ -163,6 +175,32 @@ function showDisk(registry: Registry, status: () => ClusterStatus): void {
     'aether_disk_total_bytes',
     'Size of the file system of the data directory.',
     'diskTotalBytes',
+  )
+}
+
+/** By member, since a node whose disk hangs may not answer a scrape itself. */
+function showMemberFaults(registry: Registry, status: () => ClusterStatus): void {
+  const show = (name: string, help: string, hasFault: (member: MemberStatus) => boolean) => {
+    new Gauge({
+      name,
+      help,
+      labelNames: ['member'],
+      registers: [registry],
+      collect() {
+        this.reset()
+        for (const each of status().members) this.set({ member: each.id }, hasFault(each) ? 1 : 0)
+      },
+    })
+  }
+  show(
+    'aether_cluster_member_disk_stalled',
+    '1 when the member has reported that its disk does not complete syncs in time.',
+    ({ isDiskStalled }) => isDiskStalled === true,
+  )
+  show(
+    'aether_cluster_member_duplicated',
+    '1 while a second process claims to be the member, and is refused.',
+    ({ duplicateAt }) => duplicateAt !== undefined,
   )
 }
 

@@ -381,3 +381,29 @@ function harm(world: RolesWorld, dead: Set<NodeId>): void {
   else if (chance < 0.85) world.isolate(id)
   else world.heal()
 }
+
+describe('a disk that stalls', () => {
+  test('costs its node all partitions, also the lowest voter, until it is fast again', () =>
+    each(async (world) => {
+      world.setDiskWait(n1, 7)
+      expect(await replaced(world, n1)).toBeLessThan(1_000)
+      expect(world.tables.at(-1)?.by).not.toBe(n1)
+      world.setDiskWait(n1, 3)
+      expect(await versionAfter(world, 30)).toBe(2)
+      world.setDiskWait(n1, 0)
+      await world.run(15)
+      expect(world.leads(n1)).toBe(true)
+    }))
+
+  test('moves nothing when it is only slow, or when all disks stall', () =>
+    each(async (world, victim) => {
+      world.setDiskWait(victim, 6)
+      expect(await versionAfter(world, 20)).toBe(1)
+      for (const id of world.ids) world.setDiskWait(id, 4)
+      await world.run(1)
+      for (const id of world.ids) {
+        world.setDiskWait(id, 8)
+        expect(await versionAfter(world, 1)).toBe(1)
+      }
+    }))
+})

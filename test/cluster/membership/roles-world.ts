@@ -28,6 +28,7 @@ export class RolesWorld {
   readonly #nodes = new Map<NodeId, Machine>()
   readonly #behind = new Set<NodeId>()
   readonly #full = new Set<NodeId>()
+  readonly #diskWaitsMs = new Map<NodeId, number>()
   readonly #lost = new Set<string>()
   /** When the last message on each link arrives: they keep their order. */
   readonly #arrivals = new Map<string, number>()
@@ -124,6 +125,12 @@ export class RolesWorld {
     this.#sayVitals(id)
   }
 
+  /** It says that the syncs of its disk take this long. */
+  setDiskWait(id: NodeId, seconds: number): void {
+    this.#diskWaitsMs.set(id, seconds * 1_000)
+    this.#sayVitals(id)
+  }
+
   /** Whether its replicas lack something, wherever they are; it says so if it is alive. */
   setBehind(id: NodeId, isBehind: boolean): void {
     if (isBehind) this.#behind.add(id)
@@ -208,7 +215,8 @@ export class RolesWorld {
   }
 
   #sayVitals(id: NodeId): void {
-    this.#give(id, { kind: 'vitals', vitals: { ...VITALS, isFull: this.#full.has(id) } })
+    const disk = { isFull: this.#full.has(id), diskWaitMs: this.#diskWaitsMs.get(id) }
+    this.#give(id, { kind: 'vitals', vitals: { ...VITALS, ...disk } })
   }
 
   #connect(from: NodeId, to: NodeId): void {

@@ -32,6 +32,9 @@ const heartbeat = {
       unreferencedBytes: 2 ** 40,
       isBusy: true,
     },
+    diskWaitMs: 7_250,
+    isWithdrawn: true,
+    duplicates: [{ node: 'n2' as NodeId, host: '10.0.0.9' }],
   },
 }
 
@@ -53,7 +56,8 @@ test('vitals to which a newer node has added something are understood', () => {
 test('a node of the first release, which does not say its level, is at the first', () => {
   const packed = new Packr().unpack(encodeHeartbeat(heartbeat))
   packed[4].splice(12)
-  const value = { ...heartbeat, vitals: { ...heartbeat.vitals, level: 1, storage: undefined } }
+  const first = Object.fromEntries(Object.entries(heartbeat.vitals).slice(0, 12))
+  const value = { ...heartbeat, vitals: { ...first, level: 1 } }
   expect(decodeHeartbeat(new Packr().pack(packed))).toEqual({ ok: true, value })
 })
 

@@ -370,8 +370,7 @@ test('what waited when a connection ended is not sent on the next one', async ()
 })
 
 test('a connection whose end nobody was told of is replaced by the next one', async () => {
-  const quiet = { limits: { ...QUICK, pingMs: 60_000 } }
-  const [a, b] = [await started('a', quiet), await started('b', quiet)]
+  const [a, b] = [await started('a'), await started('b')]
   const middleman = await new Middleman().start(() => b.address)
   a.transport.setPeers([{ ...b.peer(), address: middleman.address }])
   b.transport.setPeers([{ ...a.peer(), address: '127.0.0.1:1' }])
@@ -385,6 +384,35 @@ test('a connection whose end nobody was told of is replaced by the next one', as
   a.say(b, 'hello')
   await b.sees('a: hello')
   await middleman.stop()
+})
+
+test('a clone is refused while the original answers, and admitted once that is gone', async () => {
+  const refused: string[] = []
+  const original = await started('a')
+  const b = await started('b', { onDuplicate: (peer, host) => refused.push(`${peer} ${host}`) })
+  b.transport.setPeers([original.peer()])
+  original.transport.setPeers([b.peer()])
+  await original.sees('+b')
+  const clone = await started('a')
+  clone.transport.setPeers([b.peer()])
+  await clone.sees('b refuses: duplicate')
+  expect(refused[0]).toBe('a 127.0.0.1')
+  expect(original.log).not.toContain('-b')
+  expect(clone.log).not.toContain('+b')
+  await original.transport.close()
+  await clone.sees('+b')
+})
+
+test('a clone that one peer refuses lets go of the peers that have admitted it', async () => {
+  const [original, clone, b, c] = await Promise.all(['a', 'a', 'b', 'c'].map((id) => started(id)))
+  for (const node of [b!, c!]) node.transport.setPeers([original!.peer()])
+  original!.transport.setPeers([b!.peer()])
+  await original!.sees('+b')
+  clone!.transport.setPeers([b!.peer(), c!.peer()])
+  await clone!.sees('+c')
+  await clone!.sees('-c')
+  expect(clone!.log).toContain('b refuses: duplicate @1')
+  expect(original!.log).not.toContain('-b')
 })
 
 test('nothing comes from a transport that has been closed', async () => {

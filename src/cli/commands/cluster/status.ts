@@ -51,7 +51,8 @@ const HEADINGS = [
 
 type Member = ClusterStatus['members'][number]
 
-function stateOf({ state, vitals, isDraining }: Member): string {
+function stateOf({ state, vitals, isDraining, isDiskStalled }: Member): string {
+  if (isDiskStalled) return 'disk stalled'
   if (state === 'up' && isDraining) return 'draining'
   return state === 'up' && vitals?.isReady === false ? 'not ready' : state
 }
@@ -80,6 +81,9 @@ function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
   const connected = voters.filter(({ isConnected }) => isConnected)
   const reached = `${connected.length} of ${voters.length} voters`
   if (hasQuorum) return `quorum: ${reached}`
+  if (members.some(({ id, isDiskStalled }) => id === self && isDiskStalled)) {
+    return `NO QUORUM for ${self}, whose disk has stalled. Ask another node.`
+  }
   const missing = voters.filter(({ isConnected }) => !isConnected).map(({ id }) => id)
   const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}.`
   return `NO QUORUM: ${reached}, so nothing can be decided.${next}`

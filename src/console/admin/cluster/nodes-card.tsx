@@ -150,7 +150,8 @@ function NodeAction({
   )
 }
 
-function stateOf({ state, vitals, isDraining }: Member): string {
+function stateOf({ state, vitals, isDraining, isDiskStalled }: Member): string {
+  if (isDiskStalled) return 'disk stalled'
   if (state !== 'up') return state
   if (isDraining) return 'draining'
   if (vitals?.isFull) return 'disk full'

@@ -1,0 +1,25 @@
+import type { ClusterMember } from './membership/member.driver.ts'
+import type { Vitals } from './wire/index.ts'
+
+/** The last published vitals, so that a part can be updated before all are measured again. */
+export class LastVitals {
+  readonly #member: ClusterMember
+  #last: Vitals | undefined
+
+  constructor(member: ClusterMember) {
+    this.#member = member
+  }
+
+  get last(): Vitals | undefined {
+    return this.#last
+  }
+
+  set(vitals: Vitals): void {
+    this.#last = vitals
+    this.#member.roles.setVitals(vitals)
+  }
+
+  change(part: Partial<Vitals>): void {
+    if (this.#last !== undefined) this.set({ ...this.#last, ...part })
+  }
+}

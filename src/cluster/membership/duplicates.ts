@@ -1,0 +1,51 @@
+import type { NodeId } from '../../base/ids.ts'
+import type { Report } from '../report.ts'
+import type { Duplicate } from '../wire/index.ts'
+import type { MemberHealth } from './detector.ts'
+
+/** The second processes of members that this node has refused lately, and the log lines on them. */
+export class Duplicates {
+  readonly #self: NodeId
+  readonly #report: Report
+  readonly #refused = new Map<NodeId, { readonly host: string; readonly atMs: number }>()
+  #isDuplicated = false
+
+  constructor(self: NodeId, report: Report) {
+    this.#self = self
+    this.#report = report
+  }
+
+  refused({ node, host }: Duplicate, nowMs: number): void {
+    const isKnown = this.list(nowMs).some((known) => known.node === node)
+    if (!isKnown) this.#report('warn', REFUSED, { member: node, host })
+    this.#refused.set(node, { host, atMs: nowMs })
+  }
+
+  list(nowMs: number): readonly Duplicate[] {
+    return [...this.#refused]
+      .filter(([, { atMs }]) => nowMs - atMs < REMEMBERED_MS)
+      .map(([node, { host }]) => ({ node, host }))
+  }
+
+  /** Logs when the others begin to report a second process of this node. */
+  review(health: readonly MemberHealth[]): void {
+    const host = duplicateHost(this.#self, health)
+    if (host !== undefined && !this.#isDuplicated) this.#report('warn', DUPLICATED, { host })
+    this.#isDuplicated = host !== undefined
+  }
+}
+
+/** Where a second process claims to be the member, by the reports of those that are not down. */
+export function duplicateHost(id: NodeId, health: readonly MemberHealth[]): string | undefined {
+  return health
+    .flatMap(({ state, vitals }) => (state === 'down' ? [] : (vitals?.duplicates ?? [])))
+    .find(({ node }) => node === id)?.host
+}
+
+/** Twice the time from one refusal of a process to its next. */
+const REMEMBERED_MS = 15_000
+
+const REFUSED =
+  'two processes claim to be the same member: the second, a clone at this host, is refused while the first answers; stop it'
+const DUPLICATED =
+  'a second process, a clone at this host, claims to be this node and is refused; stop it before this node stops, or it takes its place'
