@@ -129,7 +129,10 @@ export type DeadLetter<Value> = Pick<Message, 'key' | 'headers' | 'timestampMs'>
 }
 
 export type ConsumeOptions = {
-  /** How many messages the consumer holds: 16 if absent. Those of a queue run concurrently. */
+  /**
+   * How many messages the consumer holds: 16 if absent. Those of a queue run concurrently. A single
+   * consumer with 1 keeps their order: a message that fails holds up the later ones.
+   */
   readonly prefetch?: number
   /** With `at-most-once` a message never comes again. */
   readonly delivery?: 'at-least-once' | 'at-most-once'

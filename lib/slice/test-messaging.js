@@ -128,6 +128,8 @@ class Reader {
   /** What is delivered, with an infinite `dueMs`, or waits to be delivered again. */
   #unacked = []
   #policy = {}
+  /** Messages were taken singly, each after the one before was done. A retry then keeps its turn. */
+  #isInOrder = false
 
   constructor(log, next) {
     this.#log = log
@@ -148,6 +150,8 @@ class Reader {
     this.#policy = { maxAttempts: isOrdered ? Number.POSITIVE_INFINITY : maxAttempts, backoffMs }
     const isDue = ({ dueMs }) => dueMs <= Date.now()
     if (isOrdered && !this.#unacked.every(isDue)) return []
+    this.#isInOrder &&= max === 1
+    if (this.#isInOrder && this.#unacked.some((it) => !isDelivered(it) && !isDue(it))) return []
     const taken = this.#unacked.filter(isDue).slice(0, max)
     while (taken.length < max && this.#next < this.#log.messages.length) {
       const message = this.#log.messages[this.#next++]
@@ -155,6 +159,7 @@ class Reader {
       taken.push({ message, attempt: 0 })
       if (delivery !== 'at-most-once') this.#unacked.push(taken.at(-1))
     }
+    if (taken.length > 0) this.#isInOrder = max === 1 && this.#unacked.length === 1
     return taken.map((entry) => {
       const receipt = crypto.randomUUID()
       Object.assign(entry, { receipt, attempt: entry.attempt + 1, dueMs: Number.POSITIVE_INFINITY })

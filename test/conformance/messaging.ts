@@ -61,6 +61,19 @@ export function messagingConformance(): void {
     expect(await jobs.deadLetters()).toEqual([])
   })
 
+  test('with a prefetch of 1, nothing overtakes a message that waits for its retry', async () => {
+    muteConsumers()
+    const jobs = queue(fresh())
+    const seen = []
+    const handler = (value, { attempt }) => {
+      seen.push(`${value}${attempt}`)
+      if (value === 'b' || (value === 'a' && attempt === 1)) throw new Error('not now')
+    }
+    for (const value of ['a', 'b', 'c']) await jobs.send(value)
+    await running(jobs.consume(handler, { prefetch: 1, backoff: 50, maxAttempts: 2 }))
+    await expect.poll(() => seen, SOON).toEqual(['a1', 'a2', 'b1', 'b2', 'c1'])
+  })
+
   test('at most once, a message that fails does not come again', async () => {
     muteConsumers()
     const jobs = queue(fresh())

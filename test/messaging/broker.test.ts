@@ -51,6 +51,30 @@ test.each([
   expect(await call(await world.takeOver(), path, body)).toMatchObject({ kind })
 })
 
+test.each([
+  ['/queues/q/receive', { waitMS: 1 }, "there is no field 'waitMS'; did you mean waitMs?"],
+  ['/queues/q/ack', { colour: 1, receipts: [] }, "there is no field 'colour'; there are receipts."],
+  ['/queues/q/ack', {}, 'receipts: is missing, and must be a list.'],
+  ['/queues/q/receive', { delivery: 1 }, 'delivery: must be "at-least-once" or "at-most-once".'],
+  ['/queues/q/send', { messages: [] }, 'messages: must have a length of at least 1.'],
+  ['/queues/q/send', { messages: [{ value: '', key: 1 }] }, 'messages.0.key: must be text.'],
+  [
+    '/queues/q/send',
+    { messages: [{ value: '', header: {} }] },
+    "messages.0: there is no field 'header'; did you mean headers?",
+  ],
+  [
+    '/queues/q/send',
+    { messages: [{ value: '', headers: { 'aether-x': '' } }] },
+    'messages.0.headers.aether-x: must not begin with aether-.',
+  ],
+  ['/streams/s/read', { partition: -1 }, 'partition: must be at least 0.'],
+  ['/streams/s/create', { config: { a: null } }, 'config.a: must be text or a number.'],
+  ['/streams/s/create', [], 'must be an object.'],
+])('%s says what is wrong with %j', async (path, body, detail) => {
+  expect(await call(await world.takeOver(), path, body)).toEqual({ kind: 'invalid', detail })
+})
+
 test('the outcome of an append is unknown if it is in any partition', async () => {
   const broker = await world.takeOver({ partitions: 2 })
   await logOf(broker, 's')
@@ -66,16 +90,19 @@ test('a message comes again after its time-out, with a back-off that doubles', a
   const broker = await world.takeOver()
   await call(broker, '/queues/q/send', messagesOf('a'))
   const policy = { ackTimeoutMs: 1_000, backoffMs: 500, maxAttempts: 3 }
+  const receipts = []
   const seenAfter = async (...pauses: number[]) => {
     const seen = []
     for (const ms of pauses) {
       await world.timers.advance(ms)
-      seen.push((await receive(broker, '/queues/q', policy)).seen)
+      const received = await receive(broker, '/queues/q', policy)
+      seen.push(received.seen)
+      receipts.push(...received.receipts)
     }
     return seen
   }
   expect(await seenAfter(0, 1_000, 499, 1)).toEqual(['a1', '', '', 'a2'])
-  await call(broker, '/queues/q/extend', { receipts: ['0.2'], ackTimeoutMs: 5_000 })
+  await call(broker, '/queues/q/extend', { receipts: receipts.slice(-1), ackTimeoutMs: 5_000 })
   expect(await seenAfter(4_000, 1_000, 999, 1, 1_000)).toEqual(['', '', '', 'a3', ''])
   const { messages } = await call(await world.takeOver(), '/queues/q/dead-letters')
   expect(messages).toMatchObject([

@@ -164,3 +164,55 @@ test('what all groups have read ahead is bounded, and none misses a message', as
   expect(broker.stores.readAhead.sizeBytes).toBeGreaterThan(10_000_000)
   expect(broker.stores.readAhead.sizeBytes).toBeLessThanOrEqual(32 * 1_024 ** 2)
 })
+
+test('a receipt of a deleted queue means nothing to the next one of its name', async () => {
+  const broker = await world.takeOver()
+  await call(broker, '/queues/q/send', messagesOf('old'))
+  const old = await receive(broker, '/queues/q')
+  await call(broker, '/queues/q/delete')
+  await call(broker, '/queues/q/send', messagesOf('new'))
+  const { receipts } = await receive(broker, '/queues/q', { backoffMs: 0 })
+  for (const late of ['nack', 'ack']) {
+    await call(broker, `/queues/q/${late}`, { receipts: [...old.receipts, '0.1'] })
+  }
+  expect(await call(broker, '/queues/q/stats')).toMatchObject({ consumers: [{ inFlight: 1 }] })
+  await call(broker, '/queues/q/nack', { receipts })
+  expect((await receive(broker, '/queues/q')).seen).toBe('new2')
+})
+
+test('a late acknowledgement does not bring back a deleted group', async () => {
+  const broker = await world.takeOver()
+  await call(broker, '/streams/s/append', messagesOf('a'))
+  const { receipts } = await receive(broker, '/streams/s/groups/g')
+  await call(broker, '/streams/s/groups/g/delete')
+  await call(broker, '/streams/s/groups/g/ack', { receipts })
+  expect(broker.groups()).toEqual([])
+})
+
+test('messages that are taken singly wait behind a retry, also after a takeover', async () => {
+  const first = await world.takeOver()
+  await call(first, '/queues/q/send', messagesOf('a', 'b'))
+  const next = (broker) => receive(broker, '/queues/q', { max: 1, backoffMs: 500 })
+  await call(first, '/queues/q/nack', { receipts: (await next(first)).receipts })
+  expect((await next(first)).seen).toBe('')
+  const second = await world.takeOver()
+  expect((await next(second)).seen).toBe('')
+  await world.timers.advance(500)
+  const { seen, receipts } = await next(second)
+  await call(second, '/queues/q/ack', { receipts })
+  expect([seen, (await next(second)).seen]).toEqual(['a2', 'b1'])
+})
+
+test.each([
+  ['a consumer with room for more', [1, 15]],
+  ['consumers that work side by side', [1, 1]],
+])('a retry holds up nothing for %s', async (_title, [first, second]) => {
+  const broker = await world.takeOver()
+  await call(broker, '/queues/q/send', messagesOf('a', 'b'))
+  const { receipts } = await receive(broker, '/queues/q', { max: first })
+  const other = await receive(broker, '/queues/q', { max: second })
+  await call(broker, '/queues/q/ack', { receipts: other.receipts })
+  await call(broker, '/queues/q/nack', { receipts })
+  await call(broker, '/queues/q/send', messagesOf('c'))
+  expect((await receive(broker, '/queues/q', { max: 1 })).seen).toBe('c1')
+})

@@ -6,6 +6,7 @@ import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
 import type { RefusalKind } from '../broker.ts'
 import type { Caller } from '../consumers/long-poll.ts'
 import { refuse } from '../refusal.ts'
+import { describeIssue } from './issue.ts'
 
 /** `timeout` and `failed` are answers to a request: nobody has replied, or with an error. */
 export type ApiRefusal = {
@@ -33,8 +34,8 @@ export function operation<Shape extends z.core.$ZodLooseShape>(
 ): Operation {
   const schema = z.strictObject(shape)
   return async (target, body) => {
-    const input = z.safeParse(schema, body)
-    if (!input.success) return refuse('invalid', describeIssues(input.error))
+    const input = z.safeParse(schema, body, { error: describeIssue })
+    if (!input.success) return refuse('invalid', describeIssues(input.error).replace(/\?\.$/, '?'))
     return run(target, input.data as z.output<z.ZodMiniObject<Shape>>)
   }
 }

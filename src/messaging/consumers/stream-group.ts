@@ -72,6 +72,18 @@ export class StreamGroup implements Consumable {
     return this.#turns.run(() => this.#seek(to, indexes))
   }
 
+  /** Deletes its offsets. What its consumers still acknowledge is ignored. */
+  delete(): Promise<Outcome<void>> {
+    return this.#turns.run(async () => {
+      this.#leases.clear()
+      const deleted = await this.#offsets.delete(
+        ({ group, topicId }) => group === this.#group && topicId === this.#topic.id,
+      )
+      this.#released.notify()
+      return deleted
+    })
+  }
+
   receive(request: Receive): Promise<Outcome<readonly Delivery[]>> {
     return longPoll(this.#timers, {
       caller: request.caller,

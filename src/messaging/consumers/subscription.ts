@@ -21,6 +21,7 @@ import {
 } from './delivery.ts'
 import { longPoll } from './long-poll.ts'
 import type { ReadAhead } from './read-ahead.ts'
+import { parseReceipts, receiptOf } from './receipt.ts'
 import { RecordReader } from './record-reader.ts'
 import type { Replies } from './replies.ts'
 
@@ -41,6 +42,10 @@ export type Progress = {
   /** Of the consumer that has received last. */
   readonly policy: RetryPolicy
   readonly consumer: string
+  /** In its receipts, so that they mean nothing to a later one of its name. Absent up to 0.3.0. */
+  readonly instance?: string | undefined
+  /** With a consumer that takes one message at a time: whether that one waits for its retry. */
+  readonly order?: 'kept' | 'held-up' | undefined
 }
 
 export type SubscriptionParts = {
@@ -79,6 +84,9 @@ export class Subscription implements Consumable {
   #redriveEnd: number
   #policy: RetryPolicy
   #consumer: string
+  readonly #instance: string | undefined
+  /** Messages were taken singly, each after the one before was done. A retry then keeps its turn. */
+  #isInOrder: boolean
 
   constructor(parts: SubscriptionParts, progress: Progress) {
     this.#parts = parts
@@ -90,11 +98,15 @@ export class Subscription implements Consumable {
     this.wasAheadOfLog = this.#next < progress.next || this.#redriveEnd < progress.redriveEnd
     this.#policy = progress.policy
     this.#consumer = progress.consumer
+    this.#instance = progress.instance
+    this.#isInOrder = progress.order !== undefined
     // Their consumers may still be at work, and acknowledge them here.
-    const dueMs = this.usedMs + progress.policy.ackTimeoutMs
+    const state = progress.order === 'held-up' ? 'waiting' : 'delivered'
+    const { ackTimeoutMs, backoffMs } = progress.policy
+    const dueMs = this.usedMs + (state === 'waiting' ? backoffMs : ackTimeoutMs)
     for (const [id, attempts] of progress.unacked) {
       const isInLog = id >= 0 ? id < this.#next : -1 - id < this.#deadNext
-      if (isInLog) this.#unacked.set(id, { attempts, state: 'delivered', dueMs })
+      if (isInLog) this.#unacked.set(id, { attempts, state, dueMs })
     }
   }
 
@@ -136,16 +148,17 @@ export class Subscription implements Consumable {
 
   /** An acknowledgement counts even after its time-out: the work is done. */
   ack(receipts: readonly string[]): Promise<Outcome<void>> {
-    const wasFull = this.#unacked.size >= UNACKED_MAX
-    for (const receipt of receipts) this.#unacked.delete(parseReceipt(receipt).id)
-    if (wasFull) this.#changed.notify()
+    const wasBlocked = this.#unacked.size >= UNACKED_MAX || this.#isHeldUp
+    for (const { id } of parseReceipts(receipts, this.#instance)) this.#unacked.delete(id)
+    if (wasBlocked) this.#changed.notify()
     return this.save()
   }
 
   async nack(receipts: readonly string[], error: string): Promise<Outcome<void>> {
     for (const message of this.#delivered(receipts)) this.#fail(message, error)
     this.#changed.notify()
-    return this.expire()
+    const expired = await this.expire()
+    return expired.ok && this.#isHeldUp ? this.save() : expired
   }
 
   extend(receipts: readonly string[], ackTimeoutMs: number): void {
@@ -183,8 +196,15 @@ export class Subscription implements Consumable {
         unacked: [...this.#unacked].map(([id, { attempts }]) => [id, attempts]),
         policy: this.#policy,
         consumer: this.#consumer,
+        instance: this.#instance,
+        order: this.#isHeldUp ? 'held-up' : this.#isInOrder ? 'kept' : undefined,
       }),
     )
+  }
+
+  /** In order there is at most one unacknowledged message. */
+  get #isHeldUp(): boolean {
+    return this.#isInOrder && this.#unacked.values().next().value?.state === 'waiting'
   }
 
   async #take(request: Receive): Promise<Outcome<readonly Delivery[]>> {
@@ -193,6 +213,7 @@ export class Subscription implements Consumable {
     this.usedMs = timers.nowMs()
     this.#policy = request.policy
     this.#consumer = request.blueprint
+    if (request.max > 1) this.#isInOrder = false
     await this.#expire()
     const deliveries: Delivery[] = []
     while (deliveries.length === 0 && !request.caller.isGone) {
@@ -209,7 +230,8 @@ export class Subscription implements Consumable {
         if (isAbandoned || request.isAtMostOnce) this.#unacked.delete(id)
         else this.#unacked.set(id, { attempts: attempt, state: 'delivered', dueMs })
         if (isAbandoned) continue
-        const receipt = `${id}.${attempt}`
+        this.#isInOrder = request.max === 1 && this.#unacked.size === 1 && this.#unacked.has(id)
+        const receipt = receiptOf({ id, attempt }, this.#instance)
         deliveries.push({ record: withoutFailure(record), partition: 0, receipt, attempt })
       }
       // Losing this write repeats deliveries, which only at-least-once allows.
@@ -223,7 +245,7 @@ export class Subscription implements Consumable {
   /** Messages whose back-off is over come first, then dead letters, then new messages. */
   async #find(max: number): Promise<Outcome<readonly Found[]>> {
     const due = await this.#findDue(max)
-    const room = Math.min(max, UNACKED_MAX - this.#unacked.size)
+    const room = this.#isHeldUp ? 0 : Math.min(max, UNACKED_MAX - this.#unacked.size)
     if (!due.ok || due.value.length > 0 || room <= 0) return due
     const dead = this.#parts.deadLog()
     const deadFrom = Math.max(this.#deadNext, dead?.startOffset ?? 0)
@@ -315,7 +337,7 @@ export class Subscription implements Consumable {
 
   /** The messages that are still with the consumer that has these receipts. */
   #delivered(receipts: readonly string[]): Unacked[] {
-    return receipts.map(parseReceipt).flatMap(({ id, attempt }) => {
+    return parseReceipts(receipts, this.#instance).flatMap(({ id, attempt }) => {
       const message = this.#unacked.get(id)
       return message?.state === 'delivered' && message.attempts === attempt ? message : []
     })
@@ -331,8 +353,3 @@ export class Subscription implements Consumable {
 }
 
 type Found = readonly [id: number, record: StoredRecord]
-
-function parseReceipt(receipt: string): { id: number; attempt: number } {
-  const [, id, attempt] = /^(-?\d+)\.(\d+)$/.exec(receipt) ?? []
-  return { id: Number(id), attempt: Number(attempt) }
-}

@@ -102,7 +102,8 @@ export class Subscriptions {
     }
     const next = isQueue(id.source) ? log.value.startOffset : log.value.endOffset
     const progress = { next, deadNext: 0, redriveEnd: 0, unacked: [], policy: DEFAULT_POLICY }
-    const subscription = this.#add(id, log.value, { ...progress, consumer })
+    const instance = this.#stores.newId().slice(0, 12)
+    const subscription = this.#add(id, log.value, { ...progress, consumer, instance })
     const saved = await subscription.save()
     if (!saved.ok && this.find(id) === subscription) this.#all.delete(keyOf(id))
     return saved.ok ? ok(subscription) : saved
