@@ -30,11 +30,16 @@ const SERVED: Readonly<Record<string, readonly [number, number]>> = {
   DeleteRecords: [0, 2],
   InitProducerId: [0, 4],
   DescribeConfigs: [1, 4],
+  AlterConfigs: [0, 2],
+  DescribeLogDirs: [1, 4],
   SaslAuthenticate: [0, 2],
   CreatePartitions: [0, 3],
   DeleteGroups: [0, 2],
   IncrementalAlterConfigs: [0, 1],
-  DescribeCluster: [0, 0],
+  OffsetDelete: [0, 0],
+  DescribeCluster: [0, 2],
+  // Only to refuse it: librdkafka waits in silence for a broker that does not announce it.
+  ConsumerGroupHeartbeat: [0, 1],
 }
 
 type KafkaField = {
@@ -46,6 +51,9 @@ type KafkaField = {
   tag?: number
   fields?: KafkaField[]
 }
+
+/** A structure that may be null is always sent as null, which is this one byte. */
+const NULL_STRUCT = { type: 'int8', default: -1 }
 
 const jar = process.argv[2]
 if (jar === undefined) throw new Error('name the jar of kafka-clients')
@@ -95,7 +103,9 @@ function fieldsOf(fields: readonly KafkaField[], min: number, max: number): obje
       default: defaultOf(field),
       fields: field.fields && fieldsOf(field.fields, Math.max(from, min), Math.min(to, max)),
     }
-    return [[field.name.replace(/^./, (letter) => letter.toLowerCase()), described]]
+    const name = field.name.replace(/^./, (letter) => letter.toLowerCase())
+    const isNullableStruct = !isArray && field.fields !== undefined && nullableFrom <= max
+    return [[name, isNullableStruct ? NULL_STRUCT : described]]
   })
   return Object.fromEntries(entries)
 }

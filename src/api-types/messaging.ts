@@ -63,6 +63,8 @@ export const listDestinations = adminSpec({
     destinations: z.array(DestinationSummary),
     /** The blueprints whose owner did not answer. */
     unavailable: z.array(z.string()),
+    /** About quotas that are nearly used. Absent up to 0.3.0. */
+    warnings: z.optional(z.array(z.string())),
     total: z.object({ sizeBytes: z.int(), lag: z.int(), deadLetters: z.int() }),
   }),
 })

@@ -1,11 +1,13 @@
 import { ok } from '../base/result.ts'
 import type {
+  BlueprintSettings,
   Broker,
   CommittedOffset,
   ConfigChanges,
   Outcome,
   Topic,
   TopicOptions,
+  TopicPartition,
 } from './broker.ts'
 import { StreamGroup } from './consumers/stream-group.ts'
 import { Listeners } from './listeners.ts'
@@ -56,6 +58,14 @@ export class BlueprintBroker implements Broker {
     this.#unsubscribe = this.#namespaces.map((it) => it.onClose(() => this.close()))
   }
 
+  get settings(): BlueprintSettings {
+    return this.namespace.settings
+  }
+
+  get sizeBytes(): number {
+    return this.namespace.sizeBytes
+  }
+
   get isClosed(): boolean {
     return this.#isClosed
   }
@@ -74,6 +84,10 @@ export class BlueprintBroker implements Broker {
   async confirm(): Promise<Outcome<void>> {
     const all = await Promise.all(this.#namespaces.map((it) => it.confirm()))
     return all.find((it) => !it.ok) ?? (this.#isClosed ? NOT_OWNER : ok(undefined))
+  }
+
+  warn(fields: object, message: string): void {
+    this.stores.warnings.warn({ blueprint: this.blueprint, ...fields }, message)
   }
 
   /** Also notices a takeover that the feed has not told of. Call it every second. */
@@ -191,6 +205,13 @@ export class BlueprintBroker implements Broker {
     return this.namespace.offsets.commit(records)
   }
 
+  deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<Outcome<void>> {
+    const meant = new Set(partitions.map((it) => `${this.topic(it.topic)?.id} ${it.partition}`))
+    return this.namespace.offsets.delete(
+      (record) => record.group === group && meant.has(`${record.topicId} ${record.partition}`),
+    )
+  }
+
   async groupMembership(group: string): Promise<Outcome<Uint8Array | undefined>> {
     return this.#isClosed ? NOT_OWNER : ok(this.namespace.offsets.membership(group))
   }
@@ -215,5 +236,11 @@ export class BlueprintBroker implements Broker {
 }
 
 function topicOf(name: string, stored: StoredTopic): Topic {
-  return { name, id: stored.record.id, partitions: stored.logs, config: () => stored.config() }
+  return {
+    name,
+    id: stored.record.id,
+    partitions: stored.logs,
+    config: () => stored.config(),
+    batchRules: () => stored.batchRules(),
+  }
 }

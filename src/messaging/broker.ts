@@ -3,10 +3,23 @@
  * process that owns them.
  */
 import type { Result } from '../base/result.ts'
+import type { BatchRules } from './records/index.ts'
+
+/** `[services.messaging]` of a blueprint, as `service.toml` declares it. */
+export type BlueprintSettings = {
+  readonly quota: number
+  readonly retention: number
+  readonly retentionBytes?: number | undefined
+  readonly partitions: number
+  readonly share?: string | undefined
+}
 
 /** The topics that one blueprint sees: its own, and `<blueprint>.<name>` for those shared with it. */
 export interface Broker {
   readonly blueprint: string
+  readonly settings: BlueprintSettings
+  /** What counts towards its quota. */
+  readonly sizeBytes: number
   readonly isClosed: boolean
   /**
    * Calls `listener` once when this process stops being the owner, or cannot reach the map. Close
@@ -18,6 +31,8 @@ export interface Broker {
    * that a topic or a group does not exist.
    */
   confirm(): Promise<Outcome<void>>
+  /** For a reason that the client's protocol cannot carry. Repetitions stay out of the log. */
+  warn(fields: object, message: string): void
 
   /** The streams, which are Kafka's topics. */
   topics(): readonly Topic[]
@@ -41,6 +56,7 @@ export interface Broker {
   committedOffsets(group: string): Promise<Outcome<readonly CommittedOffset[]>>
   /** Durable on a majority when it resolves. Later calls win. */
   commitOffsets(group: string, offsets: readonly CommittedOffset[]): Promise<Outcome<void>>
+  deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<Outcome<void>>
   /** What the coordinator of a Kafka group has saved last, for its successor. */
   groupMembership(group: string): Promise<Outcome<Uint8Array | undefined>>
   /** At most 190 KB; undefined deletes it. Later calls win. */
@@ -59,6 +75,8 @@ export interface Topic {
   readonly partitions: readonly Partition[]
   /** Every entry that has an effect or was set, by Kafka's names. */
   config(): readonly ConfigEntry[]
+  /** What its configuration demands of a batch that arrives now. */
+  batchRules(): BatchRules
 }
 
 /** One log of record batches in Kafka's format 2. It shows only what a majority has synced. */
@@ -110,9 +128,9 @@ export type ConfigEntry = {
   readonly isDefault: boolean
 }
 
-export type CommittedOffset = {
-  readonly topic: string
-  readonly partition: number
+export type TopicPartition = { readonly topic: string; readonly partition: number }
+
+export type CommittedOffset = TopicPartition & {
   /** Of the next record that the group reads. */
   readonly offset: number
   readonly metadata?: string | undefined

@@ -1,11 +1,10 @@
 import { ok } from '../base/result.ts'
 import { BlueprintBroker, type Place } from './blueprint-broker.ts'
-import type { Outcome } from './broker.ts'
+import type { BlueprintSettings, Outcome } from './broker.ts'
 import type { Stores } from './log/stores.ts'
 import { Namespace } from './namespace.ts'
 import { NOT_OWNER } from './refusal.ts'
 import type { Share } from './shares.ts'
-import type { BlueprintSettings } from './topic-config.ts'
 
 /** The blueprints that this process owns. */
 export type Assignment = {

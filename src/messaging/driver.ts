@@ -23,6 +23,7 @@ import { Ownership } from './ownership.ts'
 import { Peers, TLS_FEATURE } from './peers.http.ts'
 import { NOT_OWNER } from './refusal.ts'
 import { Router } from './router.driver.ts'
+import { Warnings } from './warnings.ts'
 
 const MAINTAIN_MS = 1_000
 const NODE_CHECK_MS = 100
@@ -42,14 +43,16 @@ class Messaging {
   readonly #peers = new Peers(this.#boot)
   readonly #logins: Logins
   readonly #listener: Listener
-  readonly #warned = new Set<string>()
+  readonly #warnings: Warnings
   #reported = ''
   #isStopped = false
 
   constructor(context: SliceContext) {
     const { feed, log, configuration } = context
     this.#context = context
-    const brokers = new Brokers(storesOf(context))
+    const stores = storesOf(context)
+    this.#warnings = stores.warnings
+    const brokers = new Brokers(stores)
     const logins = new Logins(
       new TokenCheck({ feed, clock: { nowMs: Date.now }, timers: systemClock }),
     )
@@ -114,9 +117,7 @@ class Messaging {
   }
 
   #warnOnce(fields: object, message: string): void {
-    const key = JSON.stringify(fields)
-    if (!this.#warned.has(key)) this.#context.log.warn(fields, message)
-    this.#warned.add(key)
+    this.#warnings.warn(fields, message, Number.POSITIVE_INFINITY)
   }
 }
 
@@ -153,6 +154,7 @@ function storesOf(context: SliceContext): Stores {
     deletionClock: deletionClockOf(context),
     timers: systemClock,
     logger: log,
+    warnings: new Warnings(log, systemClock),
     newRequestId,
     newId,
   }

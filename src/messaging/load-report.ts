@@ -21,6 +21,7 @@ export function reportLoad(
     const deadLetters = own.reduce((sum, it) => sum + it.deadLetters, 0)
     return [
       { blueprint, name: 'stored_bytes', value: namespace.sizeBytes },
+      { blueprint, name: 'quota_bytes', value: namespace.settings.quota },
       { blueprint, name: 'dead_letters', value: deadLetters },
     ]
   })

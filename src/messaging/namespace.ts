@@ -2,7 +2,7 @@ import { concurrently } from '../base/concurrently.ts'
 import { showBytes } from '../base/quantity.ts'
 import { ok } from '../base/result.ts'
 import { SingleFlight } from '../base/single-flight.ts'
-import type { ConfigChanges, Outcome, TopicOptions } from './broker.ts'
+import type { BlueprintSettings, ConfigChanges, Outcome, TopicOptions } from './broker.ts'
 import { Catalog } from './catalog.ts'
 import { Subscriptions } from './consumers/subscriptions.ts'
 import { Listeners } from './listeners.ts'
@@ -13,12 +13,18 @@ import { Mutex } from './mutex.ts'
 import { Offsets } from './offsets.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
 import { logNamesOf, StoredTopic, type TopicOwner, type TopicRecord } from './stored-topic.ts'
-import { type BlueprintSettings, changeConfig } from './topic-config.ts'
+import { changeConfig, warningsAbout } from './topic-config.ts'
+import { HOURLY_MS } from './warnings.ts'
 
 const TOPIC_PREFIX = 'topic/'
 
 /** Of all topics of a blueprint together. A takeover opens each within a few seconds. */
 const PARTITIONS_MAX = 1_000
+
+/** From this part of the quota on there are warnings, while there is still time to act. */
+const QUOTA_WARNING = 0.8
+
+const QUOTA_REMEDY = 'delete some, or raise quota in [services.messaging] of the blueprint'
 
 /** Topics that are opened at a time. Most have one partition. */
 const OPENING_MAX = 16
@@ -94,6 +100,17 @@ export class Namespace implements TopicOwner {
     return sizeOf(this.topics())
   }
 
+  /** A sentence for administrators while the quota is nearly used. */
+  get quotaWarning(): string | undefined {
+    const { quota } = this.settings
+    const used = this.sizeBytes / quota
+    if (!(used >= QUOTA_WARNING)) return undefined
+    // In steps of 5 %, each of which is logged at once.
+    const share = `${Math.floor(used * 20) * 5} % of its quota of ${showBytes(quota)}`
+    const state = `The messages of '${this.blueprint}' take ${share}, beyond which sending is refused`
+    return `${state}: ${QUOTA_REMEDY}.`
+  }
+
   close(reason: string): void {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -114,8 +131,9 @@ export class Namespace implements TopicOwner {
     const { quota } = this.settings
     if (this.#usedBytes + sizeBytes > quota * quotaFactor) {
       const full = `The messages of '${this.blueprint}' fill its quota of ${showBytes(quota)}`
-      const next = 'delete some, or raise quota in [services.messaging] of the blueprint'
-      return refuse('quota-exceeded', `${full}: ${next}.`)
+      const detail = `${full}: ${QUOTA_REMEDY}.`
+      this.#stores.warnings.warn({ reason: detail }, 'messages are refused')
+      return refuse('quota-exceeded', detail)
     }
     this.#usedBytes += sizeBytes
     return ok(undefined)
@@ -146,7 +164,9 @@ export class Namespace implements TopicOwner {
       if (!allowed.ok || validateOnly) return allowed
       const record = { name, id: this.#stores.newId(), partitions, config: config.value }
       const written = await this.#save(record)
-      return written.ok ? this.#openTopic(record) : written
+      if (!written.ok) return written
+      this.#warnAbout(name, options.config ?? {})
+      return this.#openTopic(record)
     })
   }
 
@@ -160,6 +180,7 @@ export class Namespace implements TopicOwner {
   alterConfig(name: string, changes: ConfigChanges, validateOnly = false): Promise<Outcome<void>> {
     return this.#change(name, validateOnly, (record) => {
       const config = changeConfig(record.config, changes)
+      if (config.ok && !validateOnly) this.#warnAbout(name, changes)
       return config.ok ? ok({ ...record, config: config.value }) : config
     })
   }
@@ -215,6 +236,8 @@ export class Namespace implements TopicOwner {
     await this.subscriptions.maintain()
     for (const topic of this.topics()) await topic.applyRetention()
     this.#usedBytes = this.sizeBytes
+    const reason = this.quotaWarning
+    if (reason) this.#stores.warnings.warn({ reason }, 'a quota is nearly used', HOURLY_MS)
   }
 
   /** The work that may take minutes. */
@@ -245,6 +268,13 @@ export class Namespace implements TopicOwner {
       const written = await this.#save(changed.value)
       return written.ok ? topic.use(changed.value) : written
     })
+  }
+
+  #warnAbout(topic: string, changes: ConfigChanges): void {
+    for (const reason of warningsAbout(changes)) {
+      const fields = { blueprint: this.blueprint, topic, reason }
+      this.#stores.warnings.warn(fields, 'a setting of a topic does not work as in Kafka')
+    }
   }
 
   #save(record: TopicRecord): Promise<Outcome<void>> {

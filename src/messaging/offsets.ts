@@ -12,7 +12,7 @@ const MEMBERSHIP_BYTES_MAX = 190 * 1_024
 const OFFSETS_MAX = 50_000
 
 /** As Kafka's `offset.metadata.max.bytes`. */
-const METADATA_LENGTH_MAX = 4_096
+export const METADATA_LENGTH_MAX = 4_096
 
 /** Fits into a sort key whatever its characters are. */
 const GROUP_LENGTH_MAX = 255

@@ -1,8 +1,8 @@
 /** Which process owns the topics of a blueprint, by one view of the cluster. */
 import { hash } from 'node:crypto'
 import type { ServiceStatus, ServiceView } from 'aether/slice'
+import type { BlueprintSettings } from './broker.ts'
 import { placementKeyOf, type Share, sharesOf } from './shares.ts'
-import type { BlueprintSettings } from './topic-config.ts'
 
 /** The process on another node. */
 export type Peer = Pick<ServiceStatus, 'features'> & {

@@ -1,19 +1,15 @@
 import { concurrently } from '../base/concurrently.ts'
 import { ok } from '../base/result.ts'
-import type { ConfigEntry, Outcome } from './broker.ts'
+import type { BlueprintSettings, ConfigEntry, Outcome } from './broker.ts'
 import { compact } from './log/compaction.ts'
 import { Log, type LogOwner } from './log/log.ts'
 import { sizeOf } from './log/log-state.ts'
 import { retainedFrom } from './log/retention.ts'
 import type { Stores } from './log/stores.ts'
+import type { BatchRules } from './records/index.ts'
 import { NOT_OWNER } from './refusal.ts'
-import {
-  type BlueprintSettings,
-  describeConfig,
-  settingsOf,
-  type TopicConfig,
-  type TopicSettings,
-} from './topic-config.ts'
+import { describeConfig, settingsOf, type TopicConfig, type TopicSettings } from './topic-config.ts'
+import { HOURLY_MS } from './warnings.ts'
 
 /** Logs that are opened at a time, so that their writes share syncs. */
 const OPENING_MAX = 32
@@ -36,6 +32,7 @@ export type TopicRecord = {
 
 /** What a topic needs of its blueprint. */
 export type TopicOwner = Omit<LogOwner, 'batchBytesMax' | 'admit'> & {
+  readonly blueprint: string
   readonly settings: BlueprintSettings
   /** Counts the bytes, and refuses beyond that many times the quota. */
   admit(sizeBytes: number, quotaFactor: number): Outcome<void>
@@ -95,6 +92,18 @@ export class StoredTopic implements LogOwner {
     return describeConfig(this.record.config, this.#owner.settings)
   }
 
+  batchRules(): BatchRules {
+    const { settings } = this
+    const nowMs = this.#stores.clock.nowMs()
+    return {
+      requireKeys: settings.isCompacted,
+      bytesMax: settings.batchBytesMax,
+      unpackedRecordBytesMax: settings.unpackedRecordBytesMax,
+      earliestMs: nowMs - settings.timestampBeforeMs,
+      latestMs: nowMs + settings.timestampAfterMs,
+    }
+  }
+
   /** Takes a record that is stored, and opens the logs that it adds. */
   async use(record: TopicRecord): Promise<Outcome<void>> {
     this.#record = record
@@ -118,7 +127,9 @@ export class StoredTopic implements LogOwner {
   async applyRetention(): Promise<void> {
     for (const log of this.logs) {
       const offset = retainedFrom(log.state, this.settings, this.#stores.deletionClock.reachedMs())
-      if (offset > log.startOffset) await log.deleteBefore(offset)
+      if (offset <= log.startOffset) continue
+      if (log.sizeBytes > this.settings.retentionBytes) this.#warnOfDefaultSize()
+      await log.deleteBefore(offset)
     }
   }
 
@@ -129,6 +140,16 @@ export class StoredTopic implements LogOwner {
       const fields = { topic: this.record.name, ...compacted.error }
       this.#stores.logger.warn(fields, 'a topic was not compacted')
     }
+  }
+
+  /** Kafka has no such default, so its users count on `retention.ms` alone. */
+  #warnOfDefaultSize(): void {
+    const { blueprint, settings } = this.#owner
+    if ((this.record.config['retention.bytes'] ?? settings.retentionBytes) !== undefined) return
+    const what = 'the oldest messages are deleted, since a partition keeps 1 GB by default'
+    const next = 'set retention.bytes of the topic, or retention_bytes in the blueprint'
+    const fields = { blueprint, topic: this.record.name }
+    this.#stores.warnings.warn(fields, `${what}: ${next}`, HOURLY_MS)
   }
 
   get #holdsDeadLetters(): boolean {

@@ -1,8 +1,10 @@
 /** The configuration of a topic, under Kafka's names. */
 import { ok } from '../base/result.ts'
+import { suggestion } from '../slice/index.ts'
 import {
   BATCH_BYTES_DEFAULT,
   BATCH_BYTES_MAX,
+  type BlueprintSettings,
   type ConfigChanges,
   type ConfigEntry,
   type Outcome,
@@ -10,106 +12,106 @@ import {
 import type { CompactionSettings } from './log/compaction.ts'
 import type { Retention } from './log/retention.ts'
 import { refuse } from './refusal.ts'
-
-/** `[services.messaging]` of a blueprint, as `service.toml` declares it. */
-export type BlueprintSettings = {
-  readonly quota: number
-  readonly retention: number
-  readonly retentionBytes: number
-  readonly partitions: number
-  readonly share?: string | undefined
-}
+import { HONOURED, RULES, WITHOUT_EFFECT } from './topic-rules.ts'
 
 /** The entries that were set. */
 export type TopicConfig = Readonly<Record<string, string>>
 
+/** Infinity where there is no limit. */
 export type TopicSettings = Retention &
-  CompactionSettings & { readonly isCompacted: boolean; readonly batchBytesMax: number }
+  CompactionSettings & {
+    readonly isCompacted: boolean
+    readonly batchBytesMax: number
+    readonly unpackedRecordBytesMax: number
+    /** How far a record's timestamp may be before and after the time of its arrival. */
+    readonly timestampBeforeMs: number
+    readonly timestampAfterMs: number
+  }
 
-type Rule = readonly [expected: string, isValid: (value: string) => boolean]
+/** Of a partition, so that a forgotten topic does not take the whole quota. */
+const RETENTION_BYTES_DEFAULT = 1_024 ** 3
 
-const POLICY = /^(compact|delete)(\s*,\s*(compact|delete))?$/
-
-const RULES: Readonly<Record<string, Rule>> = {
-  'cleanup.policy': ['delete, compact or both', (value) => POLICY.test(value)],
-  'retention.ms': integer(-1),
-  'retention.bytes': integer(-1),
-  'max.message.bytes': integer(1, BATCH_BYTES_MAX),
-  'segment.ms': integer(1),
-  'min.compaction.lag.ms': integer(0),
-  'max.compaction.lag.ms': integer(1),
-  'delete.retention.ms': integer(0),
-  'min.cleanable.dirty.ratio': ['a number from 0 to 1', (value) => +value >= 0 && +value <= 1],
-  'message.timestamp.type': ['CreateTime', (value) => value === 'CreateTime'],
-}
-
-/** They tune Kafka's files and replication. Applications set them, so they are kept and shown. */
-const WITHOUT_EFFECT = [
-  'compression.type',
-  'file.delete.delay.ms',
-  'flush.messages',
-  'flush.ms',
-  'index.interval.bytes',
-  'message.timestamp.after.max.ms',
-  'message.timestamp.before.max.ms',
-  'message.timestamp.difference.max.ms',
-  'min.insync.replicas',
-  'preallocate',
-  'segment.bytes',
-  'segment.index.bytes',
-  'segment.jitter.ms',
-  'unclean.leader.election.enable',
-]
-
-/** Longer than any number or word that Kafka takes. */
-const VALUE_LENGTH_MAX = 64
-
+/** Resetting a setting that does not exist succeeds: MirrorMaker resets all that its source has. */
 export function changeConfig(config: TopicConfig, changes: ConfigChanges): Outcome<TopicConfig> {
   const changed = new Map(Object.entries(config))
   for (const [name, value] of Object.entries(changes)) {
-    const rule = Object.hasOwn(RULES, name) ? RULES[name] : undefined
-    if (rule === undefined && !WITHOUT_EFFECT.includes(name)) {
-      const known = Object.keys(RULES).join(', ')
-      return refuse('invalid-config', `A topic has no setting '${name}'; there are ${known}.`)
-    }
-    const [expected, isValid] = rule ?? ['a short text', () => true]
-    if (value === null) changed.delete(name)
-    else if (value.length <= VALUE_LENGTH_MAX && isValid(value)) changed.set(name, value)
-    else return refuse('invalid-config', `${name} must be ${expected}.`)
+    const checked = value === null ? undefined : checkValue(name, value.trim())
+    if (checked === undefined) changed.delete(name)
+    else if (checked.ok) changed.set(name, checked.value)
+    else return checked
+  }
+  const lags = ['min.compaction.lag.ms', 'max.compaction.lag.ms']
+  const [minMs = 0, maxMs = Infinity] = lags.map((name) => changed.get(name))
+  if (lags.some((name) => name in changes) && Number(minMs) > Number(maxMs)) {
+    return refuse('invalid-config', `${lags[0]} must not be above ${lags[1]}.`)
   }
   return ok(Object.fromEntries(changed))
 }
 
+/** What `changeConfig` accepts of these changes, but does not do as Kafka would. */
+export function warningsAbout(changes: ConfigChanges): string[] {
+  const warnings: string[] = []
+  if (Number(changes['max.message.bytes']) > BATCH_BYTES_MAX) {
+    const limit = `max.message.bytes is set to ${BATCH_BYTES_MAX}, the most that Aether takes`
+    warnings.push(`${limit}, and not to ${changes['max.message.bytes']}.`)
+  }
+  const idle = Object.keys(WITHOUT_EFFECT).filter((name) => typeof changes[name] === 'string')
+  if (idle.length > 0) warnings.push(`Without effect in Aether: ${idle.join(', ')}.`)
+  return warnings
+}
+
 export function describeConfig(config: TopicConfig, blueprint: BlueprintSettings): ConfigEntry[] {
-  return Object.entries({ ...defaultsOf(blueprint), ...config }).map(([name, value]) => {
+  return Object.entries(withDefaults(config, blueprint)).map(([name, value]) => {
     return { name, value, isDefault: !Object.hasOwn(config, name) }
   })
 }
 
 export function settingsOf(config: TopicConfig, blueprint: BlueprintSettings): TopicSettings {
-  const all: TopicConfig = { ...defaultsOf(blueprint), ...config }
+  const all = withDefaults(config, blueprint)
   const policy = all['cleanup.policy'] ?? ''
-  const limit = (name: string) => {
+  const limit = (name: string, otherwise = Infinity) => {
     const value = Number(all[name])
-    return policy.includes('delete') && value >= 0 ? value : Number.POSITIVE_INFINITY
+    return value >= 0 ? value : otherwise
   }
-  const lagMaxMs = Number(all['max.compaction.lag.ms'] ?? Number.POSITIVE_INFINITY)
+  const retention = (name: string) => (policy.includes('delete') ? limit(name) : Infinity)
+  const differenceMs = limit('message.timestamp.difference.max.ms')
   return {
-    retentionMs: limit('retention.ms'),
-    retentionBytes: limit('retention.bytes'),
+    retentionMs: retention('retention.ms'),
+    retentionBytes: retention('retention.bytes'),
     batchBytesMax: Number(all['max.message.bytes']),
+    unpackedRecordBytesMax: limit('max.decompressed.message.bytes'),
+    timestampBeforeMs: limit('message.timestamp.before.max.ms', differenceMs),
+    timestampAfterMs: limit('message.timestamp.after.max.ms', differenceMs),
     isCompacted: policy.includes('compact'),
-    segmentMs: Math.min(Number(all['segment.ms']), lagMaxMs),
+    segmentMs: Number(all['segment.ms']),
     compactionLagMs: Number(all['min.compaction.lag.ms']),
+    compactionLagMaxMs: limit('max.compaction.lag.ms'),
     dirtyRatio: Number(all['min.cleanable.dirty.ratio']),
     tombstoneMs: Number(all['delete.retention.ms']),
   }
 }
 
-function defaultsOf({ retention, retentionBytes }: BlueprintSettings): TopicConfig {
+/** The value to store. */
+function checkValue(name: string, value: string): Outcome<string> {
+  const rule = RULES.get(name)
+  if (rule === undefined) {
+    const hint =
+      suggestion(name, [...RULES.keys()]) || `; there are ${Object.keys(HONOURED).join(', ')}.`
+    return refuse('invalid-config', `A topic has no setting '${name}'${hint}`)
+  }
+  if (!rule.isValid(value)) return refuse('invalid-config', `${name} must be ${rule.expected}.`)
+  // Spring only logs a refusal, and the first message then creates the topic with the defaults.
+  const isTooLarge = name === 'max.message.bytes' && Number(value) > BATCH_BYTES_MAX
+  return ok(isTooLarge ? `${BATCH_BYTES_MAX}` : value)
+}
+
+/** As in Kafka, only a size that somebody has set limits a topic that is kept for ever. */
+function withDefaults(config: TopicConfig, blueprint: BlueprintSettings): TopicConfig {
+  const isKeptForEver = Number(config['retention.ms'] ?? blueprint.retention) < 0
+  const { retentionBytes = isKeptForEver ? -1 : RETENTION_BYTES_DEFAULT } = blueprint
   return {
     'cleanup.policy': 'delete',
-    'retention.ms': `${retention}`,
+    'retention.ms': `${blueprint.retention}`,
     'retention.bytes': `${retentionBytes}`,
     'max.message.bytes': `${BATCH_BYTES_DEFAULT}`,
     'segment.ms': '3600000',
@@ -117,11 +119,6 @@ function defaultsOf({ retention, retentionBytes }: BlueprintSettings): TopicConf
     'delete.retention.ms': '86400000',
     'min.cleanable.dirty.ratio': '0.5',
     'message.timestamp.type': 'CreateTime',
+    ...config,
   }
-}
-
-function integer(min: number, max = Number.POSITIVE_INFINITY): Rule {
-  const range = Number.isFinite(max) ? `from ${min} to ${max}` : `from ${min} on`
-  const isValid = (value: string) => /^-?\d+$/.test(value) && +value >= min && +value <= max
-  return [`a whole number ${range}`, isValid]
 }

@@ -7,16 +7,15 @@ import { BlockCache } from '../../src/messaging/log/block-cache.ts'
 import { TailBudget } from '../../src/messaging/log/tail-budget.ts'
 import { decodeRecords, encodeBatch, splitBatches } from '../../src/messaging/records/index.ts'
 import { sharesOf } from '../../src/messaging/shares.ts'
+import { Warnings } from '../../src/messaging/warnings.ts'
 import { ContextNode } from '../context/fixture.ts'
 import { VirtualClock } from '../twin/clock.ts'
 
 export const DEFAULTS = {
   quota: 2 ** 30,
   retention: 7 * 86_400_000,
-  retentionBytes: 2 ** 30,
   partitions: 1,
 }
-const SILENT = { info() {}, warn() {}, error() {} }
 const STAYS = { isGone: false, onGone: () => () => {} }
 
 export class World {
@@ -26,6 +25,8 @@ export class World {
   ownClockAheadMs = 0
   /** Stands between the service and the map: `write` makes the write. */
   intercept = (write) => write()
+  /** The warnings and errors of all processes. */
+  readonly logged: string[] = []
   readonly keys = new Set<string>()
   node: ContextNode
   space
@@ -40,6 +41,8 @@ export class World {
   /** A new process that takes itself for the owner of these blueprints. */
   process(blueprints = { shop: {} }): Brokers {
     const { blobs } = this.node.inside
+    const note = (fields, message) => this.logged.push(`${message} ${JSON.stringify(fields)}`)
+    const logger = { info() {}, warn: note, error: note }
     const brokers = new Brokers({
       space: {
         get: (...args) => this.space.get(...args),
@@ -56,7 +59,8 @@ export class World {
       clock: { nowMs: () => this.nowMs + this.ownClockAheadMs },
       deletionClock: { reachedMs: () => this.nowMs, stampMs: () => this.nowMs },
       timers: this.timers,
-      logger: SILENT,
+      logger,
+      warnings: new Warnings(logger, this.timers),
       newRequestId: () => crypto.randomUUID(),
       newId: () => randomBytes(16).toString('hex'),
     })

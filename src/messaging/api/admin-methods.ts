@@ -74,7 +74,7 @@ export function adminMethods(service: Administration): AdminMethod[] {
   }
   return [
     defineAdminMethod(listDestinations, async () => {
-      const { destinations, unavailable } = await list(service, service.blueprints())
+      const { destinations, unavailable, warnings } = await list(service, service.blueprints())
       const sum = (field: 'sizeBytes' | 'lag' | 'deadLetters') =>
         destinations.reduce((all, destination) => all + destination[field], 0)
       const total = {
@@ -82,7 +82,7 @@ export function adminMethods(service: Administration): AdminMethod[] {
         lag: sum('lag'),
         deadLetters: sum('deadLetters'),
       }
-      return ok({ destinations, unavailable, total })
+      return ok({ destinations, unavailable, warnings, total })
     }),
 
     defineAdminMethod(getDestination, (named) => askNamed<never>(named, 'stats')),
@@ -124,12 +124,12 @@ export function adminMethods(service: Administration): AdminMethod[] {
 }
 
 async function list(service: Administration, blueprints: readonly string[]) {
-  const answers = await Promise.all(
-    blueprints.map((it) => service.call<{ destinations: Summary[] }>(it, LIST_PATH, {})),
-  )
+  type Listed = { destinations: Summary[]; warning?: string }
+  const answers = await Promise.all(blueprints.map((it) => service.call<Listed>(it, LIST_PATH, {})))
   return {
     destinations: answers.flatMap((answer) => (answer.ok ? answer.value.destinations : [])),
     unavailable: blueprints.filter((_, at) => !answers[at]?.ok),
+    warnings: answers.flatMap((answer) => (answer.ok ? (answer.value.warning ?? []) : [])),
   }
 }
 

@@ -27,6 +27,10 @@ export const send = operation(
     const positions: { partition: number; offset: number }[] = []
     const appends = shares.value.map(async ({ partition, records, indexes }) => {
       const appended = await logs.value[partition]?.append(encodeBatch(records))
+      if (!confirm && appended?.ok === false) {
+        const fields = { [target.kind]: target.name, kind: appended.error.kind }
+        target.broker.warn(fields, 'messages that were sent with confirm: false were refused')
+      }
       for (const [at, index] of indexes.entries()) {
         if (appended?.ok) positions[index] = { partition, offset: appended.value + at }
       }

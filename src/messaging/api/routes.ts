@@ -48,7 +48,7 @@ export async function runOperation(
 ): Promise<Answer> {
   if (path === LIST_PATH) {
     const summaries = detailsOf(broker).map(({ offsets, consumers, config, ...summary }) => summary)
-    return ok({ destinations: summaries })
+    return ok({ destinations: summaries, warning: broker.namespace.quotaWarning })
   }
   const [, kind, name = '', below, consumer = '', verb = ''] = PATH.exec(path) ?? []
   const operations = OPERATIONS[below === undefined ? `${kind}s` : `${kind}s/${below}`]

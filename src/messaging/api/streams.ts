@@ -6,20 +6,34 @@ import { longPoll } from '../consumers/long-poll.ts'
 import { RecordReader } from '../consumers/record-reader.ts'
 import { offsetOf } from '../consumers/stream-group.ts'
 import { refuse } from '../refusal.ts'
+import { changeConfig, type TopicConfig, warningsAbout } from '../topic-config.ts'
 import { done } from './consuming.ts'
 import { messageOf } from './message.ts'
 import { between, MESSAGES_MAX, missing, operation, Position, WAIT_MS_MAX } from './operation.ts'
 
 const Index = z.int().check(z.gte(0))
 
-/** A stream that exists stays as it is. */
+const SettingValue = z.pipe(
+  z.union([z.string(), z.number(), z.boolean()], { error: 'must be text or a number' }),
+  z.transform(String),
+)
+
+/** A stream that exists stays as it is, with a warning if that differs from the request. */
 export const create = operation(
-  { partitions: z.optional(z.int()), config: z.optional(z.record(z.string(), z.string())) },
-  async (target, options) => {
-    const created = await target.broker.createTopic(target.name, options)
+  { partitions: z.optional(z.int()), config: z.optional(z.record(z.string(), SettingValue)) },
+  async (target, { partitions, config = {} }) => {
+    const { broker, name } = target
+    const created = await broker.createTopic(name, { partitions, config })
     if (!created.ok && created.error.kind !== 'topic-exists') return created
-    const topic = target.broker.topic(target.name)
-    return topic === undefined ? missing(target) : ok(descriptionOf(topic))
+    const topic = broker.topic(name)
+    if (topic === undefined) return missing(target)
+    const warnings = warningsAbout(config)
+    const differences = created.ok ? '' : differencesOf(topic, partitions, config).join(', ')
+    if (differences !== '') {
+      broker.warn({ stream: name, keeps: differences }, 'create does not change a stream')
+      warnings.push(`'${name}' exists already, and keeps ${differences}.`)
+    }
+    return ok({ ...descriptionOf(topic), warnings: warnings.length > 0 ? warnings : undefined })
   },
 )
 
@@ -73,11 +87,22 @@ export const seek = operation(
 /** Forgets the group's offsets in this stream. */
 export const deleteGroup = operation({}, async (target) => {
   const { broker, name, consumer } = target
-  const id = broker.topic(name)?.id
-  if (id === undefined) return missing(target)
-  const { offsets } = broker.namespace
-  return done(await offsets.delete(({ group, topicId }) => group === consumer && topicId === id))
+  const topic = broker.topic(name)
+  if (topic === undefined) return missing(target)
+  return done(await broker.streamGroup(topic, consumer).delete())
 })
+
+/** What the stream has in the place of what was asked for. */
+function differencesOf(topic: Topic, partitions: number | undefined, asked: TopicConfig) {
+  const checked = changeConfig({}, asked)
+  const config = checked.ok ? checked.value : asked
+  const present = new Map(topic.config().map(({ name, value }) => [name, value]))
+  const differences = Object.keys(config)
+    .filter((name) => present.get(name) !== config[name])
+    .map((name) => `${name}=${present.get(name) ?? 'its default'}`)
+  const { length } = topic.partitions
+  return (partitions ?? length) === length ? differences : [`partitions=${length}`, ...differences]
+}
 
 function descriptionOf({ partitions }: Topic) {
   return {

@@ -749,6 +749,79 @@ export const DEFINITIONS = {
       },
     },
   },
+  AlterConfigs: {
+    key: 33,
+    min: 0,
+    max: 2,
+    flexibleFrom: 2,
+    request: {
+      resources: {
+        array: true,
+        fields: {
+          resourceType: { type: 'int8' },
+          resourceName: { type: 'string' },
+          configs: {
+            array: true,
+            fields: { name: { type: 'string' }, value: { type: 'string', nullableFrom: 0 } },
+          },
+        },
+      },
+      validateOnly: { type: 'bool' },
+    },
+    response: {
+      throttleTimeMs: { type: 'int32' },
+      responses: {
+        array: true,
+        fields: {
+          errorCode: { type: 'int16' },
+          errorMessage: { type: 'string', nullableFrom: 0 },
+          resourceType: { type: 'int8' },
+          resourceName: { type: 'string' },
+        },
+      },
+    },
+  },
+  DescribeLogDirs: {
+    key: 35,
+    min: 1,
+    max: 4,
+    flexibleFrom: 2,
+    request: {
+      topics: {
+        array: true,
+        nullableFrom: 0,
+        fields: { topic: { type: 'string' }, partitions: { type: 'int32', array: true } },
+      },
+    },
+    response: {
+      throttleTimeMs: { type: 'int32' },
+      errorCode: { type: 'int16', from: 3 },
+      results: {
+        array: true,
+        fields: {
+          errorCode: { type: 'int16' },
+          logDir: { type: 'string' },
+          topics: {
+            array: true,
+            fields: {
+              name: { type: 'string' },
+              partitions: {
+                array: true,
+                fields: {
+                  partitionIndex: { type: 'int32' },
+                  partitionSize: { type: 'int64' },
+                  offsetLag: { type: 'int64' },
+                  isFutureKey: { type: 'bool' },
+                },
+              },
+            },
+          },
+          totalBytes: { type: 'int64', from: 4, default: -1 },
+          usableBytes: { type: 'int64', from: 4, default: -1 },
+        },
+      },
+    },
+  },
   SaslAuthenticate: {
     key: 36,
     min: 0,
@@ -845,16 +918,50 @@ export const DEFINITIONS = {
       },
     },
   },
+  OffsetDelete: {
+    key: 47,
+    min: 0,
+    max: 0,
+    request: {
+      groupId: { type: 'string' },
+      topics: {
+        array: true,
+        fields: {
+          name: { type: 'string' },
+          partitions: { array: true, fields: { partitionIndex: { type: 'int32' } } },
+        },
+      },
+    },
+    response: {
+      errorCode: { type: 'int16' },
+      throttleTimeMs: { type: 'int32' },
+      topics: {
+        array: true,
+        fields: {
+          name: { type: 'string' },
+          partitions: {
+            array: true,
+            fields: { partitionIndex: { type: 'int32' }, errorCode: { type: 'int16' } },
+          },
+        },
+      },
+    },
+  },
   DescribeCluster: {
     key: 60,
     min: 0,
-    max: 0,
+    max: 2,
     flexibleFrom: 0,
-    request: { includeClusterAuthorizedOperations: { type: 'bool' } },
+    request: {
+      includeClusterAuthorizedOperations: { type: 'bool' },
+      endpointType: { type: 'int8', from: 1, default: 1 },
+      includeFencedBrokers: { type: 'bool', from: 2 },
+    },
     response: {
       throttleTimeMs: { type: 'int32' },
       errorCode: { type: 'int16' },
       errorMessage: { type: 'string', nullableFrom: 0, default: null },
+      endpointType: { type: 'int8', from: 1, default: 1 },
       clusterId: { type: 'string' },
       controllerId: { type: 'int32', default: -1 },
       brokers: {
@@ -864,9 +971,42 @@ export const DEFINITIONS = {
           host: { type: 'string' },
           port: { type: 'int32' },
           rack: { type: 'string', nullableFrom: 0, default: null },
+          isFenced: { type: 'bool', from: 2 },
         },
       },
       clusterAuthorizedOperations: { type: 'int32', default: -2147483648 },
+    },
+  },
+  ConsumerGroupHeartbeat: {
+    key: 68,
+    min: 0,
+    max: 1,
+    flexibleFrom: 0,
+    request: {
+      groupId: { type: 'string' },
+      memberId: { type: 'string' },
+      memberEpoch: { type: 'int32' },
+      instanceId: { type: 'string', nullableFrom: 0, default: null },
+      rackId: { type: 'string', nullableFrom: 0, default: null },
+      rebalanceTimeoutMs: { type: 'int32', default: -1 },
+      subscribedTopicNames: { type: 'string', array: true, nullableFrom: 0, default: null },
+      subscribedTopicRegex: { type: 'string', from: 1, nullableFrom: 1, default: null },
+      serverAssignor: { type: 'string', nullableFrom: 0, default: null },
+      topicPartitions: {
+        array: true,
+        nullableFrom: 0,
+        default: null,
+        fields: { topicId: { type: 'uuid' }, partitions: { type: 'int32', array: true } },
+      },
+    },
+    response: {
+      throttleTimeMs: { type: 'int32' },
+      errorCode: { type: 'int16' },
+      errorMessage: { type: 'string', nullableFrom: 0, default: null },
+      memberId: { type: 'string', nullableFrom: 0, default: null },
+      memberEpoch: { type: 'int32' },
+      heartbeatIntervalMs: { type: 'int32' },
+      assignment: { type: 'int8', default: -1 },
     },
   },
 } as const

@@ -1,4 +1,4 @@
-import type { Refusal, RefusalKind } from '../broker.ts'
+import type { Outcome, Refusal, RefusalKind } from '../broker.ts'
 
 /** Kafka's error codes, as far as they are used. */
 export const ERROR = {
@@ -21,19 +21,21 @@ export const ERROR = {
   unknownMemberId: 25,
   invalidSessionTimeout: 26,
   rebalanceInProgress: 27,
-  invalidCommitOffsetSize: 28,
   topicAuthorizationFailed: 29,
+  invalidTimestamp: 32,
   unsupportedSaslMechanism: 33,
   illegalSaslState: 34,
   unsupportedVersion: 35,
   topicAlreadyExists: 36,
   invalidPartitions: 37,
   invalidReplicationFactor: 38,
+  invalidReplicaAssignment: 39,
   invalidConfig: 40,
   invalidRequest: 42,
   policyViolation: 44,
   outOfOrderSequenceNumber: 45,
   invalidProducerEpoch: 47,
+  transactionalIdAuthorizationFailed: 53,
   kafkaStorageError: 56,
   saslAuthenticationFailed: 58,
   nonEmptyGroup: 68,
@@ -42,8 +44,11 @@ export const ERROR = {
   memberIdRequired: 79,
   groupMaxSizeReached: 81,
   fencedInstanceId: 82,
+  groupSubscribedToTopic: 86,
   invalidRecord: 87,
   unknownTopicId: 100,
+  mismatchedEndpointType: 114,
+  unsupportedEndpointType: 115,
 } as const
 
 /** Clients try the first three again. Only a time-out leaves open whether something was written. */
@@ -77,6 +82,11 @@ export const SUCCESS = { errorCode: ERROR.none, errorMessage: null }
 export function failureOf(refusal: Refusal, transientCode?: number): Failure {
   const errorCode = (isTransient(refusal) ? transientCode : undefined) ?? CODES[refusal.kind]
   return { errorCode, errorMessage: refusal.detail }
+}
+
+/** For the requests that administer topics. */
+export function statusOf(outcome: Outcome<unknown>) {
+  return outcome.ok ? SUCCESS : failureOf(outcome.error, ERROR.requestTimedOut)
 }
 
 function isTransient({ kind }: Refusal): boolean {

@@ -1,6 +1,7 @@
 /** The requests about the ends of a log. */
 import { err, ok } from '../../base/result.ts'
 import type { Broker, Outcome, Partition, TimedOffset } from '../broker.ts'
+import { outOfRange } from '../log/log-reader.ts'
 import { Absence } from './absence.ts'
 import { answerInTurn } from './answers.ts'
 import { ERROR, failureOf } from './errors.ts'
@@ -25,6 +26,8 @@ export async function listOffsets(
   const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
     name,
     partitions: await answerInTurn(partitions, async ({ partitionIndex, timestamp }) => {
+      // The other special values, such as the largest timestamp, belong to later versions.
+      if (timestamp < EARLIEST) return { partitionIndex, errorCode: ERROR.unsupportedVersion }
       const found = await find(name, partitionIndex, timestamp)
       if (!found.ok) return { partitionIndex, ...failureOf(found.error, ERROR.notLeaderOrFollower) }
       const { offset = -1, timestampMs = -1 } = found.value ?? {}
@@ -44,11 +47,16 @@ export async function deleteRecords(
     if (partition === undefined) return err(await absence.ofPartition(name, index))
     const owned = broker.checkOwnership(name)
     if (!owned.ok) return owned
+    if (offset < LATEST) return outOfRange(offset, partition)
     return partition.deleteBefore(offset === LATEST ? partition.endOffset : offset)
   }
   const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
     name,
     partitions: await answerInTurn(partitions, async ({ partitionIndex, offset }) => {
+      if (isOnlyCompacted(broker, name)) {
+        broker.warn({ topic: name }, 'DeleteRecords is refused, since cleanup.policy is compact')
+        return { partitionIndex, lowWatermark: -1, errorCode: ERROR.policyViolation }
+      }
       const deleted = await deleteBefore(name, partitionIndex, offset)
       if (deleted.ok) return { partitionIndex, lowWatermark: deleted.value }
       const failure = failureOf(deleted.error, ERROR.notLeaderOrFollower)
@@ -56,6 +64,12 @@ export async function deleteRecords(
     }),
   }))
   return { topics }
+}
+
+function isOnlyCompacted(broker: Broker, topic: string): boolean {
+  const config = broker.topic(topic)?.config()
+  const policy = config?.find(({ name }) => name === 'cleanup.policy')?.value ?? ''
+  return policy.includes('compact') && !policy.includes('delete')
 }
 
 async function offsetAt(

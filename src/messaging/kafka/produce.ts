@@ -1,5 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Broker, Topic } from '../broker.ts'
+import type { Broker } from '../broker.ts'
 import { type BatchRefusal, validateBatch } from '../records/index.ts'
 import { Absence } from './absence.ts'
 import { answerEach } from './answers.ts'
@@ -59,7 +59,7 @@ async function store(
     return err(failureOf(await absence.ofPartition(name, index)))
   }
   const batch = records ?? new Uint8Array()
-  const checked = validateBatch(batch, { ...rulesOf(topic), budget })
+  const checked = validateBatch(batch, { ...topic.batchRules(), budget })
   if (!checked.ok) return err(batchFailureOf(checked.error))
   const appended = await partition.append(batch)
   if (!appended.ok) return err(failureOf(appended.error))
@@ -74,15 +74,6 @@ function refuseRequest({ acks, transactionalId }: Request<'Produce'>) {
 
 const TRANSACTION_FAILURE = { errorCode: ERROR.unsupportedVersion, errorMessage: NO_TRANSACTIONS }
 
-function rulesOf(topic: Topic): { requireKeys: boolean; bytesMax: number | undefined } {
-  const config = topic.config()
-  const configured = (name: string) => config.find((entry) => entry.name === name)?.value
-  return {
-    requireKeys: configured('cleanup.policy')?.includes('compact') ?? false,
-    bytesMax: Number(configured('max.message.bytes')) || undefined,
-  }
-}
-
 function batchFailureOf({ kind, message: errorMessage }: BatchRefusal): Failure {
   switch (kind) {
     case 'transactional':
@@ -91,6 +82,8 @@ function batchFailureOf({ kind, message: errorMessage }: BatchRefusal): Failure 
       return { errorCode: ERROR.corruptMessage, errorMessage }
     case 'invalid':
       return { errorCode: ERROR.invalidRecord, errorMessage }
+    case 'timestamp':
+      return { errorCode: ERROR.invalidTimestamp, errorMessage }
     case 'too-large':
       return { errorCode: ERROR.messageTooLarge, errorMessage }
   }

@@ -1,20 +1,17 @@
 import type { Broker } from '../broker.ts'
+import { alterConfigs, describeConfigs, incrementalAlterConfigs } from './configs.ts'
 import type { Endpoint } from './endpoint.ts'
 import { ERROR } from './errors.ts'
 import { fetchRecords } from './fetch.driver.ts'
 import { answerApiVersions, encodeResponse, type RequestFrame } from './frame.ts'
 import type { GroupRequests } from './group/requests.driver.ts'
+import { describeLogDirs } from './log-dirs.ts'
 import { deleteRecords, listOffsets } from './log-offsets.ts'
 import type { Response } from './messages.ts'
 import { describeCluster, findCoordinator, metadata } from './metadata.ts'
 import { initProducerId, produce } from './produce.ts'
-import {
-  createPartitions,
-  createTopics,
-  deleteTopics,
-  describeConfigs,
-  incrementalAlterConfigs,
-} from './topic-admin.ts'
+import { createPartitions, createTopics, deleteTopics } from './topic-admin.ts'
+import { NO_NEW_GROUP_PROTOCOL, refuseFeature } from './unsupported.ts'
 
 /** What the node that a client has reached knows of it. */
 export type Origin = { readonly endpoint: Endpoint; readonly clientHost: string }
@@ -61,9 +58,9 @@ export class Session {
       case 'Metadata':
         return encodeResponse(request, await metadata(broker, endpoint, request.body, version))
       case 'DescribeCluster':
-        return encodeResponse(request, describeCluster(broker, endpoint))
+        return encodeResponse(request, describeCluster(broker, endpoint, request.body))
       case 'FindCoordinator':
-        return encodeResponse(request, findCoordinator(endpoint, request.body))
+        return encodeResponse(request, findCoordinator(broker, endpoint, request.body, request))
       case 'SaslHandshake':
       case 'SaslAuthenticate':
         return encodeResponse(request, { errorCode: ERROR.illegalSaslState })
@@ -88,6 +85,10 @@ export class Session {
         return encodeResponse(request, await groups.list(request.body))
       case 'DeleteGroups':
         return encodeResponse(request, await groups.delete(request.body))
+      case 'OffsetDelete':
+        return encodeResponse(request, await groups.deleteOffsets(request.body))
+      case 'ConsumerGroupHeartbeat':
+        return encodeResponse(request, refuseFeature(broker, clientId, NO_NEW_GROUP_PROTOCOL))
 
       case 'CreateTopics':
         return encodeResponse(request, await createTopics(broker, request.body))
@@ -97,6 +98,10 @@ export class Session {
         return encodeResponse(request, await createPartitions(broker, request.body))
       case 'DescribeConfigs':
         return encodeResponse(request, await describeConfigs(broker, request.body))
+      case 'DescribeLogDirs':
+        return encodeResponse(request, await describeLogDirs(broker, request.body))
+      case 'AlterConfigs':
+        return encodeResponse(request, await alterConfigs(broker, request.body))
       case 'IncrementalAlterConfigs':
         return encodeResponse(request, await incrementalAlterConfigs(broker, request.body))
     }

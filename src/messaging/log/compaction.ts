@@ -18,6 +18,8 @@ export type CompactionSettings = {
   readonly segmentMs: number
   /** Younger records are left as they are. */
   readonly compactionLagMs: number
+  /** Older records are compacted, however few they are. */
+  readonly compactionLagMaxMs: number
   /** How much of the log has to be new for a pass. */
   readonly dirtyRatio: number
   /** How long consumers have to see a tombstone. */
@@ -31,16 +33,20 @@ export async function compact(
   settings: CompactionSettings,
 ): Promise<Outcome<void>> {
   const nowMs = stores.deletionClock.reachedMs()
-  if (nowMs - (log.state.tail[0]?.storedMs ?? nowMs) >= settings.segmentMs) await log.seal()
+  const sealMs = Math.min(settings.segmentMs, settings.compactionLagMaxMs)
+  if (nowMs - (log.state.tail[0]?.storedMs ?? nowMs) >= sealMs) await log.seal()
   const all = log.state.segments
   const young = all.findIndex(
     ({ storedMs }) => Math.max(0, nowMs - storedMs) < settings.compactionLagMs,
   )
   const segments = young < 0 ? all : all.slice(0, young)
   const pass = new Pass(stores, log, nowMs - settings.tombstoneMs)
-  const dirtyBytes = sizeOf(segments.filter(isDirty))
+  const dirty = segments.filter(isDirty)
+  const dirtyBytes = sizeOf(dirty)
+  const dirtySinceMs = dirty[0]?.firstStoredMs ?? dirty[0]?.storedMs ?? nowMs
   const isDue =
     (dirtyBytes > 0 && dirtyBytes >= settings.dirtyRatio * sizeOf(segments)) ||
+    nowMs - dirtySinceMs >= settings.compactionLagMaxMs ||
     segments.some((segment) => pass.dropsTombstones(segment))
   return isDue ? pass.run(segments) : ok(undefined)
 }

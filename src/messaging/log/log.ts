@@ -250,7 +250,8 @@ export class Log implements Partition {
     if (last === undefined || this.#isClosed) return ok(undefined)
     const { endOffset, storedMs } = last
     const pieces = this.state.tail.map(({ batches }) => batches)
-    const stored = await storeSegment(this.#stores.blobs, pieces, { endOffset, storedMs })
+    const facts = { endOffset, storedMs, firstStoredMs: this.state.tail[0]?.storedMs }
+    const stored = await storeSegment(this.#stores.blobs, pieces, facts)
     if (!stored.ok) {
       this.#stores.logger.warn({ log: this.#name, ...stored.error }, 'a tail was not sealed')
       return stored

@@ -21,6 +21,8 @@ export type Segment = {
   readonly endOffset: number
   /** When its last batch was appended. */
   readonly storedMs: number
+  /** When its first was. Absent after a compaction, and in segments of 0.3.0. */
+  readonly firstStoredMs?: number | undefined
   readonly blocks: readonly Block[]
   readonly compacted?: Compacted | undefined
 }
@@ -41,7 +43,7 @@ export type Compacted = {
   readonly hasTombstones: boolean
 }
 
-export type SegmentFacts = Pick<Segment, 'endOffset' | 'storedMs' | 'compacted'>
+export type SegmentFacts = Pick<Segment, 'endOffset' | 'storedMs' | 'firstStoredMs' | 'compacted'>
 
 /** Puts the batches into a blob. The caller records the segment, or releases it. */
 export async function storeSegment(

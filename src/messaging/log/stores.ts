@@ -1,6 +1,7 @@
 import type { BlobStore, DeletionClock, Log, MapSpace, RequestId } from 'aether/slice'
 import type { Clock, MonotonicClock } from '../../base/clock.ts'
 import type { ReadAhead } from '../consumers/read-ahead.ts'
+import type { Warnings } from '../warnings.ts'
 import type { BlockCache } from './block-cache.ts'
 import type { TailBudget } from './tail-budget.ts'
 
@@ -16,6 +17,7 @@ export type Stores = {
   readonly deletionClock: DeletionClock
   readonly timers: MonotonicClock
   readonly logger: Log
+  readonly warnings: Warnings
   newRequestId(): RequestId
   /** 32 random hex digits. */
   newId(): string

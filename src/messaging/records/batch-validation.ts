@@ -17,15 +17,27 @@ import { MalformedError, WireReader } from './wire-reader.ts'
 
 export type BatchRefusal = {
   /** `corrupt` may be damage on the way, and is worth another attempt; the others are not. */
-  readonly kind: 'corrupt' | 'invalid' | 'too-large' | 'transactional'
+  readonly kind: 'corrupt' | 'invalid' | 'too-large' | 'timestamp' | 'transactional'
   readonly message: string
 }
 
-type BatchRules = {
+export type BatchRules = {
   readonly requireKeys?: boolean
   readonly bytesMax?: number | undefined
+  /** Of each record of a compressed batch. */
+  readonly unpackedRecordBytesMax?: number
+  /** The range of the records' timestamps. */
+  readonly earliestMs?: number
+  readonly latestMs?: number
   /** Shared by the batches of one request; is reduced by what this one unpacks to. */
   readonly budget?: { unpackedBytes: number }
+}
+
+const NO_TIMESTAMP = -1
+
+const TIMESTAMP_OUT_OF_RANGE: BatchRefusal = {
+  kind: 'timestamp',
+  message: "a timestamp is beyond the topic's message.timestamp.before.max.ms or after.max.ms",
 }
 
 /**
@@ -38,6 +50,9 @@ export function validateBatch(
   {
     requireKeys = false,
     bytesMax = Infinity,
+    unpackedRecordBytesMax = Infinity,
+    earliestMs = -Infinity,
+    latestMs = Infinity,
     budget = { unpackedBytes: Infinity },
   }: BatchRules = {},
 ): Result<BatchHeader, BatchRefusal> {
@@ -47,13 +62,14 @@ export function validateBatch(
     return err({ kind: 'too-large', message: 'the request has too many bytes uncompressed' })
   }
   const { compression, recordCount } = batchHeader(bytes)
-  let latestDeltaMs: number
+  const recordBytesMax = compression === 'none' ? Infinity : unpackedRecordBytesMax
+  let deltas: Deltas
   try {
     // A batch that cannot be unpacked may have cost as much as the largest.
     budget.unpackedBytes -= UNPACKED_BYTES_MAX
     const records = decompress(compression, bytes.subarray(BATCH_HEADER_BYTES))
     budget.unpackedBytes += UNPACKED_BYTES_MAX - records.length
-    latestDeltaMs = checkRecords(new WireReader(records), recordCount, requireKeys)
+    deltas = checkRecords(new WireReader(records), recordCount, { requireKeys, recordBytesMax })
   } catch (error) {
     if (error instanceof MalformedError) return err({ kind: 'invalid', message: error.message })
     if (!(error instanceof OutputLimitError)) throw error
@@ -61,8 +77,11 @@ export function validateBatch(
     return err({ kind: 'too-large', message })
   }
   const view = headerView(bytes)
-  const maxTimestampMs = getInt64(view, FIELD_AT.baseTimestamp) + latestDeltaMs
+  const baseMs = getInt64(view, FIELD_AT.baseTimestamp)
+  const maxTimestampMs = baseMs + deltas.latestMs
   if (!Number.isSafeInteger(maxTimestampMs)) return err(invalid('a timestamp is out of range'))
+  const isOutOfRange = baseMs + deltas.earliestMs < earliestMs || maxTimestampMs > latestMs
+  if (isOutOfRange && maxTimestampMs !== NO_TIMESTAMP) return err(TIMESTAMP_OUT_OF_RANGE)
   view.setInt32(FIELD_AT.leaderEpoch, -1)
   if (getInt64(view, FIELD_AT.maxTimestamp) !== maxTimestampMs) {
     setInt64(view, FIELD_AT.maxTimestamp, maxTimestampMs)
@@ -101,13 +120,26 @@ function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undef
   return undefined
 }
 
-/** Walks through the records without building them. Gives their largest timestamp delta. */
-function checkRecords(reader: WireReader, recordCount: number, requireKeys: boolean): number {
-  let latestDeltaMs = Number.NEGATIVE_INFINITY
+/** The smallest and the largest timestamp delta of a batch. */
+type Deltas = { earliestMs: number; latestMs: number }
+
+/** Walks through the records without building them. */
+function checkRecords(
+  reader: WireReader,
+  recordCount: number,
+  { requireKeys, recordBytesMax }: { requireKeys: boolean; recordBytesMax: number },
+): Deltas {
+  const deltas = { earliestMs: Infinity, latestMs: -Infinity }
   for (let index = 0; index < recordCount; index++) {
-    const end = reader.varint() + reader.position
+    const sizeBytes = reader.varint()
+    if (sizeBytes > recordBytesMax) {
+      throw new MalformedError(`record ${index} is larger than max.decompressed.message.bytes`)
+    }
+    const end = sizeBytes + reader.position
     reader.int8()
-    latestDeltaMs = Math.max(latestDeltaMs, reader.varint())
+    const deltaMs = reader.varint()
+    deltas.earliestMs = Math.min(deltas.earliestMs, deltaMs)
+    deltas.latestMs = Math.max(deltas.latestMs, deltaMs)
     if (reader.varint() !== index) throw new MalformedError(`record ${index} has a wrong offset`)
     const hasKey = skipNullable(reader)
     if (requireKeys && !hasKey) throw new MalformedError('a compacted topic needs a key in records')
@@ -122,7 +154,7 @@ function checkRecords(reader: WireReader, recordCount: number, requireKeys: bool
     }
   }
   if (reader.remaining > 0) throw new MalformedError('bytes follow the last record')
-  return latestDeltaMs
+  return deltas
 }
 
 /** Gives whether the field is there. */

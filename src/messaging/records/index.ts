@@ -4,7 +4,7 @@ export {
   setBaseOffset,
   splitBatches,
 } from './batch-header.ts'
-export { type BatchRefusal, validateBatch } from './batch-validation.ts'
+export { type BatchRefusal, type BatchRules, validateBatch } from './batch-validation.ts'
 export { partitionOfKey } from './partitioner.ts'
 export { ProducerTable } from './producer-table.ts'
 export {

@@ -97,7 +97,7 @@ test('refuses more elements than any client sends, before it builds them', () =>
 
 test.each([
   [26, 'transactions'],
-  [68, 'group.protocol=classic'],
+  [69, 'group.protocol=classic'],
   [76, 'share groups'],
   [30, 'request 30'],
 ])('names what the request %i belongs to', (key, name) => {

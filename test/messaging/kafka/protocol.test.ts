@@ -94,7 +94,7 @@ describe('before the login', () => {
   test('a newer ApiVersions gets the served range, and the connection stays', async () => {
     const client = stranger()
     const { errorCode, apiKeys } = await client.ask('ApiVersions', {}, 5)
-    expect([errorCode, apiKeys.length]).toEqual([ERROR.unsupportedVersion, 25])
+    expect([errorCode, apiKeys.length]).toEqual([ERROR.unsupportedVersion, 29])
     expect(apiKeys).toContainEqual({ apiKey: 0, minVersion: 0, maxVersion: 9 })
     expect(await client.ask('ApiVersions')).toMatchObject({ errorCode: 0 })
   })
@@ -155,10 +155,20 @@ test('a consumer that is behind does not wait for more bytes than fit', async ()
   await expect.poll(() => answer).toMatchObject({ responses: [{ partitions: [{ errorCode: 0 }] }] })
 })
 
-test('transactions are refused by name', async () => {
-  const request = { keyType: 1, coordinatorKeys: ['payments'] }
-  const { coordinators } = await (await loggedIn()).ask('FindCoordinator', request)
+test('transactions and the new group protocol are refused by name, also in the log', async () => {
+  const client = await loggedIn()
+  const request = { keyType: 1, key: 'payments', coordinatorKeys: ['payments'] }
+  const { coordinators } = await client.ask('FindCoordinator', request)
   expect(coordinators[0].errorMessage).toContain("does not support Kafka's transactions")
+  const { errorCode } = await client.ask('FindCoordinator', request, 2)
+  expect(errorCode).toBe(ERROR.transactionalIdAuthorizationFailed)
+  expect(await client.ask('ConsumerGroupHeartbeat')).toMatchObject({
+    errorCode: ERROR.unsupportedVersion,
+    errorMessage: expect.stringContaining('group.protocol=classic'),
+  })
+  await expect
+    .poll(() => aether.run('logs', 'messaging'))
+    .toMatch(/Kafka's transactions.*group.protocol=classic/s)
 })
 
 test('a request that is too large or malformed closes its connection and no other', async () => {

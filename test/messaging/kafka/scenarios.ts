@@ -82,10 +82,7 @@ export const SCENARIOS = {
     for (const atMs of [0, 5, 100, 101]) await run.listOffset(BASE_TIME_MS + atMs)
     await run.listOffset(-1)
     await run.listOffset(-1, 7)
-    for (const offset of [9, 2]) {
-      const topics = [{ name: run.name, partitions: [{ partitionIndex: 0, offset }] }]
-      await run.note('DeleteRecords', { topics, timeoutMs: 30_000 })
-    }
+    for (const offset of [9, 2]) await run.deleteRecords(offset)
     await run.listOffset(-2)
     await run.listOffset(BASE_TIME_MS)
     await run.fetch({ 0: 1 })
@@ -203,6 +200,111 @@ export const SCENARIOS = {
     await run.leave({ ...after, memberId: '' })
     await run.note('Heartbeat', after)
   },
+
+  async 'special values and malformed requests about topics'(run: Run) {
+    const { name } = run
+    const topic = { name, numPartitions: 2, replicationFactor: 1 }
+    const validate = (...topics) => run.note('CreateTopics', { topics, validateOnly: true })
+    for (const config of [
+      { 'retention.ms': null },
+      { 'retention.ms': '-2' },
+      { 'retention.ms': ' 5 ', 'retention.bytes': '-2' },
+      { 'retention.ms': '9223372036854775808' },
+      { 'cleanup.policy': '' },
+      { 'min.cleanable.dirty.ratio': '' },
+      { 'min.compaction.lag.ms': '2', 'max.compaction.lag.ms': '1' },
+      { 'max.message.bytes': '10000000' },
+      { 'compression.type': 'brotli' },
+      { 'min.insync.replicas': 'all' },
+      { 'remote.storage.enable': 'FALSE', 'local.retention.ms': '-2' },
+      { 'compression.type': 'zstd', 'compression.zstd.level': '7' },
+    ]) {
+      await validate({ ...topic, configs: entriesOf(config) })
+    }
+    await validate(topic, topic)
+    const assignments = [{ partitionIndex: 1, brokerIds: [1] }]
+    await validate({ ...topic, assignments })
+    await validate({ name, numPartitions: -1, replicationFactor: -1, assignments })
+    await run.createTopic(1, { 'cleanup.policy': 'compact' })
+    await run.produce(batchOf(['a']))
+    await run.deleteRecords(1)
+    await run.listOffset(-3)
+    await run.alter({ 'cleanup.policy': 'delete' })
+    await run.untilConfig('cleanup.policy', 'delete')
+    await run.deleteRecords(-2)
+    await run.deleteRecords(-1)
+    await run.note('DescribeCluster', { endpointType: 2 })
+  },
+
+  async 'settings are replaced, reset and described'(run: Run) {
+    const resource = { resourceType: 2, resourceName: run.name }
+    await run.alter({ 'retention.ms': '1' })
+    await run.createTopic(1, { 'retention.ms': '60000', 'delete.retention.ms': '5' })
+    await run.alter({ 'retention.ms': 'soon' })
+    await run.alter({ 'retention.ms': null })
+    await run.alter({ 'retention.ms': '7' }, true)
+    await run.alter({ 'retention.ms': '-1' })
+    await run.untilConfig('retention.ms', '-1', ['retention.bytes', 'delete.retention.ms'])
+    const change = (...changes) => {
+      const configs = changes.map(([name, configOperation, value = null]) => {
+        return { name, configOperation, value }
+      })
+      return run.note('IncrementalAlterConfigs', { resources: [{ ...resource, configs }] })
+    }
+    await change(['retention.ms', 0])
+    await change(['retention.ms', 2, '1'])
+    await change(['retention.ms', 0, '1'], ['retention.ms', 1])
+    await change(['remote.storage.enable', 1], ['of.a.vendor', 1], ['retention.ms', 0, '90000'])
+    await run.untilConfig('retention.ms', '90000', ['compression.type'])
+    const { controllerId } = await run.client.ask('DescribeCluster')
+    const configurationKeys = ['num.partitions', 'default.replication.factor', 'message.max.bytes']
+    const ofBroker = { resourceType: 4, resourceName: `${controllerId}`, configurationKeys }
+    const { results } = await run.client.ask('DescribeConfigs', { resources: [ofBroker] })
+    run.lines.push(...results[0].configs.map(({ name, value }) => `${name}=${value}`).sort())
+  },
+
+  async 'the settings of a topic limit its records, and their size is shown'(run: Run) {
+    const limits = { 'message.timestamp.before.max.ms': '60000' }
+    const sizes = { 'max.decompressed.message.bytes': '500' }
+    await run.createTopic(2, { ...limits, 'message.timestamp.after.max.ms': '60000', ...sizes })
+    const nowMs = Date.now() - BASE_TIME_MS
+    for (const atMs of [nowMs - 600_000, nowMs + 600_000, nowMs, -1 - BASE_TIME_MS]) {
+      await run.produce(batchOf(['a'], { atMs }))
+    }
+    for (const compression of ['gzip', 'none']) {
+      await run.produce(batchOf(['x'.repeat(600)], { atMs: nowMs, compression }))
+    }
+    const topics = [{ topic: run.name, partitions: [0, 1, 7] }]
+    await run.note('DescribeLogDirs', { topics })
+  },
+
+  async 'offsets are deleted, unless members subscribe to their topic'(run: Run) {
+    const { name } = run
+    const deleteOffsets = (...indexes) => {
+      const partitions = indexes.map((partitionIndex) => ({ partitionIndex }))
+      return run.note('OffsetDelete', { groupId: name, topics: [{ name, partitions }] })
+    }
+    await run.createTopic(3)
+    await run.findCoordinator()
+    await deleteOffsets(0)
+    await run.commit({}, { 0: 5, 1: 6, 2: 7 })
+    await deleteOffsets(0, 7)
+    const idle = await run.join({})
+    await run.sync(idle, [idle])
+    await deleteOffsets(1)
+    const topics = [0, 0, 0, 1, 0, name.length, ...bytes(name)]
+    const metadata = Buffer.from([0, 0, ...topics, 255, 255, 255, 255])
+    const protocols = [{ name: 'range', metadata }]
+    const member = await run.join({ memberId: idle.memberId, protocols })
+    await run.sync(member, [member])
+    await deleteOffsets(2)
+    await run.fetchOffsets([0, 1, 2])
+    await run.leave(member)
+  },
+}
+
+function entriesOf(config) {
+  return Object.entries(config).map(([name, value]) => ({ name, value }))
 }
 
 /** The answers of one scenario, with each request in the version that is nearest to `level`. */
@@ -252,12 +354,32 @@ class Run {
 
   async createTopic(numPartitions, config = {}) {
     const { name } = this
-    const configs = Object.entries(config).map(([name, value]) => ({ name, value }))
-    const topics = [{ name, numPartitions, replicationFactor: 1, configs }]
+    const topics = [{ name, numPartitions, replicationFactor: 1, configs: entriesOf(config) }]
     await this.note('CreateTopics', { topics })
     const isLed = (it) => it.topics[0].partitions[0].errorCode === 0
-    await this.#poll('ListOffsets', this.#listOf(-1, numPartitions - 1), isLed)
+    for (let index = 0; index < numPartitions; index++) {
+      await this.#poll('ListOffsets', this.#listOf(-1, index), isLed)
+    }
     this.#topicId = (await this.note('Metadata', { topics: [{ name }] })).topics[0].topicId
+  }
+
+  alter(config, validateOnly = false) {
+    const resources = [{ resourceType: 2, resourceName: this.name, configs: entriesOf(config) }]
+    return this.note('AlterConfigs', { resources, validateOnly })
+  }
+
+  /** Notes the setting once it has this value, and `others` with it. */
+  untilConfig(name, value, others = []) {
+    const configurationKeys = [name, ...others]
+    const resources = [{ resourceType: 2, resourceName: this.name, configurationKeys }]
+    return this.until('DescribeConfigs', { resources }, ({ results: [{ configs }] }) =>
+      configs.some((it) => it.name === name && it.value === value),
+    )
+  }
+
+  deleteRecords(offset) {
+    const topics = [{ name: this.name, partitions: [{ partitionIndex: 0, offset }] }]
+    return this.note('DeleteRecords', { topics, timeoutMs: 30_000 })
   }
 
   produce(records, options = {}) {
@@ -360,7 +482,8 @@ const DIFFERENT = new Set(
   `apiKeys brokers clusterId controllerId nodeId host port leaderId replicaNodes isrNodes
   topicId producerId memberId leader clientHost errorMessage recordErrors
   leaderEpoch throttleTimeMs clusterAuthorizedOperations topicAuthorizedOperations
-  authorizedOperations configType documentation CreateTopics.configs`.split(/\s+/),
+  authorizedOperations configType documentation CreateTopics.configs
+  logDir totalBytes usableBytes`.split(/\s+/),
 )
 
 /** Kafka fills in the first for some errors and not for others, and the second for repetitions. */

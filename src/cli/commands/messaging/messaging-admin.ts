@@ -30,13 +30,14 @@ export type SubscriptionFlags = KindFlag & { readonly subscription?: string }
 export async function list(session: Session): Outcome {
   const listed = await callAdmin(session, MESSAGING, listDestinations, {})
   if (!listed.ok) return listed
-  const { destinations, unavailable } = listed.value
+  const { destinations, unavailable, warnings = [] } = listed.value
   const rows = destinations.map(({ blueprint, name, kind, depth, lag, deadLetters, sizeBytes }) => {
     const figures = [depth, lag, deadLetters].map(String)
     return [`${blueprint}/${name}`, kind, ...figures, showBytes(sizeBytes)]
   })
   const table = plainTable(['name', 'kind', 'depth', 'lag', 'dead letters', 'size'], rows)
   const lines = unavailable.map((name) => `The messages of ${name} cannot be reached just now.`)
+  lines.push(...warnings.map((warning) => plain(warning)))
   if (rows.length > 0) lines.unshift(table)
   return ok({ data: listed.value, text: lines.join('\n') || 'Nothing is in use yet.' })
 }

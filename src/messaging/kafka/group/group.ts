@@ -53,6 +53,9 @@ export type GroupEffect =
 /** The consumers of one application start together, and so need one rebalance, not one each. */
 export const INITIAL_DELAY_MS = 300
 
+/** Kafka's defaults for `group.min.session.timeout.ms` and its maximum. */
+export const SESSION_TIMEOUT_MS = { min: 6_000, max: 1_800_000 }
+
 /** A new member first fetches its id, so that a repeated join adds no second member (KIP-394). */
 const MEMBER_ID_REQUIRED_FROM = 4
 const SKIP_ASSIGNMENT_FROM = 9

@@ -1,6 +1,6 @@
 /** A member of a consumer group, and what of a group outlives its coordinator. */
 import { compareBytes } from '../../../base/bytes.ts'
-import { WireReader, WireWriter } from '../../records/index.ts'
+import { MalformedError, WireReader, WireWriter } from '../../records/index.ts'
 import { decodeMessage, encodeMessage } from '../codec.ts'
 import type { Fields } from '../messages.ts'
 
@@ -57,6 +57,27 @@ export function haveSameProtocols(a: Member, b: Member): boolean {
 
 export function metadataOf(member: Member, protocolName: string): Uint8Array {
   return member.protocols.find(({ name }) => name === protocolName)?.metadata ?? new Uint8Array()
+}
+
+/** The topics that consumers subscribe to; undefined if a subscription cannot be read. */
+export function subscribedTopics(members: readonly Member[]): Set<string> | undefined {
+  const topicsIn = ({ metadata }: Protocol) => {
+    const layout = { version: 0, isFlexible: false }
+    const subscription = decodeMessage(new WireReader(metadata), SUBSCRIPTION_FIELDS, layout)
+    return subscription['topics'] as string[]
+  }
+  try {
+    return new Set(members.flatMap(({ protocols }) => protocols.flatMap(topicsIn)))
+  } catch (error) {
+    if (error instanceof MalformedError) return undefined
+    throw error
+  }
+}
+
+/** How every version of a consumer's subscription begins. */
+const SUBSCRIPTION_FIELDS: Fields = {
+  version: { type: 'int16' },
+  topics: { type: 'string', array: true },
 }
 
 /** About what a member takes in memory. */

@@ -1,19 +1,15 @@
 /** The requests of consumer groups, and of the tools that look after them. */
 import { randomUUID } from 'node:crypto'
 import type { Broker, Refusal } from '../../broker.ts'
+import { METADATA_LENGTH_MAX } from '../../offsets.ts'
 import { Absence } from '../absence.ts'
 import { answerEach, answerInTurn } from '../answers.ts'
 import { ERROR, failureOf } from '../errors.ts'
 import type { Request, Response } from '../messages.ts'
+import { OPERATIONS } from '../operations.ts'
 import { Coordinator } from './coordinator.driver.ts'
-import type { Group, GroupReply, GroupRequest } from './group.ts'
-import { metadataOf } from './member.ts'
-
-/** Kafka's defaults for `group.min.session.timeout.ms` and its maximum. */
-const SESSION_TIMEOUT_MS = { min: 6_000, max: 1_800_000 }
-
-/** Kafka's default `offset.metadata.max.bytes`. */
-const METADATA_LENGTH_MAX = 4_096
+import { type Group, type GroupReply, type GroupRequest, SESSION_TIMEOUT_MS } from './group.ts'
+import { metadataOf, subscribedTopics } from './member.ts'
 
 /** A group's id is part of a key of the map. */
 const GROUP_ID_LENGTH_MAX = 255
@@ -109,7 +105,10 @@ export class GroupRequests {
     let { errorCode } = await this.#send(groupId, { kind: 'commit', claim })
     if (errorCode === ERROR.none && offsets.length > 0) {
       const committed = await this.#broker.commitOffsets(groupId, offsets)
-      if (!committed.ok) errorCode = commitCodeOf(committed.error)
+      if (!committed.ok) errorCode = groupCodeOf(committed.error)
+      if (!committed.ok && errorCode === ERROR.policyViolation) {
+        this.#broker.warn({ reason: committed.error.detail }, 'offsets were not committed')
+      }
     }
     const topics = checked.map(({ name, partitions }) => ({
       name,
@@ -126,7 +125,35 @@ export class GroupRequests {
     return { groups: await answerInTurn(request.groups, (group) => this.#offsetsOf(group)) }
   }
 
-  async describe({ groups }: Request<'DescribeGroups'>): Promise<Response<'DescribeGroups'>> {
+  async deleteOffsets(request: Request<'OffsetDelete'>): Promise<Response<'OffsetDelete'>> {
+    const { groupId } = request
+    const group = await this.#existing(groupId)
+    if (typeof group === 'number') return { errorCode: group }
+    if (group.state !== 'Empty' && group.protocolType !== 'consumer') {
+      return { errorCode: ERROR.nonEmptyGroup }
+    }
+    const subscribed = subscribedTopics(group.members)
+    const absence = new Absence(this.#broker)
+    const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
+      name,
+      partitions: await answerEach(partitions, async ({ partitionIndex }) => {
+        const absent = await this.#checkPartition(name, partitionIndex, absence)
+        const isInUse = subscribed?.has(name) ?? true
+        const errorCode = absent || (isInUse ? ERROR.groupSubscribedToTopic : ERROR.none)
+        return { partitionIndex, errorCode }
+      }),
+    }))
+    const meant = topics.flatMap(({ name, partitions }) =>
+      partitions
+        .filter(({ errorCode }) => errorCode === ERROR.none)
+        .map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
+    )
+    const deleted = await this.#broker.deleteOffsets(groupId, meant)
+    return deleted.ok ? { topics } : { errorCode: groupCodeOf(deleted.error) }
+  }
+
+  async describe(request: Request<'DescribeGroups'>): Promise<Response<'DescribeGroups'>> {
+    const { groups, includeAuthorizedOperations } = request
     const described = await answerInTurn([...new Set(groups)], async (groupId) => {
       const group = await this.#existing(groupId)
       if (group === ERROR.groupIdNotFound) return { groupId, groupState: 'Dead' }
@@ -141,6 +168,7 @@ export class GroupRequests {
         ...summaryOf(groupId, group),
         protocolData: isStable ? group.protocolName : '',
         members,
+        authorizedOperations: includeAuthorizedOperations ? OPERATIONS.group : OPERATIONS.notAsked,
       }
     })
     return { groups: described }
@@ -183,12 +211,14 @@ export class GroupRequests {
   }
 
   async #checkCommit(topic: string, wanted: WantedCommit, absence: Absence): Promise<number> {
-    const { partitionIndex, committedMetadata } = wanted
-    if (this.#broker.topic(topic)?.partitions[partitionIndex] === undefined) {
-      return groupCodeOf(await absence.ofPartition(topic, partitionIndex))
-    }
-    const isTooLarge = (committedMetadata?.length ?? 0) > METADATA_LENGTH_MAX
-    return isTooLarge ? ERROR.offsetMetadataTooLarge : ERROR.none
+    const absent = await this.#checkPartition(topic, wanted.partitionIndex, absence)
+    const isTooLarge = (wanted.committedMetadata?.length ?? 0) > METADATA_LENGTH_MAX
+    return absent || (isTooLarge ? ERROR.offsetMetadataTooLarge : ERROR.none)
+  }
+
+  async #checkPartition(topic: string, index: number, absence: Absence): Promise<number> {
+    if (this.#broker.topic(topic)?.partitions[index] !== undefined) return ERROR.none
+    return groupCodeOf(await absence.ofPartition(topic, index))
   }
 
   /** An error is in each partition too: version 1 has no other place for it. */
@@ -233,9 +263,4 @@ function isGroupId(text: string): boolean {
 function groupCodeOf(refusal: Refusal): number {
   if (refusal.kind === 'invalid-name') return ERROR.invalidGroupId
   return failureOf(refusal, ERROR.coordinatorNotAvailable).errorCode
-}
-
-function commitCodeOf(refusal: Refusal): number {
-  const isTooMuch = refusal.kind === 'too-large' || refusal.kind === 'quota-exceeded'
-  return isTooMuch ? ERROR.invalidCommitOffsetSize : groupCodeOf(refusal)
 }

@@ -1,0 +1,24 @@
+import type { Broker } from '../broker.ts'
+import { ERROR } from './errors.ts'
+import type { Request, Response } from './messages.ts'
+
+/** The sizes of the partitions, in one directory that is as large as the blueprint's quota. */
+export async function describeLogDirs(
+  broker: Broker,
+  request: Request<'DescribeLogDirs'>,
+): Promise<Response<'DescribeLogDirs'>> {
+  const logDir = `/aether/${broker.blueprint}`
+  const confirmed = await broker.confirm()
+  if (!confirmed.ok) return { results: [{ logDir, errorCode: ERROR.requestTimedOut }] }
+  const wanted = request.topics && new Map(request.topics.map((it) => [it.topic, it.partitions]))
+  const topics = broker.topics().flatMap(({ name, partitions: all }) => {
+    const indexes = new Set(wanted === null ? all.keys() : wanted.get(name))
+    const partitions = all
+      .map(({ sizeBytes }, partitionIndex) => ({ partitionIndex, partitionSize: sizeBytes }))
+      .filter(({ partitionIndex }) => indexes.has(partitionIndex))
+    return partitions.length === 0 ? [] : { name, partitions }
+  })
+  const { quota } = broker.settings
+  const usableBytes = Math.max(0, quota - broker.sizeBytes)
+  return { results: [{ logDir, topics, totalBytes: quota, usableBytes }] }
+}

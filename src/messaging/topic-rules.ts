@@ -1,0 +1,111 @@
+/** The settings that Kafka's topics have, and the values that each takes. */
+
+export type Rule = {
+  readonly type: 'boolean' | 'string' | 'int' | 'long' | 'double' | 'list'
+  /** Completes "must be". */
+  readonly expected: string
+  isValid(value: string): boolean
+}
+
+const INT_MAX = 2n ** 31n - 1n
+const LONG_MAX = 2n ** 63n - 1n
+
+/** Longer than any word that Kafka takes; a list of replicas has a few for each partition. */
+const TEXT_LENGTH_MAX = 4_096
+
+const BOOLEAN: Rule = {
+  type: 'boolean',
+  expected: 'true or false',
+  isValid: (value) => /^(true|false)$/i.test(value),
+}
+
+const TEXT: Rule = {
+  type: 'string',
+  expected: `a text of up to ${TEXT_LENGTH_MAX} characters`,
+  isValid: (value) => value.length <= TEXT_LENGTH_MAX,
+}
+
+/** The settings that do here what Kafka's documentation says. */
+export const HONOURED: Readonly<Record<string, Rule>> = {
+  'cleanup.policy': {
+    type: 'list',
+    expected: 'delete, compact, both, or empty',
+    isValid: (value) => /^((compact|delete)( ?, ?(compact|delete))?)?$/.test(value),
+  },
+  'retention.ms': long(-1n),
+  'retention.bytes': long(-LONG_MAX - 1n),
+  'max.message.bytes': int(0n),
+  'max.decompressed.message.bytes': int(1n),
+  'segment.ms': long(1n),
+  'min.compaction.lag.ms': long(0n),
+  'max.compaction.lag.ms': long(1n),
+  'delete.retention.ms': long(0n),
+  'min.cleanable.dirty.ratio': {
+    type: 'double',
+    expected: 'a number from 0 to 1',
+    isValid: (value) => /^[\d.eE+-]{1,30}$/.test(value) && +value >= 0 && +value <= 1,
+  },
+  'message.timestamp.type': {
+    type: 'string',
+    expected: 'CreateTime: Aether does not support LogAppendTime',
+    isValid: (value) => value === 'CreateTime',
+  },
+  'message.timestamp.before.max.ms': long(0n),
+  'message.timestamp.after.max.ms': long(0n),
+  'message.timestamp.difference.max.ms': long(0n),
+}
+
+/**
+ * These tune Kafka's files, replication and tiered storage, and change no message. Applications and
+ * MirrorMaker set them, so they are kept and shown, with a warning.
+ */
+export const WITHOUT_EFFECT: Readonly<Record<string, Rule>> = {
+  'compression.type': oneOf('producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'),
+  'compression.gzip.level': int(-1n, 9n),
+  'compression.lz4.level': int(1n, 17n),
+  'compression.zstd.level': int(-131_072n, 22n),
+  'errors.deadletterqueue.group.enable': BOOLEAN,
+  'file.delete.delay.ms': long(0n),
+  'flush.messages': long(0n),
+  'flush.ms': long(0n),
+  'follower.replication.throttled.replicas': { ...TEXT, type: 'list' },
+  'index.interval.bytes': int(0n),
+  'leader.replication.throttled.replicas': { ...TEXT, type: 'list' },
+  'local.retention.bytes': long(-2n),
+  'local.retention.ms': long(-2n),
+  'message.downconversion.enable': BOOLEAN,
+  'message.format.version': TEXT,
+  'min.insync.replicas': int(1n),
+  preallocate: BOOLEAN,
+  'remote.copy.lag.bytes': long(-1n),
+  'remote.copy.lag.ms': long(-1n),
+  'remote.log.copy.disable': BOOLEAN,
+  'remote.log.delete.on.disable': BOOLEAN,
+  'remote.storage.enable': BOOLEAN,
+  'segment.bytes': int(1n),
+  'segment.index.bytes': int(1n),
+  'segment.jitter.ms': long(0n),
+  'unclean.leader.election.enable': BOOLEAN,
+}
+
+export const RULES: ReadonlyMap<string, Rule> = new Map([
+  ...Object.entries(HONOURED),
+  ...Object.entries(WITHOUT_EFFECT),
+])
+
+function oneOf(...values: readonly string[]): Rule {
+  const expected = `one of ${values.join(', ')}`
+  return { type: 'string', expected, isValid: (value) => values.includes(value) }
+}
+
+function int(min: bigint, max = INT_MAX): Rule {
+  return { ...long(min, max), type: 'int' }
+}
+
+function long(min: bigint, max = LONG_MAX): Rule {
+  const from = min < -INT_MAX ? '' : ` from ${min}`
+  const expected = `a whole number${from}${max === LONG_MAX ? '' : ` to ${max}`}`
+  const isValid = (value: string) =>
+    /^[+-]?\d{1,19}$/.test(value) && BigInt(value) >= min && BigInt(value) <= max
+  return { type: 'long', expected, isValid }
+}
