@@ -3,6 +3,7 @@ import { BlueprintBroker, type Place } from './blueprint-broker.ts'
 import type { BlueprintSettings, Outcome } from './broker.ts'
 import type { Stores } from './log/stores.ts'
 import { Namespace } from './namespace.ts'
+import { type Hindrance, Outages } from './outages.ts'
 import { NOT_OWNER } from './refusal.ts'
 import type { Share } from './shares.ts'
 
@@ -24,7 +25,10 @@ type Opening = { readonly namespace: Namespace; readonly opened: Promise<Outcome
 
 /** Opens and closes the namespaces and brokers of this process as its assignment changes. */
 export class Brokers {
+  readonly outages: Outages
   readonly #stores: Stores
+  /** The blueprints of the assignment that have no open broker. */
+  readonly #unopened = new Map<string, Hindrance>()
   readonly #namespaces = new Map<string, Opening>()
   readonly #brokers = new Map<string, BlueprintBroker>()
   readonly #purging = new Set<string>()
@@ -34,6 +38,7 @@ export class Brokers {
 
   constructor(stores: Stores) {
     this.#stores = stores
+    this.outages = new Outages(stores.logger, stores.timers)
   }
 
   assign(assignment: Assignment): void {
@@ -85,6 +90,7 @@ export class Brokers {
 
   /** Begins the background work that is not under way. Call it every second. */
   maintain(): void {
+    this.outages.observe(this.#hindrances())
     for (const blueprint of this.#assignment.settings.keys()) {
       this.#inBackground(`maintain ${blueprint}`, async () => {
         const broker = await this.get(blueprint)
@@ -95,6 +101,29 @@ export class Brokers {
     this.#inBackground('clean', async () => {
       for (const { namespace } of this.all()) await namespace.clean()
     })
+  }
+
+  #hindrances(): Map<string, Hindrance> {
+    const { settings } = this.#assignment
+    for (const blueprint of this.#unopened.keys()) {
+      if (!settings.has(blueprint)) this.#unopened.delete(blueprint)
+    }
+    const hindrances = new Map<string, Hindrance>()
+    for (const blueprint of settings.keys()) {
+      if (!this.#brokers.has(blueprint)) this.#noteUnopened(blueprint, undefined)
+      const [wait] = this.#namespaces.get(blueprint)?.namespace.waits ?? []
+      const waiting = wait && { sinceMs: wait.sinceMs, reason: `the map is slow: ${wait.reason}` }
+      const hindrance = this.#unopened.get(blueprint) ?? waiting
+      if (hindrance !== undefined) hindrances.set(blueprint, hindrance)
+    }
+    return hindrances
+  }
+
+  /** Keeps the time since which it is so, and the last reason unless there is a new one. */
+  #noteUnopened(blueprint: string, newReason: string | undefined): void {
+    const { sinceMs = this.#stores.timers.nowMs(), reason = 'its topics are being opened' } =
+      this.#unopened.get(blueprint) ?? {}
+    this.#unopened.set(blueprint, { sinceMs, reason: newReason ?? reason })
   }
 
   /** Opens a namespace for appends. The groups that read it are also in those it shares with. */
@@ -123,7 +152,11 @@ export class Brokers {
     if (known !== undefined) return known
     const settings = this.#assignment.settings.get(blueprint) ?? NO_SETTINGS
     const namespace = new Namespace(this.#stores, blueprint, settings)
-    namespace.onClose(() => this.#namespaces.delete(blueprint))
+    namespace.onClose(() => {
+      this.#namespaces.delete(blueprint)
+      if (!this.#assignment.settings.has(blueprint)) return
+      this.#noteUnopened(blueprint, namespace.closedBecause)
+    })
     const opening = { namespace, opened: namespace.open() }
     this.#namespaces.set(blueprint, opening)
     return opening
@@ -134,6 +167,7 @@ export class Brokers {
     const broker = new BlueprintBroker(this.#stores, namespace, shared, neighbours)
     broker.onClose(() => this.#brokers.delete(namespace.blueprint))
     this.#brokers.set(namespace.blueprint, broker)
+    this.#unopened.delete(namespace.blueprint)
     return broker
   }
 }

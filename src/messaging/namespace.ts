@@ -8,7 +8,7 @@ import { Subscriptions } from './consumers/subscriptions.ts'
 import { Listeners } from './listeners.ts'
 import { deleteLog } from './log/log-deletion.ts'
 import { sizeOf } from './log/log-state.ts'
-import type { Stores } from './log/stores.ts'
+import type { Stores, Waiting } from './log/stores.ts'
 import { Mutex } from './mutex.ts'
 import { Offsets } from './offsets.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
@@ -34,7 +34,10 @@ export class Namespace implements TopicOwner {
   readonly blueprint: string
   readonly offsets: Offsets
   readonly subscriptions: Subscriptions
+  readonly waits = new Set<Waiting>()
   settings: BlueprintSettings
+  /** Why it was closed. */
+  closedBecause: string | undefined
   readonly #stores: Stores
   readonly #catalog: Catalog
   readonly #topics = new Map<string, StoredTopic>()
@@ -42,7 +45,6 @@ export class Namespace implements TopicOwner {
   readonly #changes = new Mutex()
   readonly #flights = new SingleFlight<Outcome<void>>()
   readonly #closed = new Listeners()
-  #isClosed = false
   /** As last counted, and what was admitted since. */
   #usedBytes = 0
 
@@ -67,7 +69,7 @@ export class Namespace implements TopicOwner {
       if (record.isDeleted) this.#deleted.add(record)
       else await this.#openTopic(record)
     })
-    if (this.#isClosed) return NOT_OWNER
+    if (this.isClosed) return NOT_OWNER
     this.offsets.restore(recordsIn)
     const restored = await this.subscriptions.restore(recordsIn)
     if (!restored.ok) this.close(restored.error.detail)
@@ -93,7 +95,7 @@ export class Namespace implements TopicOwner {
   }
 
   get isClosed(): boolean {
-    return this.#isClosed
+    return this.closedBecause !== undefined
   }
 
   get sizeBytes(): number {
@@ -112,8 +114,8 @@ export class Namespace implements TopicOwner {
   }
 
   close(reason: string): void {
-    if (this.#isClosed) return
-    this.#isClosed = true
+    if (this.isClosed) return
+    this.closedBecause = reason
     this.#stores.logger.info({ blueprint: this.blueprint, reason }, 'its topics were closed here')
     for (const topic of this.#topics.values()) void topic.closeLogs()
     this.#closed.notify()
@@ -250,7 +252,7 @@ export class Namespace implements TopicOwner {
     const topic = new StoredTopic(this.#stores, this, record)
     const opened = await topic.use(record)
     if (opened.ok) this.#topics.set(record.name, topic)
-    if (this.#isClosed) void topic.closeLogs()
+    if (this.isClosed) void topic.closeLogs()
     return opened
   }
 

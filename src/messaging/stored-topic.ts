@@ -5,7 +5,7 @@ import { compact } from './log/compaction.ts'
 import { Log, type LogOwner } from './log/log.ts'
 import { sizeOf } from './log/log-state.ts'
 import { retainedFrom } from './log/retention.ts'
-import type { Stores } from './log/stores.ts'
+import type { Stores, Waiting } from './log/stores.ts'
 import type { BatchRules } from './records/index.ts'
 import { NOT_OWNER } from './refusal.ts'
 import { describeConfig, settingsOf, type TopicConfig, type TopicSettings } from './topic-config.ts'
@@ -74,6 +74,10 @@ export class StoredTopic implements LogOwner {
 
   get isClosed(): boolean {
     return this.#owner.isClosed
+  }
+
+  get waits(): Set<Waiting> {
+    return this.#owner.waits
   }
 
   close(reason: string): void {

@@ -23,8 +23,10 @@ export class World {
   nowMs = Date.UTC(2026, 0)
   /** How wrong the clock of the owner's machine is. */
   ownClockAheadMs = 0
-  /** Stands between the service and the map: `write` makes the write. */
+  /** Stands between the service and the map: `write` makes the write, or takes another id for it. */
   intercept = (write) => write()
+  /** The same for `get` and `scan`. */
+  interceptRead = (read) => read()
   /** The warnings and errors of all processes. */
   readonly logged: string[] = []
   readonly keys = new Set<string>()
@@ -45,11 +47,13 @@ export class World {
     const logger = { info() {}, warn: note, error: note }
     const brokers = new Brokers({
       space: {
-        get: (...args) => this.space.get(...args),
-        scan: (...args) => this.space.scan(...args),
-        write: (key, ...args) => {
+        get: (...args) => this.interceptRead(() => this.space.get(...args)),
+        scan: (...args) => this.interceptRead(() => this.space.scan(...args)),
+        write: (key, operations, options) => {
           this.keys.add(key)
-          return this.intercept(() => this.space.write(key, ...args))
+          return this.intercept((requestId = options.requestId) =>
+            this.space.write(key, operations, { requestId }),
+          )
         },
       },
       blobs,

@@ -1,9 +1,11 @@
-import type { MapOperation, Page, Version } from 'aether/slice'
-import { ok } from '../../base/result.ts'
+import type { MapOperation, Page, Unavailable, Version } from 'aether/slice'
+import { compareBytes, utf8 } from '../../base/bytes.ts'
+import { ok, type Result } from '../../base/result.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import type { Outcome } from '../broker.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
-import { decodeJson, encodeJson } from './entry.ts'
+import { decodeJson } from './entry.ts'
+import { MapWait } from './map-wait.ts'
 import type { Stores, Term } from './stores.ts'
 
 export const HEAD = 'head'
@@ -11,14 +13,13 @@ export const HEAD = 'head'
 /** The map's 64, less the one for the head. */
 export const OPERATIONS_MAX = 63
 
-/** Longer than the map takes to replace a lost primary. */
-const RETRY_MS = 10_000
-const RETRY_PAUSE_MS = 50
+const TAKEN_OVER = 'another process has taken over'
 
 /**
  * A partition key of the map with one writer. Claiming it rewrites its entry `head`, and each write
- * is conditional on the version of that entry, so an earlier owner's next write fails. A write that
- * fails ends the term, unless the disk is full. Make one write at a time.
+ * is conditional on the version of that entry, so an earlier owner's next write fails. Calls are
+ * repeated while the map is slow. One that fails ends the term, unless the disk is full. Make one
+ * write at a time.
  */
 export class FencedKey {
   readonly #stores: Stores
@@ -33,9 +34,9 @@ export class FencedKey {
   }
 
   /** Gives the head, which is `initial` for a new key. */
-  async claim<Head>(initial: Head): Promise<Outcome<Head>> {
-    const found = await this.#stores.space.get(this.#key, HEAD)
-    if (!found.ok) return refuse('unavailable', found.error.reason)
+  async claim<Head extends object>(initial: Head): Promise<Outcome<Head>> {
+    const found = await this.#read(() => this.#stores.space.get(this.#key, HEAD))
+    if (!found.ok) return found
     this.#version = found.value?.version ?? 'absent'
     const head = found.value === undefined ? initial : decodeJson<Head>(found.value.value)
     const written = await this.write([], head)
@@ -43,28 +44,31 @@ export class FencedKey {
   }
 
   /** Applies the operations, and replaces the head if one is given. */
-  async write(operations: readonly MapOperation[], head?: unknown): Promise<Outcome<void>> {
+  async write(operations: readonly MapOperation[], head?: object): Promise<Outcome<void>> {
     const { space, timers } = this.#stores
+    const options = { requestId: this.#stores.newRequestId() }
+    const value = head && encodeHead(head, options.requestId)
     const fence = { sortKey: HEAD, condition: this.#version }
     const first: MapOperation =
-      head === undefined
-        ? { kind: 'check', ...fence }
-        : { kind: 'put', value: encodeJson(head), ...fence }
-    const options = { requestId: this.#stores.newRequestId() }
-    const untilMs = timers.nowMs() + RETRY_MS
+      value === undefined ? { kind: 'check', ...fence } : { kind: 'put', value, ...fence }
+    const all = [first, ...operations]
+    using wait = new MapWait(timers, this.#term)
     let mayBeWritten = false
     while (!this.#term.isClosed) {
-      const written = await space.write(this.#key, [first, ...operations], options)
-      if (written.ok) {
-        if (head !== undefined) this.#version = written.value.version
-        return ok(undefined)
+      const written = await space.write(this.#key, all, options)
+      if (written.ok) return this.#adopt(first, written.value.version)
+      const refusal = written.error
+      if (refusal.kind === 'conflict') {
+        const own = await this.#findOwnWrite(all)
+        if (!own.ok) return own
+        if (own.value !== undefined) return this.#adopt(first, own.value)
+        this.#term.close(TAKEN_OVER)
+        break
       }
-      const { kind } = written.error
-      if (kind === 'no-space' && !mayBeWritten) return DISK_FULL
-      mayBeWritten ||= kind === 'outcome-unknown'
-      if (kind === 'conflict') this.#term.close('another process has taken over')
-      else if (timers.nowMs() > untilMs) this.#term.close(`the map takes no writes: ${kind}`)
-      else await new Promise<void>((resolve) => timers.after(RETRY_PAUSE_MS, resolve))
+      if (refusal.kind === 'no-space' && !mayBeWritten) return DISK_FULL
+      mayBeWritten ||= refusal.kind === 'outcome-unknown'
+      if (wait.isLong) await wait.read(() => space.get(this.#key, HEAD))
+      await wait.pause(refusal.kind === 'no-space' ? 'a disk is full' : refusal.reason)
     }
     return mayBeWritten ? OUTCOME_UNKNOWN : NOT_OWNER
   }
@@ -75,7 +79,7 @@ export class FencedKey {
     if (!found.ok) return refuse('unavailable', found.error.reason)
     const mine = this.#version
     const isMine = mine !== 'absent' && found.value && isSameVersion(found.value.version, mine)
-    if (!isMine) this.#term.close('another process has taken over')
+    if (!isMine) this.#term.close(TAKEN_OVER)
     return this.#term.isClosed ? NOT_OWNER : ok(undefined)
   }
 
@@ -84,13 +88,51 @@ export class FencedKey {
     const entries: Page['entries'][number][] = []
     let after = from
     do {
-      const page = await this.#stores.space.scan(this.#key, prefix, after ? { after } : {})
-      if (!page.ok) return refuse('unavailable', page.error.reason)
+      const options = after ? { after } : {}
+      const page = await this.#read(() => this.#stores.space.scan(this.#key, prefix, options))
+      if (!page.ok) return page
       entries.push(...page.value.entries)
       after = page.value.next
     } while (after !== undefined)
     return ok(entries)
   }
+
+  /** Takes note of a write that has succeeded. */
+  #adopt(fence: MapOperation, version: Version): Outcome<void> {
+    if (fence.kind === 'put') this.#version = version
+    return ok(undefined)
+  }
+
+  /**
+   * A busy map soon forgets a request's id, and then refuses its repetition for a conflict with the
+   * first attempt. Gives the version of that attempt if a conditional entry has its bytes.
+   */
+  async #findOwnWrite(operations: readonly MapOperation[]): Promise<Outcome<Version | undefined>> {
+    const put = operations.find((it) => it.kind === 'put' && it.condition !== undefined)
+    if (put?.kind !== 'put') return ok(undefined)
+    const found = await this.#read(() => this.#stores.space.get(this.#key, put.sortKey))
+    if (!found.ok) return OUTCOME_UNKNOWN
+    const isOwn = found.value !== undefined && compareBytes(found.value.value, put.value) === 0
+    return ok(isOwn ? found.value?.version : undefined)
+  }
+
+  async #read<T>(call: () => Promise<Result<T, Unavailable>>): Promise<Outcome<T>> {
+    using wait = new MapWait(this.#stores.timers, this.#term)
+    while (!this.#term.isClosed) {
+      const read = await wait.read(call)
+      if (read.ok) return read
+      await wait.pause(read.error.reason)
+    }
+    return NOT_OWNER
+  }
+}
+
+/**
+ * No other write has these bytes. A process of 0.3.0 copies all fields when it claims the key, but
+ * not the line break.
+ */
+function encodeHead(head: object, requestId: string): Uint8Array {
+  return utf8(`${JSON.stringify({ ...head, requestId })}\n`)
 }
 
 /** Deletes entries that no owner will use again, and so needs no fence. */

@@ -26,6 +26,11 @@ export type Stores = {
 /** The time for which this process owns a blueprint's topics. */
 export type Term = {
   readonly isClosed: boolean
+  /** Its calls to the map that are under way, the oldest first. */
+  readonly waits: Set<Waiting>
   /** Ends it. What is in memory may be wrong by now; the next term reads it again. */
   close(reason: string): void
 }
+
+/** `sinceMs` is by `timers`, and `reason` is why the last attempt has failed. */
+export type Waiting = { readonly sinceMs: number; readonly reason: string }
