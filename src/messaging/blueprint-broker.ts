@@ -35,7 +35,7 @@ export class BlueprintBroker implements Broker {
   readonly stores: Stores
   /** All namespaces of this process. Groups in any of them may read a shared stream. */
   readonly neighbours: () => readonly Namespace[]
-  readonly #streamGroups = new Map<string, StreamGroup>()
+  readonly #streamGroups = new Map<string, { group: StreamGroup; release: () => void }>()
   /** By `<owner>.<name>`. */
   readonly #shared: ReadonlyMap<string, Place>
   readonly #namespaces: readonly Namespace[]
@@ -93,8 +93,10 @@ export class BlueprintBroker implements Broker {
   /** Also notices a takeover that the feed has not told of. Call it every second. */
   async maintain(): Promise<void> {
     const idleSinceMs = this.stores.timers.nowMs() - GROUP_IDLE_MS
-    for (const [key, group] of this.#streamGroups) {
-      if (group.isIdle(idleSinceMs)) this.#streamGroups.delete(key)
+    for (const [key, { group, release }] of this.#streamGroups) {
+      if (!group.isIdle(idleSinceMs)) continue
+      this.#streamGroups.delete(key)
+      release()
     }
     if ((await this.namespace.confirm()).ok) await this.namespace.maintain()
   }
@@ -102,10 +104,11 @@ export class BlueprintBroker implements Broker {
   /** A consumer group of the HTTP interface. */
   streamGroup(topic: Topic, name: string): StreamGroup {
     const key = `${topic.id} ${name}`
-    const group =
-      this.#streamGroups.get(key) ??
-      new StreamGroup(this.stores, this.namespace.offsets, topic, name)
-    this.#streamGroups.set(key, group)
+    const known = this.#streamGroups.get(key)
+    if (known !== undefined) return known.group
+    const group = new StreamGroup(this.stores, this.namespace.offsets, topic, name)
+    // Kafka's tools may have set its offsets.
+    this.#streamGroups.set(key, { group, release: this.holdOffsets(name) })
     return group
   }
 
@@ -191,7 +194,12 @@ export class BlueprintBroker implements Broker {
     )
   }
 
-  async commitOffsets(group: string, offsets: readonly CommittedOffset[]): Promise<Outcome<void>> {
+  async commitOffsets(
+    group: string,
+    offsets: readonly CommittedOffset[],
+    retentionMs?: number,
+  ): Promise<Outcome<void>> {
+    const committedMs = this.stores.deletionClock.stampMs()
     const records: OffsetRecord[] = []
     for (const { topic: name, partition, offset, metadata } of offsets) {
       const topic = this.topic(name)
@@ -200,9 +208,26 @@ export class BlueprintBroker implements Broker {
         const detail = `There is no partition ${partition} of '${name}'.`
         return confirmed.ok ? refuse('unknown-topic', detail) : confirmed
       }
-      records.push({ group, topicId: topic.id, partition, offset, metadata })
+      records.push({
+        group,
+        topicId: topic.id,
+        partition,
+        offset,
+        metadata,
+        committedMs,
+        retentionMs,
+      })
     }
     return this.namespace.offsets.commit(records)
+  }
+
+  holdOffsets(group: string): () => void {
+    const release = this.namespace.offsetExpiry.hold(group)
+    const unsubscribe = this.onClose(release)
+    return () => {
+      unsubscribe()
+      release()
+    }
   }
 
   deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<Outcome<void>> {

@@ -10,6 +10,7 @@ export type BlueprintSettings = {
   readonly quota: number
   readonly retention: number
   readonly retentionBytes?: number | undefined
+  readonly offsetRetention?: number | undefined
   readonly partitions: number
   readonly share?: string | undefined
 }
@@ -54,8 +55,17 @@ export interface Broker {
   groups(): readonly string[]
   /** Empty only if the group has certainly committed nothing. */
   committedOffsets(group: string): Promise<Outcome<readonly CommittedOffset[]>>
-  /** Durable on a majority when it resolves. Later calls win. */
-  commitOffsets(group: string, offsets: readonly CommittedOffset[]): Promise<Outcome<void>>
+  /**
+   * Durable on a majority when it resolves. Later calls win. They expire while the group has no
+   * members: after the blueprint's `offset_retention`, or `retentionMs` after this call.
+   */
+  commitOffsets(
+    group: string,
+    offsets: readonly CommittedOffset[],
+    retentionMs?: number,
+  ): Promise<Outcome<void>>
+  /** Keeps the group's offsets from expiring, until the result is called or the broker closes. */
+  holdOffsets(group: string): () => void
   deleteOffsets(group: string, partitions: readonly TopicPartition[]): Promise<Outcome<void>>
   /** What the coordinator of a Kafka group has saved last, for its successor. */
   groupMembership(group: string): Promise<Outcome<Uint8Array | undefined>>

@@ -10,6 +10,7 @@ import { deleteLog } from './log/log-deletion.ts'
 import { sizeOf } from './log/log-state.ts'
 import type { Stores, Waiting } from './log/stores.ts'
 import { Mutex } from './mutex.ts'
+import { OFFSET_RETENTION_DEFAULT_MS, OffsetExpiry } from './offset-expiry.ts'
 import { Offsets } from './offsets.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
 import { logNamesOf, StoredTopic, type TopicOwner, type TopicRecord } from './stored-topic.ts'
@@ -33,6 +34,7 @@ const OPENING_MAX = 16
 export class Namespace implements TopicOwner {
   readonly blueprint: string
   readonly offsets: Offsets
+  readonly offsetExpiry: OffsetExpiry
   readonly subscriptions: Subscriptions
   readonly waits = new Set<Waiting>()
   settings: BlueprintSettings
@@ -54,6 +56,7 @@ export class Namespace implements TopicOwner {
     this.settings = settings
     this.#catalog = new Catalog(stores, this, blueprint)
     this.offsets = new Offsets(this.#catalog)
+    this.offsetExpiry = new OffsetExpiry(stores, this.#catalog, this.offsets)
     this.subscriptions = new Subscriptions(stores, this.#catalog, this)
   }
 
@@ -71,6 +74,7 @@ export class Namespace implements TopicOwner {
     })
     if (this.isClosed) return NOT_OWNER
     this.offsets.restore(recordsIn)
+    this.offsetExpiry.restore(recordsIn)
     const restored = await this.subscriptions.restore(recordsIn)
     if (!restored.ok) this.close(restored.error.detail)
     this.#usedBytes = this.sizeBytes
@@ -212,7 +216,8 @@ export class Namespace implements TopicOwner {
       if (!deleted.ok) return deleted
     }
     const forgotten = await this.offsets.deleteGroups()
-    return forgotten.ok ? this.sweep() : forgotten
+    const swept = forgotten.ok ? await this.offsetExpiry.sweep() : forgotten
+    return swept.ok ? this.sweep() : swept
   }
 
   /** Deletes the logs and offsets of deleted topics. */
@@ -238,6 +243,7 @@ export class Namespace implements TopicOwner {
     await this.subscriptions.maintain()
     for (const topic of this.topics()) await topic.applyRetention()
     this.#usedBytes = this.sizeBytes
+    await this.#expireOffsets()
     const reason = this.quotaWarning
     if (reason) this.#stores.warnings.warn({ reason }, 'a quota is nearly used', HOURLY_MS)
   }
@@ -246,6 +252,14 @@ export class Namespace implements TopicOwner {
   async clean(): Promise<void> {
     await this.sweep()
     for (const topic of this.topics()) await topic.compact()
+  }
+
+  async #expireOffsets(): Promise<void> {
+    const { offsetRetention = OFFSET_RETENTION_DEFAULT_MS } = this.settings
+    for (const group of await this.offsetExpiry.expire(offsetRetention)) {
+      const message = 'offsets of a group without members have expired (offset_retention)'
+      this.#stores.logger.info({ blueprint: this.blueprint, group }, message)
+    }
   }
 
   async #openTopic(record: TopicRecord): Promise<Outcome<void>> {

@@ -23,6 +23,10 @@ export type OffsetRecord = {
   readonly partition: number
   readonly offset: number
   readonly metadata?: string | undefined
+  /** By the deletion clock. Offsets without it never expire: those of HTTP, and of 0.3.0. */
+  readonly committedMs?: number | undefined
+  /** What its client has asked for in the place of the blueprint's `offset_retention`. */
+  readonly retentionMs?: number | undefined
 }
 
 type MembershipRecord = { readonly group: string; readonly base64: string }
@@ -32,6 +36,8 @@ export class Offsets {
   readonly #catalog: Catalog
   readonly #groups = new Map<string, Map<string, OffsetRecord>>()
   readonly #memberships = new Map<string, string>()
+  /** The commits that are being written. */
+  readonly #commits = new Set<readonly OffsetRecord[]>()
   #count = 0
 
   constructor(catalog: Catalog) {
@@ -48,6 +54,10 @@ export class Offsets {
   membership(group: string): Uint8Array | undefined {
     const base64 = this.#memberships.get(group)
     return base64 === undefined ? undefined : Uint8Array.fromBase64(base64)
+  }
+
+  groupsWithMembership(): string[] {
+    return [...this.#memberships.keys()]
   }
 
   async saveMembership(group: string, bytes: Uint8Array | undefined): Promise<Outcome<void>> {
@@ -104,11 +114,19 @@ export class Offsets {
     const added = records.filter((it) => this.get(it.group, it.topicId, it.partition) === undefined)
     if (added.length > 0 && this.#count + added.length > OFFSETS_MAX) {
       const limit = `A blueprint has at most ${OFFSETS_MAX} committed offsets`
-      return refuse('quota-exceeded', `${limit}: delete the groups that are no longer used.`)
+      const next = 'delete the groups that are no longer used, or lower offset_retention'
+      return refuse('quota-exceeded', `${limit}: ${next} in the blueprint.`)
     }
+    this.#commits.add(records)
     const written = await this.#catalog.write(records.map((record) => [keyOf(record), record]))
+    this.#commits.delete(records)
     if (written.ok) this.#remember(records)
     return written
+  }
+
+  /** The groups with offsets that `of` does not show yet. Deleting the old would delete these. */
+  committingGroups(): string[] {
+    return [...this.#commits].flatMap((records) => records.map(({ group }) => group))
   }
 
   async delete(isMeant: (record: OffsetRecord) => boolean): Promise<Outcome<void>> {

@@ -1,5 +1,6 @@
 /** What holds here, under the names by which Kafka's tools ask for it. */
 import type { BlueprintSettings, ConfigEntry } from '../broker.ts'
+import { OFFSET_RETENTION_DEFAULT_MS } from '../offset-expiry.ts'
 import { METADATA_LENGTH_MAX } from '../offsets.ts'
 import { describeConfig } from '../topic-config.ts'
 import { INITIAL_DELAY_MS, SESSION_TIMEOUT_MS } from './group/group.ts'
@@ -48,6 +49,7 @@ export function brokerConfigOf(settings: BlueprintSettings): ConfigEntry[] {
     const name = BROKER_NAMES[entry.name]
     return name === undefined ? [] : { ...entry, name }
   })
+  const { offsetRetention = OFFSET_RETENTION_DEFAULT_MS } = settings
   const others = defaultEntries({
     'auto.create.topics.enable': true,
     'default.replication.factor': 1,
@@ -58,6 +60,7 @@ export function brokerConfigOf(settings: BlueprintSettings): ConfigEntry[] {
     'group.min.session.timeout.ms': SESSION_TIMEOUT_MS.min,
     'num.partitions': settings.partitions,
     'offset.metadata.max.bytes': METADATA_LENGTH_MAX,
+    'offsets.retention.minutes': Math.round(offsetRetention / 60_000),
     'sasl.enabled.mechanisms': 'PLAIN',
   })
   return [...ofTopics, ...others]

@@ -10,7 +10,13 @@ const GROUPS_BYTES_MAX = 16 * 1024 * 1024
 /** It has to fit into a value of the map. A larger group rebalances after a takeover instead. */
 const SAVED_BYTES_MAX = 190_000
 
-type Running = { readonly group: Group; sizeBytes: number; timer?: NodeJS.Timeout }
+type Running = {
+  readonly group: Group
+  sizeBytes: number
+  timer?: NodeJS.Timeout
+  /** Lets its offsets expire. Absent until it has had a member. */
+  release?: () => void
+}
 
 /** Runs the groups of one blueprint: their timers, their waiting requests, and their saved state. */
 export class Coordinator {
@@ -91,8 +97,10 @@ export class Coordinator {
     this.#sizeBytes += sizeBytes - running.sizeBytes
     running.sizeBytes = sizeBytes
     clearTimeout(running.timer)
+    if (sizeBytes > 0) running.release ??= this.#broker.holdOffsets(groupId)
     if (sizeBytes === 0) {
       this.#running.delete(groupId)
+      running.release?.()
     } else if (group.deadlineMs < Infinity) {
       const tick = () => this.#step(groupId, running, { kind: 'tick' })
       running.timer = setTimeout(tick, Math.max(1, group.deadlineMs - performance.now())).unref()

@@ -3,6 +3,7 @@
  * their leader computes the assignment and sends it with SyncGroup (CompletingRebalance); then they
  * send heartbeats (Stable). A member that comes, goes or changes begins the next generation.
  */
+import { SESSION_MS_MAX } from '../../offset-expiry.ts'
 import { ERROR } from '../errors.ts'
 import type { Request, Response } from '../messages.ts'
 import {
@@ -54,7 +55,7 @@ export type GroupEffect =
 export const INITIAL_DELAY_MS = 300
 
 /** Kafka's defaults for `group.min.session.timeout.ms` and its maximum. */
-export const SESSION_TIMEOUT_MS = { min: 6_000, max: 1_800_000 }
+export const SESSION_TIMEOUT_MS = { min: 6_000, max: SESSION_MS_MAX }
 
 /** A new member first fetches its id, so that a repeated join adds no second member (KIP-394). */
 const MEMBER_ID_REQUIRED_FROM = 4

@@ -104,7 +104,8 @@ export class GroupRequests {
     const claim = { memberId, groupInstanceId, generationId: generationIdOrMemberEpoch }
     let { errorCode } = await this.#send(groupId, { kind: 'commit', claim })
     if (errorCode === ERROR.none && offsets.length > 0) {
-      const committed = await this.#broker.commitOffsets(groupId, offsets)
+      const retentionMs = request.retentionTimeMs < 0 ? undefined : request.retentionTimeMs
+      const committed = await this.#broker.commitOffsets(groupId, offsets, retentionMs)
       if (!committed.ok) errorCode = groupCodeOf(committed.error)
       if (!committed.ok && errorCode === ERROR.policyViolation) {
         this.#broker.warn({ reason: committed.error.detail }, 'offsets were not committed')

@@ -1,0 +1,110 @@
+import { ok } from '../base/result.ts'
+import type { Outcome } from './broker.ts'
+import type { Catalog } from './catalog.ts'
+import type { Stores } from './log/stores.ts'
+import type { OffsetRecord, Offsets } from './offsets.ts'
+
+const EMPTIED_PREFIX = 'emptied/'
+
+/** As Kafka's `offsets.retention.minutes`. */
+export const OFFSET_RETENTION_DEFAULT_MS = 7 * 86_400_000
+
+/** Also the time that members have after a takeover to find their new coordinator. */
+const CHECK_INTERVAL_MS = 60_000
+
+/** Kafka's longest session. Members that were saved and have not shown up by then are gone. */
+export const SESSION_MS_MAX = 1_800_000
+
+/** When a group has lost its last member, by the deletion clock. */
+type EmptiedRecord = { readonly group: string; readonly emptiedMs: number }
+
+/**
+ * Deletes the offsets that Kafka's clients have committed, as Kafka does: once their group has had
+ * no member, and their partition no commit, for the retention.
+ */
+export class OffsetExpiry {
+  readonly #stores: Stores
+  readonly #catalog: Catalog
+  readonly #offsets: Offsets
+  readonly #holds = new Set<{ readonly group: string }>()
+  readonly #emptiedMs = new Map<string, number>()
+  #openedMs = 0
+  #checkedMs = 0
+
+  constructor(stores: Stores, catalog: Catalog, offsets: Offsets) {
+    this.#stores = stores
+    this.#catalog = catalog
+    this.#offsets = offsets
+  }
+
+  restore(recordsIn: <T>(prefix: string) => T[]): void {
+    for (const { group, emptiedMs } of recordsIn<EmptiedRecord>(EMPTIED_PREFIX)) {
+      this.#emptiedMs.set(group, emptiedMs)
+    }
+    this.#openedMs = this.#stores.timers.nowMs()
+    this.#checkedMs = this.#openedMs
+  }
+
+  /** The group has members until the result is called. */
+  hold(group: string): () => void {
+    const hold = { group }
+    this.#holds.add(hold)
+    return () => {
+      if (this.#holds.delete(hold)) this.#noteEmptied(group)
+    }
+  }
+
+  /** Call it every second or so. Gives the groups of which it has deleted offsets. */
+  async expire(retentionMs: number): Promise<readonly string[]> {
+    const nowMs = this.#stores.timers.nowMs()
+    if (nowMs - this.#checkedMs < CHECK_INTERVAL_MS) return []
+    this.#checkedMs = nowMs
+    const inUse = new Set(Array.from(this.#holds, ({ group }) => group))
+    const mayComeBack = nowMs - this.#openedMs <= SESSION_MS_MAX
+    for (const group of this.#offsets.groupsWithMembership()) {
+      if (!mayComeBack && !inUse.has(group)) {
+        this.#noteEmptied(group)
+        void this.#offsets.saveMembership(group, undefined)
+      }
+      inUse.add(group)
+    }
+    for (const group of this.#offsets.committingGroups()) inUse.add(group)
+    const reachedMs = this.#stores.deletionClock.reachedMs()
+    const expired = new Set<string>()
+    const deleted = await this.#offsets.delete((record) => {
+      const { group } = record
+      if (inUse.has(group)) return false
+      const isExpired = this.#expiresMs(record, retentionMs) <= reachedMs
+      if (isExpired) expired.add(group)
+      return isExpired
+    })
+    await this.sweep()
+    return deleted.ok ? [...expired] : []
+  }
+
+  /** Deletes its records of the groups that have no offsets left. */
+  async sweep(): Promise<Outcome<void>> {
+    const present = new Set(this.#offsets.groups())
+    const gone = [...this.#emptiedMs.keys()].filter((group) => !present.has(group))
+    if (gone.length === 0) return ok(undefined)
+    for (const group of gone) this.#emptiedMs.delete(group)
+    return this.#catalog.write(gone.map((group) => [keyOf(group), undefined]))
+  }
+
+  #expiresMs({ group, committedMs, retentionMs }: OffsetRecord, defaultMs: number): number {
+    if (committedMs === undefined) return Infinity
+    if (retentionMs !== undefined) return committedMs + retentionMs
+    return Math.max(committedMs, this.#emptiedMs.get(group) ?? 0) + defaultMs
+  }
+
+  #noteEmptied(group: string): void {
+    if (this.#offsets.of(group).every(({ committedMs }) => committedMs === undefined)) return
+    const record: EmptiedRecord = { group, emptiedMs: this.#stores.deletionClock.stampMs() }
+    this.#emptiedMs.set(group, record.emptiedMs)
+    void this.#catalog.write([[keyOf(group), record]])
+  }
+}
+
+function keyOf(group: string): string {
+  return EMPTIED_PREFIX + JSON.stringify(group)
+}
