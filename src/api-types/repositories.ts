@@ -113,6 +113,15 @@ export const setOffline = adminSpec({
   aliases: [{ method: 'PATCH', path: '/repositories' }],
 })
 
+export const listPublicProxies = adminSpec({
+  name: 'public-proxies',
+  description: 'Say which servers builds of the caller can reach through the repository public',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({}),
+  output: z.object({ hasCentral: z.boolean(), urls: Texts }),
+})
+
 export const ArtifactSource = z.object({
   artifact: z.string(),
   /** The repository from which it is resolved. */

@@ -1,10 +1,12 @@
 import { setTimeout } from 'node:timers/promises'
 import * as z from 'zod/mini'
+import { listPublicProxies } from '../api-types/repositories.ts'
 import { assert } from '../base/assert.ts'
 import { ok } from '../base/result.ts'
 import {
   type AuditRecorder,
   type ClassPathQuery,
+  defineAdminMethod,
   defineMethod,
   defineSlice,
   type InlineContext,
@@ -28,6 +30,7 @@ import { decompress } from './proxy/decompress.driver.ts'
 import { Adoption, ArtifactSources, Ownership, ProxyCache, RemoteStorage } from './proxy/index.ts'
 import type { FoundFile } from './read/found-file.ts'
 import { Reader } from './read/reader.ts'
+import { publicProxies } from './repositories/public-proxies.ts'
 import { Repositories } from './repositories/repository.ts'
 import { RepositoryRegistry } from './repositories/repository-registry.ts'
 import { type ArtifactSettings, settings } from './repositories/settings.ts'
@@ -66,6 +69,10 @@ export const slice = defineSlice({
       () => active(registry),
     ),
     ...catalogMethods(() => active(catalog)),
+    defineAdminMethod(listPublicProxies, async (_, { principal }) => {
+      const mayRead = (repository: string) => principal.may('read', { repository })
+      return ok(publicProxies(active(lifecycle).repositories, mayRead))
+    }),
   ],
 
   methods: {
@@ -103,6 +110,9 @@ export const slice = defineSlice({
     ),
     remotes: defineMethod(z.object({}), () => admin.backend.remotes()),
     indexer: defineMethod(z.object({}), async () => ok(await active(catalog).index.catchUp())),
+    publicProxies: defineMethod(z.object({}), async () =>
+      ok(publicProxies(active(lifecycle).repositories, () => true)),
+    ),
   } satisfies MethodsFor<RepositoryMethods>,
 
   async start(context: InlineContext): Promise<void> {

@@ -1,3 +1,4 @@
+import { NO_PROXIES, type PublicProxies } from '../base/build-setup.ts'
 import { err, ok } from '../base/result.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Artifacts } from '../platform/services/catalog.driver.ts'
@@ -48,4 +49,10 @@ export async function remotesOf(slice: HostedSlice): Promise<unknown> {
 export async function indexerReportOf(slice: HostedSlice): Promise<unknown> {
   const report = await repositoryMethods(slice).indexer({})
   return report.ok ? report.value : undefined
+}
+
+/** None while this node's repository does not run, or is old. */
+export async function publicProxiesOf(slice: HostedSlice): Promise<PublicProxies> {
+  const found = await repositoryMethods(slice).publicProxies({})
+  return found.ok ? found.value : NO_PROXIES
 }

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
+import type { PublicProxies } from '../base/build-setup.ts'
 import { closeInOrder } from '../base/closing.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import type { RequestId } from '../base/ids.ts'
@@ -16,6 +17,7 @@ import { Authenticator } from './access/authenticator.ts'
 import { Guard, isWildcard } from './access/guard.ts'
 import { accessFromElsewhere, accessSettingsOf, anonymousAccess } from './access-options.ts'
 import { createApplications } from './applications.ts'
+import { publicProxiesOf } from './artifacts.ts'
 import { type Auditor, auditorOf } from './audit/auditor.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
@@ -70,6 +72,7 @@ export type AetherNode = {
   readonly publicUrl: string
   /** The principal of direct requests without a token. */
   readonly anonymous: Principal
+  readonly publicProxies: () => Promise<PublicProxies>
   /**
    * Resolves when the node serves. Pending while it waits for other nodes, and for ever when it is
    * closed before.
@@ -156,7 +159,13 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const { slices } = loaded
   const { config, logger, newAdminToken = false } = options
   const authenticator = new Authenticator(anonymousAccess(config), accessFromElsewhere(config))
-  const http = httpOf(options, { metrics, authenticator, notReady: () => notReady() })
+  const publicProxies = () => publicProxiesOf(loaded.repository)
+  const http = httpOf(options, {
+    metrics,
+    authenticator,
+    publicProxies,
+    notReady: () => notReady(),
+  })
   const notReady = (): string | undefined => reasonNotReady(http, parts)
   const isReady = () => notReady() === undefined
   const vitals = vitalSigns(cluster, config, isReady)
@@ -236,6 +245,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     url,
     publicUrl: publicUrlOf(config, url),
     anonymous: authenticator.anonymous({}),
+    publicProxies,
     ready,
     failed: Promise.race([applications.clusterFailed, failureOf(ready, url, options)]),
     restart: bringUp.restarts.granted,

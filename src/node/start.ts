@@ -105,15 +105,16 @@ function keep(url: string, token: string, { keepToken }: StartOptions, logger: L
 }
 
 /** A failed output does not stop the node. */
-function greet(
-  { url, publicUrl, anonymous }: AetherNode,
+async function greet(
+  { url, publicUrl, anonymous, publicProxies }: AetherNode,
   freshToken: string | undefined,
   { stdout, json, command }: StartOptions,
   logger: Logger,
-): void {
+): Promise<void> {
+  const proxies = await publicProxies()
   const words = json
     ? `${JSON.stringify({ url, token: freshToken })}\n`
-    : welcome({ baseUrl: publicUrl, anonymous, freshToken, homeUrl: url, command })
+    : welcome({ baseUrl: publicUrl, anonymous, proxies, freshToken, homeUrl: url, command })
   stdout.write(words, (error) => {
     if (!error) return
     const next =
@@ -183,7 +184,7 @@ async function run(running: Running, options: StartOptions): Promise<number> {
     ({ freshToken }) => {
       isUp = true
       if (freshToken !== undefined) keep(node.url, freshToken, options, logger)
-      greet(node, freshToken, options, logger)
+      return greet(node, freshToken, options, logger)
     },
     // The node has failed, then.
     () => {},

@@ -1,5 +1,7 @@
 /** What the node and the artifact repository inside it need of each other beyond the ports. */
+
 import type { IncomingMessage } from 'node:http'
+import type { PublicProxies } from '../base/build-setup.ts'
 import type { Digest } from '../base/ids.ts'
 import type { Result } from '../base/result.ts'
 import type { AdminRefusal } from './admin-method.ts'
@@ -54,6 +56,8 @@ export type RepositoryMethods = {
   remotes(): Outcome<unknown>
   /** Indexes this node's latest deploys for a search: its part of `indexerReports`. */
   indexer(input: object): Outcome<IndexerReport>
+  /** For a reader of everything. Repositories before 0.4.0 lack this method. */
+  publicProxies(input: object): Outcome<PublicProxies>
 }
 
 /** `serverId` names one run of the repository on one node. */

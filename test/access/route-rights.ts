@@ -167,6 +167,7 @@ export const ADMIN_METHODS = {
   'artifact-repo/list-upstreams': READ,
   'artifact-repo/next-part': ADMIN,
   'artifact-repo/promote': DEPLOY_PART,
+  'artifact-repo/public-proxies': READ_PART,
   'artifact-repo/purge': DELETE_PART,
   'artifact-repo/refresh': DEPLOY_PART,
   'artifact-repo/remove-repository': ADMIN,

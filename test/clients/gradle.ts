@@ -4,7 +4,12 @@ import { type Run, run } from './maven.ts'
 export const GRADLE_OPTS = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m'
 
 /** Runs a task with the Gradle of this machine, which keeps what it resolves in `home`. */
-export function gradle(project: string, task: string, home: string): Promise<Run> {
+export function gradle(
+  project: string,
+  task: string,
+  home: string,
+  program = 'gradle',
+): Promise<Run> {
   const flags = ['--no-daemon', '--stacktrace', '--gradle-user-home', home]
-  return run('gradle', [...flags, task], { cwd: project, env: { GRADLE_OPTS, TERM: 'dumb' } })
+  return run(program, [...flags, task], { cwd: project, env: { GRADLE_OPTS, TERM: 'dumb' } })
 }

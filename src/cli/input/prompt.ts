@@ -2,6 +2,12 @@ import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import type { Surroundings } from '../client/session.ts'
 
+/** Asks a question whose answer is no by default, and without a terminal. */
+export async function askYesNo(question: string, surroundings: Surroundings): Promise<boolean> {
+  if (surroundings.stdin.isTTY !== true) return false
+  return /^y(es)?$/i.test((await askLine(`${question} [y/N] `, surroundings)).trim())
+}
+
 /**
  * Reads one line from stdin; empty when that ends before. The question is shown on a terminal
  * only, and a secret answer not at all.

@@ -6,8 +6,9 @@ import { readFromJar } from '../commands/deploy/jar.ts'
 import { parseProperties } from '../input/properties.ts'
 import { type Failure, refused } from '../output/failure.ts'
 import { GRADLE, homeOf, installationOf, MAVEN, type Variables } from './installations.ts'
+import { isMirrorOf, MAVEN_CENTRAL } from './mirror-of.ts'
 
-const CENTRAL = 'central'
+const CENTRAL = MAVEN_CENTRAL.id
 
 /** Far more than anybody writes by hand. */
 const SETTINGS_BYTES_MAX = 1_024 * 1_024
@@ -89,7 +90,7 @@ function addressesIn(settings: readonly Settings[]): readonly Address[] {
     )
   return [
     ...mirrors((mirrorOf) => mirrorOf === CENTRAL),
-    ...mirrors(isOfCentral),
+    ...mirrors((mirrorOf) => isMirrorOf(mirrorOf, MAVEN_CENTRAL)),
     // Nexus recommends a profile with the address `http://central`, which a mirror replaces.
     ...of((root) => activeProfilesOf(root).flatMap(centralIn)).filter(
       ({ url }) => URL.parse(url)?.hostname !== CENTRAL,
@@ -177,24 +178,14 @@ async function gradleUrl(lib: string): Promise<string | undefined> {
   return undefined
 }
 
-/** A node that fetched from itself would wait for itself. */
-function isSameServer(url: string, server: string): boolean {
+/** Whether two addresses have the same host and port. All names of this machine are one. */
+export function isSameServer(url: string, server: string): boolean {
   const [one, other] = [url, server].map((each) => {
     const parsed = URL.parse(each)
     const isLocal = /^(?:localhost|127\..*|\[::1\])$/.test(parsed?.hostname ?? '')
     return parsed && `${parsed.protocol}//${isLocal ? 'localhost' : parsed.hostname}:${parsed.port}`
   })
   return one === other
-}
-
-/**
- * As Maven reads it: names, `*` and `external:*`, of which `!central` takes it out again
- * (maven-resolver's DefaultMirrorSelector).
- */
-function isOfCentral(mirrorOf: string): boolean {
-  const names = mirrorOf.split(',').map((name) => name.trim())
-  if (names.includes(`!${CENTRAL}`)) return false
-  return names.some((name) => [CENTRAL, '*', 'external:*'].includes(name))
 }
 
 async function superPomUrl(lib: string): Promise<string | undefined> {

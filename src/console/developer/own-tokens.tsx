@@ -6,7 +6,7 @@ import type {
   revokeOwnToken,
   Token,
 } from '../../api-types/tokens.ts'
-import { setupSnippets } from '../../base/build-setup.ts'
+import { type PublicProxies, setupSnippets } from '../../base/build-setup.ts'
 import { describePermission } from '../../slice/principal.ts'
 import { call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
@@ -20,7 +20,7 @@ import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
 import { toast } from '../components/toast.tsx'
 import { NODE_URL } from '../location.ts'
-import { BuildSetup } from './build-setup.tsx'
+import { BuildSetup, usePublicProxies } from './build-setup.tsx'
 
 export function OwnTokens() {
   const { name, me } = useSession()
@@ -183,13 +183,29 @@ function CreatedToken({
   readonly token: string
   readonly onClose: () => void
 }) {
-  const { settings, gradle } = setupSnippets({
+  const publicProxies = usePublicProxies()
+  return (
+    <Dialog title="Your new token" isWide onClose={onClose}>
+      <p>Copy it now: it is shown only once.</p>
+      <CodeBlock text={token} label="the token" />
+      <Loaded from={publicProxies}>
+        {(proxies) => (
+          <Snippets label="Files with the token" snippets={filesWith(token, proxies)} />
+        )}
+      </Loaded>
+    </Dialog>
+  )
+}
+
+function filesWith(token: string, proxies: PublicProxies) {
+  const { settings, gradle, gradleInit } = setupSnippets({
     baseUrl: NODE_URL,
     mayRead: false,
     mayDeploy: false,
     token,
+    proxies,
   })
-  const snippets = [
+  return [
     {
       label: 'settings.xml',
       note: 'Save this as ~/.m2/settings.xml, or add its parts to the one that you have:',
@@ -200,19 +216,21 @@ function CreatedToken({
       note: 'With the token in the variable AETHER_TOKEN:',
       text: gradle.text,
     },
+    ...(gradleInit
+      ? [
+          {
+            label: gradleInit.file,
+            note: `${gradleInit.file}, ${gradleInit.purpose}:`,
+            text: gradleInit.text,
+          },
+        ]
+      : []),
     {
       label: 'Shell',
       note: 'For Gradle and the aether command:',
       text: `export AETHER_SERVER=${NODE_URL}\nexport AETHER_TOKEN=${token}`,
     },
   ]
-  return (
-    <Dialog title="Your new token" isWide onClose={onClose}>
-      <p>Copy it now: it is shown only once.</p>
-      <CodeBlock text={token} label="the token" />
-      <Snippets label="Files with the token" snippets={snippets} />
-    </Dialog>
-  )
 }
 
 function Rights() {

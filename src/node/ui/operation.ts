@@ -1,6 +1,7 @@
 import type { RequestListener } from 'node:http'
 import { getRequestListener } from '@hono/node-server'
 import { type Context, Hono } from 'hono'
+import type { PublicProxies } from '../../base/build-setup.ts'
 import type { Authenticator } from '../access/authenticator.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
@@ -12,18 +13,20 @@ export type OperationParts = PublicAddress & {
   /** Why the node cannot serve now; undefined when it can. */
   readonly notReady: () => string | undefined
   readonly authenticator: Authenticator
+  /** Only those who may read everything get the start page. */
+  readonly publicProxies: () => Promise<PublicProxies>
 }
 
 /** Serves health checks and metrics. */
 export function operationListener(parts: OperationParts): RequestListener {
   const app = new Hono()
-  app.get('/', (context) => {
+  app.get('/', async (context) => {
     const headers = context.req.header()
     const baseUrl = shownUrl({ url: context.req.url, headers }, parts)
     const anonymous = parts.authenticator.anonymous(headers)
     // The answer depends on headers, so it must not be cached for other clients.
     context.header('Cache-Control', 'no-store')
-    return context.text(welcome({ baseUrl, anonymous }))
+    return context.text(welcome({ baseUrl, anonymous, proxies: await parts.publicProxies() }))
   })
   const asked = ['GET', 'OPTIONS']
   app.on(asked, '/health/live', (context) => context.json({ status: 'live' }))

@@ -1,4 +1,9 @@
-import { type SetupSnippet, setupSnippets } from '../../base/build-setup.ts'
+import {
+  NO_PROXIES,
+  type PublicProxies,
+  type SetupSnippet,
+  setupSnippets,
+} from '../../base/build-setup.ts'
 import { DEFAULT_SERVER } from '../../base/default-server.ts'
 import type { Principal } from '../../slice/index.ts'
 
@@ -7,6 +12,7 @@ export type Welcome = {
   readonly baseUrl: string
   /** The reader without a token. What this principal may not do is shown with a token. */
   readonly anonymous: Principal
+  readonly proxies?: PublicProxies
   /** The administrator's new token, if there is one to show. */
   readonly freshToken?: string | undefined
   /** The node's address for a reader on the same machine, who can run the program. */
@@ -16,10 +22,17 @@ export type Welcome = {
 }
 
 /** The start page: everything needed to use the repository, ready to paste. */
-export function welcome({ baseUrl, anonymous, freshToken, homeUrl, command }: Welcome): string {
+export function welcome({
+  baseUrl,
+  anonymous,
+  proxies = NO_PROXIES,
+  freshToken,
+  homeUrl,
+  command,
+}: Welcome): string {
   const needsToken = !anonymous.may('deploy')
-  const access = { baseUrl, mayRead: anonymous.may('read'), mayDeploy: !needsToken }
-  const { pom, settings, gradle } = setupSnippets(access)
+  const access = { baseUrl, mayRead: anonymous.may('read'), mayDeploy: !needsToken, proxies }
+  const { pom, settings, gradle, gradleInit } = setupSnippets(access)
   return `${[
     `Aether is up at ${baseUrl}`,
     ...(freshToken === undefined ? [] : ['', adminToken(freshToken)]),
@@ -33,9 +46,10 @@ export function welcome({ baseUrl, anonymous, freshToken, homeUrl, command }: We
     '',
     indented(gradle),
     '',
+    ...(gradleInit === undefined ? [] : [indented(gradleInit), '']),
     ...(homeUrl === undefined ? [] : [deployCommand(homeUrl, command)]),
     uploadCommand(baseUrl, needsToken),
-    ...(homeUrl === undefined ? [] : ['', centralCommand(homeUrl, command)]),
+    ...(homeUrl === undefined || proxies.hasCentral ? [] : ['', centralCommand(homeUrl, command)]),
   ].join('\n')}\n`
 }
 

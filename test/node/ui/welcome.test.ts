@@ -69,3 +69,16 @@ test.each([
     expect(text).not.toContain('npx')
   },
 )
+
+test.each([
+  ['https://repo.example', 'central'],
+  ['http://repo.example', 'central,aether'],
+])('with a proxy of Central, %s is the mirror of %s, and Gradle gets a script', (baseUrl, of) => {
+  const anonymous = new Authenticator('all').anonymous({})
+  const proxies = { hasCentral: true, urls: ["https://upstream.example/it's"] }
+  const text = welcome({ baseUrl, anonymous, proxies, homeUrl: baseUrl })
+  expect(text).toContain(`<mirrorOf>${of}</mirrorOf>`)
+  expect(text).toContain('external:*')
+  expect(text).toContain("def proxied = ['https://upstream.example/it\\'s']")
+  expect(text).not.toContain('repo add central')
+})

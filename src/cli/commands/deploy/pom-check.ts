@@ -17,7 +17,7 @@ import {
   textOf,
 } from '../../../maven/index.ts'
 import type { Session } from '../../client/session.ts'
-import { askLine } from '../../input/prompt.ts'
+import { askYesNo } from '../../input/prompt.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { warn } from '../../output/warn.ts'
 
@@ -47,8 +47,8 @@ export async function confirmPom(
   warn(session, `builds may fail on the POM of ${formatGav(pom.gav)}: ${flaw.reason}.`)
   surroundings.stderr.write(`  ${flaw.next}\n`)
   if (surroundings.stdin.isTTY !== true || isSnapshot(pom.gav.version)) return ok(undefined)
-  const question = 'A release cannot be changed later. Deploy it with this POM? [y/N] '
-  const isWanted = /^y(es)?$/i.test((await askLine(question, surroundings)).trim())
+  const question = 'A release cannot be changed later. Deploy it with this POM?'
+  const isWanted = await askYesNo(question, surroundings)
   return isWanted ? ok(undefined) : err(refused(`${pom.file} was not deployed`))
 }
 

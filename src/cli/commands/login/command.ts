@@ -1,4 +1,4 @@
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import type { Outcome, Session } from '../../client/session.ts'
 import type { LoginFlags } from './login.ts'
 
@@ -17,6 +17,13 @@ export function defineLogin(
       'put a token into settings.xml and gradle.properties without asking',
     )
     .option('--no-write-settings', 'leave these files alone')
+    .addOption(
+      new Option(
+        '--mirror-of <repositories>',
+        'what builds get from this server (default: central, if it has that)',
+      ).choices(['central', 'external:*']),
+    )
+    .option('--replace-mirror', 'replace an older mirror in settings.xml without asking')
     .option('--id <id>', 'the name of the repository in builds', 'aether')
     .action((flags: LoginFlags) =>
       run(async (session) => (await import('./login.ts')).login(flags, session)),

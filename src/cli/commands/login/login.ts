@@ -11,19 +11,18 @@ import { callApi } from '../../client/api.ts'
 import { keepLogin, keptLogin, userFile } from '../../client/kept-tokens.ts'
 import { Server } from '../../client/server.ts'
 import type { Outcome, Session, Surroundings } from '../../client/session.ts'
-import { askLine } from '../../input/prompt.ts'
+import { askLine, askYesNo } from '../../input/prompt.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { showDay } from '../access/role.ts'
 import { signInWithBrowser } from './browser.ts'
-import { buildFilesOf, setUpBuildTools } from './build-tools.ts'
+import { type BuildFlags, buildFilesOf, setUpBuildTools } from './build-tools.ts'
 
-export type LoginFlags = {
+export type LoginFlags = BuildFlags & {
   readonly user?: string
   readonly browser: boolean
   /** Undefined: ask, on a terminal. */
   readonly writeSettings?: boolean
-  readonly id: string
 }
 
 /** `aether login`: keeps the token of the sign-in for later commands, and never prints it. */
@@ -34,6 +33,9 @@ export async function login(
   const { env, stderr } = surroundings
   // Gradle makes the names of properties from it.
   if (!/^[a-z][a-z0-9]*$/i.test(flags.id)) return err(badUsage('--id has only letters and digits'))
+  if (flags.writeSettings === false && (flags.mirrorOf || flags.replaceMirror)) {
+    return err(badUsage('--mirror-of and --replace-mirror do not go with --no-write-settings'))
+  }
   const folder = userFile('', env)
   if (folder === undefined) return err(refused('there is no folder for your token', 'Set HOME.'))
   const signedIn = await signIn(connect(url, undefined, surroundings), flags, surroundings)
@@ -52,7 +54,7 @@ export async function login(
   if (!(await wantsSettings(flags, surroundings))) {
     return ok({ data: { ...data, files: [] }, text: FOR_BUILDS })
   }
-  const setUp = await setUpBuildTools(connect(url, token, surroundings), flags.id, env)
+  const setUp = await setUpBuildTools(connect(url, token, surroundings), flags, surroundings)
   if (!setUp.ok) return err({ ...setUp.error, data })
   return ok({ data: { ...data, files: setUp.value.files }, text: setUp.value.text })
 }
@@ -120,8 +122,8 @@ async function askForPassword(
 
 async function wantsSettings(flags: LoginFlags, surroundings: Surroundings): Promise<boolean> {
   if (flags.writeSettings !== undefined) return flags.writeSettings
-  if (surroundings.stdin.isTTY !== true) return false
+  if (flags.mirrorOf || flags.replaceMirror) return true
   const files = buildFilesOf(surroundings.env).join(' and ')
-  const question = `Put a token for your builds into ${files}, as "${flags.id}"? [y/N] `
-  return /^y(es)?$/i.test((await askLine(question, surroundings)).trim())
+  const question = `Put a token for your builds into ${files}, as "${flags.id}"?`
+  return askYesNo(question, surroundings)
 }

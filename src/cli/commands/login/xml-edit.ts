@@ -51,8 +51,8 @@ export function childOf({ children }: XmlElement, name: string): XmlElement | un
 /** Adds lines of XML at the end of an element, one level deeper than it. */
 export function append(xml: string, parent: XmlElement, lines: readonly string[]): string {
   const { name, start, end } = parent
-  const lineEnd = xml.includes('\r\n') ? '\r\n' : '\n'
-  const indent = /^[ \t]*/.exec(xml.slice(xml.lastIndexOf('\n', start) + 1, start))?.[0] ?? ''
+  const lineEnd = lineEndOf(xml)
+  const indent = indentAt(xml, start)
   const added = lines.map((line) => `${lineEnd}${indent}  ${line}`).join('')
   const before = xml.startsWith('/>', end - 2)
     ? `${xml.slice(0, end - 2)}>`
@@ -66,4 +66,24 @@ export function setChild(xml: string, parent: XmlElement, name: string, content:
   const child = childOf(parent, name)
   if (child === undefined) return append(xml, parent, [line])
   return xml.slice(0, child.start) + line + xml.slice(child.end)
+}
+
+/** Adds lines of XML before an element, at its level. */
+export function insertBefore(xml: string, { start }: XmlElement, lines: readonly string[]): string {
+  const gap = lineEndOf(xml) + indentAt(xml, start)
+  return xml.slice(0, start) + lines.join(gap) + gap + xml.slice(start)
+}
+
+/** Makes a comment of an element. A comment cannot contain two dashes. */
+export function commentOut(xml: string, { start, end }: XmlElement, note: string): string {
+  const text = `${note}: ${xml.slice(start, end)}`.replace(/-(?=-)/g, '- ')
+  return `${xml.slice(0, start)}<!-- ${text} -->${xml.slice(end)}`
+}
+
+function lineEndOf(xml: string): string {
+  return xml.includes('\r\n') ? '\r\n' : '\n'
+}
+
+function indentAt(xml: string, offset: number): string {
+  return /^[ \t]*/.exec(xml.slice(xml.lastIndexOf('\n', offset) + 1, offset))?.[0] ?? ''
 }

@@ -155,7 +155,12 @@ function textOfAdded(
   if (type === 'group') return `Added ${name}. Builds resolve from ${builds}/${name}.`
   if (type === 'proxy') {
     const text = `Added ${name} (${plain(url)}). Builds use it through ${builds}/public.`
-    return [text, ...(deployed === undefined ? [] : textOfDeployed(name, deployed))].join('\n')
+    const setup = `So that they no longer ask that server themselves, renew their settings: ${server}/`
+    return [
+      text,
+      ...(name === 'central' ? [setup] : []),
+      ...(deployed === undefined ? [] : textOfDeployed(name, deployed)),
+    ].join('\n')
   }
   return `Added ${name}. Deploy to ${builds}/${name}; builds find it in ${builds}/public too.`
 }

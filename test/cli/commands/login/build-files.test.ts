@@ -1,19 +1,24 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { withProperties } from '../../../../src/cli/commands/login/gradle-properties.ts'
-import { withServer } from '../../../../src/cli/commands/login/maven-settings.ts'
+import { withMirror } from '../../../../src/cli/commands/login/maven-mirrors.ts'
+import { withProfile, withToken } from '../../../../src/cli/commands/login/maven-settings.ts'
+import { SettingsFile } from '../../../../src/cli/commands/login/settings-file.ts'
 import { parseProperties } from '../../../../src/cli/input/properties.ts'
 
-const SERVER = { id: 'aether', url: 'https://repo.test', token: 'aether_new' }
+const SERVER = { id: 'aether', baseUrl: 'https://repo.test', token: 'aether_new' }
 
-const edit = (text: string, server = SERVER) => withServer(text, server).value
+function edit(text: string, server = SERVER) {
+  const file = withToken(SettingsFile.parse(text).value, server.id, server.token)
+  return withMirror(withProfile(file, server), server, []).text
+}
 
 test('a new settings.xml has the credentials and an active profile', () => {
   expect(edit('').replace(/>\s+</g, '><')).toMatch(
     /<servers><server><id>aether<\/id><username>token<\/username><password>aether_new<\/password><\/server><\/servers><profiles>.*repo.test\/repository\/public.*<activeProfile>aether</,
   )
   expect(edit('')).not.toContain('<mirror>')
-  expect(edit('', { ...SERVER, url: 'http://repo.test' })).toContain('<blocked>false</blocked>')
+  expect(edit('', { ...SERVER, baseUrl: 'http://repo.test' })).toContain('<blocked>false</blocked>')
 })
 
 test('a second login changes nothing but the token', () => {
@@ -57,7 +62,7 @@ test.each([
 test.each(['<settings><servers></settings>', '<project/>', 'text', '<!-- only this -->'])(
   '%s is refused, and not replaced',
   (text) => {
-    expect(withServer(text, SERVER).ok).toBe(false)
+    expect(SettingsFile.parse(text).ok).toBe(false)
   },
 )
 

@@ -1,0 +1,53 @@
+import { assert } from '../../../base/assert.ts'
+import { element } from '../../../base/build-setup.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { append, childOf, parseXml, type XmlElement } from './xml-edit.ts'
+
+const EMPTY = '<settings xmlns="http://maven.apache.org/SETTINGS/1.0.0">\n</settings>\n'
+
+/** The text of a `settings.xml` with its elements. A change gives a new one. */
+export class SettingsFile {
+  readonly text: string
+  readonly root: XmlElement
+
+  /** An error is a clause. */
+  static parse(text: string): Result<SettingsFile, string> {
+    const xml = text.trim() === '' ? EMPTY : text
+    const root = parseXml(xml)
+    if (!root.ok) return root
+    if (root.value.name !== 'settings') return err('its root is not <settings>')
+    return ok(new SettingsFile(xml, root.value))
+  }
+
+  private constructor(text: string, root: XmlElement) {
+    this.text = text
+    this.root = root
+  }
+
+  entries(section: string): readonly XmlElement[] {
+    return childOf(this.root, section)?.children ?? []
+  }
+
+  entry(section: string, id: string): XmlElement | undefined {
+    return this.entries(section).find((entry) => textIn(entry, 'id') === id)
+  }
+
+  /** Adds an entry at the end of a section, which need not exist. */
+  add(section: string, lines: readonly string[]): SettingsFile {
+    const parent = childOf(this.root, section)
+    if (parent !== undefined) return this.edit((xml) => append(xml, parent, lines))
+    return this.edit((xml) => append(xml, this.root, element(section, lines)))
+  }
+
+  /** An edit moves what follows it, so the elements of this file do not fit the new one. */
+  edit(change: (xml: string) => string): SettingsFile {
+    const changed = SettingsFile.parse(change(this.text))
+    assert(changed.ok, 'an edit has damaged settings.xml')
+    return changed.value
+  }
+}
+
+/** The trimmed text of a child; empty when there is none. */
+export function textIn(parent: XmlElement, name: string): string {
+  return childOf(parent, name)?.text.trim() ?? ''
+}

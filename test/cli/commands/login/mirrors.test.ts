@@ -1,0 +1,119 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { SettingsFile, textIn } from '../../../../src/cli/commands/login/settings-file.ts'
+import { Directory, isSlapdMissing } from '../../../access/directory.ts'
+import { Actor, startCompany } from '../../../access/fixture.ts'
+import { aether } from '../../fixture.ts'
+
+const mirror = (id: string, of: string, more = '') =>
+  `<mirror><id>${id}</id><mirrorOf>${of}</mirrorOf><url>https://old.test/all</url>${more}</mirror>`
+
+const settingsWith = (...mirrors: string[]) =>
+  `<settings><mirrors>${mirrors.join('')}</mirrors></settings>`
+
+describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
+  let company: Awaited<ReturnType<typeof startCompany>>
+  let directory: Directory
+
+  beforeAll(async () => {
+    directory = await Directory.create()
+    await directory.addUser('alice', 'all')
+    await directory.addUser('bob', 'own')
+    company = await startCompany(directory.settings())
+    await company.admin.ok('repo add central --url https://upstream.test/maven2 --offline')
+    await company.admin.ok('grant group:all read')
+    await company.admin.ok('grant group:own read --repository releases')
+  }, 60_000)
+  afterAll(() => Promise.all([company.server.stop(), directory.stop()]))
+
+  /** A user with these files below the home directory. Maven is installed in `maven` there. */
+  function userWith(files: Record<string, string | Buffer>, name = 'alice') {
+    const { home, env } = new Actor(company.admin.url)
+    for (const [path, content] of Object.entries({
+      'maven/lib/maven-core-3.9.0.jar': '',
+      ...files,
+    })) {
+      mkdirSync(dirname(join(home, path)), { recursive: true })
+      writeFileSync(join(home, path), content)
+    }
+    const read = (path: string, encoding = 'utf8') => readFileSync(join(home, path), encoding)
+    return {
+      home,
+      read,
+      login: (...flags: string[]) =>
+        aether(['login', '--user', name, '--write-settings', ...flags], {
+          env: { ...env, MAVEN_HOME: join(home, 'maven') },
+          stdin: `password of ${name}\n`,
+        }),
+      mirrors: () =>
+        SettingsFile.parse(read(SETTINGS))
+          .value.entries('mirrors')
+          .map((each) => `${textIn(each, 'id')} ${textIn(each, 'mirrorOf')}`),
+    }
+  }
+  const SETTINGS = '.m2/settings.xml'
+  const SCRIPT = '.gradle/init.d/aether.gradle'
+
+  test('Central comes from the server for those who may read its proxy', async () => {
+    const [alice, bob] = [userWith({}), userWith({}, 'bob')]
+    expect((await alice.login()).stdout).toContain('Maven asks this server instead of: central')
+    expect(alice.mirrors()).toEqual(['aether central'])
+    expect(alice.read(SCRIPT)).toContain("['https://upstream.test/maven2']")
+    expect((await bob.login()).stdout).toContain('no proxy named central that you may read')
+    expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([[], false])
+  })
+
+  test('external:* is set on request, and a later login keeps it', async () => {
+    const user = userWith({})
+    for (const flags of [[], ['--mirror-of', 'external:*'], []]) await user.login(...flags)
+    expect(user.mirrors()).toEqual(['aether external:*'])
+    expect(user.read(SCRIPT)).toContain('def all = true')
+  })
+
+  test.each([
+    ['alice', mirror('nexus', '*', '<!-- a comment -->'), ['aether *']],
+    ['alice', mirror('nexus', 'external:*,!partner'), ['aether external:*,!partner']],
+    ['alice', mirror('nexus', '*,!central'), ['aether central']],
+    ['alice', mirror('nexus', 'central'), ['aether central']],
+    ['bob', mirror('nexus', '*'), ['nexus !aether,*']],
+  ])('%s is told of an older mirror, which goes only on request (%#)', async (name, old, after) => {
+    const user = userWith({ [SETTINGS]: settingsWith(old) }, name)
+    expect((await user.login()).stderr).toMatch(/still asks the mirror nexus.*--replace-mirror/)
+    expect(user.read(SETTINGS)).toContain(old)
+    expect((await user.login('--replace-mirror')).stderr).not.toContain('mirror')
+    expect(user.mirrors()).toEqual(after)
+    expect(user.read(SETTINGS)).toContain('https://old.test/all')
+  })
+
+  test('mirrors of other repositories, and the blocker of HTTP, stay behind ours', async () => {
+    const others = [
+      mirror('p', 'partner'),
+      mirror('b', 'external:http:*', '<blocked>true</blocked>'),
+    ]
+    const user = userWith({ [SETTINGS]: settingsWith(...others) })
+    expect((await user.login()).stderr).not.toContain('mirror')
+    expect(user.mirrors()).toEqual(['aether central', 'p partner', 'b external:http:*'])
+  })
+
+  test("a mirror in Maven's installation is noticed, and preceded on request", async () => {
+    const user = userWith({ 'maven/conf/settings.xml': settingsWith(mirror('nexus', '*')) })
+    expect((await user.login()).stderr).toContain("conf/settings.xml of Maven's installation")
+    expect((await user.login('--replace-mirror')).stderr).not.toContain('mirror')
+    expect(user.mirrors()).toEqual(['aether *'])
+  })
+
+  test('the token is not written for a mirror of another server with the same id', async () => {
+    const before = settingsWith(mirror('aether', 'aether'))
+    const user = userWith({ [SETTINGS]: before })
+    expect([(await user.login()).exitCode, user.read(SETTINGS)]).toEqual([1, before])
+  })
+
+  test("a file in UTF-16 stays so, and the user's own init script stays", async () => {
+    const utf16 = Buffer.from('\ufeff<settings><!-- Jürgen ✓ --></settings>', 'utf16le')
+    const user = userWith({ [SETTINGS]: utf16, [SCRIPT]: 'println 1' })
+    expect((await user.login()).stderr).toContain("is not Aether's and stays")
+    expect(user.read(SETTINGS, 'utf16le')).toMatch(/^\ufeff.*Jürgen ✓.*<mirrorOf>central</s)
+    expect(user.read(SCRIPT)).toBe('println 1')
+  })
+})
