@@ -3,6 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HealthCheck } from './health-check.driver.ts'
 import { removeFiles, writeFiles } from './instance-files.process.ts'
+import { LastOutput } from './last-output.ts'
 import type { Listeners } from './listeners.tcp.ts'
 import type { LogWriter } from './logs/log-writer.disk.ts'
 import { environmentOf, type Ports, withPorts } from './placeholders.ts'
@@ -105,15 +106,20 @@ export class InstanceProcess {
     this.#healthCheck = new HealthCheck(this.spec, ports)
     this.#child = child
     const ended = endOf(child)
+    const output = new LastOutput()
     if (child.pid !== undefined) {
       this.#enclose(child.pid)
       started(child.pid, ports)
-      child.stdout?.on('data', (chunk: Buffer) => this.#log.write('stdout', chunk))
-      child.stderr?.on('data', (chunk: Buffer) => this.#log.write('stderr', chunk))
+      for (const name of ['stdout', 'stderr'] as const) {
+        child[name]?.on('data', (chunk: Buffer) => {
+          this.#log.write(name, chunk)
+          output.add(name, chunk)
+        })
+      }
     }
     const reason = await ended
     await this.#endRest()
-    return reason
+    return output.outOfMemory(child) ?? reason
   }
 
   /** Undefined before its process has started. */
