@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { chmod, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { constants, setPriority } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Semaphore } from '../base/semaphore.ts'
 import { SingleFlight } from '../base/single-flight.ts'
@@ -38,7 +38,8 @@ async function prepare(shared: SharedClasses): Promise<readonly string[]> {
   const { java, home, work } = shared
   if (java.version < JAVA_LEAST) return []
   const key = await identityOf(java)
-  const file = join(home, `${key}.options`)
+  // The paths in it are those of one user, and each blueprint has another.
+  const file = join(home, `${key}-${basename(work)}.options`)
   const archive = join(work, `${key}.jsa`)
   const use = `-XX:SharedArchiveFile="${quote(archive)}"\n${QUIET}\n`
   const isMade = (await readFile(file, 'utf8').catch(() => '')) === use && (await isThere(archive))
