@@ -19,7 +19,7 @@ import {
 } from '../state/records.ts'
 import type { NodeLoad } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { coolDownMsOf, decideScale, withSample } from './decision-tree.ts'
+import { coolDownMsOf, decideScale, isLackOfMemory, withSample } from './decision-tree.ts'
 import { type Loads, type Sample, sampleOf } from './sample.ts'
 import { scaledSlices, withDecision } from './scaled.ts'
 
@@ -142,19 +142,21 @@ export class Autoscaler {
     const atMs = this.#options.wallClock.nowMs()
     const past = blueprint.record.scaled?.decisions.filter((it) => it.slice === slice.name) ?? []
     const from = slice.instances
+    const last = past.at(-1)
     const verdict = decideScale({
       autoscaling,
       current: from,
       samples: this.#samples.get(keyOf(candidate)) ?? [],
       nowMs: this.#clock.nowMs(),
       coolDownMs: coolDownMsOf(autoscaling, past, atMs),
+      last,
       roomFor: (count) => reserve(placer, slice, count),
     })
     if (verdict === undefined) return undefined
+    const decision = { atMs, slice: slice.name, from, to: verdict.to, reason: verdict.reason }
     // A lack of memory is recorded once, not at each poll.
-    const last = past.at(-1)
-    if (verdict.to === from && last?.from === from && last.to === from) return undefined
-    return { atMs, slice: slice.name, from, to: verdict.to, reason: verdict.reason }
+    const isRepeated = isLackOfMemory(decision) && last?.from === from && isLackOfMemory(last)
+    return isRepeated ? undefined : decision
   }
 
   /** Refused if the record has changed since the decision; the next poll decides again. */

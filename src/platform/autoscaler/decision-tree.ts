@@ -4,6 +4,7 @@
  *     figures stale                                 nothing
  *     a figure above its target, after the warm-up  up, as far as `max` and the free memory allow
  *     all figures low for the whole cool-down       down, as far as `min` allows
+ *     a figure that no service reports              never down, and a verdict that says so
  *     otherwise                                     nothing
  */
 
@@ -21,11 +22,13 @@ export type Facts = {
   readonly nowMs: number
   /** The cool-down that applies; see `coolDownMsOf`. */
   readonly coolDownMs: number
+  /** The latest recorded decision on this slice. */
+  readonly last?: ScalingDecision | undefined
   /** For how many of `count` further instances the nodes have memory. */
   readonly roomFor: (count: number) => number
 }
 
-/** `to` is the current number when more instances are needed and none fits. */
+/** `to` is the current number when the verdict only says why that does not change. */
 export type Verdict = Pick<ScalingDecision, 'to' | 'reason'>
 
 /** Samples are taken every two seconds, so a longer gap means that figures were missing. */
@@ -42,8 +45,39 @@ const LOWER_SHARE = 0.8
 export function decideScale(facts: Facts): Verdict | undefined {
   const latest = facts.samples.at(-1)
   if (latest === undefined || facts.nowMs - latest.atMs > STALE_MS) return undefined
-  return scaleUp(facts) ?? scaleDown(facts)
+  return scaleUp(facts) ?? scaleDown(facts) ?? noteUnreported(facts)
 }
+
+/** Says once that a figure is not reported, and once that this is over. */
+function noteUnreported(facts: Facts): Verdict | undefined {
+  const { current, last } = facts
+  if (!covers(facts, PEAK_MS)) return undefined
+  const recent = lastOf(facts, PEAK_MS).map(({ unreported }) => unreported)
+  const latest = recent.at(-1)
+  if (recent.some((it) => (it === undefined) !== (latest === undefined))) return undefined
+  if (latest === undefined) {
+    const wasNoted = last?.reason.startsWith(UNREPORTED)
+    return wasNoted ? { to: current, reason: 'all figures in load are reported' } : undefined
+  }
+  const others = latest.others.join(', ') || 'none'
+  const text = `${UNREPORTED} ${latest.names.join(', ')}, so no instance is removed; reported are: ${others}`
+  const reason = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text
+  // The list of the others changes with use, which the control state must not.
+  const isNoted = last?.reason.split(';')[0] === reason.split(';')[0]
+  return isNoted ? undefined : { to: current, reason }
+}
+
+const UNREPORTED = 'no service reports'
+
+/** Twenty decisions are kept in one value of the control state. */
+const REASON_LENGTH_MAX = 250
+
+/** Whether a decision only records that the nodes lacked memory for more instances. */
+export function isLackOfMemory({ from, to, reason }: ScalingDecision): boolean {
+  return from === to && reason.includes(LACK_OF_MEMORY)
+}
+
+const LACK_OF_MEMORY = 'the nodes lack memory'
 
 /** At most doubles, since a backlog says that there are too few instances but not how many. */
 function scaleUp(facts: Facts): Verdict | undefined {
@@ -57,7 +91,7 @@ function scaleUp(facts: Facts): Verdict | undefined {
   const wanted = Math.min(Math.ceil(least.instances), 2 * current, autoscaling.max)
   const to = current + roomFor(wanted - current)
   const reason = `at least ${describe(least, PEAK_MS)}`
-  return { to, reason: to < wanted ? `${reason}; the nodes lack memory for ${wanted}` : reason }
+  return { to, reason: to < wanted ? `${reason}; ${LACK_OF_MEMORY} for ${wanted}` : reason }
 }
 
 /** At most halves, since low figures may be low only because there are so many instances. */
@@ -65,7 +99,7 @@ function scaleDown(facts: Facts): Verdict | undefined {
   const { autoscaling, current, coolDownMs } = facts
   if (current <= autoscaling.min || !covers(facts, coolDownMs)) return undefined
   const samples = lastOf(facts, coolDownMs)
-  if (!samples.every(({ isSettled }) => isSettled)) return undefined
+  if (!samples.every((it) => it.isSettled && it.unreported === undefined)) return undefined
   const demands = samples.map((sample) => demandOf(sample, autoscaling))
   const most = demands.reduce((a, b) => (b.instances > a.instances ? b : a))
   const needed = Math.ceil(most.instances / LOWER_SHARE)
@@ -86,8 +120,9 @@ export function coolDownMsOf(
   nowMs: number,
 ): number {
   const longestMs = longestCoolDownMs(autoscaling)
-  const reversals = decisions.filter(({ atMs, from, to }, index) => {
-    const before = decisions[index - 1]
+  const changes = decisions.filter(({ from, to }) => from !== to)
+  const reversals = changes.filter(({ atMs, from, to }, index) => {
+    const before = changes[index - 1]
     if (before === undefined || before.to >= before.from || to <= from) return false
     const isSoon = atMs - before.atMs <= autoscaling.coolDownMs + autoscaling.warmUpMs
     return isSoon && nowMs - atMs <= 4 * longestMs

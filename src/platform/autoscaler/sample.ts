@@ -11,6 +11,8 @@ export type Sample = {
   readonly requests: number
   /** The figures of services that the slice has targets for. */
   readonly load: Readonly<Record<string, number>>
+  /** The names in the slice's `load` that no service reports, and those that it does report. */
+  readonly unreported?: { readonly names: readonly string[]; readonly others: readonly string[] }
   /** All desired instances are healthy and have warmed up. */
   readonly isSettled: boolean
 }
@@ -31,7 +33,7 @@ export type Observed = {
 /** The answers of the nodes that are up; undefined for one that has given none. */
 export type Loads = ReadonlyMap<NodeId, NodeLoad | undefined>
 
-/** Adds up what the nodes have just answered. Undefined when a figure is missing or stale. */
+/** Adds up what the nodes have just answered. Undefined when a part of a figure is missing or stale. */
 export function sampleOf(
   { blueprint, autoscaling, desired, instances }: Observed,
   loads: Loads,
@@ -51,14 +53,26 @@ export function sampleOf(
     warm++
   }
   const answers = [...loads.values()]
-  const figures = answers.flatMap((answer) => answer?.figures ?? [])
+  const figures = answers
+    .flatMap((it) => it?.figures ?? [])
+    .filter((it) => it.blueprint === blueprint)
   const load: [string, number][] = []
+  const names: string[] = []
   for (const name of Object.keys(autoscaling.load ?? {})) {
-    const parts = figures.filter((it) => it.blueprint === blueprint && it.name === name)
+    const parts = figures.filter((it) => it.name === name)
     // Any node may have a part of the figure.
     const isPartial = answers.includes(undefined) || parts.some((it) => it.value === undefined)
-    if (parts.length === 0 || isPartial) return undefined
+    if (isPartial) return undefined
+    if (parts.length === 0) names.push(name)
     load.push([name, parts.reduce((sum, { value = 0 }) => sum + value, 0)])
   }
-  return { atMs, cpuCores, requests, load: Object.fromEntries(load), isSettled: warm === desired }
+  const others = [...new Set(figures.map(({ name }) => name))].sort()
+  return {
+    atMs,
+    cpuCores,
+    requests,
+    load: Object.fromEntries(load),
+    isSettled: warm === desired,
+    ...(names.length > 0 && { unreported: { names, others } }),
+  }
 }

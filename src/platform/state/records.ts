@@ -97,7 +97,7 @@ export type ScalingDecision = {
   readonly atMs: number
   readonly slice: string
   readonly from: number
-  /** The same as `from` when more instances were needed and none had room. */
+  /** The same as `from` when no further instance had room, or a figure is not reported. */
   readonly to: number
   /** In words, with the figures. */
   readonly reason: string

@@ -24,8 +24,12 @@ async function offer(cluster: VirtualCluster, cores: number, seconds: number, no
   }
 }
 
+function decisionsOf(cluster: VirtualCluster, at = 'n2') {
+  return cluster.blueprint(at).scaled?.decisions ?? []
+}
+
 function stepsOf(cluster: VirtualCluster, at = 'n2') {
-  return (cluster.blueprint(at).scaled?.decisions ?? []).map(({ from, to }) => `${from}→${to}`)
+  return decisionsOf(cluster, at).map(({ from, to }) => `${from}→${to}`)
 }
 
 test('instances follow a rise and a fall of the load, and each decision has its figures', async () => {
@@ -68,6 +72,22 @@ test('consumers are scaled by their lag, but not while a part of it is stale', a
   cluster.reportLoad('n3', 'lag_messages', 50_000)
   await offer(cluster, 0, 30)
   expect(stepsOf(cluster)).toEqual(['2→4'])
+})
+
+test('a figure that nobody reports is named once, and the others still add instances', async () => {
+  const cluster = await VirtualCluster.running(web({ max: 3, load: { 'lag_messages:mails': 10 } }))
+  cluster.reportLoad('n2', 'lag_messages:senders', 300)
+  await offer(cluster, 0, 30)
+  expect(decisionsOf(cluster).map(({ reason }) => reason)).toEqual([
+    'no service reports lag_messages:mails, so no instance is removed; reported are: lag_messages:senders',
+  ])
+  await offer(cluster, 3, 30)
+  await offer(cluster, 0, 120)
+  expect(stepsOf(cluster)).toEqual(['2→2', '2→3', '3→3'])
+  cluster.reportLoad('n2', 'lag_messages:mails', 0)
+  await offer(cluster, 0, 120)
+  expect(decisionsOf(cluster)[3].reason).toBe('all figures in load are reported')
+  expect(stepsOf(cluster).at(-1)).toBe('3→2')
 })
 
 test('a new version and a new leader keep the number of instances', async () => {
