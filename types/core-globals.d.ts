@@ -15,6 +15,11 @@ declare class TextDecoder {
 interface AbortSignal {
   readonly aborted: boolean
 }
+declare class URLSearchParams {
+  constructor(query: string)
+  get(name: string): string | null
+  has(name: string): boolean
+}
 declare class URL {
   constructor(url: string)
   readonly host: string

@@ -1,5 +1,6 @@
 import { parse, TomlError, type TomlTable } from 'smol-toml'
 import { err, ok, type Result } from './result.ts'
+import { decodeUserText } from './user-text.ts'
 
 export type TomlRefusal = { readonly line: number; readonly detail: string }
 
@@ -18,7 +19,7 @@ export class TomlFile {
   }
 
   static read(bytes: Uint8Array): Result<TomlFile, TomlRefusal> {
-    const text = decode(bytes).replace(/\r\n?/g, '\n')
+    const text = decodeUserText(bytes).replace(/\r\n?/g, '\n')
     const garbled = withoutComments(text).indexOf('\ufffd')
     if (garbled >= 0) {
       const line = text.slice(0, garbled).split('\n').length
@@ -67,17 +68,6 @@ const HINTS = [
   ['invalid value', ': text stands in quotes'],
   ['unrecognised escape sequence', ": a path with \\ stands in single quotes, 'C:\\data'"],
 ] as const
-
-/**
- * By its byte-order mark, else by the zero bytes that TOML cannot have otherwise. What is wrong
- * becomes U+FFFD.
- */
-function decode(bytes: Uint8Array): string {
-  const [first, second] = bytes
-  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0)
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0)
-  return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8').decode(bytes)
-}
 
 const COMMENT = '#[^\\n]*'
 const STRING = `"""[^]*?"""|'''[^]*?'''|"(?:\\\\.|[^"\\\\\\n])*"|'[^'\\n]*'`

@@ -20,13 +20,15 @@ export type SliceSpec = {
   readonly startTimeoutMs: number
   /** The version of Java to run it on; the newest if undefined. */
   readonly java?: number | undefined
-  /** `pom`: the jar runs with the dependencies that its POM declares. */
-  readonly classpath?: 'pom' | undefined
+  /** Where a thin jar's dependencies are named: `pom`, or the path of a list in the jar. */
+  readonly classpath?: string | undefined
   /** A value `secret:<name>` is replaced by the secret of that name. */
   readonly env: Readonly<Record<string, string>>
   readonly args: readonly string[]
-  /** The configuration that a JavaScript slice gets. */
+  /** The configuration that a slice in JavaScript or Java gets. */
   readonly config: Readonly<Record<string, unknown>>
+  /** `config` has texts `secret:<name>`. In a revision of 0.3.0 or before, they are plain text. */
+  readonly hasConfigSecrets?: true | undefined
   /** By path below the working directory, the text of a file or `secret:<name>`. */
   readonly files?: Readonly<Record<string, string>> | undefined
   /** The names of further ports that each instance gets. */

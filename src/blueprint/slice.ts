@@ -3,6 +3,7 @@ import { parseSliceArtifact, sliceNameOf } from './artifact.ts'
 import { INSTANCES_MAX, readAutoscaling } from './autoscaling.ts'
 import type { Fault } from './fault.ts'
 import { Bytes, Duration } from './quantities.ts'
+import { secretsBelow } from './secret.ts'
 import type { SliceSpec } from './slice-spec.ts'
 
 /** More than any program opens; each is a port of the machine for every instance. */
@@ -37,6 +38,8 @@ const FilePath = z
 
 const HEALTH = /^(?:([a-z][a-z0-9]*):)?(\/.*)$/s
 const HEALTH_RULE = 'must be a path such as "/health", or "admin:/health" on one of its ports'
+const CLASSPATH_RULE =
+  'must be "pom", or a file in the jar that lists its dependencies, such as "gradle.lockfile"'
 const Flag = z.boolean('must be true or false')
 
 const Settings = z.strictObject({
@@ -46,7 +49,8 @@ const Settings = z.strictObject({
   startTimeout: Duration.prefault(DEFAULT_START_TIMEOUT),
   java: z.int('must be the number of a Java version, such as 21').min(8).optional(),
   classpath: z
-    .literal('pom', 'must be "pom", or left out for a jar that has all it needs')
+    .string(CLASSPATH_RULE)
+    .regex(/^[\w.][\w./+-]{0,199}$/, CLASSPATH_RULE)
     .optional(),
   env: z.record(VariableName, Text).default({}),
   args: z.array(Text).default([]),
@@ -105,6 +109,7 @@ export function sliceOf(key: string, settings: z.output<typeof Settings>): Slice
     healthPort,
     isWorker: !settings.port || undefined,
     classpath: settings.classpath,
+    hasConfigSecrets: secretsBelow(settings.config, []).length > 0 || undefined,
   }
 }
 

@@ -36,6 +36,8 @@ export const FEATURES = {
   'program-settings': 5,
   /** Slices whose class path comes from their POM. */
   'class-paths': 5,
+  /** Slices with `secret:<name>` in their `config`. */
+  'config-secrets': 6,
   /** `min_healthy_time`, and `healthyMs` in reports. Sent at once: older nodes just do not wait. */
   'healthy-time': 5,
   /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */

@@ -53,7 +53,7 @@ async function inspect(
   const text = await readManifest(zip, entries)
   const attributes = parseAttributes(text)
   if (isThin && (attributes.has('slice-main') || attributes.has('start-class'))) {
-    return err({ detail: 'it contains all that it needs: leave out classpath = "pom"' })
+    return err({ detail: 'it contains all that it needs: leave out classpath' })
   }
   if (attributes.has('slice-main')) {
     const manifest = parseManifest(text)
@@ -118,6 +118,23 @@ export function readEmbeddedPom(path: string): Promise<Uint8Array | undefined> {
     return poms.length === 1 ? readStart(zip, poms[0], POM_BYTES_MAX) : undefined
   }).catch(() => undefined)
 }
+
+/** The first of these files that a jar has, with which its build has listed its dependencies. */
+export function readDependencyList(
+  path: string,
+  names: readonly string[],
+): Promise<Result<{ name: string; bytes: Uint8Array } | undefined, string>> {
+  return withJar(path, async (zip, entries) => {
+    const name = names.find((it) => entries.has(it))
+    if (name === undefined) return ok(undefined)
+    const bytes = await readStart(zip, entries.get(name), LIST_BYTES_MAX + 1)
+    if (bytes.length <= LIST_BYTES_MAX) return ok({ name, bytes })
+    return err(`${name} has more than ${LIST_BYTES_MAX} bytes`)
+  }).catch(({ message }: Error) => err(`it is damaged (${message}): build or upload it again`))
+}
+
+/** An SBOM takes some kilobytes for each of up to 2,000 dependencies. */
+const LIST_BYTES_MAX = 8 * 1_024 * 1_024
 
 const EMBEDDED_POM = /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.xml$/
 

@@ -94,6 +94,9 @@ export const slice = defineSlice({
     classPath: defineMethod(z.custom<ClassPathQuery>(), (query) =>
       active(service).classPath(query),
     ),
+    listedClassPath: defineMethod(z.custom<ClassPathQuery>(), (query) =>
+      active(service).classPath(query),
+    ),
     artifacts: defineMethod(z.object({ repository: z.string(), groupId: z.string() }), (input) =>
       active(service).artifacts(input.repository, input.groupId),
     ),

@@ -41,7 +41,7 @@ export class JsonService {
         return this.#read(input, caller, ({ repository = PUBLIC, artifact }) => {
           const [groupId = '', artifactId, ...rest] = artifact.split(':')
           if (artifactId !== undefined && rest.length === 0 && !artifact.includes('/'))
-            return this.#service.versions(repository, groupId, artifactId, caller)
+            return this.#service.versions(repository, groupId, artifactId, caller, 'stored')
           return err(refusal('invalid', `'${artifact}' is not 'groupId:artifactId'.`))
         })
       case 'resolve':

@@ -105,15 +105,18 @@ export class ArtifactService {
     return classPathOf(query, this.#parts)
   }
 
-  /** The listed versions, ascending in Maven's order; empty when the artifact is unknown. */
+  /** The versions in the metadata, or all `stored` ones, ascending in Maven's order. */
   async versions(
     repository: string,
     groupId: string,
     artifactId: string,
     caller = PLATFORM,
+    which: 'listed' | 'stored' = 'listed',
   ): Promise<Result<readonly string[], Refusal>> {
     const found = findReadable(this.#parts.repositories, caller, repository, groupId)
-    return found.ok ? this.#parts.reader.versions(found.value, { groupId, artifactId }) : found
+    return found.ok
+      ? this.#parts.reader.versions(found.value, { groupId, artifactId }, which)
+      : found
   }
 
   /** The artifactIds of a group, ascending, including those whose files were all deleted. */

@@ -15,8 +15,9 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
   return {
     open: (artifact, repository) => methods.resolve({ repository, artifact }),
     async classPath(query) {
-      const resolved = await methods.classPath(query)
-      if (resolved.ok || !resolved.error.detail.endsWith('has no method classPath')) return resolved
+      const method = query.list === undefined ? 'classPath' : 'listedClassPath'
+      const resolved = await methods[method](query)
+      if (resolved.ok || !resolved.error.detail.endsWith(`has no method ${method}`)) return resolved
       return err({
         detail: `${slice.name} is too old for that: aether infra upgrade ${slice.name}`,
       })

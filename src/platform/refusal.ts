@@ -27,6 +27,7 @@ const LACKS = {
   'route-options': 'knows neither keep_prefix nor sticky yet',
   'program-settings': 'knows neither files nor ports nor port = false yet',
   'class-paths': 'runs no thin jars yet',
+  'config-secrets': 'knows no secrets in config yet',
   'service-descriptors': 'knows no descriptors of services yet',
 }
 

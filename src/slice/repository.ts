@@ -18,6 +18,8 @@ export type ClassPathQuery = {
   readonly artifact: string
   /** The POM inside the jar. It counts if the one beside the jar is missing or declares nothing. */
   readonly embeddedPom: Uint8Array | undefined
+  /** The file in the jar that lists its dependencies; without one, they come from its POM. */
+  readonly list?: { readonly name: string; readonly bytes: Uint8Array } | undefined
   /** For profiles: the version of Java, and the system as Node names it. */
   readonly java: number
   readonly platform: string
@@ -38,6 +40,8 @@ export type RepositoryMethods = {
   resolve(input: { repository: string | undefined; artifact: string }): Opened
   /** The runtime dependencies of a thin jar. Repositories of 0.2.0 lack this method. */
   classPath(input: ClassPathQuery): Outcome<ResolvedClassPath>
+  /** The same for a query with a `list`, which `classPath` of 0.3.0 would ignore. */
+  listedClassPath(input: ClassPathQuery): Outcome<ResolvedClassPath>
   deploy(input: {
     repository: string
     artifact: string

@@ -17,15 +17,20 @@ export const LIBRARY_JAR = join(
 export const SHORT_LIVED = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
 /** Compiles the sources of a folder against the library. */
-export function compile(sources: string, classes: string): void {
+export function compile(sources: string, classes: string, library = LIBRARY_JAR): void {
   const files = globSync('*.java', { cwd: sources })
   const flags = [...SHORT_LIVED.map((it) => `-J${it}`), '--release', '17', '-encoding', 'UTF-8']
-  execFileSync('javac', [...flags, '-cp', LIBRARY_JAR, '-d', classes, ...files], { cwd: sources })
+  execFileSync('javac', [...flags, '-cp', library, '-d', classes, ...files], { cwd: sources })
   chmodSync(classes, 0o755)
 }
 
 /** A thin jar with all classes of a folder, and the POM of `com.acme:<name>:1.0`. */
-export async function sliceFiles(name: string, classes: string, attribute: string) {
+export async function sliceFiles(
+  name: string,
+  classes: string,
+  attribute: string,
+  library = VERSION,
+) {
   const entries = globSync('*.class', { cwd: classes }).map((file) => [
     file,
     readFileSync(join(classes, file)),
@@ -33,7 +38,7 @@ export async function sliceFiles(name: string, classes: string, attribute: strin
   const pom = `<project><modelVersion>4.0.0</modelVersion>
     <groupId>com.acme</groupId><artifactId>${name}</artifactId><version>1.0</version>
     <dependencies><dependency>
-      <groupId>dev.aether</groupId><artifactId>aether-slice</artifactId><version>${VERSION}</version>
+      <groupId>dev.aether</groupId><artifactId>aether-slice</artifactId><version>${library}</version>
     </dependency></dependencies></project>`
   return { jar: await jarOf([attribute], entries), pom }
 }

@@ -171,7 +171,7 @@ describe.skipIf(isMissing)('the Java library', () => {
       map: [1_050, false, 'failed', true, 'refused-input'],
       cache: cached,
       partitioned: cached,
-      artifacts: [false, 'unknown', true, true, ['1.0'], 2],
+      artifacts: [false, 'unknown', true, true, ['1.0'], 2, ['1.9', '1.9.1', '1.10', '2-SNAPSHOT']],
       queue: [['good', 1, 'ü'], ['bad', 1, ''], ['bad', 2, ''], 'bad', 1, 'bad'],
       requests: [book, true],
       topic: [['while away', 'now'], ['now']],

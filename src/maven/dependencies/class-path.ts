@@ -103,6 +103,6 @@ function comparePlaces(these: readonly number[], those: readonly number[]): numb
   return at < 0 ? these.length - those.length : (these[at] ?? 0) - (those[at] ?? -1)
 }
 
-function refuse(detail: string): Result<never, Unresolvable> {
+export function refuse(detail: string): Result<never, Unresolvable> {
   return err({ kind: 'unresolvable', detail })
 }

@@ -18,7 +18,9 @@ import { bytesOf, pieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { describeWay, resolveClassPath } from './class-path.ts'
 import { parseDeclaredPom } from './declared-pom.ts'
-import { formatGav, type Gav, type PomSource, type Withheld } from './pom-source.ts'
+import { GradleMetadata } from './gradle-metadata.ts'
+import { type JarSource, listedClassPath } from './listed-class-path.ts'
+import { formatGav, type Gav, type Withheld } from './pom-source.ts'
 import { systemPropertiesOf } from './profile-activation.ts'
 
 export type RepositoryParts = {
@@ -39,8 +41,11 @@ export async function classPathOf(
   if (!project.ok) return err(refusal('invalid', project.error.detail))
   const source = new RepositorySource(project.value, query, parts)
   const system = systemPropertiesOf(query.java, query.platform, query.arch)
+  const gradle = new GradleMetadata(source)
   try {
-    const resolved = await resolveClassPath(project.value, source, system)
+    const resolved = await (query.list === undefined
+      ? resolveClassPath(project.value, gradle, system)
+      : listedClassPath(project.value, query.list, source))
     if (!resolved.ok) {
       const { detail } = resolved.error
       const isMissing = detail.startsWith('no repository has')
@@ -50,7 +55,9 @@ export async function classPathOf(
       artifact: formatCoordinates(file),
       open: () => source.open(file, describeWay(neededBy)),
     }))
-    return ok({ jars, warnings: resolved.value.warnings })
+    const files = resolved.value.jars.map(({ file }) => file)
+    const doubts = gradle.warningsOf(project.value, files, query.embeddedPom !== undefined)
+    return ok({ jars, warnings: [...resolved.value.warnings, ...doubts] })
   } catch (cause) {
     if (cause instanceof SourceFailure) return err(refusal('unavailable', cause.message))
     throw cause
@@ -61,7 +68,7 @@ export async function classPathOf(
 class SourceFailure extends Error {}
 
 /** Reads as a build of the caller would from `public`, and from the other hosted repositories. */
-class RepositorySource implements PomSource {
+class RepositorySource implements JarSource {
   readonly #project: Gav
   readonly #query: ClassPathQuery
   readonly #parts: RepositoryParts
@@ -91,6 +98,11 @@ class RepositorySource implements PomSource {
     if (metadata.ok) return metadata.value.versions ?? []
     const name = `${groupId}:${artifactId}`
     throw new SourceFailure(`the versions of ${name} cannot be read: ${clauseOf(metadata.error)}`)
+  }
+
+  async has(file: Coordinates): Promise<boolean> {
+    const found = await this.#turns.take(() => this.#find(file, this.#repositoryFor(file.groupId)))
+    return found?.ok !== false || found.error.kind !== 'not-found'
   }
 
   /** `way` says what needs the file. */

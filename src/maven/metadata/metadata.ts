@@ -33,6 +33,12 @@ export function artifactMetadata(
   }
 }
 
+/** Metadata with every version that has a readable file, such as a report without a POM. */
+export function storedMetadata(facts: readonly FileFact[]): Metadata {
+  const versions = facts.flatMap(({ quarantined, baseVersion }) => (quarantined ? [] : baseVersion))
+  return { versions: sortVersions([...new Set(versions)]), snapshotVersions: [], plugins: [] }
+}
+
 /**
  * The versions to list, ascending. A version is listed when it is complete, which means that it has
  * its POM and, unless that has packaging `pom`, a main file; or when a client named it and it has

@@ -9,6 +9,7 @@ import {
   type Metadata,
   mergeMetadata,
   parseTime,
+  storedMetadata,
 } from '../metadata/metadata.ts'
 import { renderMetadata } from '../metadata/metadata-xml.ts'
 import { type LayoutPath, METADATA_FILE, type MetadataPath } from '../model/layout.ts'
@@ -65,10 +66,11 @@ export class MetadataReader {
     return allowed.ok ? this.#render(repository, layout, allowed.value) : allowed
   }
 
-  /** The listed versions of an artifact, ascending. */
+  /** The listed versions of an artifact, ascending; with `stored`, all that have any file. */
   async versions(
     repository: Repository,
     artifact: { readonly groupId: string; readonly artifactId: string },
+    which: 'listed' | 'stored',
   ): Promise<Result<readonly string[], Refusal>> {
     const directory = `${artifact.groupId.replaceAll('.', '/')}/${artifact.artifactId}`
     if (this.#parts.bundled?.has(repository, `${directory}/${METADATA_FILE}`))
@@ -77,7 +79,9 @@ export class MetadataReader {
     for (const member of hostedOf(repository)) {
       const facts = await this.#parts.facts.of(member.name, directory)
       if (!facts.ok) return facts
-      const metadata = artifactMetadata(artifact, facts.value.files, facts.value.marks)
+      const { files, marks } = facts.value
+      const metadata =
+        which === 'listed' ? artifactMetadata(artifact, files, marks) : storedMetadata(files)
       if (metadata !== undefined) parts.push(metadata)
     }
     const allowed = await this.#unblocked(repository, directory, mergeMetadata(parts))

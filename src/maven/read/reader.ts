@@ -188,8 +188,9 @@ export class Reader {
   versions(
     repository: Repository,
     artifact: { readonly groupId: string; readonly artifactId: string },
+    which: 'listed' | 'stored' = 'listed',
   ): Promise<Result<readonly string[], Refusal>> {
-    return this.#metadata.versions(repository, artifact)
+    return this.#metadata.versions(repository, artifact, which)
   }
 
   /**

@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { releasedConfiguration } from '../../compat/index.ts'
 import { prepareLaunch } from '../../launch/launch.driver.ts'
 import { usesProgramSettings } from '../deployments/checks.ts'
-import { settingsOf } from '../deployments/instance-settings.ts'
+import { configOf, settingsOf } from '../deployments/instance-settings.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import type { ServiceHost } from '../services/service-host.ts'
 import { variablesFor } from '../services/service-view.ts'
@@ -121,7 +121,7 @@ export class Preparation {
   /** An application gets the variables of the services that its blueprint requires. */
   #setUp({ blueprint, slice }: Task): Result<Setup, Refusal> {
     const { host, state } = this.#options
-    const { blueprints, services, key = '' } = state.records
+    const { blueprints, services, secrets, key = '' } = state.records
     const record = blueprints.get(blueprint)?.record
     const versions = record === undefined ? [] : versionsIn(record)
     const version = versions.find(({ slices }) => slices.some((it) => it.build === slice.build))
@@ -132,7 +132,7 @@ export class Preparation {
       if (!ports.ok) return ports
       Object.assign(env, variablesFor(blueprint, service, descriptor, { key, ports: ports.value }))
     }
-    return ok({ env, config: slice.config })
+    return ok({ env, config: configOf(slice, secrets) })
   }
 
   async #setUpService(

@@ -7,6 +7,7 @@ import {
   type Route,
   routeText,
   type SliceSpec,
+  secretsBelow,
 } from '../../blueprint/index.ts'
 import { type Principal, readSettings } from '../../slice/index.ts'
 import { type ServiceDescriptor, schemaOfSettings } from '../../slice/service/index.ts'
@@ -23,21 +24,28 @@ export type Author = {
   readonly releases?: string | undefined
 }
 
-/** The name of the secret that a value of `env` or `files` stands for. */
-export function secretOf(value: string): string | undefined {
-  return /^secret:(.+)$/.exec(value)?.[1]
+/** The secrets that a slice uses, each with the path of its setting. Those of `env` come first. */
+export function secretsIn({ artifact, env, files, config, hasConfigSecrets }: SliceSpec) {
+  return Object.entries({ env, files, config: hasConfigSecrets && config }).flatMap(
+    ([setting, values]) =>
+      secretsBelow(values, ['slices', artifact, setting]).map((use) => ({ ...use, setting })),
+  )
 }
 
-/** The secrets that a slice uses, each with the path of its setting. Those of `env` come first. */
-export function secretsIn({ artifact, env, files = {} }: SliceSpec) {
-  return Object.entries({ env, files }).flatMap(([setting, values]) =>
-    Object.entries(values).flatMap(([key, value]) => {
-      const secret = secretOf(value)
-      return secret === undefined
-        ? []
-        : { secret, setting, path: ['slices', artifact, setting, key] }
+/** Warns of `secret:<name>` where no secret takes its place. */
+export function unreplacedSecrets({ slices, services }: Blueprint): readonly string[] {
+  const inArgs = slices.flatMap(({ name, args }) =>
+    args.flatMap((arg) => {
+      const [, text] = /(?:^|=)(secret:.+)$/.exec(arg) ?? []
+      if (text === undefined) return []
+      return `${name}: args gets the text "${text}", since every user of a machine can read arguments. Secrets go into env, files or config`
     }),
   )
+  const inServices = secretsBelow(services, ['services']).map(
+    ({ secret, path }) =>
+      `${path.join('.')} is the text "secret:${secret}": only slices get secrets`,
+  )
+  return [...inArgs, ...inServices]
 }
 
 /** Secrets that do not exist, or cannot be used as the blueprint says. */
@@ -52,7 +60,7 @@ export function unknownSecrets(
       return [{ path, detail }]
     }
     const isBinary = found.record.base64 !== undefined
-    return isBinary && setting === 'env' ? [{ path, detail: notText(secret) }] : []
+    return isBinary && setting !== 'files' ? [{ path, detail: notText(secret) }] : []
   })
 }
 
@@ -71,7 +79,7 @@ export function invalidServiceSettings(
   })
 }
 
-/** Why a binary secret cannot be a variable. */
+/** Why a binary secret cannot be in `env` or `config`. */
 export function notText(secret: string): string {
   return `the secret "${secret}" is not UTF-8 text, which a variable has to be: use it in files`
 }
@@ -90,11 +98,11 @@ export function overreachOf(
   if (releases === undefined) return undefined
   if (releases !== name) return `the token '${by}' may release ${releases}, not ${name}`
   if (current === undefined) return `an administrator has to apply ${name} first`
-  const values = new Set(current.slices.flatMap(({ env }) => Object.values(env)))
+  const textSecretsOf = (all: readonly SliceSpec[]) =>
+    all.flatMap(secretsIn).flatMap((it) => (it.setting === 'files' ? [] : `secret:${it.secret}`))
+  const values = new Set(textSecretsOf(current.slices))
   const known = new Set(current.slices.map(({ artifact }) => withoutVersion(artifact)))
-  const secret = slices
-    .flatMap(({ env }) => Object.values(env))
-    .find((value) => secretOf(value) !== undefined && !values.has(value))
+  const secret = textSecretsOf(slices).find((value) => !values.has(value))
   const stranger = slices.find(({ artifact }) => !known.has(withoutVersion(artifact)))
   // Both reach beyond the blueprint: a service runs on every node, and a route may lie within
   // another's.

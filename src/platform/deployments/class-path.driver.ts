@@ -1,8 +1,8 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Host, SliceSpec } from '../../blueprint/index.ts'
 import { type Program, SLICE_LIBRARY } from '../../launch/index.ts'
-import { readEmbeddedPom } from '../../launch/jar.disk.ts'
-import type { Principal } from '../../slice/index.ts'
+import { readDependencyList, readEmbeddedPom } from '../../launch/jar.disk.ts'
+import type { ClassPathQuery, Principal } from '../../slice/index.ts'
 import { mixedCluster, type PlatformFeature } from '../refusal.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import type { KeptClassPath } from '../state/records.ts'
@@ -39,9 +39,12 @@ export async function pinClassPath(
   { kept, artifacts, hosts, reader, isKnownByAll }: ClassPathParts,
 ): Promise<Result<PinnedClassPath, string>> {
   if (!isKnownByAll('class-paths')) return err(mixedCluster('class-paths').detail)
+  const list = await listOf(slice, path)
+  if (!list.ok) return list
   const resolved = await artifacts.classPath({
     artifact: coordinates,
     embeddedPom: await readEmbeddedPom(path),
+    list: list.value,
     java: slice.java ?? Math.max(program.javaLeast, ...hosts.flatMap(({ javas }) => javas)),
     platform: process.platform,
     arch: process.arch,
@@ -51,10 +54,28 @@ export async function pinClassPath(
   const { jars, warnings } = resolved.value
   const names = jars.map(({ artifact }) => artifact)
   if (program.lacksHost && !names.some((name) => name.startsWith(`${SLICE_LIBRARY}:`))) {
-    return err(
-      `it has a Slice-Class, and its POM lacks the dependency ${SLICE_LIBRARY} in the scope compile`,
-    )
+    const lack =
+      list.value === undefined
+        ? `its POM lacks the dependency ${SLICE_LIBRARY} in the scope compile`
+        : `${list.value.name} lacks ${SLICE_LIBRARY}`
+    return err(`it has a Slice-Class, and ${lack}`)
   }
   const classPath = await kept.keepClassPath(jars)
   return classPath.ok ? ok({ kept: classPath.value, artifacts: names, warnings }) : classPath
+}
+
+/** Where a jar with a `Slice-Class` has its list, if its blueprint names none. */
+const USUAL_LISTS = ['META-INF/aether/classpath.txt', 'gradle.lockfile']
+
+/** The file that lists the dependencies of a jar; undefined when they come from its POM. */
+async function listOf(
+  { classpath }: SliceSpec,
+  path: string,
+): Promise<Result<ClassPathQuery['list'], string>> {
+  if (classpath === 'pom') return ok(undefined)
+  const list = await readDependencyList(path, classpath === undefined ? USUAL_LISTS : [classpath])
+  if (!list.ok || list.value !== undefined || classpath === undefined) return list
+  return err(
+    `classpath is "pom" or a file in the jar, which has no ${classpath}. Gradle adds one with: tasks.jar { from("gradle.lockfile") }`,
+  )
 }

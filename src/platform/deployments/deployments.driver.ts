@@ -144,6 +144,7 @@ export class Deployments {
     if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
     if (blueprint.slices.some(({ autoscaling }) => autoscaling)) features.push('autoscaling')
     if (blueprint.slices.some(({ classpath }) => classpath)) features.push('class-paths')
+    if (blueprint.slices.some((it) => it.hasConfigSecrets)) features.push('config-secrets')
     if (blueprint.caches !== undefined) features.push('cache-settings')
     if (blueprint.services !== undefined) features.push('service-descriptors')
     const lacking = features.find((needed) => !isKnownByAll(needed))

@@ -1,8 +1,8 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import type { SliceSpec } from '../../blueprint/index.ts'
+import { type SliceSpec, secretOf } from '../../blueprint/index.ts'
 import type { InstanceSpec } from '../../runner/index.ts'
 import type { Read, SecretRecord } from '../state/records.ts'
-import { notText, secretOf, secretsIn } from './checks.ts'
+import { notText, secretsIn } from './checks.ts'
 
 export type InstanceSettings = {
   readonly env: Readonly<Record<string, string>>
@@ -19,7 +19,7 @@ export function settingsOf(
   for (const { secret, setting } of secretsIn(slice)) {
     const found = secrets.get(secret)?.record
     if (found === undefined) return err({ detail: `there is no secret "${secret}"` })
-    if (setting === 'env' && found.base64 !== undefined) return err({ detail: notText(secret) })
+    if (setting !== 'files' && found.base64 !== undefined) return err({ detail: notText(secret) })
   }
   const secretFor = (value: string) => secrets.get(secretOf(value) ?? '')?.record
   const ports = (slice.ports ?? []).map((name) => [`PORT_${name.toUpperCase()}`, `{port:${name}}`])
@@ -35,5 +35,17 @@ export function settingsOf(
     env: Object.fromEntries([...ports, ...variables]),
     verbatimEnv: own.flatMap(([name, value]) => (secretFor(value) === undefined ? [] : name)),
     files,
+  })
+}
+
+/** The `config` of a slice, with the values of its secrets. */
+export function configOf(
+  { config, hasConfigSecrets }: SliceSpec,
+  secrets: ReadonlyMap<string, Read<SecretRecord>>,
+): SliceSpec['config'] {
+  if (!hasConfigSecrets) return config
+  return JSON.parse(JSON.stringify(config), (_, value: unknown) => {
+    const name = typeof value === 'string' ? secretOf(value) : undefined
+    return secrets.get(name ?? '')?.record.value ?? value
   })
 }

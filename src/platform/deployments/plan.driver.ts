@@ -5,6 +5,7 @@ import type { JarFiles } from '../agent/jars.disk.ts'
 import { ownedRoutes, type RouteRecords, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Deployment } from '../state/records.ts'
 import { changesOf } from './changes.ts'
+import { unreplacedSecrets } from './checks.ts'
 import type { ResolvedSlice } from './slice-resolver.driver.ts'
 
 /** What a new version of a blueprint means. */
@@ -41,7 +42,7 @@ export async function planDeployment(
     superfluous: superfluousRoutes(next, ownedRoutes(records)),
     settings: tablesOf(next),
     classPaths: thin.length > 0 ? classPaths : undefined,
-    notes: [...warnings, ...(await missingMethods(next, jars))],
+    notes: [...warnings, ...unreplacedSecrets(next), ...(await missingMethods(next, jars))],
   }
 }
 

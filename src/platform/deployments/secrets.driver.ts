@@ -16,7 +16,7 @@ export type SecretsOptions = {
   readonly newRequestId: () => RequestId
 }
 
-/** Values for the variables and files of instances, named by blueprints as `secret:<name>`. */
+/** Values for the variables, files and configuration of instances, named by blueprints as `secret:<name>`. */
 export class Secrets {
   readonly #options: SecretsOptions
 
@@ -38,9 +38,9 @@ export class Secrets {
     }
     const changedMs = Date.now()
     const isText = isUtf8(bytes) && !bytes.includes(0)
-    const user = isText ? undefined : this.#userOf(name, 'env')
+    const user = isText ? undefined : this.#userOf(name, ['env', 'config'])
     if (user !== undefined) {
-      const detail = `${user} has the secret "${name}" in a variable, so it has to be UTF-8 text`
+      const detail = `${user} has the secret "${name}" in a variable or in config, so it has to be UTF-8 text`
       return err({ kind: 'conflict', detail })
     }
     const content = isText
@@ -68,13 +68,13 @@ export class Secrets {
     return written.ok ? ok({ name, changedMs: found.record.changedMs }) : written
   }
 
-  /** The name of a blueprint that uses the secret, anywhere or in this setting. */
-  #userOf(name: string, where?: 'env'): string | undefined {
+  /** The name of a blueprint that uses the secret, anywhere or in one of these settings. */
+  #userOf(name: string, where?: readonly string[]): string | undefined {
     const user = [...this.#options.state.records.blueprints.values()].find(({ record }) =>
       versionsIn(record)
         .flatMap(({ slices }) => slices)
         .flatMap(secretsIn)
-        .some(({ secret, setting }) => secret === name && setting === (where ?? setting)),
+        .some(({ secret, setting }) => secret === name && (where?.includes(setting) ?? true)),
     )
     return user?.record.desired.name
   }

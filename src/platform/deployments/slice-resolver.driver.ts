@@ -1,12 +1,17 @@
 import { createHash } from 'node:crypto'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Blueprint, Fault, SliceSpec } from '../../blueprint/index.ts'
+import {
+  type Blueprint,
+  type Fault,
+  type SliceSpec,
+  secretOf,
+  secretsBelow,
+} from '../../blueprint/index.ts'
 import { inspectJar } from '../../launch/jar.disk.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import type { DeployedSlice, Jar, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
-import { secretOf } from './checks.ts'
 import { type ClassPathParts, type PinnedClassPath, pinClassPath } from './class-path.driver.ts'
 
 /** What the slices of a blueprint are resolved against. */
@@ -64,7 +69,7 @@ async function examine(
 ): Promise<Result<Examined, string>> {
   const file = await resolution.jars.path(jar.digest)
   if (!file.ok) return err(file.error.detail)
-  const inspected = await inspectJar(file.value, { isThin: slice.classpath === 'pom' })
+  const inspected = await inspectJar(file.value, { isThin: slice.classpath !== undefined })
   if (!inspected.ok) return err(inspected.error.detail)
   const program = inspected.value
   if (program.kind !== 'java') return ok({})
@@ -102,7 +107,10 @@ export function buildOf(
   providers: readonly string[],
 ): string {
   const values = [...Object.values(slice.env), ...Object.values(slice.files ?? {})]
-  const changes = values.map((value) => secrets.get(secretOf(value) ?? '')?.revision)
+  const inConfig = secretsBelow(slice.hasConfigSecrets && slice.config, []).map((it) => it.secret)
+  const changes = [...values.map(secretOf), ...inConfig].map(
+    (it) => secrets.get(it ?? '')?.revision,
+  )
   const text = JSON.stringify([digest, slice, changes, ...providers.toSorted()])
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }

@@ -15,7 +15,7 @@ type Refusal = { readonly detail: string }
 export type Artifacts = {
   /** An artifact's main jar, from any hosted repository or from the one that is named. */
   open(artifact: string, repository?: string): Promise<Result<Opened, Refusal>>
-  /** The runtime dependencies of a thin jar, by its POM. */
+  /** The runtime dependencies of a thin jar, by its POM or its build's list. */
   classPath(query: ClassPathQuery): Promise<Result<ResolvedClassPath, Refusal>>
   /** Stores a jar, as an administrator would. */
   store(

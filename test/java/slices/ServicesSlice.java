@@ -112,6 +112,12 @@ public class ServicesSlice implements Slice {
     seen.add(Arrays.equals(content, repository.resolve(jar).join()));
     seen.add(repository.versions("com.acme.reports", "report").join());
     seen.add(repository.resolve(snapshot).join()[0]);
+    for (String version : List.of("1.10", "1.9.1", "1.9")) {
+      repository
+          .deploy(Artifact.parse("com.acme.reports:notes:txt:" + version), new byte[1])
+          .join();
+    }
+    seen.add(repository.versions("com.acme.reports", "notes").join());
     return seen;
   }
 

@@ -128,6 +128,18 @@ async function answersOf(blueprint: string): Promise<string[]> {
   return [...new Set(await Promise.all(answers))]
 }
 
+test('runs with the versions in the lock file of its build', async () => {
+  onTestFinished(() => site.delete('locked'))
+  const lock = 'org.lib:greeter:1=runtimeClasspath\norg.lib:small:2=runtimeClasspath\nempty=\n'
+  const jar = await jarOf(MANIFEST, [classFile('App'), ['gradle.lockfile', lock]])
+  writeFileSync(join(site.directory, 'locked.jar'), jar)
+  await succeed('deploy', 'locked.jar', '--group', 'g', '--artifact', 'locked', '--version', '1')
+  const run = (list) => site.run(['run', 'g:locked:1', '--classpath', list, ...QUICK])
+  expect((await run('other.txt')).stderr).toContain('a file in the jar, which has no other.txt')
+  expect(await run('gradle.lockfile')).toMatchObject({ exitCode: 0 })
+  expect(await answersOf('locked')).toEqual(['hello greeter1 small2'])
+})
+
 test('runs everywhere, and goes back to jars that no repository has any more', {
   tags: ['ci'],
 }, async () => {

@@ -88,7 +88,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
 }
 
 const THIN_JAR =
-  'The jar lacks a class. If a dependency in its POM has it, add --classpath pom to aether run, or classpath = "pom" to the slice in its blueprint.'
+  'The jar lacks a class. If a dependency in its POM has it, add --classpath pom to aether run, or classpath = "pom" to the slice in its blueprint. If Gradle has built it, put gradle.lockfile into the jar and name that instead of pom.'
 
 function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
   const troubled = instances.filter(({ state }) => state !== 'healthy')

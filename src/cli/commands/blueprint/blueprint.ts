@@ -45,7 +45,10 @@ function defineRun(program: Command, run: Run): void {
       collect,
     )
     .option('--keep-prefix', 'pass on the whole path, to a program with its own context path')
-    .option('--classpath <pom>', 'for a thin jar: add the dependencies that its POM declares')
+    .option(
+      '--classpath <from>',
+      'for a thin jar: pom, or a list of its dependencies in the jar, such as gradle.lockfile',
+    )
     .option('--no-port', 'for a worker that opens no port')
     .option('--start-timeout <duration>', 'how long it may take to start (default: 2m)')
     .option('--min-healthy-time <duration>', 'how long it has to stay healthy (default: 5s)')

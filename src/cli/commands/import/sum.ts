@@ -1,3 +1,4 @@
+import { decodeUserText } from '../../../base/user-text.ts'
 import {
   CHECKSUM_ALGORITHMS,
   childrenOf,
@@ -5,7 +6,6 @@ import {
   parseXml,
   textOf,
 } from '../../../maven/index.ts'
-import { decodeUserText } from '../../input/user-text.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { KnownSum } from './source.ts'
 

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
+import { decodeUserText } from '../../../base/user-text.ts'
 import {
   artifactPath,
   EffectivePoms,
@@ -9,17 +10,17 @@ import {
   formatGav,
   type Gav,
   isValidGav,
+  ofType,
+  parseArtifactList,
+  type Wanted,
 } from '../../../maven/index.ts'
 import { Server } from '../../client/server.ts'
 import type { Outcome, Session } from '../../client/session.ts'
-import { decodeUserText } from '../../input/user-text.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { Progress } from '../../output/progress.ts'
-import { parseArtifactList } from './list.ts'
 import { localProjects } from './local-projects.ts'
 import { nextOf, recording } from './record.ts'
-import { ofType, type Wanted } from './wanted.ts'
 
 /** Enough to hide the delay of a remote server; more would look like an attack to it. */
 const FETCHES_MAX = 8

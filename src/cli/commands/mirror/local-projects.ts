@@ -1,7 +1,13 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { childrenOf, parseXml, textOf, textsOf, type XmlElement } from '../../../maven/index.ts'
-import type { Project } from './wanted.ts'
+import {
+  childrenOf,
+  type Project,
+  parseXml,
+  textOf,
+  textsOf,
+  type XmlElement,
+} from '../../../maven/index.ts'
 
 /** More than the largest builds have; modules that name each other end here. */
 const MODULES_MAX = 2_000

@@ -2,10 +2,10 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { getSigningKey, listTrustedKeys, trustKey } from '../../../api-types/mirror.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { decodeUserText } from '../../../base/user-text.ts'
 import { readPublicKey } from '../../../bundle-format/index.ts'
 import { callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
-import { decodeUserText } from '../../input/user-text.ts'
 import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
 
 /** `aether mirror key`: prints the public key with which the server signs parts. */

@@ -2,7 +2,7 @@ import type * as z from 'zod'
 import type { Endpoint } from '../../../api-types/endpoint.ts'
 import { getSelf, putMetrics, putRoutes, putTraffic } from '../../../api-types/self.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type InstanceReport, serviceOwner, sliceOf } from '../../../platform/index.ts'
+import { configOf, type InstanceReport, serviceOwner, sliceOf } from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { challengeOf } from '../../../slice/challenge.http.ts'
 import { describeIssues, type Exchange, type Principal } from '../../../slice/index.ts'
@@ -26,9 +26,11 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfParts):
       const instance = instanceAt(platform, params.port, principal)
       if (instance === undefined) return UNKNOWN_PORT
       const { id, blueprint, slice: name, build } = instance
-      const slice = sliceOf(platform.state.records.blueprints.get(blueprint)?.record, build)
+      const { blueprints, secrets } = platform.state.records
+      const slice = sliceOf(blueprints.get(blueprint)?.record, build)
       const { artifact, digest } = slice?.jar ?? {}
-      return ok({ id, blueprint, name, artifact, digest, configuration: slice?.config ?? {} })
+      const configuration = slice === undefined ? {} : configOf(slice, secrets)
+      return ok({ id, blueprint, name, artifact, digest, configuration })
     }),
 
     route(putMetrics, async ({ params, principal, exchange }) => {

@@ -11,7 +11,7 @@ public interface ArtifactRepository {
   /** The bytes of a file. Fails with {@link CallException.Kind#UNKNOWN} when there is none. */
   CompletableFuture<byte[]> resolve(Artifact artifact);
 
-  /** The versions that were deployed with a POM, ascending. */
+  /** The versions of which any file was deployed, ascending. */
   CompletableFuture<List<String>> versions(String groupId, String artifactId);
 
   /** Whether there is such a file. */

@@ -4,13 +4,16 @@ import dev.aether.slice.Artifact;
 import dev.aether.slice.CallException;
 import dev.aether.slice.internal.Platform;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
-/** A repository of a unit test. Versions are listed in the order in which they were deployed. */
+/** A repository of a unit test. Versions are sorted by their numbers, and qualifiers as text. */
 final class MemoryArtifacts implements Platform.ArtifactStore {
   private static final String SOURCE = "artifact-repo";
+  private static final Pattern NUMBER = Pattern.compile("\\d{1,20}");
 
   private final Map<Artifact, byte[]> files = new LinkedHashMap<>();
 
@@ -36,9 +39,19 @@ final class MemoryArtifacts implements Platform.ArtifactStore {
   public synchronized List<String> versions(String groupId, String artifactId) {
     return files.keySet().stream()
         .filter(it -> it.groupId().equals(groupId) && it.artifactId().equals(artifactId))
-        .filter(it -> it.extension().equals("pom"))
         .map(Artifact::version)
+        .distinct()
+        .sorted(Comparator.comparing(MemoryArtifacts::sortKeyOf))
         .toList();
+  }
+
+  /** Numbers count by their value, and 1.0-SNAPSHOT comes before 1.0, and that before 1.0.1. */
+  private static String sortKeyOf(String version) {
+    return NUMBER
+            .matcher(version)
+            .replaceAll(it -> (char) ('0' + it.group().length()) + it.group())
+            .replace('-', ' ')
+        + "!";
   }
 
   @Override

@@ -1,5 +1,5 @@
-import { err, ok, type Result } from '../../../base/result.ts'
-import { parseCoordinates } from '../../../maven/index.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { parseCoordinates } from '../model/coordinates.ts'
 import { type Listing, type ListRefusal, ofType, type Wanted } from './wanted.ts'
 
 /**
@@ -9,8 +9,11 @@ import { type Listing, type ListRefusal, ofType, type Wanted } from './wanted.ts
 export function parseSbom(
   text: string,
   notice: (line: string) => void,
+  isRuntimeOnly: boolean,
 ): Result<Listing, ListRefusal> {
-  const parts = /^\s*\{/.test(text) ? partsOfJson(text) : ok(partsOfText(text))
+  const parts = /^\s*\{/.test(text)
+    ? partsOfJson(text, isRuntimeOnly)
+    : ok(partsOfText(text, isRuntimeOnly))
   if (!parts.ok) return parts
   const wanted = [...new Set(purlsIn(parts.value.components))].flatMap((purl) => {
     const named = wantedBy(purl)
@@ -35,14 +38,14 @@ type Json = {
   readonly packages?: unknown
 }
 
-function partsOfJson(text: string): Result<Parts, ListRefusal> {
+function partsOfJson(text: string, isRuntimeOnly: boolean): Result<Parts, ListRefusal> {
   try {
     const given = JSON.parse(text) as Json
     const document = given.sbom ?? given
     const subject = document.metadata?.component ?? describedPackages(document)
     // Written again, it has none of the escapes that Go and PHP put into URLs.
     const components = JSON.stringify(document.components ?? document, (key, value: unknown) =>
-      NO_COMPONENTS.has(key) ? undefined : value,
+      NO_COMPONENTS.has(key) || (isRuntimeOnly && isNotAtRuntime(value)) ? undefined : value,
     )
     return ok({ subject: JSON.stringify(subject), components })
   } catch (cause) {
@@ -50,6 +53,19 @@ function partsOfJson(text: string): Result<Parts, ListRefusal> {
     return err({ kind: 'no-coordinates', detail })
   }
 }
+
+/** CycloneDX marks a component by its scope, and its plugin for Gradle by a property. */
+function isNotAtRuntime(component: unknown): boolean {
+  const { scope, properties } = (component ?? {}) as { scope?: unknown; properties?: unknown }
+  const isForTests =
+    Array.isArray(properties) &&
+    properties.some((it) => it?.name === 'cdx:maven:package:test' && it.value === 'true')
+  return scope === 'excluded' || isForTests
+}
+
+/** The same in XML, for a component without components inside. */
+const COMPONENT = /<component\b(?:(?!<component\b).)*?<\/component>/gs
+const NOT_AT_RUNTIME = /<scope>excluded<|"cdx:maven:package:test">true</
 
 /** The tools that made the SBOM, what a component descends from, and references to components. */
 const NO_COMPONENTS: ReadonlySet<string> = new Set(['metadata', 'pedigree', 'dependencies'])
@@ -65,12 +81,12 @@ function describedPackages({ documentDescribes, relationships, packages }: Json)
   return listOf(packages).filter((each) => ids.has(each?.['SPDXID']))
 }
 
-function partsOfText(text: string): Parts {
+function partsOfText(text: string, isRuntimeOnly: boolean): Parts {
   const element = (name: string) => new RegExp(`<((?:\\w+:)?${name})\\b[^>/]*>.*?</\\1>`, 'gs')
   const [metadata = ''] = text.match(element('metadata')) ?? []
   const components = [...NO_COMPONENTS].reduce(
     (rest, name) => rest.replace(element(name), ''),
-    text,
+    isRuntimeOnly ? text.replace(COMPONENT, (it) => (NOT_AT_RUNTIME.test(it) ? '' : it)) : text,
   )
   return { subject: metadata.replace(element('tools'), '') + describedTags(text), components }
 }

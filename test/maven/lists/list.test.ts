@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parseArtifactList } from '../../../../src/cli/commands/mirror/list.ts'
-import { artifactPath, checkPath } from '../../../../src/maven/index.ts'
+import { artifactPath, checkPath } from '../../../src/maven/index.ts'
+import { parseArtifactList } from '../../../src/maven/lists/list.ts'
 
 const LIB = { groupId: 'org.lib', artifactId: 'lib', version: '1.0' }
 
@@ -177,4 +177,55 @@ test('names the line that it cannot read', () => {
     ok: false,
     error: { detail: expect.stringContaining('line 2: "nonsense"') },
   })
+})
+
+test.each([
+  [
+    'gradle.lockfile',
+    `# Generated
+    org.lib:lib:1.0=compileClasspath,runtimeClasspath
+    org.lib:lib:2.0=testRuntimeClasspath
+    org.lombok:lombok:1=annotationProcessor,compileClasspath
+    empty=`,
+  ],
+  [
+    'gradle dependencies',
+    `compileClasspath - Compile classpath for source set 'main'.
+    \\--- org.lombok:lombok:1
+
+    runtimeClasspath - Runtime classpath of source set 'main'.
+    +--- project :core
+    \\--- org.lib:lib:0.9 -> 1.0
+
+    testRuntimeClasspath - Runtime classpath of source set 'test'.
+    \\--- org.lib:lib:2.0`,
+  ],
+  [
+    'mvn dependency:list',
+    `The following files have been resolved:
+    org.lib:lib:jar:1.0:runtime -- module lib
+    org.junit:junit:jar:5:test
+    org.servlet:api:jar:tests:6:provided:/m2/api.jar`,
+  ],
+  [
+    'CycloneDX as JSON',
+    JSON.stringify({
+      components: [
+        { purl: 'pkg:maven/org.lib/lib@1.0', scope: 'required' },
+        { purl: 'pkg:maven/org.lombok/lombok@1', scope: 'excluded' },
+        {
+          purl: 'pkg:maven/org.junit/junit@5',
+          properties: [{ name: 'cdx:maven:package:test', value: 'true' }],
+        },
+      ],
+    }),
+  ],
+  [
+    'CycloneDX as XML',
+    `<bom><components><component><purl>pkg:maven/org.lib/lib@1.0</purl></component>
+    <component type="library"><scope>excluded</scope><purl>pkg:maven/org.a/b@1</purl></component>
+    </components></bom>`,
+  ],
+])('finds the runtime class path in %s', (_, text) => {
+  expect(parseArtifactList(text, { isRuntimeOnly: true }).value).toMatchObject([LIB])
 })

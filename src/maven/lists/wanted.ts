@@ -1,4 +1,5 @@
-import { type Coordinates, fileOf } from '../../../maven/index.ts'
+import { fileOf } from '../dependencies/dependency.ts'
+import type { Coordinates } from '../model/coordinates.ts'
 
 /** An artifact in a list; without an extension its POM says what it is. */
 export type Wanted = Omit<Coordinates, 'extension'> & {

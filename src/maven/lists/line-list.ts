@@ -1,5 +1,6 @@
-import { err, ok, type Result } from '../../../base/result.ts'
-import { parseCoordinates } from '../../../maven/index.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { parseCoordinates } from '../model/coordinates.ts'
+import { runtimeLines } from './runtime-lines.ts'
 import { type Listing, type ListRefusal, ofType, type Project, type Wanted } from './wanted.ts'
 
 /** A line without what loggers put before it. `isWarning`: Maven's level is not INFO. */
@@ -25,11 +26,16 @@ const PATH = /:(?:\/|[A-Za-z]:\\).*$/
  * The artifacts in lines of text without colours. In what Maven or Gradle have printed, every other
  * line is passed over; in a list that somebody has written it is a mistake.
  */
-export function parseLines(list: string): Result<Listing, ListRefusal> {
+export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing, ListRefusal> {
   const lines = list.split(/\r\n|\n|\r/).map(lineOf)
   const isOutput = lines.some(
     ({ text, isLogged }) => isLogged || HEADING.test(text) || BRANCH.test(text),
   )
+  const texts = lines.map(({ text }) => text)
+  const isKept = isRuntimeOnly ? runtimeLines(texts, (text) => BRANCH.test(text)) : []
+  if (isKept === undefined) {
+    return err({ kind: 'no-coordinates', detail: 'it has no configuration runtimeClasspath' })
+  }
   const wanted: Wanted[] = []
   const projects: Project[] = []
   for (const [index, line] of lines.entries()) {
@@ -40,7 +46,7 @@ export function parseLines(list: string): Result<Listing, ListRefusal> {
     }
     const next = lines[index + 1]?.text ?? ''
     projects.push(...moduleIn(line.text, next))
-    const entry = entryIn(line)
+    const entry = isKept[index] === false ? undefined : entryIn(line)
     if (entry === undefined || (isOutput && !COORDINATES.test(entry.coordinates))) continue
     const parsed = wantedBy(entry)
     if (!parsed.ok) return refuse(parsed.error)

@@ -1,0 +1,46 @@
+import { decodeUserText } from '../../base/user-text.ts'
+import { formatGav, type Gav, type PomSource, type Withheld } from './pom-source.ts'
+
+/** Gradle writes this comment into a POM beside which it has published a `.module` file. */
+const MARKER = 'published-with-gradle-metadata'
+
+/** Of the dependencies that a warning names. */
+const NAMED_MAX = 3
+
+/** A source that notes the POMs which say that Gradle reads other metadata than them. */
+export class GradleMetadata implements PomSource {
+  readonly #source: Required<PomSource>
+  readonly #marked = new Set<string>()
+
+  constructor(source: Required<PomSource>) {
+    this.#source = source
+  }
+
+  async pom(gav: Gav): Promise<Uint8Array | Withheld | undefined> {
+    const pom = await this.#source.pom(gav)
+    const isMarked = pom instanceof Uint8Array && decodeUserText(pom).includes(MARKER)
+    if (isMarked) this.#marked.add(formatGav(gav))
+    return pom
+  }
+
+  versions(groupId: string, artifactId: string): Promise<readonly string[]> {
+    return this.#source.versions(groupId, artifactId)
+  }
+
+  /** Why Gradle may have tested a project with other jars than these, which Maven's rules give. */
+  warningsOf(project: Gav, jars: readonly Gav[], hasEmbeddedPom: boolean): readonly string[] {
+    if (jars.length === 0) return []
+    if (this.#marked.has(formatGav(project))) return [`Gradle has built it and ${CONSEQUENCE}`]
+    const marked = jars.map(formatGav).filter((name) => this.#marked.has(name))
+    // Maven puts the POM into its jars, and has tested them by the same rules.
+    if (hasEmbeddedPom || marked.length === 0) return []
+    const more = marked.length > NAMED_MAX ? ` and ${marked.length - NAMED_MAX} more` : ''
+    const names = marked.slice(0, NAMED_MAX).join(', ') + more
+    return [
+      `Gradle has other metadata than the POM of ${names}. If it has built this jar, it ${CONSEQUENCE}`,
+    ]
+  }
+}
+
+const CONSEQUENCE =
+  'may have tested it with other jars than Maven\'s rules choose from the POMs. Put the build\'s gradle.lockfile into the jar, and set classpath = "gradle.lockfile"'
