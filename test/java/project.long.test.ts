@@ -1,7 +1,9 @@
 /** What `aether slice new --java` makes, as its author uses it. */
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, chmodSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { aether } from '../cli/fixture.ts'
@@ -15,7 +17,7 @@ import { edit, localRepository, SHORT_LIVED } from './fixture.ts'
 const isMissing = missingMaven() !== undefined && process.env['AETHER_REQUIRE_CLIENTS'] !== '1'
 
 /** A new project for a node at a port where none runs yet. */
-async function newProject() {
+async function newProject(...flags) {
   const parent = temporaryDirectory()
   // Slices have users of their own where those can reach the data directory.
   chmodSync(parent, 0o755)
@@ -25,8 +27,12 @@ async function newProject() {
     AETHER_SERVER: `http://127.0.0.1:${port}`,
     MAVEN_OPTS: [...SHORT_LIVED, `-Dmaven.repo.local=${repository}`].join(' '),
   }
-  const made = await aether(['slice', 'new', 'place-order', '--java'], { env, cwd: parent })
-  expect(made).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('mvn verify') })
+  const made = await aether(['slice', 'new', 'place-order', '--java', ...flags], {
+    env,
+    cwd: parent,
+  })
+  const next = flags.includes('--gradle') ? 'gradle build' : 'mvn verify'
+  expect(made).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(next) })
   const cwd = join(parent, 'place-order')
   const mvn = async (goal) => {
     const { code, output } = await run('mvn', ['-B', goal], { cwd, env })
@@ -34,6 +40,28 @@ async function newProject() {
     return output
   }
   return { parent, cwd, env, port, repository, mvn }
+}
+
+/** Starts `aether slice dev` in a project. */
+function develop({ parent, cwd, env }, ...flags) {
+  const launcher = join(import.meta.dirname, '../../bin/aether.mjs')
+  const child = spawn(process.execPath, [launcher, 'slice', 'dev', ...flags], {
+    cwd,
+    env: { ...cleanEnvironment(), ...env, XDG_CONFIG_HOME: parent },
+  })
+  let told = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => (told += bytes))
+  const says = (pattern) => expect.poll(() => told, { timeout: 180_000 }).toMatch(pattern)
+  return { child, says, told: () => told }
+}
+
+/** What a JVM answers to the greeting of a debugger. */
+async function greetDebugger(port) {
+  const socket = connect(port, '127.0.0.1')
+  socket.write('JDWP-Handshake')
+  const [answer] = await once(socket, 'data')
+  socket.destroy()
+  return `${answer}`.slice(0, 14)
 }
 
 async function order(url) {
@@ -64,18 +92,12 @@ describe.skipIf(isMissing)('a new project in Java', () => {
   })
 
   test('runs again after each change, with the dependencies that Maven has found', async () => {
-    const { parent, cwd, env } = await newProject()
-    const launcher = join(import.meta.dirname, '../../bin/aether.mjs')
-    const child = spawn(process.execPath, [launcher, 'slice', 'dev'], {
-      cwd,
-      env: { ...cleanEnvironment(), ...env, XDG_CONFIG_HOME: parent },
-    })
-    let told = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => (told += bytes))
-    const says = (pattern) => expect.poll(() => told, { timeout: 120_000 }).toMatch(pattern)
+    const project = await newProject()
+    const { cwd } = project
+    const { child, says, told } = develop(project)
     try {
       await says(/running after.*Ctrl-C ends this/s)
-      const [url] = /http:\/\/\S+\/api\/place-order/.exec(told)
+      const [url] = /http:\/\/\S+\/api\/place-order/.exec(told())
       expect(await order(url)).toBe('book')
 
       const source = join(cwd, 'src/main/java/org/example/PlaceOrderSlice.java')
@@ -92,6 +114,69 @@ describe.skipIf(isMissing)('a new project in Java', () => {
       child.kill('SIGINT')
       expect(await once(child, 'exit')).toEqual([0, null])
       await expect(fetch(url)).rejects.toThrow()
+    } finally {
+      child.kill('SIGTERM')
+    }
+  })
+})
+
+const lacksGradle = spawnSync('which', ['gradle-current']).status !== 0
+
+describe.skipIf(lacksGradle)('a new project for Gradle', { timeout: 600_000 }, () => {
+  async function newGradleProject() {
+    const project = await newProject('--gradle')
+    const { cwd, env, repository } = project
+    const flags = `--no-daemon -g ${join(tmpdir(), 'aether-test-gradle-project')}`
+    const script = `#!/bin/sh\nexec gradle-current ${flags} -Dmaven.repo.local=${repository} "$@"\n`
+    writeFileSync(join(cwd, 'gradlew'), script, { mode: 0o755 })
+    const gradle = async (task) => {
+      const { code, output } = await run('./gradlew', [task, '--warning-mode=fail'], { cwd, env })
+      expect(code, output).toBe(0)
+    }
+    return { ...project, gradle }
+  }
+
+  test('is tested without a node, and runs with the jars that Gradle has listed', async () => {
+    const { parent, cwd, env, port, gradle } = await newGradleProject()
+    await gradle('build')
+    const routerPort = await freePort()
+    writeFileSync(join(parent, 'aether.toml'), `[routing]\nport = ${routerPort}\n`)
+    const { token } = await startServer({ data: join(parent, 'data'), cwd: parent, port })
+    await gradle('publish')
+    const admin = { env: { ...env, AETHER_TOKEN: token }, cwd }
+    const applied = await aether(['blueprint', 'apply', 'orders.toml'], admin)
+    expect(applied).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('Gradle') })
+    await expect.poll(() => order(`http://127.0.0.1:${routerPort}/api/place-order`)).toBe('book')
+
+    appendFileSync(join(cwd, 'orders.toml'), 'classpath = "pom"\n')
+    const byPom = await aether(['blueprint', 'apply', 'orders.toml', '--dry-run'], admin)
+    expect(byPom.stderr).toContain('place-order: Gradle has built it')
+  })
+
+  test('can be debugged after each change of its source or its blueprint', async () => {
+    const project = await newGradleProject()
+    const debugPort = await freePort()
+    const { child, says, told } = develop(project, '--debug-port', `${debugPort}`)
+    try {
+      await says(/running after.*a debugger attaches to place-order.*Ctrl-C ends this/s)
+      const [url] = /http:\/\/\S+\/api\/place-order/.exec(told())
+      expect(await greetDebugger(debugPort)).toBe('JDWP-Handshake')
+
+      const source = join(project.cwd, 'src/main/java/org/example/PlaceOrderSlice.java')
+      edit(source, 'order.item()', 'System.getenv("ITEM") + "!"')
+      await says(/place-order replaced after/)
+      await until(async () => (await order(url)) === 'null!')
+
+      const blueprint = join(project.cwd, 'orders.toml')
+      appendFileSync(blueprint, 'env = { ITEM = "pen"\n')
+      await says(/orders.toml, line \d+: /)
+      edit(blueprint, '"pen"', '"pen" }')
+      await says(/orders.toml replaced after/)
+      await until(async () => (await order(url)) === 'pen!')
+      expect(await greetDebugger(debugPort)).toBe('JDWP-Handshake')
+
+      child.kill('SIGINT')
+      expect(await once(child, 'exit')).toEqual([0, null])
     } finally {
       child.kill('SIGTERM')
     }

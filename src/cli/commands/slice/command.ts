@@ -1,7 +1,11 @@
 import type { Command } from 'commander'
 import { err } from '../../../base/result.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { numberFlag } from '../../input/number-flag.ts'
 import { refused } from '../../output/failure.ts'
+
+type NewFlags = { readonly java?: boolean; readonly gradle?: boolean }
+type DevFlags = { readonly debug?: boolean; readonly debugPort?: number }
 
 /** Adds `aether slice …`, the commands for those who write slices. */
 export function defineSliceCommands(
@@ -16,9 +20,12 @@ export function defineSliceCommands(
     .command('new <name>')
     .description('make a project with a slice and its test')
     .option('--java', 'a Maven project, instead of one in TypeScript')
-    .action((name: string, { java }: { readonly java?: boolean }) =>
-      java
-        ? run(async (session) => (await import('./new-java.ts')).newJavaSlice(name, session))
+    .option('--gradle', 'a project in Java that Gradle 8.2 or newer builds')
+    .action((name: string, { java, gradle = false }: NewFlags) =>
+      java || gradle
+        ? run(async (session) =>
+            (await import('./new-java.ts')).newJavaSlice(name, gradle, session),
+          )
         : runHere(async ({ surroundings }) =>
             (await import('./new.ts')).newSlice(name, surroundings),
           ),
@@ -42,11 +49,20 @@ export function defineSliceCommands(
   slice
     .command('dev [folder]')
     .description('run the slice in a folder on this machine, again after each change')
-    .action((folder = '.') =>
-      run((session) =>
-        withCompiler(async () => (await import('./dev.ts')).developSlices(folder, session)),
-      ),
+    .option('--debug', 'let a debugger attach: at port 5005 for Java, 9229 for TypeScript')
+    .option(
+      '--debug-port <port>',
+      'the same at this port, and further slices at the next ones',
+      numberFlag(1_024, 65_000),
     )
+    .action((folder = '.', { debug, debugPort }: DevFlags) => {
+      const debugging = debug || debugPort !== undefined ? { port: debugPort } : undefined
+      return run((session) =>
+        withCompiler(async () =>
+          (await import('./dev.ts')).developSlices(folder, debugging, session),
+        ),
+      )
+    })
 }
 
 /** The container image goes without the package that bundles slices. */

@@ -1,8 +1,21 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { stringify } from 'smol-toml'
+import { decodeUserText } from '../../../base/user-text.ts'
 import { readBlueprintTable } from '../../../blueprint/index.ts'
-import type { Project } from './project.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+import {
+  type Debugging,
+  type DebugPort,
+  debuggable,
+  debugPorts,
+  type SliceTable,
+} from './dev-debug.ts'
+import type { JavaProject } from './java-project.ts'
+import type { Project, SliceProject } from './project.ts'
+
+/** A slice whose source is here. */
+export type SourceProject = SliceProject | JavaProject
 
 /**
  * The blueprint of `slice dev`: the slices in these folders, and what a blueprint beside them
@@ -12,8 +25,10 @@ export type DevBlueprint = {
   readonly name: string
   /** The file that says so; undefined when there is none. */
   readonly file: string | undefined
-  readonly projects: readonly Project[]
+  readonly projects: readonly SourceProject[]
   readonly text: string
+  /** Of `--debug`. */
+  readonly debugPorts: readonly DebugPort[]
 }
 
 /** Where the jars under development are stored. */
@@ -34,28 +49,57 @@ type Table = {
  */
 export function devBlueprint(
   folder: string,
-  own: readonly Project[],
-  neighbours: readonly Project[],
+  own: readonly SourceProject[],
+  neighbours: readonly SourceProject[],
+  debugging?: Debugging,
 ): DevBlueprint {
-  for (const place of new Set([folder, dirname(folder)])) {
-    for (const file of readdirSync(place).filter((name) => name.endsWith('.toml'))) {
-      const read = readBlueprintTable(readFileSync(join(place, file)))
-      const table: Table = read.ok ? read.value.table : {}
-      const named = ({ groupId, artifactId }: Project) =>
-        Object.keys(table.slices ?? {}).some((key) => key.startsWith(`${groupId}:${artifactId}:`))
-      if (table.blueprint === undefined || !own.some(named)) continue
-      const known = [...own, ...neighbours.filter((it) => own.every(isOther(it)))]
-      return { ...adapted(table, known.filter(named)), file: join(place, file) }
-    }
+  for (const file of tomlFilesNear(folder)) {
+    const read = readBlueprintTable(readFileSync(file))
+    const table: Table = read.ok ? read.value.table : {}
+    const named = ({ groupId, artifactId }: Project) =>
+      Object.keys(table.slices ?? {}).some((key) => key.startsWith(`${groupId}:${artifactId}:`))
+    if (table.blueprint === undefined || !own.some(named)) continue
+    const known = [...own, ...neighbours.filter((it) => own.every(isOther(it)))]
+    return { ...adapted(table, known.filter(named), debugging), file }
   }
   const [first] = own
   const name = devName(own.length === 1 && first !== undefined ? first.artifactId : 'slices')
+  const ports = debugging === undefined ? [] : debugPorts(own, debugging)
+  const slices = own.map((project) => [devArtifact(project), settingsOf(project, {}, ports)])
   const text = stringify({
     blueprint: { name, requires: ['http-routing'], ...AT_ONCE },
-    slices: Object.fromEntries(own.map((project) => [devArtifact(project), settingsOf({})])),
+    slices: Object.fromEntries(slices),
     routing: Object.fromEntries(own.map(({ artifactId }) => [`/${artifactId}/*`, artifactId])),
   })
-  return { name, file: undefined, projects: own, text }
+  return { name, file: undefined, projects: own, text, debugPorts: ports }
+}
+
+/** Why a file that names one of the slices is no TOML. `devBlueprint` would pass over it. */
+export function unreadableBlueprint(
+  folder: string,
+  own: readonly SourceProject[],
+): Failure | undefined {
+  for (const file of tomlFilesNear(folder)) {
+    const bytes = readFileSync(file)
+    const read = readBlueprintTable(bytes)
+    const text = decodeUserText(bytes)
+    if (read.ok || !own.some((it) => text.includes(`${it.groupId}:${it.artifactId}:`))) continue
+    return refused(`${relative('', file)}, line ${read.error.line}: ${read.error.detail}`)
+  }
+  return undefined
+}
+
+/** The folders in which a blueprint is looked for. */
+export function blueprintFolders(folder: string): readonly string[] {
+  return [...new Set([folder, dirname(folder)])]
+}
+
+function tomlFilesNear(folder: string): readonly string[] {
+  return blueprintFolders(folder).flatMap((place) =>
+    readdirSync(place)
+      .filter((name) => name.endsWith('.toml') && !name.startsWith('.'))
+      .map((name) => join(place, name)),
+  )
 }
 
 /**
@@ -77,7 +121,12 @@ function isOther({ folder }: Project) {
 }
 
 /** With one instance of each slice, and the sources in the place of their releases. */
-function adapted(table: Table, projects: readonly Project[]): Omit<DevBlueprint, 'file'> {
+function adapted(
+  table: Table,
+  projects: readonly SourceProject[],
+  debugging: Debugging | undefined,
+): Omit<DevBlueprint, 'file'> {
+  const ports = debugging === undefined ? [] : debugPorts(projects, debugging)
   const name = devName(table.blueprint?.name ?? '')
   const slices = Object.entries(table.slices ?? {}).map(([key, given]) => {
     const project = projects.find(({ groupId, artifactId }) =>
@@ -85,17 +134,20 @@ function adapted(table: Table, projects: readonly Project[]): Omit<DevBlueprint,
     )
     const settings = typeof given === 'object' && given !== null ? given : {}
     if (project === undefined) return [key, { ...settings, instances: 1 }]
-    return [devArtifact(project), settingsOf(settings)]
+    return [devArtifact(project), settingsOf(project, { ...settings }, ports)]
   })
   const blueprint = { ...table.blueprint, name, ...AT_ONCE }
   const text = stringify({ ...table, blueprint, slices: Object.fromEntries(slices) })
-  return { name, projects, text }
+  return { name, projects, text, debugPorts: ports }
 }
 
-/** So that errors name lines of the source. */
-function settingsOf(settings: { readonly env?: object }): object {
-  const env = { NODE_OPTIONS: '--enable-source-maps', ...settings.env }
-  return { ...settings, instances: 1, env }
+function settingsOf(project: Project, given: SliceTable, ports: readonly DebugPort[]): object {
+  // So that errors name lines of the source.
+  const env = { NODE_OPTIONS: '--enable-source-maps', ...given.env }
+  // The jars of a build are stored under names of their own, which only the stored POM has.
+  const thin = 'tool' in project ? { classpath: 'pom' } : {}
+  const debug = ports.find(({ slice }) => slice === project.artifactId)
+  return debuggable({ ...given, ...thin, instances: 1, env }, debug)
 }
 
 function devArtifact({ artifactId }: Project): string {

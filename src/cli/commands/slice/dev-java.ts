@@ -1,31 +1,20 @@
-import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import {
-  copyFileSync,
-  existsSync,
-  type FSWatcher,
-  globSync,
-  readFileSync,
-  statSync,
-  watch,
-  writeFileSync,
-} from 'node:fs'
-import { basename, delimiter, dirname, join, sep } from 'node:path'
+import { copyFileSync, existsSync, type FSWatcher, statSync, watch, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { JAVA_LIBRARY } from '../../../base/java-library.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
-import { plain } from '../../output/plain.ts'
 import { deploy } from '../deploy/deploy.ts'
-import { readFromJar } from '../deploy/jar.ts'
 import { DEV_GROUP, DEV_VERSION } from './dev-blueprint.ts'
-import type { Project } from './project.ts'
+import { JavaBuild } from './java-build.ts'
+import type { JavaProject } from './java-project.ts'
 
 /** Stores the latest build on the node. */
 export type StoreBuild = () => Promise<Result<unknown, Failure>>
 
 export type JavaWatchOptions = {
-  readonly project: Project
+  readonly project: JavaProject
   readonly session: Session
   /** For temporary files. */
   readonly directory: string
@@ -34,12 +23,14 @@ export type JavaWatchOptions = {
 
 type Gav = { readonly group: string; readonly artifact: string; readonly version: string }
 
+const BUILD_FILE = /^(?:pom\.xml|.*\.gradle(?:\.kts)?|gradle\.(?:properties|lockfile))$/
+
 /** Editors write a file in several steps, and refactorings many files. */
-const SETTLE_MS = 100
+export const SETTLE_MS = 100
 
 /**
- * Has Maven build a slice now, and after each change of its POM or of `src/main`. The jars that
- * Maven has resolved are stored with it, so the node needs no upstream.
+ * Builds a slice now, and after each change of its build files or of `src/main`. The jars that
+ * Maven or Gradle has resolved are stored with it, so the node needs no upstream.
  */
 export class JavaWatch {
   readonly #options: JavaWatchOptions
@@ -48,17 +39,18 @@ export class JavaWatch {
   #builds = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
   #isWaiting = false
-  /** The POM for which `#classPath` was resolved. */
-  #resolvedPom = ''
-  #classPath: readonly string[] = []
-  readonly #stored = new Set<string>()
+  readonly #tool: JavaBuild
+  /** By their paths, the times of the dependencies that the node has. */
+  readonly #stored = new Map<string, number>()
 
   constructor(options: JavaWatchOptions) {
     this.#options = options
-    const { folder } = options.project
+    const { project, session, directory } = options
+    this.#tool = new JavaBuild({ project, session, directory, signal: this.#ending.signal })
+    const { folder } = project
     const sources = join(folder, 'src/main')
     this.#watchers = [
-      watch(folder, (_, name) => name === 'pom.xml' && this.#changed()),
+      watch(folder, (_, name) => BUILD_FILE.test(name ?? '') && this.#changed()),
       ...(existsSync(sources) ? [watch(sources, { recursive: true }, () => this.#changed())] : []),
     ]
     // A folder that is removed while it is being read.
@@ -90,57 +82,26 @@ export class JavaWatch {
   }
 
   async #build(): Promise<Result<StoreBuild, Failure>> {
-    const { folder, artifactId } = this.#options.project
-    const pom = readFileSync(join(folder, 'pom.xml'), 'latin1')
-    const list = this.#temporary('classpath')
-    const resolving = ['dependency:build-classpath', '-DincludeScope=runtime']
-    const more = pom === this.#resolvedPom ? [] : [...resolving, `-Dmdep.outputFile=${list}`]
-    const ran = await this.#maven(['package', '-Dmaven.test.skip=true', ...more])
-    if (!ran.ok) return ran
-    this.#resolvedPom = pom
-    this.#classPath = readFileSync(list, 'utf8').trim().split(delimiter).filter(Boolean)
-    const jar = await sliceJarIn(join(folder, 'target'))
-    if (jar === undefined) {
-      return err(refused(`Maven has made no jar of ${artifactId} with a Slice-Class in target`))
-    }
+    const built = await this.#tool.run()
+    if (!built.ok) return built
     // The next build rewrites the original.
-    const copy = this.#temporary('jar')
-    copyFileSync(jar, copy)
-    return ok(() => this.#store(copy))
+    const jar = this.#temporary('jar')
+    copyFileSync(built.value.jar, jar)
+    return ok(() => this.#store(jar, built.value.classPath))
   }
 
-  #maven(args: readonly string[]): Promise<Result<void, Failure>> {
-    const { project, session } = this.#options
-    const { env } = session.surroundings
-    const wrapper = join(project.folder, 'mvnw')
-    const options = {
-      cwd: project.folder,
-      // A JVM that lives for seconds is faster without the optimising compiler.
-      env: { ...env, MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${env['MAVEN_OPTS'] ?? ''}` },
-      signal: this.#ending.signal,
-    }
-    const all = ['-B', '-q', `-Daether.url=${session.server.url}`, ...args]
-    return new Promise((resolve) => {
-      execFile(existsSync(wrapper) ? wrapper : 'mvn', all, options, (error, stdout, stderr) => {
-        if (error === null) resolve(ok(undefined))
-        else if (error.code === 'ENOENT') resolve(err(NO_MAVEN))
-        else {
-          const lines = errorsIn(`${stdout}${stderr}`, project.folder)
-          resolve(err({ ...refused(`${project.artifactId} cannot be built:`), lines }))
-        }
-      })
-    })
-  }
-
-  async #store(jar: string): Promise<Result<unknown, Failure>> {
+  async #store(jar: string, classPath: readonly string[]): Promise<Result<unknown, Failure>> {
     const dependencies: Gav[] = []
-    for (const path of this.#classPath) {
+    for (const path of classPath) {
       const dependency = dependencyOf(path)
       dependencies.push(dependency)
-      if (dependency.group === JAVA_LIBRARY.groupId || this.#stored.has(path)) continue
+      // Another module of the build changes under the same name.
+      const changedMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
+      if (dependency.group === JAVA_LIBRARY.groupId || this.#stored.get(path) === changedMs)
+        continue
       const stored = await this.#deploy(path, dependency, [])
       if (!stored.ok) return stored
-      this.#stored.add(path)
+      this.#stored.set(path, changedMs)
     }
     const artifact = this.#options.project.artifactId
     return this.#deploy(jar, { group: DEV_GROUP, artifact, version: DEV_VERSION }, dependencies)
@@ -158,17 +119,11 @@ export class JavaWatch {
   }
 }
 
-const NO_MAVEN = refused(
-  'mvn is not on the PATH, which builds slices in Java',
-  `Install Maven and JDK ${JAVA_LIBRARY.javaLeast} or newer, or add the Maven wrapper to the project.`,
-)
-
 /** The library keeps its name, since the node has it. Other jars are named by their files. */
 function dependencyOf(path: string): Gav {
-  const { groupId, artifactId, directory } = JAVA_LIBRARY
-  if (path.replaceAll(sep, '/').includes(`/${directory}/`)) {
-    return { group: groupId, artifact: artifactId, version: basename(dirname(path)) }
-  }
+  const { groupId, artifactId } = JAVA_LIBRARY
+  const [, version] = new RegExp(`^${artifactId}-(\\d.*)\\.jar$`).exec(basename(path)) ?? []
+  if (version !== undefined) return { group: groupId, artifact: artifactId, version }
   const digest = createHash('sha256').update(path).digest('hex').slice(0, 8)
   const name = basename(path, '.jar').replace(/[^\w.-]/g, '-')
   return { group: `${DEV_GROUP}.lib`, artifact: `${name}-${digest}`, version: DEV_VERSION }
@@ -179,24 +134,4 @@ function pomOf(own: Gav, dependencies: readonly Gav[]): string {
     `<groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version>`
   const list = dependencies.map((it) => `<dependency>${named(it)}</dependency>\n`).join('')
   return `<project><modelVersion>4.0.0</modelVersion>${named(own)}\n<dependencies>\n${list}</dependencies></project>\n`
-}
-
-/** The newest one, since those of earlier versions stay there. */
-async function sliceJarIn(target: string): Promise<string | undefined> {
-  const jars = globSync('*.jar', { cwd: target }).map((name) => join(target, name))
-  for (const jar of jars.sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)) {
-    const manifest = await readFromJar(jar, /^META-INF\/MANIFEST\.MF$/)
-    if (/^Slice-Class: /im.test(new TextDecoder().decode(manifest))) return jar
-  }
-  return undefined
-}
-
-/** Maven's errors, without their repetition and its advice about its own flags. */
-function errorsIn(output: string, folder: string): readonly string[] {
-  const [report = ''] = output.split(/\[ERROR\] +(?:-> \[Help 1\]|Failed .*Compilation failure)/)
-  return (report.trim() === '' ? output : report)
-    .replace(/\p{Cc}\[\d*m/gu, '')
-    .split('\n')
-    .map((line) => plain(line.replace(/^\[ERROR\] ?/, '').replaceAll(folder + sep, '')))
-    .filter((line) => line.trim() !== '' && !line.startsWith('COMPILATION ERROR'))
 }

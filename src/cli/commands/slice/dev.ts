@@ -17,20 +17,28 @@ import {
   DEV_VERSION,
   type DevBlueprint,
   devBlueprint,
+  type SourceProject,
+  unreadableBlueprint,
   usefulUrls,
 } from './dev-blueprint.ts'
+import { watchBlueprints } from './dev-blueprint-watch.ts'
+import type { Debugging } from './dev-debug.ts'
 import { JavaWatch, type StoreBuild } from './dev-java.ts'
 import { followLog } from './dev-log.ts'
 import { type DevNode, openNode } from './dev-node.ts'
 import { findJavaSlices } from './java-project.ts'
-import { findSlices, type Project, type SliceProject } from './project.ts'
+import { findSlices, type SliceProject } from './project.ts'
 import { type Build, watchSlice } from './watch.ts'
 
 /**
  * `aether slice dev`: runs the slices in `folder` on a node of this machine, again after each
  * change, with their output, until a signal. Ends all that it has started.
  */
-export async function developSlices(folder: string, session: Session): Outcome {
+export async function developSlices(
+  folder: string,
+  debugging: Debugging | undefined,
+  session: Session,
+): Outcome {
   const { cwd } = session.surroundings
   const home = resolve(cwd, folder)
   const own = findProjects(home, folder)
@@ -41,22 +49,30 @@ export async function developSlices(folder: string, session: Session): Outcome {
     const next = `Run: aether slice build, then aether infra install ${artifactId}-${version}.jar`
     return err(refused(`${artifactId} is a service, which no blueprint can run as a slice`, next))
   }
-  const beside = findProjects(dirname(home), folder)
-  const blueprint = devBlueprint(home, own.value, beside.ok ? beside.value : [])
+  const readBlueprint = () => {
+    const failure = unreadableBlueprint(home, own.value)
+    if (failure !== undefined) return err(failure)
+    const beside = findProjects(dirname(home), folder)
+    return ok(devBlueprint(home, own.value, beside.ok ? beside.value : [], debugging))
+  }
+  const blueprint = readBlueprint()
+  if (!blueprint.ok) return blueprint
   const node = await openNode(join(home, '.aether'), session)
   if (!node.ok) return node
-  const development = new Development(node.value, blueprint)
+  const development = new Development(node.value, blueprint.value)
+  const watch = watchBlueprints(home, readBlueprint, (read) => development.follow(read))
   const { own: ownNode } = node.value
   const signal = new Promise<void>((settle) => {
     for (const name of SIGNALS) process.once(name, () => settle())
   })
   await Promise.race([development.run(), signal, ...(ownNode === undefined ? [] : [ownNode.ended])])
+  watch.dispose()
   await development.end()
   return ok({ data: undefined, text: '' })
 }
 
 /** The slices of all languages in a folder, or in those right below it. */
-function findProjects(folder: string, shown: string): Result<readonly Project[], Failure> {
+function findProjects(folder: string, shown: string): Result<readonly SourceProject[], Failure> {
   const modules = findSlices(folder, shown)
   const java = findJavaSlices(folder)
   if (!java.ok) return modules.ok && modules.value[0]?.folder === folder ? modules : java
@@ -67,7 +83,7 @@ function findProjects(folder: string, shown: string): Result<readonly Project[],
   return ok([...modules.value, ...java.value])
 }
 
-function isModule(project: Project): project is SliceProject {
+function isModule(project: SourceProject): project is SliceProject {
   return 'entry' in project
 }
 
@@ -76,12 +92,15 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 class Development {
   readonly #node: DevNode
   readonly #session: Session
-  readonly #blueprint: DevBlueprint
+  #blueprint: DevBlueprint
+  /** The blueprint has changed since it was applied. */
+  #isChanged = false
   readonly #directory = mkdtempSync(join(tmpdir(), 'aether-slice-'))
-  readonly #waiting = new Map<Project, StoreBuild>()
-  readonly #broken = new Set<Project>()
+  /** These three have the slices by their artifactIds. */
+  readonly #waiting = new Map<string, StoreBuild>()
+  readonly #broken = new Set<string>()
+  readonly #watched = new Map<string, Promise<{ dispose(): Promise<void> }>>()
   readonly #ending = new AbortController()
-  #watched: readonly { dispose(): Promise<void> }[] = []
   #wake = () => {}
   /** The last one that was applied. */
   #revision = 0
@@ -100,10 +119,9 @@ class Development {
     const { file, projects } = this.#blueprint
     const names = projects.map(({ artifactId }) => artifactId).join(', ')
     this.#say(`building ${names}${file === undefined ? '' : `, for ${relative('', file)}`}`)
-    for (const project of projects) this.#broken.add(project)
-    this.#watched = await Promise.all(projects.map((project) => this.#watch(project)))
+    await this.#watchProjects()
     for (;;) {
-      const isComplete = this.#broken.size === 0 && this.#waiting.size > 0
+      const isComplete = this.#broken.size === 0 && (this.#waiting.size > 0 || this.#isChanged)
       if (isComplete) await this.#update()
       else
         await new Promise<void>((resolve) => {
@@ -112,17 +130,53 @@ class Development {
     }
   }
 
+  /** Applies a changed blueprint, as soon as all its slices are built. */
+  follow(read: Result<DevBlueprint, Failure>): void {
+    if (!read.ok) this.#show(read)
+    if (!read.ok || read.value.text === this.#blueprint.text) return
+    if (read.value.name !== this.#blueprint.name) {
+      const { name } = this.#blueprint
+      this.#say(`${name} keeps running as it is: end this and start it again for another blueprint`)
+      return
+    }
+    this.#blueprint = read.value
+    this.#isChanged = true
+    this.#watchProjects().catch(({ message }: Error) => this.#say(message))
+    this.#wake()
+  }
+
+  /** Begins to build the slices that the blueprint has gained, and forgets those that it has lost. */
+  async #watchProjects(): Promise<void> {
+    const { projects } = this.#blueprint
+    for (const name of this.#watched.keys()) {
+      if (!projects.some(({ artifactId }) => artifactId === name)) this.#forget(name)
+    }
+    for (const project of projects.filter((it) => !this.#watched.has(it.artifactId))) {
+      this.#broken.add(project.artifactId)
+      this.#watched.set(project.artifactId, this.#watch(project))
+    }
+    await Promise.all(this.#watched.values())
+  }
+
+  #forget(name: string): void {
+    // Ctrl-C may have ended the compiler already, which then gives no answer.
+    this.#watched
+      .get(name)
+      ?.then((watched) => watched.dispose())
+      .catch(() => {})
+    for (const slices of [this.#watched, this.#broken, this.#waiting]) slices.delete(name)
+  }
+
   async end(): Promise<void> {
     this.#ending.abort()
     const { own } = this.#node
     if (own === undefined) await remove(this.#blueprint.name, false, this.#session)
     else await own.stop()
-    // Ctrl-C may have ended the compiler already, which then gives no answer.
-    for (const watched of this.#watched) void watched.dispose().catch(() => {})
+    for (const name of this.#watched.keys()) this.#forget(name)
     rmSync(this.#directory, { recursive: true })
   }
 
-  async #watch(project: Project): Promise<{ dispose(): Promise<void> }> {
+  async #watch(project: SourceProject): Promise<{ dispose(): Promise<void> }> {
     if (isModule(project)) {
       return watchSlice(project, (build) => {
         const isBroken = build.errors.length > 0
@@ -138,13 +192,14 @@ class Development {
   }
 
   /** `store` is undefined when the build has failed. */
-  #take(project: Project, store: StoreBuild | undefined): void {
+  #take({ artifactId }: SourceProject, store: StoreBuild | undefined): void {
+    if (!this.#watched.has(artifactId)) return
     if (store === undefined) {
-      this.#broken.add(project)
+      this.#broken.add(artifactId)
       return
     }
-    this.#broken.delete(project)
-    this.#waiting.set(project, store)
+    this.#broken.delete(artifactId)
+    this.#waiting.set(artifactId, store)
     this.#wake()
   }
 
@@ -163,26 +218,31 @@ class Development {
   /** Stores what has changed, and runs it. */
   async #update(): Promise<void> {
     const startMs = performance.now()
-    const changed = [...this.#waiting]
+    const { text, projects, file = 'the blueprint' } = this.#blueprint
+    const changed = new Map(this.#waiting)
     this.#waiting.clear()
-    for (const [, store] of changed) {
+    this.#isChanged = false
+    for (const store of changed.values()) {
       const stored = await store()
       if (!stored.ok) {
         this.#show(stored)
         return
       }
     }
-    const text = Buffer.from(this.#blueprint.text)
-    const applied = await applyText(text, { dryRun: false, wait: false }, this.#session)
+    const applied = await applyText(
+      Buffer.from(text),
+      { dryRun: false, wait: false },
+      this.#session,
+    )
     if (!applied.ok) {
       this.#show(applied)
       return
     }
     const { revision } = applied.value.data as { readonly revision: number }
     this.#revision = revision
-    const names = changed.map(([{ artifactId }]) => artifactId).join(', ')
+    const names = [...changed.keys()].join(', ') || basename(file)
     void this.#report(revision, names, startMs)
-    void this.#check(changed.map(([project]) => project).filter(isModule))
+    void this.#check(projects.filter(isModule).filter((it) => changed.has(it.artifactId)))
   }
 
   /** Says how a change has ended, unless there is a later one. */
@@ -228,7 +288,10 @@ class Development {
     const [slice] = this.#blueprint.projects
     const server = url === DEFAULT_SERVER ? '' : ` --server ${url}`
     const call = `${ownCommand()} call ${slice?.artifactId} <method> '<json>'${server}`
-    const lines = [...usefulUrls(urls, this.#blueprint), call, 'Ctrl-C ends this']
+    const debuggers = this.#blueprint.debugPorts.map(
+      ({ slice, port }) => `a debugger attaches to ${slice} at 127.0.0.1:${port}`,
+    )
+    const lines = [...usefulUrls(urls, this.#blueprint), call, ...debuggers, 'Ctrl-C ends this']
     this.#say(lines.map((line) => `  ${line}`).join('\n'))
   }
 

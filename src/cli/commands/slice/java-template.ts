@@ -1,4 +1,5 @@
 import { JAVA_LIBRARY } from '../../../base/java-library.ts'
+import { gradleFiles } from './gradle-template.ts'
 
 export type JavaTemplate = {
   /** Of the slice. */
@@ -6,22 +7,50 @@ export type JavaTemplate = {
   /** Of the library. */
   readonly version: string
   readonly serverUrl: string
+  readonly isGradle: boolean
 }
 
 const GROUP = 'org.example'
 const VERSION = '1.0.0-SNAPSHOT'
 
-/** The files of a new Maven project, by their paths. Its sample takes orders. */
+type BuildTool = Readonly<Record<'test' | 'deploy' | 'urlSetting' | 'ignored', string>>
+
+export const MAVEN: BuildTool = {
+  test: 'mvn verify',
+  deploy: 'mvn deploy',
+  urlSetting: '`aether.url` names in `pom.xml`',
+  ignored: 'target/\n',
+}
+
+export const GRADLE: BuildTool = {
+  test: 'gradle build',
+  deploy: 'gradle publish',
+  urlSetting: '`aetherUrl` names in `gradle.properties`',
+  ignored: 'build/\n.gradle/\n.kotlin/\n',
+}
+
+/** The files of a new project, by their paths. Its sample takes orders. */
 export function javaProjectFiles(template: JavaTemplate): Readonly<Record<string, string>> {
-  const { name } = template
+  const { name, version, serverUrl, isGradle } = template
   const words = name.replace(/^(?=\d)/, 'run-').replace(/(?:^|-+)(.)/g, (_, it) => it.toUpperCase())
   // With its suffix it is no keyword, and no name that the sample uses.
   const type = `${words}Slice`
+  const build = isGradle
+    ? gradleFiles({
+        group: GROUP,
+        name,
+        version: VERSION,
+        sliceClass: `${GROUP}.${type}`,
+        libraryVersion: version,
+        serverUrl,
+      })
+    : { 'pom.xml': pom(template, type) }
+  const tool = isGradle ? GRADLE : MAVEN
   return {
-    'pom.xml': pom(template, type),
+    ...build,
     'orders.toml': blueprint(name),
-    '.gitignore': 'target/\n.aether/\n',
-    'README.md': readme(name),
+    '.gitignore': `${tool.ignored}.aether/\n`,
+    'README.md': readme(name, tool),
     'src/main/java/org/example/Orders.java': ORDERS,
     [`src/main/java/org/example/${type}.java`]: slice(name, type),
     [`src/test/java/org/example/${type}Test.java`]: sliceTest(name, type),
@@ -207,19 +236,19 @@ class ${type}Test {
 `
 }
 
-function readme(name: string): string {
+function readme(name: string, { test, deploy, urlSetting }: BuildTool): string {
   return `# ${name}
 
 A slice for Aether.
 
 \`\`\`sh
-mvn verify                  # needs JDK ${JAVA_LIBRARY.javaLeast} or newer
+${test.padEnd(27)} # needs JDK ${JAVA_LIBRARY.javaLeast} or newer
 aether slice dev            # runs it on this machine, again after each change
 curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${name}
 aether call ${name} placeOrder '{"item":"book"}'
-mvn deploy && aether blueprint apply orders.toml
+${deploy} && aether blueprint apply orders.toml
 \`\`\`
 
-The library \`${JAVA_LIBRARY.artifactId}\` comes from the node that \`aether.url\` names in \`pom.xml\`, and \`mvn deploy\` stores the jar there.
+The library \`${JAVA_LIBRARY.artifactId}\` comes from the node that ${urlSetting}, and \`${deploy}\` stores the jar there.
 `
 }

@@ -5,15 +5,24 @@ import { parseXml, textOf } from '../../../maven/index.ts'
 import { BUNDLED_JAVA_LIBRARY } from '../../../node/java-library.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { homeOf, type Variables } from '../../local-tools/installations.ts'
-import { javaProjectFiles } from './java-template.ts'
+import { GRADLE, javaProjectFiles, MAVEN } from './java-template.ts'
 import { newProject } from './new.ts'
 
-/** `aether slice new place-order --java`: a Maven project that deploys to the session's server. */
-export function newJavaSlice(path: string, { server, surroundings }: Session): Outcome {
+/** `aether slice new place-order --java`: a project that deploys to the session's server. */
+export function newJavaSlice(
+  path: string,
+  isGradle: boolean,
+  { server, surroundings }: Session,
+): Outcome {
   const { cwd, env } = surroundings
   return newProject(path, cwd, async (name) => ({
-    files: javaProjectFiles({ name, version: BUNDLED_JAVA_LIBRARY.version, serverUrl: server.url }),
-    testCommand: 'mvn verify',
+    files: javaProjectFiles({
+      name,
+      version: BUNDLED_JAVA_LIBRARY.version,
+      serverUrl: server.url,
+      isGradle,
+    }),
+    testCommand: (isGradle ? GRADLE : MAVEN).test,
     note: await installLibrary(env),
   }))
 }
@@ -30,13 +39,14 @@ async function installLibrary(env: Variables): Promise<string> {
   try {
     for (const name of Object.values(libraryFileNames(version))) {
       const bytes = await read(name)
-      if (bytes === undefined) return `Maven needs a node that has ${library}. ${BUILT_WITHOUT_JDK}`
+      if (bytes === undefined)
+        return `The build needs a node that has ${library}. ${BUILT_WITHOUT_JDK}`
       await mkdir(directory, { recursive: true })
       await writeFile(join(directory, name), bytes)
     }
     return `${library} is in ${repository}; other machines get it from the node.`
   } catch (cause) {
-    return `Maven needs a running node for ${library}: ${(cause as Error).message}`
+    return `The build needs a running node for ${library}: ${(cause as Error).message}`
   }
 }
 

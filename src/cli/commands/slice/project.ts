@@ -60,10 +60,17 @@ export function findSlices(
   })
   if (found.length > 0) return all(found)
   if (manifest.value !== undefined) return all([sliceIn(folder, manifest.value)])
-  const next = existsSync(join(folder, 'pom.xml'))
-    ? 'A slice in Java has a Slice-Class in its pom.xml, and is built with: mvn package'
+  return err(badUsage(`there is no slice in ${shown}: it has no package.json`, hintFor(folder)))
+}
+
+function hintFor(folder: string): string {
+  const has = (name: string) => existsSync(join(folder, name))
+  if (has('pom.xml')) {
+    return 'A slice in Java has a Slice-Class in its pom.xml, and is built with: mvn package'
+  }
+  return has('build.gradle.kts') || has('build.gradle')
+    ? 'A slice in Java has a Slice-Class in its build script, and is built with: gradle jar'
     : 'Make one with: aether slice new my-slice'
-  return err(badUsage(`there is no slice in ${shown}: it has no package.json`, next))
 }
 
 function all<T>(results: readonly Result<T, Failure>[]): Result<readonly T[], Failure> {

@@ -2,7 +2,11 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parseBlueprint } from '../../../../src/blueprint/index.ts'
-import { devBlueprint, usefulUrls } from '../../../../src/cli/commands/slice/dev-blueprint.ts'
+import {
+  devBlueprint,
+  unreadableBlueprint,
+  usefulUrls,
+} from '../../../../src/cli/commands/slice/dev-blueprint.ts'
 import { findSlices, type SliceProject } from '../../../../src/cli/commands/slice/project.ts'
 import { temporaryDirectory } from '../../fixture.ts'
 
@@ -75,4 +79,38 @@ test('a slice that registers routes is not said to answer below its name', () =>
   expect(usefulUrls([below], alone)).toEqual([below])
   const both = { file: undefined, projects: slicesIn(above) }
   expect(usefulUrls([below, registered], both)).toEqual([below, registered])
+})
+
+test('each debugged slice has a port, and ends before its next version starts', () => {
+  const above = folder()
+  writeFileSync(
+    join(above, 'system.toml'),
+    FILE.replace('env =', 'health = "/up", startTimeout = 5, env ='),
+  )
+  const [inventory, placeOrder] = slicesIn(above)
+  const projects = [inventory, { ...placeOrder, tool: 'Gradle' }]
+  const { slices } = parsed(devBlueprint(above, projects, [], { port: undefined }).text)
+  expect(slices).toMatchObject([
+    {
+      isSingleton: true,
+      classpath: 'pom',
+      env: { JAVA_TOOL_OPTIONS: expect.stringMatching(/jdwp.*127.0.0.1:5005$/) },
+    },
+    {
+      isSingleton: true,
+      health: undefined,
+      env: { A: 'b', NODE_OPTIONS: expect.stringMatching(/maps .*127.0.0.1:9229$/) },
+    },
+    { isSingleton: false },
+  ])
+  const { debugPorts } = devBlueprint(above, projects, [], { port: 7_000 })
+  expect(debugPorts.map(({ port }) => port)).toEqual([7_000, 7_001])
+})
+
+test('a blueprint that is no TOML is named with its line, if it is for the slice', () => {
+  const above = folder()
+  writeFileSync(join(above, 'other.toml'), 'a = ')
+  expect(unreadableBlueprint(above, slicesIn(above))).toBeUndefined()
+  writeFileSync(join(above, 'system.toml'), FILE.replace('= 3', '= {'))
+  expect(unreadableBlueprint(above, slicesIn(above)).message).toMatch(/system.toml, line \d/)
 })

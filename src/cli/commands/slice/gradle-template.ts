@@ -1,0 +1,87 @@
+import { JAVA_LIBRARY } from '../../../base/java-library.ts'
+
+export type GradleTemplate = {
+  readonly group: string
+  readonly name: string
+  readonly version: string
+  readonly sliceClass: string
+  readonly libraryVersion: string
+  readonly serverUrl: string
+}
+
+/** The build of a new Gradle project, by the paths of its files. */
+export function gradleFiles(template: GradleTemplate): Readonly<Record<string, string>> {
+  return {
+    'settings.gradle.kts': `rootProject.name = "${template.name}"\n`,
+    'gradle.properties': `aetherUrl=${template.serverUrl}\n`,
+    'build.gradle.kts': buildScript(template),
+  }
+}
+
+/**
+ * The list is written by a task and is no lock file: that would need `--write-locks` after each
+ * change, which writes it only when the jar has been packed.
+ */
+function buildScript({ group, version, sliceClass, libraryVersion }: GradleTemplate): string {
+  const { groupId, artifactId, javaLeast } = JAVA_LIBRARY
+  return `plugins {
+    java
+    \`maven-publish\`
+}
+
+group = "${group}"
+version = "${version}"
+
+fun RepositoryHandler.aether(repository: String) = maven {
+    name = "aether"
+    url = uri("\${providers.gradleProperty("aetherUrl").get()}/repository/$repository")
+    isAllowInsecureProtocol = true
+    // aetherUsername and aetherPassword belong into ~/.gradle/gradle.properties.
+    if (providers.gradleProperty("aetherPassword").isPresent) credentials(PasswordCredentials::class)
+}
+
+repositories {
+    // The first build needs no node: the library is on this machine, and JUnit is not asked of it.
+    mavenLocal { content { includeGroup("${groupId}") } }
+    aether("public").content { excludeGroupByRegex("org[.](junit.*|opentest4j|apiguardian)") }
+    mavenCentral()
+}
+
+dependencies {
+    implementation("${groupId}:${artifactId}:${libraryVersion}")
+    testImplementation("org.junit.jupiter:junit-jupiter:5.14.5")
+    testRuntimeOnly("org.junit.platform:junit-platform-launcher")
+}
+
+tasks.withType<JavaCompile> {
+    options.release = ${javaLeast}
+    options.encoding = "UTF-8"
+}
+
+tasks.test { useJUnitPlatform() }
+
+// Aether runs the slice with the jars in this list, so with those that Gradle has chosen.
+val listClassPath = tasks.register("listClassPath") {
+    val jars = configurations.runtimeClasspath.map { configuration ->
+        configuration.resolvedConfiguration.resolvedArtifacts.map {
+            val id = it.moduleVersion.id
+            listOfNotNull(id.group, id.name, it.extension, it.classifier, id.version).joinToString(":")
+        }
+    }
+    val list = layout.buildDirectory.file("classpath.txt")
+    inputs.property("jars", jars)
+    outputs.file(list)
+    doLast { list.get().asFile.writeText(jars.get().joinToString("\\n")) }
+}
+
+tasks.jar {
+    manifest.attributes("Slice-Class" to "${sliceClass}")
+    from(listClassPath) { into("META-INF/aether") }
+}
+
+publishing {
+    publications.create<MavenPublication>("slice") { from(components["java"]) }
+    repositories.aether(if (version.toString().endsWith("-SNAPSHOT")) "snapshots" else "releases")
+}
+`
+}
