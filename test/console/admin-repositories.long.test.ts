@@ -7,6 +7,7 @@ import { Actor, pomPath, startCompany } from '../access/fixture.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { fill, follow, press, rows, submit } from './admin-fixture.ts'
+import { pomOf } from '../maven/dependencies/poms.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
@@ -125,6 +126,22 @@ test('previews a clean-up, runs it, and restores from the trash', { tags: ['ci']
   await press(page, 'Restore all of these')
   await see(page, 'Nothing in the trash matches')
   expect(await Promise.all(['1.1', '1.2', '1.27'].map(statusOf))).toEqual([404, 200, 200])
+})
+
+test('a preview says what stays for others, and warns of minutes and of unknown names', async () => {
+  const page = await open('/repositories')
+  await submit(page, 'Add repository', { Name: 'libraries', Type: 'hosted' })
+  await deployVersions('libraries', 'base', 3)
+  const pom = pomOf('com.acme:user:1', { parent: 'com.acme:base:1.1' })
+  await admin.send('PUT', `libraries/${pomPath('com.acme:user:1')}`, pom)
+  await fill(page, { 'Keep the newest versions': '1', 'Never for': 'com.acme:bsae' })
+  await press(page, 'Preview')
+  await see(page, 'parent of com.acme:user:1 in libraries')
+  await see(page, 'Did you mean com.acme:base?')
+  await checkPage(page, 'cleanup-needed')
+  await fill(page, { 'Keep what was deployed within': '6m' })
+  await press(page, 'Preview')
+  await see(page, 'keep-age 6m means minutes')
 })
 
 test('blocks a version, and shows its reason as text', async () => {
