@@ -62,7 +62,8 @@ describe.skipIf(GRADLES.length === 0)("Gradle with the start page's init script"
         println repositories*.url
         ${RESOLVE}`,
     })
-    expect(output).toContain('[public, public, https://other.test/maven]\n[lib-1.jar]')
+    expect(output).toContain('[public, public, https://other.test/maven]')
+    expect(output).toContain('[lib-1.jar]')
   })
 
   test.runIf(GRADLES.includes('gradle-current'))('with all, so do the settings', async () => {

@@ -90,9 +90,17 @@ export async function setUpBuildTools(
     const failure = await writeUserFile(file)
     if (failure !== undefined) return err(failure)
   }
+  const mirror = centralMirror(settings.value, plan)
+  if (mirror !== undefined && mirror.id !== id) {
+    const next = `If it needs it, give it the id ${id}.`
+    warn(
+      { surroundings },
+      `${describe(mirror)} is this server, but does not get the token. ${next}`,
+    )
+  }
   const text = [
     `Your token ${name} is in ${mavenPath} and ${gradlePath}.`,
-    ...linesOnUse(plan, centralMirror(settings.value, plan), script.value),
+    ...linesOnUse(plan, mirror, script.value),
   ]
   return ok({ files: files.map(({ path }) => path), text: text.join('\n') })
 }

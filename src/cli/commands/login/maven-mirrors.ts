@@ -32,13 +32,13 @@ export function olderMirrors(file: SettingsFile, plan: MirrorPlan): readonly Mir
 export function winningMirrors(file: SettingsFile, plan: MirrorPlan): readonly Mirror[] {
   const mirrors = mirrorsOf(file, plan)
   const winners = new Set(meantFor(plan).flatMap((each) => mirrorFor(mirrors, each) ?? []))
-  return [...winners].filter(({ url }) => !isSameServer(url, plan.baseUrl))
+  return [...winners].filter((mirror) => !isOwn(mirror, plan))
 }
 
 /** The mirror by which Maven asks this server for Central, if it does. */
 export function centralMirror(file: SettingsFile, plan: MirrorPlan): Mirror | undefined {
   const mirror = mirrorFor(mirrorsOf(file, plan), MAVEN_CENTRAL)
-  return mirror && isSameServer(mirror.url, plan.baseUrl) ? mirror : undefined
+  return mirror && isOwn(mirror, plan) ? mirror : undefined
 }
 
 /**
@@ -89,8 +89,14 @@ export function withMirror(
   return first ? file.edit((xml) => insertBefore(xml, first, lines)) : file.add('mirrors', lines)
 }
 
+/** Another server may have the same host, and a path of its own. */
+function isOwn({ url }: Mirror, { baseUrl }: MirrorPlan): boolean {
+  const { pathname } = new URL(`${baseUrl}/repository/`)
+  return isSameServer(url, baseUrl) && URL.parse(url)?.pathname.startsWith(pathname) === true
+}
+
 function isOlder(mirror: Mirror, plan: MirrorPlan): boolean {
-  if (isSameServer(mirror.url, plan.baseUrl)) return false
+  if (isOwn(mirror, plan)) return false
   // Maven would send it the token.
   if (mirror.id === plan.id) return true
   return meantFor(plan).some((repository) => isMirrorOf(mirror.mirrorOf, repository))

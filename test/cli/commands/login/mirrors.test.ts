@@ -103,6 +103,15 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     expect(user.mirrors()).toEqual(['aether *'])
   })
 
+  test('a mirror on the same host is this server only below its path', async () => {
+    const at = (path: string) =>
+      settingsWith(mirror('all', '*').replace('https://old.test/all', company.admin.url + path))
+    const own = await userWith({ [SETTINGS]: at('/repository/public') }).login()
+    expect(own.stderr).toContain('is this server, but does not get the token')
+    const other = await userWith({ [SETTINGS]: at('/nexus/repository/public') }).login()
+    expect(other.stderr).toContain('still asks the mirror all')
+  })
+
   test('the token is not written for a mirror of another server with the same id', async () => {
     const before = settingsWith(mirror('aether', 'aether'))
     const user = userWith({ [SETTINGS]: before })
