@@ -9,6 +9,7 @@ import { Cleanup } from './cleanup/cleanup.ts'
 import { cleanupMethod } from './cleanup/cleanup-admin.ts'
 import { CleanupSchedule } from './cleanup/cleanup-schedule.ts'
 import { Quotas } from './cleanup/quotas.ts'
+import { checkLimits } from './cleanup/rule-limits.ts'
 import type { FactSource } from './metadata/facts.ts'
 import { type Refusal, refusal } from './model/refusal.ts'
 import { promotionMethod } from './promotion/promotion-admin.ts'
@@ -155,6 +156,10 @@ export class Lifecycle {
       const after = this.#hosted(name)
       if (written.ok && after?.quota && after.quota !== before) await this.quotas.recount(after)
       return written
+    },
+    check: async (name) => {
+      const repository = this.#hosted(name)
+      return repository === undefined ? [] : checkLimits(this.store, this.tree, repository)
     },
     figures: async (name) => {
       const repository = this.#hosted(name)

@@ -148,7 +148,7 @@ export class Removals {
     need: Need,
     proxies: readonly string[],
   ): Promise<Result<readonly StoredVersion[], Refusal>> {
-    if (need.role !== 'dependency' && need.role !== 'relocation') return ok([])
+    if (!['dependency', 'relocation', 'variant'].includes(need.role)) return ok([])
     const home = homeOf(need)
     const name = `${home}:${need.version}`
     if (this.#followed.has(name)) return ok([])

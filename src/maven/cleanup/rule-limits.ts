@@ -1,7 +1,10 @@
 import { nearest } from '../../base/nearest.ts'
 import { idsOf } from '../details/scope.ts'
 import { matchesArtifact } from '../model/artifact-pattern.ts'
-import type { CleanupRules } from '../repositories/repository.ts'
+import type { CleanupRules, HostedRepository } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { directoriesIn, firstOf, versionsIn } from '../store/walk.ts'
 
 /** The artifacts to which a repository's rules apply, and the patterns that name none. */
 export class RuleLimits {
@@ -32,6 +35,10 @@ export class RuleLimits {
     }
   }
 
+  get areAllMatched(): boolean {
+    return this.#unmatched.size === 0
+  }
+
   get warnings(): readonly string[] {
     return Array.from(this.#unmatched, ([pattern, near]) => {
       const setting = this.#include.includes(pattern) ? 'cleanup-include' : 'cleanup-exclude'
@@ -40,3 +47,22 @@ export class RuleLimits {
     })
   }
 }
+
+/** Sentences on the patterns that match no artifact now. Reads nothing if there are none. */
+export async function checkLimits(
+  store: ArtifactStore,
+  tree: Tree,
+  repository: HostedRepository,
+): Promise<readonly string[]> {
+  const limits = new RuleLimits(repository)
+  if (limits.areAllMatched) return []
+  for await (const home of directoriesIn(tree, repository.name, '')) {
+    const first = home.ok ? await firstOf(versionsIn(store, repository.name, home.value)) : home
+    if (!home.ok || !first.ok) return [UNCHECKED]
+    if (first.value?.version !== undefined) limits.note(home.value)
+    if (limits.areAllMatched) break
+  }
+  return limits.warnings
+}
+
+const UNCHECKED = 'Whether cleanup-include and cleanup-exclude match any artifact was not checked.'

@@ -4,7 +4,14 @@ import { parseVersionRange, type VersionRange } from '../model/version-range.ts'
 import type { EffectivePom } from './effective-poms.ts'
 import type { Gav } from './pom-source.ts'
 
-export type Role = 'parent' | 'BOM' | 'dependency' | 'managed dependency' | 'plugin' | 'relocation'
+export type Role =
+  | 'parent'
+  | 'BOM'
+  | 'dependency'
+  | 'managed dependency'
+  | 'plugin'
+  | 'relocation'
+  | 'variant'
 
 /** `version` is as the POM has it: it may be a range, empty, or an unknown property. */
 export type Need = Gav & {

@@ -1,5 +1,6 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Blocks } from '../blocks/blocks.ts'
+import { needsOfModule } from '../dependencies/gradle-module.ts'
 import { type Need, needsOf } from '../dependencies/needs.ts'
 import { factsIn } from '../metadata/facts.ts'
 import { isComplete } from '../metadata/metadata.ts'
@@ -10,7 +11,8 @@ import type { Repositories } from '../repositories/repository.ts'
 import type { ArtifactKey } from '../search/index-store.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { firstOf, versionsIn } from '../store/walk.ts'
-import { StoredPoms } from './stored-poms.ts'
+import { readDescriptor, StoredPoms } from './stored-poms.ts'
+import { fileOfKind, readVersion } from './stored-versions.ts'
 
 type StoredNeedsParts = {
   readonly store: ArtifactStore
@@ -33,7 +35,7 @@ export function reasonOf({ role }: Need, { home, version }: StoredVersion): stri
 /** Versions whose POMs stay in memory with their parents and BOMs: some megabytes. */
 const REMEMBERED_MAX = 500
 
-const UNREADABLE = 'its POM is damaged or too large'
+const UNREADABLE = 'its POM or .module file is damaged or too large'
 
 /** What stored versions need, by the POMs that are here. Serves one request or one clean-up. */
 export class StoredNeeds {
@@ -49,14 +51,19 @@ export class StoredNeeds {
   async of(stored: StoredVersion): Promise<Result<Needs, Refusal>> {
     const { repository, home, version } = stored
     if (++this.#reads % REMEMBERED_MAX === 0) this.#poms.clear()
+    const { store } = this.#parts
+    const files = await readVersion(store, stored, version)
+    if (!files.ok) return files
     const variants = await this.#pomsOf(repository).variants(home, version)
     if (!variants.ok) return variants
-    if (variants.value.length === 0) {
-      const hasPom = await this.has(stored)
-      return hasPom.ok ? ok({ needs: [], fault: hasPom.value ? UNREADABLE : undefined }) : hasPom
-    }
-    const needs = variants.value.flatMap((pom) => [...needsOf(pom)])
-    return ok({ needs, fault: variants.value[0]?.faults[0] })
+    const module = fileOfKind(files.value, 'module')
+    const bytes = module ? await readDescriptor(store, module) : ok(undefined)
+    if (!bytes.ok) return bytes
+    const ofModule = bytes.value && needsOfModule(bytes.value)
+    const needs = [...variants.value.flatMap((pom) => [...needsOf(pom)]), ...(ofModule ?? [])]
+    const [pom] = variants.value
+    const isUnread = (fileOfKind(files.value, 'pom') && !pom) || (module && !ofModule)
+    return ok({ needs, fault: isUnread ? UNREADABLE : pom?.faults[0] })
   }
 
   /** Whether the repository has the version with its POM. */

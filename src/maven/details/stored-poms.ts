@@ -9,7 +9,7 @@ import type { ArtifactKey } from '../search/index-store.ts'
 import { bytesOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { homeOf, idsOf } from './scope.ts'
-import { fileOfKind, readVersion } from './stored-versions.ts'
+import { fileOfKind, readVersion, type VersionFile } from './stored-versions.ts'
 
 /** Where a POM is stored, as far as the right to read it depends on that. */
 export type PomPlace = { readonly repository: string; readonly groupId: string }
@@ -74,11 +74,19 @@ export class StoredPoms {
     const files = await readVersion(this.#store, key, version)
     if (!files.ok) return files
     const pom = fileOfKind(files.value, 'pom')
-    if (pom === undefined || pom.stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
-    const source = await this.#store.sourceOf(pom.place, pom.stored)
-    const bytes = source.ok ? await bytesOf(this.#store.blobs, source.value) : source
-    return bytes.ok || bytes.error.kind !== 'corrupt' ? bytes : ok(undefined)
+    return pom === undefined ? ok(undefined) : readDescriptor(this.#store, pom)
   }
+}
+
+/** The bytes of a POM or a `.module` file; undefined when it is damaged or too large. */
+export async function readDescriptor(
+  store: ArtifactStore,
+  { place, stored }: VersionFile,
+): Promise<Result<Uint8Array | undefined, Refusal>> {
+  if (stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
+  const source = await store.sourceOf(place, stored)
+  const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+  return bytes.ok || bytes.error.kind !== 'corrupt' ? bytes : ok(undefined)
 }
 
 async function orRefusal<T>(reading: Promise<T>): Promise<Result<T, Refusal>> {

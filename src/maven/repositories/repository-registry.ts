@@ -27,6 +27,8 @@ export type SettingsHooks = {
     settings: RepositorySettings[string] | undefined,
     write: () => Promise<Result<void, Refusal>>,
   ): Promise<Result<void, Refusal>>
+  /** Warnings on the settings of a repository that depend on what it has. May take seconds. */
+  check(name: string): Promise<readonly string[]>
   /** Figures to show beside a repository's settings. */
   figures(name: string): Promise<Readonly<Record<string, number>>>
 }
@@ -39,6 +41,7 @@ export type Listed = Readonly<Record<string, unknown>> & {
   readonly isAdded: boolean
   /** True when it is in the settings of the node, where alone it can be changed. */
   readonly isDeclared: boolean
+  readonly warnings?: readonly string[]
 }
 
 /** As somebody wrote a repository or a part of it. */
@@ -142,7 +145,10 @@ export class RepositoryRegistry {
     const written = await this.#parts.hooks.apply(name, complete(given.value), () =>
       this.#write(put(name, given.value, entry?.since), entry?.revision ?? 'absent'),
     )
-    return written.ok ? this.#found(name) : written
+    const changed = written.ok ? await this.#found(name) : written
+    if (!changed.ok) return changed
+    const warnings = [...(changed.value.warnings ?? []), ...(await this.#parts.hooks.check(name))]
+    return warnings.length === 0 ? changed : ok({ ...changed.value, warnings })
   }
 
   /** A hosted repository as it would be after `change`, which may be one of aether.toml. */

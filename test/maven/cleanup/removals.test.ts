@@ -87,3 +87,21 @@ test('keeps all versions of a dependency whose version is in a parent that is no
     warnings: [expect.stringContaining('no repository has the parent other:parent:1')],
   })
 })
+
+test("keeps what only Gradle's module metadata names", async () => {
+  const { deployProjects, runCleanup, put } = await openLifecycle()
+  const names = ['g:lib-js:1', 'g:lib-js:2', 'g:base:1', 'g:base:2']
+  await deployProjects(Object.fromEntries(names.map((name) => [name, {}])))
+  const variants = [
+    { 'available-at': { group: 'g', module: 'lib-js', version: '1' } },
+    {
+      dependencies: [{ group: 'g', module: 'base', version: { strictly: '[1,3)', prefers: '1' } }],
+    },
+  ]
+  await put('g/lib/1/lib-1.module', JSON.stringify({ variants }))
+  await deployProjects({ 'g:lib:1': {} })
+  expect(unwrap(await runCleanup(RULES)).needed).toEqual([
+    { artifact: 'g:lib-js:1', reason: 'variant of g:lib:1 in r' },
+    { artifact: 'g:base:1', reason: 'dependency of g:lib:1 in r' },
+  ])
+})

@@ -29,7 +29,11 @@ async function open(declared = {}) {
   const refresh = vi.fn()
   const anyIn = async (name: string) => ok(name === 'full' ? 'com.acme:app' : undefined)
   const parts = { control: host.tenant, repositories, newRequestId, refresh, anyIn }
-  const hooks = { apply: (_name, _settings, write) => write(), figures: async () => ({}) }
+  const hooks = {
+    apply: (_name, _settings, write) => write(),
+    check: async () => [],
+    figures: async () => ({}),
+  }
   const registry = new RepositoryRegistry({ ...parts, hooks, sleep: async () => {} })
   books.push(registry)
   await registry.open()

@@ -72,6 +72,16 @@ test('a dry run of rules changes nothing, and a clean-up can be undone', async (
   expect(await node.versions('com/clean/app')).toHaveLength(4)
 })
 
+test('settings that probably miss their purpose get a warning', async () => {
+  await node.json('repo', 'add', 'limited', '--type', 'hosted')
+  await node.client.put('limited/com/limit/bom/1/bom-1.pom', '<project/>')
+  const set = async (...flags) => (await node.run(['repo', 'set', 'limited', ...flags])).stderr
+  expect(await set('--cleanup-exclude', 'com.limit:bom')).toContain('no effect without a rule')
+  expect(await set('--keep-age', '6m')).toContain('keep-age 6m means minutes')
+  expect(await set('--keep-age', '1y')).toBe('')
+  expect(await set('--cleanup-exclude', 'com.limit:bon')).toContain('Did you mean com.limit:bom?')
+})
+
 test('a quota counts what was there before, and refuses with 507', async () => {
   await node.json('repo', 'add', 'small', '--type', 'hosted')
   await deploy('small', 'com.quota:app:1')
