@@ -1,7 +1,7 @@
 import * as z from 'zod/mini'
-import { ACTIONS } from '../slice/index.ts'
+import { ACTIONS, isForArtifact } from '../slice/index.ts'
 import { endpoint, type Infer } from './endpoint.ts'
-import { GroupId, RepositoryName } from './tokens.ts'
+import { RepositoryName } from './tokens.ts'
 
 /**
  * `group:` is a group of people at the identity provider, `trust:` the CI jobs of a trust rule,
@@ -16,36 +16,64 @@ export const Subject = z
     ),
   )
 
+const GroupOrArtifact = z
+  .string()
+  .check(
+    z.maxLength(255),
+    z.regex(
+      /^[\w-]+(?:\.[\w-]+)*(?::[\w-][\w.+-]*)?$/,
+      'must be a groupId like com.acme or an artifact like com.acme:parent, without * or version',
+    ),
+  )
+
 /** An absent repository or groupId means all of them. */
 export const Permission = z.object({
   action: z.enum(ACTIONS),
   repository: z.optional(RepositoryName),
-  groupId: z.optional(GroupId),
+  /** With all groups below it; or one artifact, as `groupId:artifactId`. */
+  groupId: z.optional(GroupOrArtifact),
 })
 
 export const Grant = z.strictObject({ subject: Subject, ...Permission.shape })
 export type Grant = Infer<typeof Grant>
 
+/** What is probably not meant, such as a name that matches nobody. */
+const Warning = z.optional(z.string())
+
 /** A permission with where it comes from, such as `the grant to group:payments`. */
 export const ExplainedPermission = z.extend(Permission, { source: z.string() })
 export type ExplainedPermission = Infer<typeof ExplainedPermission>
+
+/**
+ * Those on groups, and those on one artifact. Answers list the two apart, since clients of 0.3.0
+ * refuse a whole answer that has an artifact in place of a groupId.
+ */
+export function splitByArtifact<P extends Infer<typeof Permission>>(
+  all: readonly P[],
+): [onGroups: P[], onArtifacts: P[] | undefined] {
+  const onArtifacts = all.filter(isForArtifact)
+  return [
+    all.filter((each) => !isForArtifact(each)),
+    onArtifacts.length > 0 ? onArtifacts : undefined,
+  ]
+}
 
 export const listGrants = endpoint({
   method: 'GET',
   path: '/grants',
   summary: 'List all grants',
   right: 'administer',
-  response: z.object({ grants: z.array(Grant) }),
+  response: z.object({ grants: z.array(Grant), artifactGrants: z.optional(z.array(Grant)) }),
 })
 
 export const addGrant = endpoint({
   method: 'POST',
   path: '/grants',
-  summary: 'Allow an action on a repository and a groupId',
+  summary: 'Allow an action on a repository and a groupId or one artifact',
   right: 'administer',
   audit: { action: 'grant' },
   body: Grant,
-  response: z.object({ grant: Grant, isNew: z.boolean() }),
+  response: z.object({ grant: Grant, isNew: z.boolean(), warning: Warning }),
 })
 
 export const removeGrant = endpoint({
@@ -71,9 +99,9 @@ export const checkAccess = endpoint({
     ),
     /** Everything that the subject may do. */
     permissions: z.array(ExplainedPermission),
+    artifactPermissions: z.optional(z.array(ExplainedPermission)),
     /** What else explains them, such as the groups of a user or the expiry of a token. */
     note: z.optional(z.string()),
-    /** What is probably not meant, such as a name that matches nobody. */
-    warning: z.optional(z.string()),
+    warning: Warning,
   }),
 })

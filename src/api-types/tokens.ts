@@ -18,7 +18,7 @@ export const RepositoryName = z
   .string()
   .check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be the name of a repository'))
 
-export const GroupId = z
+const GroupId = z
   .string()
   .check(
     z.maxLength(255),
@@ -62,7 +62,7 @@ export type Token = Infer<typeof Token>
 export const PERSONAL_TOKEN = /^aether_u([0-9a-f]{24})_[\w-]{43}$/
 
 /** Only the answer to its creation has the text of a token. */
-export const NewToken = z.extend(Token, { token: Word })
+export const NewToken = z.extend(Token, { token: Word, warning: z.optional(z.string()) })
 
 /** A hundred years: any longer would leave the range of dates. */
 const LIFETIME_MS_MAX = 36_500 * 86_400_000

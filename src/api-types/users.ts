@@ -22,7 +22,6 @@ export type User = Infer<typeof User>
 export const SignedIn = z.extend(NewToken, {
   user: z.string(),
   groups: z.array(z.string()),
-  warning: User.shape.warning,
 })
 export type SignedIn = Infer<typeof SignedIn>
 
@@ -104,6 +103,7 @@ export const whoAmI = endpoint({
   response: z.object({
     name: z.string(),
     permissions: z.array(Permission),
+    artifactPermissions: z.optional(z.array(Permission)),
     /** The name of the token, if it comes from a sign-in. */
     loginToken: z.optional(Word),
     /** The one blueprint that the token of a release may update. */

@@ -11,6 +11,28 @@ export function nearest(given: string, names: readonly string[]): string | undef
   return first !== undefined && first.distance <= limit ? first.name : undefined
 }
 
+/** More suggestions than these are a list to search, not a help. */
+const SUGGESTIONS_MAX = 3
+
+/**
+ * `; did you mean a or b?` with the nearest of `known`, and those that contain what was given, as
+ * `acme/payments` does `payments`. Empty if none is near. `nameOf` is the part that is compared.
+ */
+export function suggestNear(
+  given: string,
+  known: readonly string[],
+  nameOf = (text: string) => text,
+): string {
+  const wanted = nameOf(given).toLowerCase()
+  const closest = nearest(wanted, known.map(nameOf))
+  const near = new Set([
+    ...known.filter((each) => nameOf(each) === closest),
+    ...known.filter((each) => nameOf(each).toLowerCase().includes(wanted)),
+  ])
+  if (near.size === 0) return ''
+  return `; did you mean ${[...near].slice(0, SUGGESTIONS_MAX).join(' or ')}?`
+}
+
 /**
  * Letters left out, added, exchanged, or swapped with their neighbour (the optimal string alignment
  * distance).

@@ -64,6 +64,8 @@ export const FEATURES = {
   access: 5,
   /** The tokens that CI jobs get in exchange for their own. */
   'job-token-exchange': 6,
+  /** Grants on one artifact. Older nodes cannot parse them, and so grant nothing by them. */
+  'artifact-grants': 6,
   /** Learners and exclusions in the partition table (its format 2), and `MOVE_CHANNEL`. */
   moves: 5,
   /** References of chunks, offloaded ones too; generations of manifests; all calls about them. */

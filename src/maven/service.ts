@@ -6,6 +6,7 @@ import {
   type Principal,
   type ResolvedClassPath,
 } from '../slice/index.ts'
+import { withoutHiddenBlock } from './access/hidden-blocks.ts'
 import { findReadable, redact } from './access/readable.ts'
 import type { Deployer } from './deploy/deployer.ts'
 import type { Stored } from './deploy/upload.ts'
@@ -113,10 +114,9 @@ export class ArtifactService {
     caller = PLATFORM,
     which: 'listed' | 'stored' = 'listed',
   ): Promise<Result<readonly string[], Refusal>> {
-    const found = findReadable(this.#parts.repositories, caller, repository, groupId)
-    return found.ok
-      ? this.#parts.reader.versions(found.value, { groupId, artifactId }, which)
-      : found
+    const artifact = { groupId, artifactId }
+    const found = findReadable(this.#parts.repositories, caller, repository, artifact)
+    return found.ok ? this.#parts.reader.versions(found.value, artifact, which) : found
   }
 
   /** The artifactIds of a group, ascending, including those whose files were all deleted. */
@@ -147,9 +147,11 @@ export class ArtifactService {
     caller: Principal,
   ): Promise<Result<FoundFile, Refusal>> {
     const { repositories, reader } = this.#parts
-    const found = findReadable(repositories, caller, name, path.coordinates.groupId)
+    const found = findReadable(repositories, caller, name, path.coordinates)
     const file = found.ok ? await reader.file(found.value, path) : found
-    return file.ok ? file : err(redact(repositories, caller, { name, layout: path }, file.error))
+    if (file.ok) return file
+    const why = await withoutHiddenBlock(this.#parts, caller, { name, layout: path }, file.error)
+    return err(redact(repositories, caller, { name, layout: path }, why))
   }
 }
 

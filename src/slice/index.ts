@@ -52,11 +52,13 @@ export {
   createPrincipal,
   describePermission,
   intersect,
+  isForArtifact,
   maySomewhere,
   type Permission,
   PermissionIndex,
   type Principal,
   type Target,
+  targetOf,
 } from './principal.ts'
 export type { Problem } from './problem.ts'
 export type { Remote, RemoteAnswer, RemoteFailure, Remotes } from './remotes.ts'

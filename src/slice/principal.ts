@@ -11,10 +11,29 @@ export type Target = {
   readonly repository?: string | undefined
   /** With all groups below it. */
   readonly groupId?: string | undefined
+  /** Only this artifact of the group. */
+  readonly artifactId?: string | undefined
 }
 
 /** Permissions only add: there is no way to deny something. */
-export type Permission = Target & { readonly action: Action }
+export type Permission = Pick<Target, 'repository'> & {
+  readonly action: Action
+  /**
+   * A group with all below it, or one artifact as `groupId:artifactId`. Nodes and services of 0.3.0
+   * would ignore a further field and allow the whole group, but no path has a group with a colon.
+   */
+  readonly groupId?: string | undefined
+}
+
+export function isForArtifact({ groupId }: Pick<Permission, 'groupId'>): boolean {
+  return groupId?.includes(':') === true
+}
+
+/** All that a permission is about. */
+export function targetOf({ repository, groupId: named }: Omit<Permission, 'action'>): Target {
+  const [groupId, artifactId] = named?.split(':') ?? []
+  return { repository, groupId, artifactId }
+}
 
 /** The authenticated sender of a request. The handler decides with `may`. */
 export type Principal = {
@@ -46,7 +65,9 @@ export function createPrincipal(data: Omit<Principal, 'may'>): Principal {
 
 /** Whether the action is allowed on any part of `target`. Takes time for each permission. */
 export function maySomewhere(principal: Principal, action: Action, target: Target = {}): boolean {
-  const wanted = { ...target, action }
+  const { repository, groupId, artifactId } = target
+  const named = artifactId === undefined ? groupId : `${groupId}:${artifactId}`
+  const wanted = { action, repository, groupId: named }
   const isPart = (permission: Permission) => intersect(permission, wanted)?.action === action
   return principal.may(action, target) || principal.permissions?.some(isPart) === true
 }
@@ -68,16 +89,20 @@ export function describePermission({ action, repository, groupId }: Permission):
   return `${action} ${groupId ?? 'everything'}${where}`
 }
 
+type ByRepository<P> = Map<string | undefined, Map<string | undefined, P>>
+
 /** Finds the permission that allows an action, in a time that is independent of their number. */
 export class PermissionIndex<P extends Permission> {
   /** The strongest permission by repository and groupId. The key undefined means all. */
-  readonly #strongest = new Map<string | undefined, Map<string | undefined, P>>()
+  readonly #ofGroups: ByRepository<P> = new Map()
+  readonly #ofArtifacts: ByRepository<P> = new Map()
 
   constructor(permissions: readonly P[]) {
     for (const permission of permissions) {
       const { action, repository, groupId } = permission
-      const byGroup = this.#strongest.get(repository) ?? new Map<string | undefined, P>()
-      this.#strongest.set(repository, byGroup)
+      const strongest = isForArtifact(permission) ? this.#ofArtifacts : this.#ofGroups
+      const byGroup = strongest.get(repository) ?? new Map<string | undefined, P>()
+      strongest.set(repository, byGroup)
       const known = byGroup.get(groupId)
       if (known === undefined || !includes(known.action, action)) byGroup.set(groupId, permission)
     }
@@ -85,13 +110,18 @@ export class PermissionIndex<P extends Permission> {
 
   /** A permission that allows the action on all of `target`; undefined when there is none. */
   find(action: Action, target?: Target): P | undefined {
-    const everywhere = this.#findIn(undefined, action, target?.groupId)
+    const everywhere = this.#findIn(undefined, action, target)
     if (everywhere !== undefined || target?.repository === undefined) return everywhere
-    return this.#findIn(target.repository, action, target.groupId)
+    return this.#findIn(target.repository, action, target)
   }
 
-  #findIn(repository: string | undefined, action: Action, groupId?: string): P | undefined {
-    const byGroup = this.#strongest.get(repository)
+  #findIn(repository: string | undefined, action: Action, target?: Target): P | undefined {
+    const groupId = target?.groupId
+    if (target?.artifactId !== undefined) {
+      const own = this.#ofArtifacts.get(repository)?.get(`${groupId}:${target.artifactId}`)
+      if (own !== undefined && includes(own.action, action)) return own
+    }
+    const byGroup = this.#ofGroups.get(repository)
     if (byGroup === undefined) return undefined
     for (let group = groupId; ; group = parentGroup(group)) {
       const permission = byGroup.get(group)
@@ -106,9 +136,11 @@ function includes(held: Action, wanted: Action): boolean {
   return rank >= 0 && ACTIONS.indexOf(held) >= rank
 }
 
-/** By whole segments: `com.acmeevil` is not within `com.acme`. */
+/** By whole segments: `com.acmeevil` is not within `com.acme`. An artifact is within its group. */
 function isWithin(groupId: string | undefined, outer: string | undefined): boolean {
-  return outer === undefined || groupId === outer || groupId?.startsWith(`${outer}.`) === true
+  if (outer === undefined || groupId === outer) return true
+  if (groupId === undefined || outer.includes(':')) return false
+  return groupId.startsWith(`${outer}.`) || groupId.startsWith(`${outer}:`)
 }
 
 function parentGroup(groupId: string): string | undefined {

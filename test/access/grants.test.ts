@@ -280,6 +280,10 @@ test.each([
   ['grant group:a read --repository release', 1, "no repository 'release'. There are"],
   ['grant group:a read --repository public', 1, 'Name one of them: releases, snapshots, central'],
   ['grant token:absent read', 1, "no token 'absent'"],
+  ['grant token:shpo read', 1, 'did you mean shop?'],
+  ['grant group:a read --artifact com.acme', 2, 'needs group:artifact'],
+  ['grant group:a read --artifact com.acme:parent:1.0', 2, 'without * or version'],
+  ['grant group:a read --artifact com.acme:parent --group com.acme', 2, 'a grant has one'],
   ['grant anonymous admin', 1, 'Only user:<name> and group:<name>'],
   ['grant group:a admin --group com.acme', 1, 'everything everywhere'],
   ['token create a --role admin --group com.acme', 1, 'everything everywhere'],
@@ -291,6 +295,83 @@ test.each([
     exitCode,
     stderr: expect.stringContaining(message),
   })
+})
+
+test.each([
+  ['user:alice', 'matches nobody: aether.toml has no [sign_in]'],
+  ['blueprint:absent', 'there is no blueprint absent yet'],
+])('a grant to %s is stored with a warning', async (who, warning) => {
+  expect(await admin.run(`grant ${who} read`)).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining(warning),
+  })
+})
+
+test('a grant on one artifact opens neither its group nor the group of the same path', async () => {
+  for (const name of [':web:1.0', ':web:next', ':web.core:1.0', ':other:1.0', '.web:ui:1.0']) {
+    await admin.deploy(`org.firm${name}`)
+  }
+  const metadata = 'releases/org/firm/web/maven-metadata.xml'
+  const plugin = (prefix: string) =>
+    `<metadata><plugins><plugin><prefix>${prefix}</prefix><artifactId>ui</artifactId></plugin></plugins></metadata>`
+  await admin.send('PUT', metadata, plugin('secret'))
+  const team = await admin.createToken('team --group org.none')
+  await admin.ok('grant token:team read --repository releases --artifact org.firm:web')
+  const statusOf = (name: string) => team.status(`releases/${pomPath(`org.firm${name}:1.0`)}`)
+  const statuses = await Promise.all([':web', ':web.core', ':other', '.web:ui'].map(statusOf))
+  expect(statuses).toEqual([200, 403, 403, 403])
+  const listed = await team.get(metadata)
+  expect([versionsOf(listed).sort(), listed.text.includes('secret')]).toEqual([
+    ['1.0', 'next'],
+    false,
+  ])
+  expect((await team.get(`${metadata}.sha1`)).text).toBe(hex('sha1', listed.text))
+  expect(linksOf(await team.get('public/org/firm/'))).toEqual(['web/'])
+  const below = linksOf(await team.get('public/org/firm/web/'))
+  expect(below.filter((link) => link.endsWith('/'))).toEqual(['next/', '1.0/'])
+  expect(await team.status('public/org/firm/web/1.0/')).toBe(200)
+  expect(await team.status('public/org/firm/web/ui/')).toBe(404)
+  const found = async () => JSON.parse((await team.get('/api/v1/search?q=firm')).text)
+  await expect.poll(async () => JSON.stringify(await found())).toContain('org.firm')
+  expect(JSON.stringify(await found())).not.toMatch(/web\.core|other|\.web/)
+  expect(await team.ok('whoami')).toContain('read org.firm:web in releases')
+  expect(await admin.ok('access list token:team')).toContain('org.firm:web')
+  await admin.ok('access check token:team read releases/org.firm:web:1.0')
+
+  await admin.ok('grant token:team delete --artifact org.firm:web')
+  expect([await team.deploy('org.firm:web:2.0'), await team.deploy('org.firm.web:ui:2.0')]).toEqual(
+    [201, 403],
+  )
+  expect((await team.send('PUT', metadata, plugin('foreign'))).status).toBe(200)
+  expect((await admin.get(metadata)).text).not.toContain('foreign')
+  expect((await team.send('DELETE', 'releases/org/firm/web/')).status).toBe(403)
+  await team.ok('delete org.firm:web:2.0')
+  await team.ok('trash restore org.firm:web:2.0')
+})
+
+test('a block on a hidden artifact does not show, not even after its deletion', async () => {
+  await admin.deploy('com.acme.payments:takeover:1.0')
+  const targets = [
+    'com.acme.payments:takeover',
+    'com.acme.shop:bad',
+    'org.lib:bad',
+    hex('sha1', 'x'),
+  ]
+  for (const target of targets) await admin.ok(`block ${target} --reason leaks`)
+  await admin.ok('delete com.acme.payments:takeover:1.0')
+  const { blocks } = await shop.json('block list')
+  expect(blocks.map(({ target }) => target).sort()).toEqual(['com.acme.shop:bad', 'org.lib:bad'])
+  const path = pomPath('com.acme.payments:takeover:1.0')
+  for (const name of ['public', 'central']) {
+    const { status, text } = await shop.get(`${name}/${path}.sha1`)
+    expect([status, JSON.parse(text).detail]).toEqual([404, `'${name}' has no ${path}.`])
+  }
+  const input = JSON.stringify({ artifact: 'com.acme.payments:takeover:pom:1.0' })
+  const called = await shop.send('POST', '/api/v1/call/artifact-repo/resolve', input)
+  const javadoc = await shop.get('/javadoc/com.acme.payments/takeover/1.0/')
+  expect([called.text.includes('leaks'), javadoc.status]).toEqual([false, 404])
+  expect((await shop.get(`public/${pomPath('org.lib:bad:1.0')}`)).text).toContain('leaks')
+  for (const target of targets) await admin.ok(`unblock ${target}`)
 })
 
 test('a new token does not get the grants of a revoked one of its name', async () => {

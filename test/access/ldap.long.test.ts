@@ -138,6 +138,18 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     )
   })
 
+  test('are suggested for a grant that matches nobody', async () => {
+    const karin = await employee('karin')
+    const warningOf = async (who: string) => (await admin.run(`grant ${who} read --group x`)).stderr
+    expect(await warningOf('user:karni')).toMatch(/matches nobody .* did you mean user:karin\?/)
+    expect(await warningOf('group:Team-Karin')).toContain('did you mean group:team-karin?')
+    expect(await warningOf('group:team-karin')).toBe('')
+    expect((await admin.run('user remove karni')).stderr).toContain('did you mean karin?')
+    expect((await karin.run('token create a --repository public')).stderr).toContain(
+      'allows nothing',
+    )
+  })
+
   test('are told to sign in when they send their password as a token', async () => {
     const { status, text } = await new Actor(admin.url, 'password of alice').get('public/')
     expect([status, text]).toEqual([401, expect.stringContaining('aether login')])

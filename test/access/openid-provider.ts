@@ -69,7 +69,7 @@ export async function startProvider(serverUrls: readonly string[]) {
 /** Does what a browser does: follows redirects with cookies, signs in, consents. The last page. */
 export async function browse(start: string, sub: string): Promise<string> {
   const cookies = new Map<string, string>()
-  let [url, body] = [start, undefined]
+  let [url, body] = [`${start}&login_hint=${sub}`, undefined]
   for (;;) {
     const headers = { Cookie: [...cookies.values()].join('; ') }
     const response = await fetch(url, {
@@ -84,10 +84,11 @@ export async function browse(start: string, sub: string): Promise<string> {
     const page = await response.text()
     const location = response.headers.get('location')
     const [, prompt] = /name="prompt" value="(\w+)"/.exec(page) ?? []
-    if (location === null && prompt === undefined) return page
-    url = new URL(location ?? url, url).href
-    body =
-      location === null ? new URLSearchParams({ prompt, login: sub, password: 'any' }) : undefined
+    const [, action] = /<form [^>]*action="([^"]+)"/.exec(page) ?? []
+    if (location === null && action === undefined) return page
+    url = new URL(location ?? action.replaceAll('&amp;', '&'), url).href
+    const fields = { prompt, login: sub, username: sub, password: 'any' }
+    body = location === null ? new URLSearchParams(fields) : undefined
   }
 }
 

@@ -176,7 +176,7 @@ test('creates a token, grants it more, explains that, and revokes it', {
     Who: 'token:build',
     Action: 'deploy',
     Repository: 'releases',
-    'Maven group': 'com.acme.shop',
+    'Maven group or artifact': 'com.acme.shop',
   }
   await submit(page, 'Add grant', grant)
   await rows(page, 'Grants', 'token:build').waitFor()
@@ -193,6 +193,36 @@ test('creates a token, grants it more, explains that, and revokes it', {
   await follow(page, 'Tokens')
   await submit(page, 'Revoke token build')
   expect(await build.status('releases/com/acme/shop/')).toBe(401)
+})
+
+test('picks the members of a group and their order', async () => {
+  const page = await open('/repositories')
+  await press(page, 'Add repository')
+  await fill(page, { Name: 'picked', Type: 'group' })
+  for (const Members of ['releases', 'infra', 'snapshots']) await fill(page, { Members })
+  await press(page, 'Remove infra')
+  await press(page, 'Move up snapshots')
+  await checkPage(page, 'group-members')
+  await press(page, 'Add')
+  await press(page, 'Edit settings')
+  await press(page, 'Remove releases')
+  await fill(page, { Members: 'public' })
+  await press(page, 'Save')
+  await see(page, 'snapshots, public')
+  await submit(page, 'Remove repository picked')
+})
+
+test('grants one artifact to a name that is not listed, and warns of that', async () => {
+  const page = await open('/access')
+  await submit(page, 'Add grant', {
+    Who: 'not listed',
+    Name: 'group:newcomers',
+    'Maven group or artifact': 'com.acme:parent',
+  })
+  await see(page, 'group:newcomers matches nobody')
+  await rows(page, 'Grants', 'com.acme:parent', 'only this artifact').waitFor()
+  await checkPage(page, 'grant-for-artifact')
+  await submit(page, 'Revoke the grant to group:newcomers')
 })
 
 test('lists many grants and tokens, and changes trust rules', async () => {

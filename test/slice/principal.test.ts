@@ -1,6 +1,12 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { ACTIONS, createPrincipal, intersect, maySomewhere } from '../../src/slice/index.ts'
+import {
+  ACTIONS,
+  createPrincipal,
+  intersect,
+  maySomewhere,
+  targetOf,
+} from '../../src/slice/index.ts'
 
 const principalWith = (...permissions) =>
   createPrincipal({ name: 'ci', isAnonymous: false, permissions })
@@ -32,19 +38,19 @@ test('a principal keeps its rights through JSON', () => {
 })
 
 const REPOSITORIES = [undefined, 'releases', 'central']
-const GROUPS = [undefined, 'a', 'ab', 'a.b', 'a.bc', 'a.b.c', 'b']
+const GROUPS = [undefined, 'a', 'ab', 'a.b', 'a.bc', 'a.b.c', 'b', 'a:b', 'a:b.c', 'a.b:c']
 const permission = fc.record({
   action: fc.constantFrom(...ACTIONS),
   repository: fc.constantFrom(...REPOSITORIES),
   groupId: fc.constantFrom(...GROUPS),
 })
-const allows = (held, wanted) => principalWith(held).may(wanted.action, wanted)
+const allows = (held, wanted) => principalWith(held).may(wanted.action, targetOf(wanted))
 
 test('permissions only add, in any order', () => {
   fc.assert(
     fc.property(fc.array(permission), permission, (held, wanted) => {
       const byOne = held.some((each) => allows(each, wanted))
-      expect(principalWith(...held).may(wanted.action, wanted)).toBe(byOne)
+      expect(principalWith(...held).may(wanted.action, targetOf(wanted))).toBe(byOne)
     }),
   )
 })
@@ -70,7 +76,7 @@ test('an action is allowed somewhere in a target when it is allowed on a part of
         (part) =>
           allows({ action, ...target }, { action, ...part }) && allows(held, { action, ...part }),
       )
-      expect(maySomewhere(principalWith(held), action, target)).toBe(isAllowed)
+      expect(maySomewhere(principalWith(held), action, targetOf(target))).toBe(isAllowed)
     }),
   )
 })

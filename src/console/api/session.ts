@@ -9,7 +9,7 @@ import { storeToken } from './stored-token.ts'
 /** Who uses the console. It only decides what is offered: the node checks every request. */
 export type Session = Pick<Principal, 'name' | 'isAnonymous' | 'may'> & {
   readonly maySomewhere: Principal['may']
-  /** The answer of `/me`. */
+  /** The answer of `/me`, with those on artifacts among its `permissions`. */
   readonly me: Answer<typeof whoAmI>
 }
 
@@ -35,7 +35,8 @@ export async function signOut({ me: { loginToken: name } }: Session): Promise<vo
 }
 
 function sessionOf(me: Session['me']): Session {
-  const { name, permissions } = me
+  const { name, artifactPermissions = [] } = me
+  const permissions = [...me.permissions, ...artifactPermissions]
   const isAnonymous = name === 'anonymous'
   const principal = createPrincipal({ name, isAnonymous, permissions })
   return {
@@ -43,6 +44,6 @@ function sessionOf(me: Session['me']): Session {
     isAnonymous,
     may: principal.may,
     maySomewhere: (action, target) => maySomewhere(principal, action, target),
-    me,
+    me: { ...me, permissions },
   }
 }

@@ -94,14 +94,20 @@ type SelectProps = Labelled & {
   /** Without `onChange`, only the first choice. */
   readonly value?: string | undefined
   readonly onChange?: (value: string) => void
+  readonly required?: boolean
 }
 
-export function Select({ label, hint, name, options, value, onChange }: SelectProps) {
+export function Select({ label, hint, name, options, value, onChange, required }: SelectProps) {
   const choices = options.map((it) => (typeof it === 'string' ? { value: it, label: it } : it))
   return (
     <Labelled label={label} hint={hint}>
       {(ids) => (
-        <select {...ids} name={name} onChange={(event) => onChange?.(event.currentTarget.value)}>
+        <select
+          {...ids}
+          name={name}
+          required={required}
+          onChange={(event) => onChange?.(event.currentTarget.value)}
+        >
           {choices.map((choice) => (
             <option key={choice.value} value={choice.value} selected={choice.value === value}>
               {choice.label}

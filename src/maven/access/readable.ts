@@ -1,8 +1,9 @@
 /** What a principal sees of the repositories. Hidden things look like things that do not exist. */
 import { err, ok, type Result } from '../../base/result.ts'
-import { maySomewhere, type Principal } from '../../slice/index.ts'
+import { maySomewhere, type Principal, type Target } from '../../slice/index.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
 import {
   type Member,
   membersOf,
@@ -10,23 +11,23 @@ import {
   type Repository,
 } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { groupIdOfArtifactAt, groupIdOfDirectory, groupIdOfFile } from './group-id.ts'
+import { artifactAt, groupIdOfDirectory, groupIdOfFile, mayUseFile } from './group-id.ts'
 
 /**
- * The repository with only the members in which the principal may read the group. Whether an
+ * The repository with only the members in which the principal may read the artifact. Whether an
  * artifact is our own is still decided by all repositories, so no upstream replaces a hidden one.
  */
 export function findReadable(
   repositories: Repositories,
   principal: Principal,
   name: string,
-  groupId: string | undefined,
+  { groupId, artifactId }: Target,
 ): Result<Repository, Refusal> {
   const found = repositories.find(name)
   if (principal.may('read', { groupId })) return found
-  const isReadable = (member: Member) => principal.may('read', { repository: member.name, groupId })
-  const readable = found.ok ? withMembers(found.value, isReadable) : undefined
-  return readable ? ok(readable) : err(forbidden({ action: 'read', repository: name, groupId }))
+  const isReadable = (member: Member) =>
+    principal.may('read', { repository: member.name, groupId, artifactId })
+  return narrow(found, isReadable) ?? err(forbidden({ action: 'read', repository: name, groupId }))
 }
 
 /** As `findReadable`, for the file at a path. */
@@ -36,15 +37,21 @@ export async function findReadableFor(
   name: string,
   layout: LayoutPath,
 ): Promise<Result<Repository, Refusal>> {
-  const found = findReadable(repositories, principal, name, groupIdOfFile(layout))
-  return found.ok ? withoutHiddenVersions(store, principal, found.value, layout) : found
+  const groupId = groupIdOfFile(layout)
+  const whole = repositories.find(name)
+  const found = principal.may('read', { groupId })
+    ? whole
+    : narrow(whole, (member) => mayUseFile(principal, 'read', member.name, layout))
+  if (found === undefined) return err(forbidden({ action: 'read', repository: name, groupId }))
+  return found.ok ? withoutHiddenMetadata(store, principal, found.value, layout) : found
 }
 
 /**
  * `com/acme/shop/maven-metadata.xml` lists the plugins of the group `com.acme.shop`, but also the
- * versions of the artifact `com.acme:shop`. This leaves out members where those are hidden.
+ * versions of the artifact `com.acme:shop`. This leaves out members where the versions are hidden,
+ * and the plugins for someone who may read only the artifact.
  */
-export async function withoutHiddenVersions(
+export async function withoutHiddenMetadata(
   store: ArtifactStore,
   principal: Principal,
   repository: Repository,
@@ -52,19 +59,21 @@ export async function withoutHiddenVersions(
 ): Promise<Result<Repository, Refusal>> {
   const file = layout.kind === 'checksum' ? layout.target : layout
   if (file.kind !== 'metadata' || file.level.kind === 'version') return ok(repository)
-  const groupId = groupIdOfArtifactAt(file.home)
+  const { groupId, artifactId } = artifactAt(file.home)
   const all = membersOf(repository)
   const members: Member[] = []
   for (const member of all) {
-    const isHidden = principal.may('read', { repository: member.name, groupId })
+    const isHidden = principal.may('read', { repository: member.name, groupId, artifactId })
       ? ok(false)
       : await hasArtifactFiles(store, member, file.home, file.home)
     if (!isHidden.ok) return isHidden
     if (!isHidden.value) members.push(member)
   }
-  return ok(
-    members.length === all.length ? repository : { type: 'group', name: repository.name, members },
+  const hidesPlugins = members.some(
+    ({ name }) => !principal.may('read', { repository: name, groupId: groupIdOfFile(file) }),
   )
+  if (members.length === all.length && !hidesPlugins) return ok(repository)
+  return ok({ type: 'group', name: repository.name, members, hidesPlugins })
 }
 
 /** Whether files of the artifact whose directory is `home` lie below `directory`. */
@@ -89,14 +98,18 @@ export function findBrowsable(
 ): Result<Repository, Refusal> {
   const found = repositories.find(name)
   if (principal.may('read')) return found
-  const isVisible = (member: Member) => maySeeDirectory(principal, member, directory)
-  const visible = found.ok ? withMembers(found.value, isVisible) : undefined
+  // It may be a version of an artifact. If it is none, its listing is empty.
+  const artifactAbove = artifactAt(parentOf(directory))
+  const isVisible = (member: Member) =>
+    maySeeDirectory(principal, member, directory) ||
+    principal.may('read', { repository: member.name, ...artifactAbove })
   const groupId = groupIdOfDirectory(directory)
-  return visible ? ok(visible) : err(forbidden({ action: 'read', repository: name, groupId }))
+  return narrow(found, isVisible) ?? err(forbidden({ action: 'read', repository: name, groupId }))
 }
 
-/** Whether the directory is in a group that the principal may read, or on the way to one. */
+/** Whether the directory is of a readable group or artifact, or on the way to one. */
 export function maySeeDirectory(principal: Principal, member: Member, directory: string): boolean {
+  if (principal.may('read', { repository: member.name, ...artifactAt(directory) })) return true
   const target = { repository: member.name, groupId: groupIdOfDirectory(directory) }
   const canHoldGroups = !directory.includes('.')
   return canHoldGroups ? maySomewhere(principal, 'read', target) : principal.may('read', target)
@@ -104,7 +117,7 @@ export function maySeeDirectory(principal: Principal, member: Member, directory:
 
 export function maySeeFile(principal: Principal, { name }: Member, path: string): boolean {
   if (principal.may('read')) return true
-  return principal.may('read', { repository: name, groupId: groupIdOfFile(parseLayout(path)) })
+  return mayUseFile(principal, 'read', name, parseLayout(path))
 }
 
 /** The repositories in which the principal may read anything, with only such members. */
@@ -130,7 +143,7 @@ export function redact(
   // A reader who may see the artifact needs the 404 for its optional files.
   const maySeeIt = repositories
     .hosted()
-    .some((hosted) => principal.may('read', { repository: hosted.name, groupId }))
+    .some((hosted) => mayUseFile(principal, 'read', hosted.name, layout))
   if (why.ifUnknown !== undefined && !maySeeIt) return why.ifUnknown
   const { path } = layout.kind === 'checksum' ? layout.target : layout
   return refusal('not-found', `'${name}' has no ${path}.`)
@@ -148,6 +161,15 @@ export function needsCredentials(
   if (!principal.isAnonymous) return false
   const whole = repositories.find(readable.name)
   return whole.ok && membersOf(whole.value).length > membersOf(readable).length
+}
+
+/** Undefined when the repository is unknown or no member is left, which must look the same. */
+function narrow(
+  found: Result<Repository, Refusal>,
+  isKept: (member: Member) => boolean,
+): Result<Repository, never> | undefined {
+  const kept = found.ok ? withMembers(found.value, isKept) : undefined
+  return kept && ok(kept)
 }
 
 /** Undefined when no member is left. */

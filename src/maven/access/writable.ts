@@ -1,11 +1,17 @@
 /** Where a principal may deploy and delete. */
 import { err, ok, type Result } from '../../base/result.ts'
-import { type Action, maySomewhere, type Principal } from '../../slice/index.ts'
+import {
+  type Action,
+  maySomewhere,
+  type Principal,
+  type Target,
+  targetOf,
+} from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { forbidden, type Refusal } from '../model/refusal.ts'
 import type { HostedRepository, Member, Repositories } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { groupIdOfArtifactAt, groupIdOfDirectory, groupIdOfFile } from './group-id.ts'
+import { artifactAt, groupIdOfDirectory, groupIdOfFile, mayUseFile } from './group-id.ts'
 import { hasArtifactFiles } from './readable.ts'
 
 /**
@@ -21,7 +27,7 @@ export function findWritable(
   const hosted = repositories.findHosted(name)
   if (!hosted.ok) {
     const isInAll = principal.permissions?.some(
-      (each) => each.repository === undefined && principal.may(action, each),
+      (each) => each.repository === undefined && principal.may(action, targetOf(each)),
     )
     return isInAll || principal.may(action) ? hosted : err(forbidden({ action, repository: name }))
   }
@@ -36,19 +42,23 @@ export function checkDeploy(
   { name }: HostedRepository,
   path: string,
 ): Refusal | undefined {
-  const target = { repository: name, groupId: groupIdOfFile(parseLayout(path)) }
-  return principal.may('deploy', target) ? undefined : forbidden({ action: 'deploy', ...target })
+  const layout = parseLayout(path)
+  if (mayUseFile(principal, 'deploy', name, layout)) return undefined
+  return forbidden({ action: 'deploy', repository: name, groupId: groupIdOfFile(layout) })
 }
 
-/** Whether the path is metadata that a group shares with an artifact of somebody else. */
-export function isForGroupOnly(
+/** For metadata that a group shares with an artifact: which of them, if only one may be changed. */
+export function metadataLimitOf(
   principal: Principal,
-  { name }: HostedRepository,
+  { name: repository }: HostedRepository,
   path: string,
-): boolean {
+): 'group' | 'artifact' | undefined {
   const layout = parseLayout(path)
-  if (layout.kind !== 'metadata') return false
-  return !principal.may('deploy', { repository: name, groupId: groupIdOfArtifactAt(layout.home) })
+  if (layout.kind !== 'metadata') return undefined
+  if (!principal.may('deploy', { repository, ...artifactAt(layout.home) })) return 'group'
+  return principal.may('deploy', { repository, groupId: groupIdOfFile(layout) })
+    ? undefined
+    : 'artifact'
 }
 
 /** Whether the principal may delete the file at the path, or everything below it. */
@@ -58,17 +68,19 @@ export async function checkDelete(
   repository: Member,
   path: string,
 ): Promise<Result<void, Refusal>> {
-  const check = (groupId: string | undefined) => {
+  const check = ({ groupId, artifactId }: Target) => {
     const target = { repository: repository.name, groupId }
-    if (principal.may('delete', target)) return ok(undefined)
+    if (principal.may('delete', { ...target, artifactId })) return ok(undefined)
     return err(forbidden({ action: 'delete', ...target }))
   }
   const layout = parseLayout(path)
-  const own = check(layout.kind === 'other' ? groupIdOfDirectory(path) : groupIdOfFile(layout))
+  const groupId = layout.kind === 'other' ? groupIdOfDirectory(path) : groupIdOfFile(layout)
+  // A directory can also hold groups, so a right on one artifact reaches only its files here.
+  const own = check(layout.kind === 'artifact' ? layout.coordinates : { groupId })
   if (!own.ok) return own
   // The directory of a group can also be that of an artifact or a version of a group above it.
   for (const home of [path, path.slice(0, Math.max(0, path.lastIndexOf('/')))]) {
-    const above = check(groupIdOfArtifactAt(home))
+    const above = check(artifactAt(home))
     if (above.ok) continue
     const isAffected = await hasArtifactFiles(store, repository, home, path)
     if (!isAffected.ok) return isAffected

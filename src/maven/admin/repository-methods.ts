@@ -49,8 +49,9 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
 
     defineAdminMethod(api.explainArtifact, async (input, { principal }) => {
       // The answer tells which repositories have the artifact, so all must be readable.
-      const [groupId] = input.artifact.split(':')
-      if (!principal.may('read', { groupId })) return err(forbidden({ action: 'read', groupId }))
+      const [groupId, artifactId] = input.artifact.split(':')
+      if (!principal.may('read', { groupId, artifactId }))
+        return err(forbidden({ action: 'read', groupId }))
       return explained(await parts().backend.explain(input))
     }),
 

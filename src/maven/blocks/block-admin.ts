@@ -1,17 +1,21 @@
 /** The admin methods behind `aether block` and `aether unblock`. */
 import { addBlock, listBlocks, removeBlock } from '../../api-types/lifecycle.ts'
 import { ok } from '../../base/result.ts'
-import { type AdminMethod, defineAdminMethod, maySomewhere } from '../../slice/index.ts'
-import { groupIdOfHome } from '../model/selector.ts'
+import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
+import { maySeeBlockOn } from '../access/hidden-blocks.ts'
+import type { Repositories } from '../repositories/repository.ts'
 import { type VersionGuard, WITH_BLOCKS } from '../repositories/version-guard.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
 import type { BlockStore } from './block-store.ts'
-import { parseBlockTarget } from './blocks.ts'
+import { type Block, parseBlockTarget } from './blocks.ts'
 
 type Parts = {
   readonly blockStore: BlockStore
   readonly guard: VersionGuard
   readonly store: ArtifactStore
+  readonly repositories: Repositories
+  readonly tree: Tree
 }
 
 export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
@@ -30,11 +34,16 @@ export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
     defineAdminMethod(listBlocks, async (_, { principal }) => {
       const all = await parts().blockStore.list()
       if (!all.ok) return all
-      const blocks = all.value.filter((block) => {
+      if (principal.may('read')) return ok({ blocks: all.value })
+      const blocks: Block[] = []
+      for (const block of all.value) {
         const target = parseBlockTarget(block.target)
-        if (!target.ok || target.value.kind === 'checksum') return true
-        return maySomewhere(principal, 'read', { groupId: groupIdOfHome(target.value.home) })
-      })
+        // Nothing tells which artifact a checksum belongs to, so it may be a hidden one.
+        if (!target.ok || target.value.kind === 'checksum') continue
+        const isVisible = await maySeeBlockOn(parts(), principal, target.value.home)
+        if (!isVisible.ok) return isVisible
+        if (isVisible.value) blocks.push(block)
+      }
       return ok({ blocks })
     }),
   ]

@@ -1,6 +1,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { Semaphore } from '../../base/semaphore.ts'
-import type { ClassPathQuery, ResolvedClassPath } from '../../slice/index.ts'
+import type { ClassPathQuery, ResolvedClassPath, Target } from '../../slice/index.ts'
+import { withoutHiddenBlock } from '../access/hidden-blocks.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import {
   artifactPath,
@@ -16,6 +17,7 @@ import type { Reader } from '../read/reader.ts'
 import { membersOf, type Repositories, type Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
 import { describeWay, resolveClassPath } from './class-path.ts'
 import { parseDeclaredPom } from './declared-pom.ts'
 import { GradleMetadata } from './gradle-metadata.ts'
@@ -27,6 +29,7 @@ export type RepositoryParts = {
   readonly repositories: Repositories
   readonly reader: Reader
   readonly store: ArtifactStore
+  readonly tree: Tree
 }
 
 /** Enough to hide the delay of an upstream, and few enough to leave it to the builds. */
@@ -82,7 +85,7 @@ class RepositorySource implements JarSource {
 
   async pom(gav: Gav): Promise<Uint8Array | Withheld | undefined> {
     if (formatGav(gav) !== formatGav(this.#project)) {
-      return this.#turns.take(() => this.#read(gav, this.#repositoryFor(gav.groupId)))
+      return this.#turns.take(() => this.#read(gav, this.#repositoryFor(gav)))
     }
     const deployed = await this.#read(gav, this.#parts.repositories.allHosted())
     return isEmptyPom(deployed) ? (this.#query.embeddedPom ?? deployed) : deployed
@@ -91,7 +94,7 @@ class RepositorySource implements JarSource {
   async versions(groupId: string, artifactId: string): Promise<readonly string[]> {
     const layout = parseLayout(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)
     if (layout.kind !== 'metadata') return []
-    const repository = this.#repositoryFor(groupId)
+    const repository = this.#repositoryFor({ groupId, artifactId })
     const read = await this.#parts.reader.metadata(repository, layout)
     if (!read.ok && (read.error.kind === 'not-found' || isWithheld(read.error))) return []
     const metadata = read.ok ? parseMetadataHint(read.value.bytes) : read
@@ -118,7 +121,7 @@ class RepositorySource implements JarSource {
             : `${name}${way} is refused: ${clauseOf(why)}`,
         ),
       )
-    const found = await this.#find(file, this.#repositoryFor(file.groupId))
+    const found = await this.#find(file, this.#repositoryFor(file))
     if (!found.ok) return refuse(found.error)
     const source = await reader.source(found.value)
     if (!source.ok) return refuse(source.error)
@@ -153,17 +156,20 @@ class RepositorySource implements JarSource {
     const layout = parseLayout(artifactPath(file))
     if (layout.kind !== 'artifact') return err(refusal('not-found', 'It names no file.'))
     const found = await this.#parts.reader.file(repository, { ...layout, coordinates: file })
-    const isHidden =
-      !found.ok && found.error.namesOtherRepository && !this.#query.caller.may('read')
-    return isHidden ? err(refusal('not-found', 'No repository has it.')) : found
+    if (found.ok) return found
+    const { caller } = this.#query
+    const isHidden = found.error.namesOtherRepository && !caller.may('read')
+    if (isHidden) return err(refusal('not-found', 'No repository has it.'))
+    const request = { name: repository.name, layout }
+    return err(await withoutHiddenBlock(this.#parts, caller, request, found.error))
   }
 
-  #repositoryFor(groupId: string): Repository {
+  #repositoryFor({ groupId, artifactId }: Target): Repository {
     const { repositories } = this.#parts
     const usual = repositories.find('public')
     const members = new Set([...(usual.ok ? membersOf(usual.value) : []), ...repositories.hosted()])
     const readable = [...members].filter(({ name }) =>
-      this.#query.caller.may('read', { repository: name, groupId }),
+      this.#query.caller.may('read', { repository: name, groupId, artifactId }),
     )
     return { type: 'group', name: 'public', members: readable }
   }

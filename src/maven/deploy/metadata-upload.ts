@@ -76,7 +76,8 @@ export class MetadataUpload implements Upload {
     if (layout.level.kind === 'version') {
       return this.#finish(facts.value, layout.level.baseVersion, hint)
     }
-    for (const named of hint.plugins) {
+    const { limitedTo } = this.#request
+    for (const named of limitedTo === 'artifact' ? [] : hint.plugins) {
       // The name is for people only.
       const { name: _name, ...nameless } = named
       const plugin = [named, nameless].find(isKeepable)
@@ -84,7 +85,7 @@ export class MetadataUpload implements Upload {
       const added = await this.#parts.tree.addPlugin(repository.name, layout.directory, plugin)
       if (!added.ok) return added
     }
-    return this.#request.isForGroupOnly ? ok(undefined) : this.#complete(facts.value, hint)
+    return limitedTo === 'group' ? ok(undefined) : this.#complete(facts.value, hint)
   }
 
   /**

@@ -43,8 +43,8 @@ export type UploadRequest = {
   readonly sha256?: Digest
   /** The condition on the file that the upload replaces. */
   readonly precondition?: Precondition | undefined
-  /** The publisher may name plugins in this metadata, but complete no version. */
-  readonly isForGroupOnly?: boolean
+  /** With this metadata the publisher may only name plugins, or only complete versions. */
+  readonly limitedTo?: 'group' | 'artifact' | undefined
 }
 
 /** An upload for which everything is decided that needs no body. */

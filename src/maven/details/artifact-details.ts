@@ -175,7 +175,9 @@ async function deploymentsOf(
   { groupId, artifactId }: ArtifactSelector,
   repositories: readonly string[],
 ): Promise<Result<Deployment[], Refusal>> {
-  const maySee = repositories.some((repository) => principal.may('deploy', { repository, groupId }))
+  const maySee = repositories.some((repository) =>
+    principal.may('deploy', { repository, groupId, artifactId }),
+  )
   const running = maySee ? await hosting?.runningJars() : undefined
   if (running === undefined) return ok([])
   if (!running.ok) return err(storeRefusal(running.error))

@@ -44,7 +44,9 @@ export async function listDependents(
     if (!posting.ok) return posting
     if (!scope.sees(posting.value)) continue
     const { home, repository, detail, value } = posting.value
-    if (!placesIn(value).every((place) => scope.principal.may('read', place))) continue
+    // What it inherits from its own group is not among the places.
+    const places = [{ repository, groupId: idsOf(home).groupId }, ...placesIn(value)]
+    if (!places.every((place) => scope.principal.may('read', place))) continue
     const key = `${home}:${repository}`
     const known = highest.get(key)
     if (known === undefined && highest.size === limit) {

@@ -1,6 +1,6 @@
 /** What one request for search results or details may see. */
 import { ok, type Result } from '../../base/result.ts'
-import type { Principal } from '../../slice/index.ts'
+import type { Principal, Target } from '../../slice/index.ts'
 import { groupIdOfDirectory } from '../access/group-id.ts'
 import { findBrowsable } from '../access/readable.ts'
 import type { Refusal } from '../model/refusal.ts'
@@ -48,12 +48,12 @@ export class Scope {
 
   /** Whether the artifact is visible in that repository. */
   sees({ repository, home }: ArtifactKey): boolean {
-    return this.#may(repository, () => groupIdOfHome(home))
+    return this.#may(repository, () => idsOf(home))
   }
 
   /** The same for the files outside Maven's layout that lie in the directory `home`. */
   seesLooseFiles({ repository, home }: ArtifactKey): boolean {
-    return this.#may(repository, () => groupIdOfDirectory(home))
+    return this.#may(repository, () => ({ groupId: groupIdOfDirectory(home) }))
   }
 
   /** Those in which the artifact is visible, whether or not they have it. */
@@ -66,8 +66,8 @@ export class Scope {
     return { repositories: this.membersFor(home).map(({ name }) => name), home }
   }
 
-  #may(repository: string, groupId: () => string | undefined): boolean {
+  #may(repository: string, target: () => Target): boolean {
     if (!this.#names.has(repository)) return false
-    return this.#readsAll || this.principal.may('read', { repository, groupId: groupId() })
+    return this.#readsAll || this.principal.may('read', { repository, ...target() })
   }
 }

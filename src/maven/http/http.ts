@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Digest } from '../../base/ids.ts'
 import type { Exchange } from '../../slice/index.ts'
+import { withoutHiddenBlock } from '../access/hidden-blocks.ts'
 import {
   findBrowsable,
   findReadable,
@@ -9,7 +10,7 @@ import {
   needsCredentials,
   redact,
 } from '../access/readable.ts'
-import { checkDeploy, findWritable, isForGroupOnly } from '../access/writable.ts'
+import { checkDeploy, findWritable, metadataLimitOf } from '../access/writable.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { knownBody, SEND_THE_FILE } from '../deploy/checksum-deploy.ts'
@@ -88,8 +89,7 @@ export class MavenHttp {
     const { repository, path } = target.value
     const layout = parseLayout(path)
     if (layout.kind !== 'artifact') return false
-    const { groupId } = layout.coordinates
-    const known = findReadable(this.#parts.repositories, principal, repository, groupId)
+    const known = findReadable(this.#parts.repositories, principal, repository, layout.coordinates)
     const atHand = known.ok ? this.#parts.reader.atHand(known.value, layout) : undefined
     if (atHand === undefined) return false
     const { found, bytes } = atHand
@@ -159,7 +159,11 @@ export class MavenHttp {
       return undefined
     }
     const repository = via === undefined ? found.value : seenVia(found.value, via)
-    const refused = await this.#readFile(exchange, target, repository, layout)
+    const why = await this.#readFile(exchange, target, repository, layout)
+    const refused =
+      why?.kind === 'blocked'
+        ? await withoutHiddenBlock(this.#parts, principal, { name, layout }, why)
+        : why
     const shown = refused && redact(repositories, principal, { name, layout }, refused)
     const isMiss = shown?.kind === 'not-found' || shown?.kind === 'withheld'
     return isMiss && needsCredentials(repositories, principal, found.value) ? forbidden() : shown
@@ -282,7 +286,7 @@ export class MavenHttp {
       path,
       publisher: principal.name,
       from: request.socket.remoteAddress ?? '',
-      isForGroupOnly: isForGroupOnly(principal, repository, path),
+      limitedTo: metadataLimitOf(principal, repository, path),
       ...announced,
       ...(known && { sizeBytes: known.value.sizeBytes }),
     })

@@ -1,6 +1,7 @@
 /** `/javadoc/` and `/sources/`, then `<groupId>/<artifactId>/<version>/[<ticket>/]<entry>`. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
+import { withoutHiddenBlock } from '../access/hidden-blocks.ts'
 import { needsCredentials } from '../access/readable.ts'
 import { homeOf, scopeOf } from '../details/scope.ts'
 import { latestOf } from '../details/stored-versions.ts'
@@ -15,12 +16,14 @@ import type { FoundFile } from '../read/found-file.ts'
 import type { Reader } from '../read/reader.ts'
 import { hostedOf, type Repositories, type Repository } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
 import { sendEntry } from './jar-entry.http.ts'
 
 export type JarContentsParts = {
   readonly repositories: Repositories
   readonly reader: Reader
   readonly store: ArtifactStore
+  readonly tree: Tree
   readonly jars: JarReader
   readonly tickets: Tickets
   readonly sleep: (ms: number) => Promise<void>
@@ -67,7 +70,7 @@ export class JarContentsHttp {
     if (jar.version === LATEST && granted.value === undefined) {
       return this.#toLatest(exchange, repository.value, target.value)
     }
-    const file = await this.#fileOf(repository.value, jar)
+    const file = await this.#fileOf(exchange, repository.value, jar)
     if (!file.ok) {
       const isHidden = !granted.value && this.#hidesMembers(exchange, repository.value)
       return isHidden && file.error.kind === 'not-found' ? forbidden() : file.error
@@ -97,10 +100,19 @@ export class JarContentsHttp {
     return needsCredentials(this.#parts.repositories, principal, readable)
   }
 
-  async #fileOf(repository: Repository, jar: JarName): Promise<Result<FoundFile, Refusal>> {
+  async #fileOf(
+    { principal }: Exchange,
+    repository: Repository,
+    jar: JarName,
+  ): Promise<Result<FoundFile, Refusal>> {
     const layout = parseLayout(artifactPath({ ...jar, extension: 'jar' }))
-    const found =
+    const read =
       layout.kind === 'artifact' ? await this.#parts.reader.file(repository, layout) : undefined
+    const request = { name: repository.name, layout }
+    const found =
+      read?.ok === false
+        ? err(await withoutHiddenBlock(this.#parts, principal, request, read.error))
+        : read
     // The reader's own words may name repositories that the caller cannot see.
     const isMissing = !found || (!found.ok && /^(?:not-found|withheld)$/.test(found.error.kind))
     const name = `${jar.groupId}:${jar.artifactId}:${jar.version}`

@@ -9,9 +9,10 @@ import {
   defineAdminMethod,
   type Permission,
 } from '../../slice/index.ts'
+import { artifactAt } from '../access/group-id.ts'
 import { StoredNeeds } from '../details/stored-needs.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
-import { groupIdOfHome, versionName } from '../model/selector.ts'
+import { versionName } from '../model/selector.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import { auditFiles } from '../store/version-audit.ts'
 import { leftBehind } from './left-behind.ts'
@@ -36,12 +37,13 @@ async function run(
 ) {
   const { artifact, modules = false, dryRun = false } = input
   // Modules lie in or below this group, and a permission covers the groups below its own.
-  const [groupId] = artifact.split(':')
+  const [groupId, named] = artifact.split(':')
+  const artifactId = modules ? undefined : named
   const needed: readonly Permission[] = [
     { action: 'read', repository: input.from, groupId },
     { action: 'deploy', repository: input.to, groupId },
   ]
-  const lacking = needed.find((each) => !principal.may(each.action, each))
+  const lacking = needed.find((each) => !principal.may(each.action, { ...each, artifactId }))
   if (lacking !== undefined) return err(forbidden(lacking))
   const from = hosted(parts.repositories, input.from)
   if (!from.ok) return from
@@ -57,8 +59,7 @@ async function run(
     ...build.value,
     from: input.from,
     to: input.to,
-    isVisible: (home) =>
-      principal.may('read', { repository: input.from, groupId: groupIdOfHome(home) }),
+    isVisible: (home) => principal.may('read', { repository: input.from, ...artifactAt(home) }),
   })
   if (!left.ok) return left
   let done = 0

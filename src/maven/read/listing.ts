@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
-import { maySeeDirectory, maySeeFile, withoutHiddenVersions } from '../access/readable.ts'
+import { maySeeDirectory, maySeeFile, withoutHiddenMetadata } from '../access/readable.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import { checksumExtension } from '../model/checksum.ts'
 import { METADATA_FILE, type MetadataPath, parseLayout } from '../model/layout.ts'
@@ -84,7 +84,7 @@ export async function listDirectory(
     const { name } = repository
     const members = hostedOf(repository).filter((it) => maySeeFile(principal, it, layout.path))
     const hosted = { type: 'group', name, members } as const
-    const own = await withoutHiddenVersions(parts.store, principal, hosted, layout)
+    const own = await withoutHiddenMetadata(parts.store, principal, hosted, layout)
     const metadata = own.ok ? await parts.reader.metadata(own.value, layout) : own
     if (metadata.ok) files.add(METADATA_FILE)
     else if (metadata.error.kind !== 'not-found') return metadata

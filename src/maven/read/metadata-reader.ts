@@ -163,6 +163,7 @@ export class MetadataReader {
         const derive = () => artifactMetadata(artifact, files, marks)
         parts.push(this.#artifacts.of(facts.value, directory, derive))
       }
+      if (repository.type === 'group' && repository.hidesPlugins) continue
       const plugins = await this.#parts.tree.plugins(member.name, directory)
       if (!plugins.ok) return plugins
       parts.push(groupMetadata(plugins.value))

@@ -73,6 +73,8 @@ export type GroupRepository = {
   readonly name: string
   /** Asked in this order. */
   readonly members: readonly Member[]
+  /** No setting: its metadata names no plugins, since the reader may not see their group. */
+  readonly hidesPlugins?: boolean
 }
 
 /** As they are in the settings. */

@@ -33,7 +33,8 @@ export async function findRepositoryOf(
     return allowed.ok ? found : allowed
   }
   const target = { repository: found.value.name, groupId: selector.groupId }
-  return principal.may('delete', target) ? found : err(forbidden({ action: 'delete', ...target }))
+  const isAllowed = principal.may('delete', { ...target, artifactId: selector.artifactId })
+  return isAllowed ? found : err(forbidden({ action: 'delete', ...target }))
 }
 
 /** As `findWritable`, but the copies in a proxy repository can be deleted too. */
@@ -79,7 +80,11 @@ async function maySee(
 ): Promise<boolean> {
   const repository = member.name
   if (selector.kind === 'artifact')
-    return principal.may('read', { repository, groupId: selector.groupId })
+    return principal.may('read', {
+      repository,
+      groupId: selector.groupId,
+      artifactId: selector.artifactId,
+    })
   return (await checkDelete(store, principal, member, selector.path)).ok
 }
 

@@ -14,10 +14,11 @@ import {
   type AdminMethod,
   defineAdminMethod,
   type Principal,
+  type Target,
 } from '../../slice/index.ts'
-import { groupIdOfDirectory } from '../access/group-id.ts'
+import { artifactAt, groupIdOfDirectory } from '../access/group-id.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
-import { groupIdOfHome, parseSelector } from '../model/selector.ts'
+import { parseSelector } from '../model/selector.ts'
 import { auditFiles, type ChangedFiles, describeAmount } from '../store/version-audit.ts'
 import { type DeleteParts, findRepositoryOf } from './delete-target.ts'
 import type { Remover } from './remover.ts'
@@ -137,12 +138,12 @@ function filterOf(
       (deletion ?? item.deletion.id) === item.deletion.id &&
       (selector.value === undefined || isSelected(item, selector.value)) &&
       (mayInfra || !adminOnly.has(item.repository)) &&
-      principal.may(action, { repository: item.repository, groupId: groupIdOf(item) }),
+      principal.may(action, { repository: item.repository, ...targetOf(item) }),
   )
 }
 
-function groupIdOf({ home, version }: TrashItem): string | undefined {
-  return version === undefined ? groupIdOfDirectory(home) : groupIdOfHome(home)
+function targetOf({ home, version }: TrashItem): Target {
+  return version === undefined ? { groupId: groupIdOfDirectory(home) } : artifactAt(home)
 }
 
 function subjectOf({ target, repository, deletion }: Filter): string {

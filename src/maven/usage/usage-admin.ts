@@ -36,7 +36,7 @@ async function usage(
       : findBrowsable(repositories, principal, repository, '')
   if (!named.ok) return named
   const members = named.value && membersOf(named.value).map(({ name }) => name)
-  const { home = '', version, groupId } = selector.value ?? {}
+  const { home = '', version, groupId, artifactId } = selector.value ?? {}
   await flushDownloads()
   const since = await downloads.sinceMs()
   if (!since.ok) return since
@@ -46,7 +46,7 @@ async function usage(
     if (!each.ok) return each
     const { repository, counts } = each.value
     if (members?.includes(repository) === false) continue
-    if (!principal.may('read', { repository, groupId })) continue
+    if (!principal.may('read', { repository, groupId, artifactId })) continue
     total = mergeDownloads(total, { ...counts, users: [] })
     found.push({ ...each.value, counts: { ...counts, days: {} } })
     if (found.length >= 2 * ENTRIES_MAX) found = mostRecent(found)
@@ -54,7 +54,8 @@ async function usage(
   const entries = mostRecent(found)
     .sort((a, b) => compareVersions(b.version, a.version))
     .map(({ repository, version, counts: { downloads, pomDownloads, lastMs, users } }) => {
-      const showsUsers = version !== '' && principal.may('deploy', { repository, groupId })
+      const showsUsers =
+        version !== '' && principal.may('deploy', { repository, groupId, artifactId })
       return {
         repository,
         version: version || undefined,

@@ -54,7 +54,9 @@ function defineToken(program: Command, run: Run): void {
 function defineGrants(program: Command, run: Run): void {
   const grants = () => import('./grants.ts')
   withGrant(program.command('grant'))
-    .description('allow an action, everywhere or only in a --repository and a --group')
+    .description(
+      'allow an action, everywhere or only in a --repository and a --group or an --artifact',
+    )
     .action((who: string, action: string, flags: GrantFlags) =>
       run(async (session) => (await grants()).grant(who, action, flags, session)),
     )
@@ -136,4 +138,5 @@ function withGrant(command: Command): Command {
     .argument('<who>', who)
     .addArgument(action.choices(['read', 'deploy', 'delete', 'admin', 'administer']))
     .option('--group <groupId>', 'only this group and those below it', collect)
+    .option('--artifact <group:artifact>', 'only this artifact, in all its versions', collect)
 }

@@ -6,9 +6,10 @@ import {
   listGrants,
   removeGrant,
 } from '../../../api-types/grants.ts'
+import { suggestNear } from '../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { groupIdOfDirectory, groupIdOfFile, parseLayout } from '../../../maven/index.ts'
-import { describePermission, type Target } from '../../../slice/index.ts'
+import { describePermission, isForArtifact, type Permission } from '../../../slice/index.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
@@ -16,7 +17,11 @@ import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { checkUsage, warn } from './role.ts'
 
-export type GrantFlags = { readonly group?: readonly string[]; readonly what?: string | undefined }
+export type GrantFlags = {
+  readonly group?: readonly string[]
+  readonly artifact?: readonly string[]
+  readonly what?: string | undefined
+}
 
 /** `aether grant group:payments deploy --repository releases --group com.acme.payments` */
 export async function grant(
@@ -28,7 +33,8 @@ export async function grant(
   const body = grantOf(who, action, flags, session)
   const added = body.ok ? await callApi(session.server, addGrant, { body: body.value }) : body
   if (!added.ok) return added
-  const { grant, isNew } = added.value
+  const { grant, isNew, warning } = added.value
+  warn(session, warning)
   const text = `${grant.subject} may ${describePermission(grant)}${isNew ? '' : ' already'}.`
   return ok({ data: added.value, text: plain(text) })
 }
@@ -51,11 +57,18 @@ export async function list(who: string | undefined, { server }: Session): Outcom
   const listed = await callApi(server, listGrants)
   if (!listed.ok) return listed
   const isWanted = ({ subject }: Grant) => subject.toLowerCase() === (who ?? subject).toLowerCase()
-  const grants = listed.value.grants.filter(isWanted)
+  const all = [...listed.value.grants, ...(listed.value.artifactGrants ?? [])]
+  const grants = all.filter(isWanted)
   const rows = grants.map((it) => [it.subject, it.action, it.repository ?? '*', it.groupId ?? '*'])
-  const none = `There is no grant${who === undefined ? '' : ` to ${who}`}: aether grant --help`
-  const text = rows.length === 0 ? none : plainTable(['who', 'may', 'repository', 'group'], rows)
-  return ok({ data: { grants }, text })
+  const table = plainTable(['who', 'may', 'repository', 'group'], rows)
+  return ok({ data: { grants }, text: rows.length === 0 ? plain(noGrantTo(who, all)) : table })
+}
+
+function noGrantTo(who: string | undefined, grants: readonly Grant[]): string {
+  if (who === undefined) return 'There is no grant: aether grant --help'
+  const subjects = [...new Set(grants.map(({ subject }) => subject))]
+  const near = suggestNear(who, subjects, (subject) => subject.replace(/^\w+:/, ''))
+  return `There is no grant to ${who}${near || ': aether grant --help'}`
 }
 
 /** `aether access check user:alice deploy releases/com.acme`: one line for each member. */
@@ -65,14 +78,16 @@ export async function check(
   flags: GrantFlags,
   session: Session,
 ): Outcome {
-  const query = grantOf(who, action, flags, session)
-  if (!query.ok) return query
-  const checked = await callApi(session.server, checkAccess, { query: query.value })
+  const asked = grantOf(who, action, flags, session)
+  if (!asked.ok) return asked
+  const query = await narrowestQuestion(asked.value, session)
+  const checked = await callApi(session.server, checkAccess, { query })
   if (!checked.ok) return checked
-  const { decisions, permissions, note, warning } = checked.value
+  const { decisions, note, warning, artifactPermissions = [] } = checked.value
+  const permissions = [...checked.value.permissions, ...artifactPermissions]
   warn(session, warning)
   const lines = decisions.map(({ repository, by }) => {
-    const what = describePermission({ ...query.value, repository })
+    const what = describePermission({ ...query, repository })
     return by === undefined
       ? `no: ${who} may not ${what}`
       : `yes: ${who} may ${what}, ${reason(by)}`
@@ -85,6 +100,15 @@ export async function check(
   return ok({ data, text: lines.map(plain).join('\n'), exitCode: isAllowed ? 0 : 1 })
 }
 
+/** The group stands for an artifact that no grant names. Servers of 0.3.0 know no other question. */
+async function narrowestQuestion(asked: Grant, { server }: Session): Promise<Grant> {
+  if (!isForArtifact(asked)) return asked
+  const listed = await callApi(server, listGrants)
+  const grants = listed.ok ? (listed.value.artifactGrants ?? []) : []
+  const isNamed = grants.some(({ groupId }) => groupId === asked.groupId)
+  return isNamed ? asked : { ...asked, groupId: asked.groupId?.split(':')[0] }
+}
+
 function reason(permission: ExplainedPermission): string {
   return `by ${permission.source} (${describePermission(permission)})`
 }
@@ -92,25 +116,36 @@ function reason(permission: ExplainedPermission): string {
 function grantOf(
   subject: string,
   action: string,
-  { group: [group, other] = [], what }: GrantFlags,
+  { group = [], artifact = [], what }: GrantFlags,
   session: Session,
 ): Result<Grant, Failure> {
+  const [limit, other] = [...group, ...artifact]
+  if (artifact.some((each) => !each.includes(':'))) {
+    return err(
+      badUsage('--artifact needs group:artifact', 'An example: --artifact com.acme:parent'),
+    )
+  }
   if (other !== undefined || session.repositories.length > 1) {
-    const flag = other === undefined ? '--repository' : '--group'
+    const flag = other === undefined ? '--repository' : '--group or --artifact'
     return err(badUsage(`a grant has one ${flag}`, 'Make one for each.'))
   }
-  const { repository = session.repository, groupId = group } = targetOf(what)
+  const { repository = session.repository, groupId = limit } = targetOf(what)
   const named = action === 'admin' ? 'administer' : action
   return checkUsage(Grant, { subject, action: named, repository, groupId })
 }
 
 /** A word is a repository; with a dot or a colon it is a group, or coordinates. */
-function targetOf(what: string | undefined): Target {
+function targetOf(what: string | undefined): Omit<Permission, 'action'> {
   if (what === undefined) return {}
   const [first = '', ...rest] = what.split('/').filter(Boolean)
-  if (rest.length === 0 && /[.:]/.test(first)) return { groupId: first.split(':')[0] }
-  if (rest.length <= 1) return { repository: first, groupId: rest[0]?.split(':')[0] }
+  const withoutVersion = (coordinates?: string) => coordinates?.split(':', 2).join(':')
+  if (rest.length === 0 && /[.:]/.test(first)) return { groupId: withoutVersion(first) }
+  if (rest.length <= 1) return { repository: first, groupId: withoutVersion(rest[0]) }
   const layout = parseLayout(rest.join('/'))
+  if (layout.kind === 'artifact') {
+    const { groupId, artifactId } = layout.coordinates
+    return { repository: first, groupId: `${groupId}:${artifactId}` }
+  }
   const groupId = layout.kind === 'other' ? groupIdOfDirectory(layout.path) : groupIdOfFile(layout)
   return { repository: first, groupId }
 }

@@ -18,7 +18,7 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { checkUsage, type RoleFlags, scopedRoleOf, showDay } from './role.ts'
+import { checkUsage, type RoleFlags, scopedRoleOf, showDay, warn } from './role.ts'
 
 export type TokenFlags = RoleFlags & { readonly expires?: string; readonly personal?: boolean }
 
@@ -35,7 +35,8 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   const endpoint = isOwn ? createOwnToken : createToken
   const created = await callApi(session.server, endpoint, { body: body.value })
   if (!created.ok) return err(explained(created.error, isOwn))
-  const { expiresMs, token } = created.value
+  const { expiresMs, token, warning } = created.value
+  warn(session, warning)
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
   const heading = `The token ${name} (${describeRole(body.value)}${until}), shown this once:`
   if (!session.json) session.surroundings.stderr.write(`${plain(heading)}\n`)

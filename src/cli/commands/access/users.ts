@@ -44,7 +44,8 @@ export async function userRemove(given: string, { server }: Session): Outcome {
 export async function whoami({ server }: Session): Outcome {
   const me = await callApi(server, whoAmI)
   if (!me.ok) return me
-  const rights = [...new Set(me.value.permissions.map(describePermission))]
+  const { permissions, artifactPermissions = [] } = me.value
+  const rights = [...new Set([...permissions, ...artifactPermissions].map(describePermission))]
   const what = rights.length === 0 ? 'do nothing.' : 'do this:'
   const heading = `You are ${me.value.name}, and may ${what}`
   const lines = [heading, ...rights.map((right) => `  ${right}`)]

@@ -7,6 +7,7 @@ import { Form, type FormValues } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { GrantFields, grantOf } from './rights-fields.tsx'
+import { Warning } from './warning.tsx'
 
 type Checked = Answer<typeof checkAccess> & { readonly question: Grant }
 
@@ -34,9 +35,10 @@ export function AccessCheck() {
 }
 
 function Explanation({ checked }: { readonly checked: Checked }) {
-  const { question, decisions, permissions, note } = checked
+  const { question, decisions, permissions, artifactPermissions = [], note, warning } = checked
   return (
     <>
+      <Warning text={warning} />
       {decisions.map(({ repository, by }) => {
         const what = describePermission({ ...question, repository })
         return (
@@ -53,7 +55,7 @@ function Explanation({ checked }: { readonly checked: Checked }) {
         <Table
           label="Permissions"
           columns={COLUMNS}
-          rows={permissions}
+          rows={[...permissions, ...artifactPermissions]}
           keyOf={(it) => `${describePermission(it)} ${it.source}`}
           empty={<p>Nothing. Add a grant to change that.</p>}
         />

@@ -1,5 +1,6 @@
+import { useState } from 'preact/hooks'
 import type { addGrant, Grant, listGrants, removeGrant } from '../../../api-types/grants.ts'
-import { describePermission } from '../../../slice/principal.ts'
+import { describePermission, isForArtifact } from '../../../slice/principal.ts'
 import { call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
@@ -10,14 +11,17 @@ import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { GrantFields, grantOf } from './rights-fields.tsx'
+import { Warning } from './warning.tsx'
 
 export function Grants() {
   const listed = useLoad((signal) => call<typeof listGrants>('GET', '/grants', { signal }), [])
+  const [warning, setWarning] = useState<string>()
   const add = async (values: FormValues) => {
-    const { grant, isNew } = await call<typeof addGrant>('POST', '/grants', {
+    const { grant, isNew, warning } = await call<typeof addGrant>('POST', '/grants', {
       body: grantOf(values),
     })
     toast(`${grant.subject} ${isNew ? 'may now' : 'already could'} ${describePermission(grant)}.`)
+    setWarning(warning)
     listed.reload()
   }
   const revoke = (query: Grant) =>
@@ -49,12 +53,13 @@ export function Grants() {
   )
   return (
     <Card title="Grants" actions={addButton}>
+      <Warning text={warning} />
       <Loaded from={listed}>
-        {({ grants }) => (
+        {({ grants, artifactGrants = [] }) => (
           <Table
             label="Grants"
             columns={[...COLUMNS, actions]}
-            rows={grants}
+            rows={[...grants, ...artifactGrants]}
             keyOf={(grant) => `${grant.subject} ${describePermission(grant)}`}
             empty={
               <Empty title="No grant yet">
@@ -76,6 +81,7 @@ const COLUMNS: readonly Column<Grant>[] = [
     cell: ({ action, groupId = 'everything', repository }) => (
       <div class="breakable">
         <Badge tone={action === 'administer' ? 'warning' : 'neutral'}>{action}</Badge> {groupId}
+        {isForArtifact({ groupId }) && <span class="faint"> (only this artifact)</span>}
         {repository && <span class="faint"> in {repository}</span>}
       </div>
     ),

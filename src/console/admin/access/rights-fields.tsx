@@ -1,32 +1,19 @@
 /** The fields that describe a grant or a role, and what was entered into them. */
 import { useState } from 'preact/hooks'
 import type { Grant } from '../../../api-types/grants.ts'
-import type { listRepositories } from '../../../api-types/repositories.ts'
 import type { Role, ScopedRole } from '../../../api-types/tokens.ts'
 import { ACTIONS, type Action } from '../../../slice/principal.ts'
-import { callRepository } from '../../api/client.ts'
-import { useLoad } from '../../api/use-load.ts'
 import { Badge } from '../../components/feedback.tsx'
 import { Field, type FormValues, Select } from '../../components/form.tsx'
+import { RepositoryPicker, useRepositoryList } from '../components/repository-picker.tsx'
+import { SubjectField } from './subject-field.tsx'
 
 /** A grant names no group repository, but a check may. */
 export function GrantFields({ withGroups = false }: { readonly withGroups?: boolean }) {
-  const listed = useLoad(
-    (signal) => callRepository<typeof listRepositories>('list-repositories', {}, signal),
-    [],
-  )
-  const repositories = (listed.value?.repositories ?? []).filter(
-    ({ type }) => withGroups || type !== 'group',
-  )
+  const repositories = useRepositoryList().filter(({ type }) => withGroups || type !== 'group')
   return (
     <div class="fields">
-      <Field
-        name="subject"
-        label="Who"
-        required
-        placeholder="group:payments"
-        hint="user:, group:, token: or trust: with a name; authenticated; anonymous."
-      />
+      <SubjectField />
       <Select name="action" label="Action" options={ACTIONS} hint="Each includes those above it." />
       <Select
         name="repository"
@@ -35,9 +22,9 @@ export function GrantFields({ withGroups = false }: { readonly withGroups?: bool
       />
       <Field
         name="groupId"
-        label="Maven group"
+        label="Maven group or artifact"
         placeholder="com.acme"
-        hint="With all below it. Empty means all."
+        hint="A group with all below it, or one artifact as com.acme:parent. Empty means all."
       />
     </div>
   )
@@ -67,11 +54,7 @@ export function RoleFields() {
       {role === 'release' && <Field name="blueprint" label="Application" required />}
       {role !== 'admin' && (
         <>
-          <Field
-            name="repositories"
-            label="Repositories"
-            hint="Separated by commas. Empty means all."
-          />
+          <RepositoryPicker name="repositories" label="Repositories" hint="None means all." />
           <Field
             name="groupIds"
             label="Maven groups"

@@ -14,6 +14,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { NODE_URL } from '../../location.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { RoleFields, RoleSummary, roleOf } from './rights-fields.tsx'
+import { Warning } from './warning.tsx'
 
 export function TrustRules() {
   const listed = useLoad((signal) => call<typeof listTrustRules>('GET', '/trust', { signal }), [])
@@ -68,6 +69,9 @@ export function TrustRules() {
   )
   return (
     <Card title="Trust rules" actions={addButton}>
+      {listed.value?.warnings?.map(({ rule, text }) => (
+        <Warning key={rule} text={text} />
+      ))}
       <Loaded from={listed}>
         {({ rules }) => (
           <Table

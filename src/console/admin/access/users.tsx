@@ -7,6 +7,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { showNumber } from '../../format.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
+import { Warning } from './warning.tsx'
 
 export function Users() {
   const listed = useLoad((signal) => call<typeof listUsers>('GET', '/users', { signal }), [])
@@ -24,6 +25,7 @@ export function Users() {
   }
   return (
     <Card title="Users">
+      <Warning text={listed.value?.warning} />
       <Loaded from={listed}>
         {({ users }) => (
           <Table
@@ -50,13 +52,22 @@ const COLUMNS: readonly Column<User>[] = [
   {
     title: 'Name',
     sortBy: ({ name }) => name,
-    cell: ({ name, leftMs }) => (
-      <>
-        {name} {leftMs !== undefined && <Badge tone="warning">has left</Badge>}
-      </>
+    cell: ({ name, leftMs, suspendedBecause }) => (
+      <div class="breakable">
+        {name} {leftMs !== undefined && <Badge tone="warning">suspended</Badge>}
+        {suspendedBecause && <div class="faint small">Because {suspendedBecause}.</div>}
+      </div>
     ),
   },
-  { title: 'Groups', cell: ({ groups }) => groups.join(', ') },
+  {
+    title: 'Groups',
+    cell: ({ groups, warning }) => (
+      <div class="breakable">
+        {groups.join(', ')}
+        {warning && <div class="faint small">Not known: {warning}.</div>}
+      </div>
+    ),
+  },
   { title: 'Tokens', kind: 'number', isOptional: true, cell: (it) => showNumber(it.tokens.length) },
   {
     title: 'Signed in',

@@ -1,5 +1,6 @@
 import type { Repository } from '../../../api-types/repositories.ts'
 import { Checkbox, Field, Select } from '../../components/form.tsx'
+import { RepositoryPicker } from '../components/repository-picker.tsx'
 import { type Setting, textOf } from './settings.ts'
 
 const VERSIONS = [
@@ -24,6 +25,19 @@ export function SettingFields({ settings, repository }: FieldsProps) {
         {fields.map((setting) => {
           const { name, label, kind, hint, isRequired } = setting
           const text = textOf(setting, repository)
+          if (name === 'members') {
+            const initial = repository?.members
+            return (
+              <RepositoryPicker
+                key={name}
+                name={name}
+                label={label}
+                hint={hint}
+                initial={initial}
+                group={{ name: repository?.name }}
+              />
+            )
+          }
           return kind === 'versions' ? (
             <Select key={name} name={name} label={label} options={VERSIONS} value={text} />
           ) : (

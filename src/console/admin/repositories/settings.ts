@@ -94,8 +94,7 @@ export const SETTINGS: Readonly<Record<Repository['type'], readonly Setting[]>> 
       name: 'members',
       label: 'Members',
       kind: 'list',
-      hint: 'Separated by commas, in the order in which they are asked.',
-      isRequired: true,
+      hint: 'They are asked in this order.',
     },
   ],
 }

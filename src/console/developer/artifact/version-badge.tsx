@@ -10,7 +10,7 @@ import { artifactHref } from '../links.ts'
 
 /** The image with the latest version, and the Markdown that shows it. */
 export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails }) {
-  const { badgePath, groupId, latest } = artifact
+  const { badgePath, groupId, artifactId, latest } = artifact
   const badge = useLoad(
     async (signal) => {
       // An image cannot send the token itself.
@@ -19,7 +19,7 @@ export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails 
         loadSession(null),
       ])
       const source = `data:image/svg+xml,${encodeURIComponent(await response.text())}`
-      return { source, isPublic: anyone.maySomewhere('read', { groupId }) }
+      return { source, isPublic: anyone.maySomewhere('read', { groupId, artifactId }) }
     },
     [badgePath, latest],
   )

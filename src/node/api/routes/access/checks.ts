@@ -3,6 +3,7 @@ import { listRepositories, storesBehind } from '../../../../api-types/repositori
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import type { Feature } from '../../../../cluster/index.ts'
+import type { Platform } from '../../../../platform/platform.driver.ts'
 import { waitForFeature } from '../../../../platform/state/wait-for-feature.driver.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { type InlineService, readMethod } from '../../admin/read-method.ts'
@@ -11,6 +12,7 @@ import { type ApiRefusal, badRequest, notFound, unanswered } from '../../api-ref
 export type AccessRouteParts = {
   readonly access: AccessControl
   readonly repository: InlineService
+  readonly platform: Platform
 }
 
 /** Older nodes would refuse what is created, so that builds fail now and then. */

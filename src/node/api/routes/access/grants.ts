@@ -1,20 +1,21 @@
 import {
   addGrant,
   checkAccess,
-  type ExplainedPermission,
   type Grant,
   listGrants,
   removeGrant,
+  splitByArtifact,
 } from '../../../../api-types/grants.ts'
-import { err, ok, type Result } from '../../../../base/result.ts'
-import { describePermission, PermissionIndex } from '../../../../slice/index.ts'
-import type { AccessControl } from '../../../access/access-control.ts'
+import { ARTIFACT_REPO } from '../../../../api-types/repositories.ts'
+import { err, ok } from '../../../../base/result.ts'
+import {
+  describePermission,
+  isForArtifact,
+  PermissionIndex,
+  targetOf,
+} from '../../../../slice/index.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
-import { isExpired } from '../../../access/token.ts'
-import { warningOn } from '../../../access/trust/strangers.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
-import { suspensionOf } from '../../../access/users/suspension.ts'
-import { userIdOf } from '../../../access/users/user-store.ts'
 import { type ApiRefusal, badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import {
@@ -24,25 +25,34 @@ import {
   membersOf,
   requireUpgrade,
 } from './checks.ts'
+import { rightsOf, splitSubject } from './subjects.ts'
 
 export function grantRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
   return [
     route(listGrants, async () => {
-      const grants = await access.grants.list()
-      return grants.ok ? ok({ grants: grants.value }) : err(unanswered(grants.error, 'Try again.'))
+      const all = await access.grants.list()
+      if (!all.ok) return err(unanswered(all.error, 'Try again.'))
+      const [grants, artifactGrants] = splitByArtifact(all.value)
+      return ok({ grants, artifactGrants })
     }),
 
     route(addGrant, async ({ body, audit }) => {
       const grant = normalGrant(body)
-      const refusal = (await checkGrant(parts, grant)) ?? (await requireUpgrade(access))
+      const feature = isForArtifact(grant) ? 'artifact-grants' : 'access'
+      const refusal = (await checkGrant(parts, grant)) ?? (await requireUpgrade(access, feature))
       if (refusal !== undefined) return err(refusal)
+      // An unknown token or trust rule is refused. People and their groups get grants before their
+      // first sign-in, and blueprints before they start, so those only get a warning.
+      const rights = await rightsOf(parts, grant.subject)
+      if (!rights.ok) return rights
       const added = await access.grants.add(grant)
       if (!added.ok) {
         return err(added.error.kind === 'too-many' ? TOO_MANY : unanswered(added.error, SEE_GRANTS))
       }
       if (added.value) await audit(describeGrant(grant))
-      return ok({ grant, isNew: added.value })
+      const warning = whyNotInEffect(parts, grant) ?? rights.value.warning
+      return ok({ grant, isNew: added.value, warning })
     }),
 
     route(removeGrant, async ({ query, audit }) => {
@@ -61,7 +71,7 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       const { subject, action, repository, groupId } = normalGrant(query)
       const current = await access.grants.list()
       if (!current.ok) return err(unanswered(current.error, 'Try again.'))
-      const rights = await rightsOf(access, subject)
+      const rights = await rightsOf(parts, subject)
       if (!rights.ok) return rights
       const members =
         repository === undefined ? ok([undefined]) : await membersOf(parts, repository)
@@ -69,9 +79,10 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       const index = new PermissionIndex(rights.value.permissions)
       const decisions = members.value.map((member) => ({
         repository: member,
-        by: index.find(action, { repository: member, groupId }),
+        by: index.find(action, targetOf({ repository: member, groupId })),
       }))
-      return ok({ decisions, ...rights.value })
+      const [permissions, artifactPermissions] = splitByArtifact(rights.value.permissions)
+      return ok({ decisions, ...rights.value, permissions, artifactPermissions })
     }),
   ]
 }
@@ -89,15 +100,18 @@ const ONLY_PEOPLE = badRequest(
     'aether token create <name> --role admin',
 )
 
-const WHILE_REQUIRED = 'The grants of a blueprint count while its `requires` names the repository.'
+/** The released versions of the repository before grants on one artifact. */
+const WITHOUT_ARTIFACT_GRANTS = /^0\.[1-3]\./
+
+function whyNotInEffect({ platform }: AccessRouteParts, grant: Grant): string | undefined {
+  const version = platform.state.records.services.get(ARTIFACT_REPO)?.record.current.version ?? ''
+  if (!isForArtifact(grant) || !WITHOUT_ARTIFACT_GRANTS.test(version)) return undefined
+  const remedy = `aether infra upgrade ${ARTIFACT_REPO}`
+  return `${ARTIFACT_REPO} ${version} allows nothing by a grant on one artifact: ${remedy}`
+}
 
 function describeGrant(grant: Grant): string {
   return `to ${grant.subject} to ${describePermission(grant)}`
-}
-
-function splitSubject(subject: string): { readonly kind: string; readonly name: string } {
-  const [kind = '', ...name] = subject.split(':')
-  return { kind, name: name.join(':') }
 }
 
 function normalGrant(grant: Grant): Grant {
@@ -112,75 +126,5 @@ async function checkGrant(parts: AccessRouteParts, grant: Grant): Promise<ApiRef
     if ((repository ?? groupId) !== undefined) return ADMIN_IS_GLOBAL
     if (kind !== 'user' && kind !== 'group') return ONLY_PEOPLE
   }
-  // People and their groups get grants before their first sign-in, blueprints before they start.
-  if (kind === 'token' || kind === 'trust') {
-    const rights = await rightsOf(parts.access, subject)
-    if (!rights.ok) return rights.error
-  }
   return checkRepositories(parts, repository === undefined ? [] : [repository])
-}
-
-type Rights = {
-  readonly permissions: readonly ExplainedPermission[]
-  readonly note?: string
-  readonly warning?: string | undefined
-}
-
-/** The permissions that a request of this subject would get. */
-async function rightsOf(
-  access: AccessControl,
-  subject: string,
-): Promise<Result<Rights, ApiRefusal>> {
-  const { policy } = access
-  const { kind, name } = splitSubject(subject)
-  switch (kind) {
-    case 'token': {
-      const tokens = await access.tokens.list()
-      if (!tokens.ok) return err(unanswered(tokens.error, 'Try again.'))
-      const token = tokens.value.find((each) => each.name === name)
-      if (token === undefined) return err(unknown('token', name, tokens.value))
-      if (isExpired(token, Date.now())) return ok({ permissions: [], note: 'It has expired.' })
-      return ok({ permissions: policy.ofRole(subject, token) })
-    }
-    case 'trust': {
-      const rules = await access.trust.list()
-      if (!rules.ok) return err(unanswered(rules.error, 'Try again.'))
-      const rule = rules.value.find((each) => each.name === name)
-      if (rule === undefined) return err(unknown('trust rule', name, rules.value))
-      return ok({ permissions: policy.ofRole(subject, rule), warning: warningOn(rule) })
-    }
-    case 'user':
-      return rightsOfUser(access, name)
-    case 'blueprint':
-      return ok({ permissions: policy.ofBlueprint(name), note: WHILE_REQUIRED })
-    case 'anonymous':
-      return ok({ permissions: policy.ofAnonymous(access.anonymous), ...noteOn(access) })
-    default:
-      return ok({ permissions: policy.ofMembers(kind === 'group' ? [subject] : []) })
-  }
-}
-
-async function rightsOfUser(
-  { accounts, users, policy }: AccessControl,
-  name: string,
-): Promise<Result<Rights, ApiRefusal>> {
-  const user = await users.get(userIdOf(name))
-  if (!user.ok) return err(unanswered(user.error, 'Try again.'))
-  if (user.value === undefined) {
-    const note = `${name} has never signed in, so their groups are not known.`
-    return ok({ permissions: policy.ofUser({ name, groups: [] }), note })
-  }
-  const reason = suspensionOf(accounts?.current(user.value) ?? user.value)
-  if (reason !== undefined) return ok({ permissions: [], note: `${name} is suspended: ${reason}.` })
-  const note = `The groups of ${name}: ${user.value.groups.join(', ') || 'none'}.`
-  return ok({ permissions: policy.ofUser(user.value), note, warning: user.value.warning })
-}
-
-function noteOn({ anonymous }: AccessControl): Pick<Rights, 'note'> {
-  return anonymous === 'all' ? { note: 'Requests through a proxy lack what loopback allows.' } : {}
-}
-
-function unknown(what: string, name: string, known: readonly { name: string }[]): ApiRefusal {
-  const names = known.map((each) => each.name).join(', ') || 'none'
-  return notFound(`There is no ${what} '${name}'; there are ${names}.`)
 }

@@ -15,7 +15,7 @@ export function accessRoutes(parts: AccessRouteParts): Route[] {
     ...grantRoutes(parts),
     ...trustRoutes(parts),
     ...signInRoutes(parts.access),
-    ...ownRoutes(parts.access),
+    ...ownRoutes(parts),
     ...userRoutes(parts.access),
   ]
 }

@@ -1,11 +1,15 @@
+import { splitByArtifact } from '../../../../api-types/grants.ts'
 import {
   createOwnToken,
   describeRole,
   listOwnTokens,
   revokeOwnToken,
+  type ScopedRole,
 } from '../../../../api-types/tokens.ts'
 import { listUsers, removeUser, whoAmI } from '../../../../api-types/users.ts'
+import { suggestNear } from '../../../../base/nearest.ts'
 import { err, ok } from '../../../../base/result.ts'
+import { maySomewhere, type Principal } from '../../../../slice/index.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
 import { showToken } from '../../../access/token.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
@@ -14,18 +18,20 @@ import { userIdOf } from '../../../access/users/user-store.ts'
 import { badRequest, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
-import { checkRole } from './checks.ts'
+import { type AccessRouteParts, checkRepositories, checkRole } from './checks.ts'
 
 /** What people do for themselves. */
-export function ownRoutes({ accounts, users, lastUse }: AccessControl): Route[] {
+export function ownRoutes(parts: AccessRouteParts): Route[] {
+  const { accounts, users, lastUse } = parts.access
   return [
-    route(whoAmI, ({ principal: { name, permissions = [], login, releases } }) => {
-      const shown = permissions.map(({ action, repository, groupId }) => ({
+    route(whoAmI, ({ principal: { name, permissions: all = [], login, releases } }) => {
+      const shown = all.map(({ action, repository, groupId }) => ({
         action,
         repository,
         groupId,
       }))
-      return ok({ name, permissions: shown, loginToken: login?.token, releases })
+      const [permissions, artifactPermissions] = splitByArtifact(shown)
+      return ok({ name, permissions, artifactPermissions, loginToken: login?.token, releases })
     }),
 
     route(listOwnTokens, async ({ principal: { login } }) => {
@@ -38,14 +44,15 @@ export function ownRoutes({ accounts, users, lastUse }: AccessControl): Route[] 
       return ok({ tokens: tokens.map((it) => showToken(it, times.ok ? times.value : undefined)) })
     }),
 
-    route(createOwnToken, async ({ principal: { login }, body, audit }) => {
+    route(createOwnToken, async ({ principal, body, audit }) => {
+      const { login } = principal
       if (accounts === undefined || login === undefined) return err(NO_PROVIDER)
       const refusal = body.role === 'release' ? NOT_PERSONAL : checkRole(body)
       if (refusal !== undefined) return err(refusal)
       const created = await accounts.createToken(login.user, body)
       if (!created.ok) return err(refusalOfAccount(created.error))
       await audit(`personal token ${body.name} (${describeRole(body)})`)
-      return created
+      return ok({ ...created.value, warning: await whyUseless(parts, principal, body) })
     }),
 
     route(revokeOwnToken, async ({ principal: { login }, params: { name } }) => {
@@ -54,6 +61,21 @@ export function ownRoutes({ accounts, users, lastUse }: AccessControl): Route[] 
       return revoked.ok ? revoked : err(refusalOfAccount(revoked.error))
     }),
   ]
+}
+
+/** A limit of a personal token that leaves none of its owner's rights. It names nothing hidden. */
+async function whyUseless(
+  parts: AccessRouteParts,
+  owner: Principal,
+  { repositories = [], groupIds = [] }: ScopedRole,
+): Promise<string | undefined> {
+  for (const repository of repositories) {
+    const isReadable = maySomewhere(owner, 'read', { repository })
+    if (isReadable && (await checkRepositories(parts, [repository])) === undefined) continue
+    return `you may read no hosted or proxy repository ${repository}, so that limit allows nothing`
+  }
+  const groupId = groupIds.find((each) => !maySomewhere(owner, 'read', { groupId: each }))
+  return groupId && `you may read nothing in ${groupId}, so that limit allows nothing`
 }
 
 const NOT_PERSONAL = badRequest('Only an administrator makes tokens with the role release.')
@@ -75,7 +97,10 @@ export function userRoutes({ accounts, users, grants, lastUse }: AccessControl):
       const removed = await users.get(userIdOf(name))
       if (!removed.ok) return err(unanswered(removed.error, SEE_USERS))
       if (removed.value === undefined) {
-        return err({ problem: { ...notFound('There is no such user.').problem, next: SEE_USERS } })
+        const listed = await users.list()
+        const near = suggestNear(name, listed.ok ? listed.value.map((user) => user.name) : [])
+        const { problem } = notFound(`There is no such user${near || '.'}`)
+        return err({ problem: { ...problem, next: SEE_USERS } })
       }
       const ungranted = await grants.removeAllOf(`user:${name}`)
       const changed = ungranted.ok

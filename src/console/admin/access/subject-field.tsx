@@ -1,0 +1,58 @@
+import { useState } from 'preact/hooks'
+import type { listBlueprints } from '../../../api-types/blueprints.ts'
+import type { listTokens } from '../../../api-types/tokens.ts'
+import type { listTrustRules } from '../../../api-types/trust.ts'
+import type { listUsers } from '../../../api-types/users.ts'
+import { call } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Field, Select } from '../../components/form.tsx'
+
+/** People and groups get grants before their first sign-in, so a name can still be typed. */
+const NOT_LISTED = { value: 'not listed', label: 'Someone who is not listed…' }
+
+/** Offers everybody who is known here as the `subject` of a form. */
+export function SubjectField() {
+  const known = useLoad(loadSubjects, [])
+  const [chosen, setChosen] = useState('')
+  const isTyped = chosen === NOT_LISTED.value
+  return (
+    <>
+      <Select
+        name={isTyped ? 'choice' : 'subject'}
+        label="Who"
+        options={[{ value: '', label: 'Choose…' }, ...(known.value ?? []), NOT_LISTED]}
+        value={chosen}
+        onChange={setChosen}
+        required
+      />
+      {isTyped && (
+        <Field
+          name="subject"
+          label="Name"
+          required
+          placeholder="group:payments"
+          hint="user:, group: or blueprint: with a name."
+        />
+      )}
+    </>
+  )
+}
+
+async function loadSubjects(signal: AbortSignal): Promise<readonly string[]> {
+  const [{ users }, { tokens }, { rules }, { blueprints }] = await Promise.all([
+    call<typeof listUsers>('GET', '/users', { signal }),
+    call<typeof listTokens>('GET', '/tokens', { signal }),
+    call<typeof listTrustRules>('GET', '/trust', { signal }),
+    call<typeof listBlueprints>('GET', '/blueprints', { signal }),
+  ])
+  const groups = [...new Set(users.flatMap((user) => user.groups))].sort()
+  return [
+    'authenticated',
+    'anonymous',
+    ...groups.map((name) => `group:${name}`),
+    ...users.map(({ name }) => `user:${name}`),
+    ...tokens.map(({ name }) => `token:${name}`),
+    ...rules.map(({ name }) => `trust:${name}`),
+    ...blueprints.map(({ name }) => `blueprint:${name}`),
+  ]
+}

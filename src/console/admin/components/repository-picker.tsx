@@ -1,0 +1,66 @@
+import { useState } from 'preact/hooks'
+import type { listRepositories, Repository } from '../../../api-types/repositories.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Button } from '../../components/button.tsx'
+import { Select } from '../../components/form.tsx'
+
+/** All repositories; none until they have been loaded. */
+export function useRepositoryList(): readonly Repository[] {
+  const listed = useLoad(
+    (signal) => callRepository<typeof listRepositories>('list-repositories', {}, signal),
+    [],
+  )
+  return listed.value?.repositories ?? []
+}
+
+type PickerProps = {
+  readonly name: string
+  readonly label: string
+  readonly hint?: string | undefined
+  readonly initial?: readonly string[] | undefined
+  /** Picks the members of a group: they have an order, and can be other groups. */
+  readonly group?: { readonly name: string | undefined }
+}
+
+/** A list of repositories. The form gets their names, separated by commas. */
+export function RepositoryPicker({ name, label, hint, initial = [], group }: PickerProps) {
+  const [picked, setPicked] = useState(initial)
+  const others = useRepositoryList()
+    .filter((each) => (group ? each.name !== group.name : each.type !== 'group'))
+    .filter((each) => !picked.includes(each.name))
+    .map((each) => each.name)
+  const moveUp = (member: string, at: number) =>
+    setPicked(picked.toSpliced(at, 1).toSpliced(at - 1, 0, member))
+  return (
+    <div class="field">
+      <input type="hidden" name={name} value={picked.join(', ')} />
+      <Select
+        name={`${name}-to-add`}
+        label={label}
+        hint={hint}
+        options={[{ value: '', label: 'Add a repository…' }, ...others]}
+        value=""
+        onChange={(added) => added !== '' && setPicked([...picked, added])}
+      />
+      <ol class="picked" aria-label={`Picked: ${label}`}>
+        {picked.map((member, at) => (
+          <li key={member} class="row">
+            <span class="breakable">{member}</span>
+            {group && at > 0 && (
+              <Button kind="quiet" label={`Move up ${member}`} onClick={() => moveUp(member, at)}>
+                Move up
+              </Button>
+            )}
+            <Button
+              kind="quiet"
+              icon="close"
+              label={`Remove ${member}`}
+              onClick={() => setPicked(picked.toSpliced(at, 1))}
+            />
+          </li>
+        ))}
+      </ol>
+    </div>
+  )
+}

@@ -1,0 +1,114 @@
+/** What the subject of a grant may do, and whether it matches anybody. */
+import type { ExplainedPermission } from '../../../../api-types/grants.ts'
+import { suggestNear } from '../../../../base/nearest.ts'
+import { err, ok, type Result } from '../../../../base/result.ts'
+import type { AccessControl } from '../../../access/access-control.ts'
+import { isExpired } from '../../../access/token.ts'
+import { warningOn } from '../../../access/trust/strangers.ts'
+import { suspensionOf } from '../../../access/users/suspension.ts'
+import { userIdOf } from '../../../access/users/user-store.ts'
+import { type ApiRefusal, notFound, unanswered } from '../../api-refusal.ts'
+import type { AccessRouteParts } from './checks.ts'
+
+export type Rights = {
+  readonly permissions: readonly ExplainedPermission[]
+  readonly note?: string | undefined
+  /** A clause: the subject matches nobody, or more than it should. */
+  readonly warning?: string | undefined
+}
+
+type Explained = Promise<Result<Rights, ApiRefusal>>
+
+export function splitSubject(subject: string): { readonly kind: string; readonly name: string } {
+  const [kind = '', ...name] = subject.split(':')
+  return { kind, name: name.join(':') }
+}
+
+/** The permissions that a request of this subject would get. */
+export async function rightsOf({ access, platform }: AccessRouteParts, subject: string): Explained {
+  const { policy } = access
+  const { kind, name } = splitSubject(subject)
+  switch (kind) {
+    case 'token': {
+      const tokens = await access.tokens.list()
+      if (!tokens.ok) return err(unanswered(tokens.error, 'Try again.'))
+      const token = tokens.value.find((each) => each.name === name)
+      if (token === undefined) return err(unknown('token', name, tokens.value))
+      if (isExpired(token, Date.now())) {
+        return ok({ permissions: [], note: 'It has expired.', warning: `${subject} has expired` })
+      }
+      return ok({ permissions: policy.ofRole(subject, token) })
+    }
+    case 'trust': {
+      const rules = await access.trust.list()
+      if (!rules.ok) return err(unanswered(rules.error, 'Try again.'))
+      const rule = rules.value.find((each) => each.name === name)
+      if (rule === undefined) return err(unknown('trust rule', name, rules.value))
+      return ok({ permissions: policy.ofRole(subject, rule), warning: warningOn(rule) })
+    }
+    case 'user':
+      return rightsOfUser(access, name)
+    case 'group':
+      return ok({
+        permissions: policy.ofMembers([subject]),
+        warning: await whyNobody(access, subject),
+      })
+    case 'blueprint': {
+      const known = [...platform.state.records.blueprints.keys()]
+      const missing = `there is no blueprint ${name} yet${suggestNear(name, known)}`
+      const warning = known.includes(name) ? undefined : missing
+      return ok({ permissions: policy.ofBlueprint(name), note: WHILE_REQUIRED, warning })
+    }
+    case 'anonymous': {
+      const note = access.anonymous === 'all' ? ONLY_ON_LOOPBACK : undefined
+      return ok({ permissions: policy.ofAnonymous(access.anonymous), note })
+    }
+    default:
+      return ok({ permissions: policy.ofMembers([]), warning: access.accounts?.warning })
+  }
+}
+
+const WHILE_REQUIRED = 'The grants of a blueprint count while its `requires` names the repository.'
+const ONLY_ON_LOOPBACK = 'Requests through a proxy lack what loopback allows.'
+
+async function rightsOfUser(access: AccessControl, name: string): Explained {
+  const { accounts, users, policy } = access
+  const user = await users.get(userIdOf(name))
+  if (!user.ok) return err(unanswered(user.error, 'Try again.'))
+  if (user.value === undefined) {
+    const note = `${name} has never signed in, so their groups are not known.`
+    const warning = await whyNobody(access, `user:${name}`)
+    return ok({ permissions: policy.ofUser({ name, groups: [] }), note, warning })
+  }
+  const reason = suspensionOf(accounts?.current(user.value) ?? user.value)
+  if (reason !== undefined)
+    return ok({ permissions: [], warning: `${name} is suspended: ${reason}` })
+  const note = `The groups of ${name}: ${user.value.groups.join(', ') || 'none'}.`
+  return ok({ permissions: policy.ofUser(user.value), note, warning: user.value.warning })
+}
+
+/** Undefined if the user or the group matches someone who has signed in. */
+async function whyNobody(
+  { accounts, users }: AccessControl,
+  subject: string,
+): Promise<string | undefined> {
+  if (accounts === undefined) return `${subject} matches nobody: aether.toml has no [sign_in]`
+  const listed = await users.list()
+  if (!listed.ok) return `it cannot be checked now whether ${subject} matches anybody`
+  const known = new Set(
+    listed.value.flatMap(({ name, groups }) => [
+      `user:${name}`,
+      ...groups.map((it) => `group:${it}`),
+    ]),
+  )
+  if (known.has(subject)) return undefined
+  const near = suggestNear(subject, [...known], (each) => splitSubject(each).name)
+  return `${subject} matches nobody who has signed in so far${near}`
+}
+
+function unknown(what: string, name: string, known: readonly { name: string }[]): ApiRefusal {
+  const names = known.map((each) => each.name)
+  const near = suggestNear(name, names)
+  const hint = near === '' ? `; there are ${names.join(', ') || 'none'}.` : near
+  return notFound(`There is no ${what} '${name}'${hint}`)
+}
