@@ -1,8 +1,10 @@
+import { listPublicProxies } from '../api-types/repositories.ts'
 import { NO_PROXIES, type PublicProxies } from '../base/build-setup.ts'
 import { err, ok } from '../base/result.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Artifacts } from '../platform/services/catalog.driver.ts'
-import { methodClient, type RepositoryMethods } from '../slice/index.ts'
+import { methodClient, type Principal, type RepositoryMethods } from '../slice/index.ts'
+import { readMethod } from './api/admin/read-method.ts'
 
 /** The methods of the repository inside the node; they refuse while it is not active. */
 export function repositoryMethods(repository: HostedSlice): RepositoryMethods {
@@ -53,7 +55,13 @@ export async function indexerReportOf(slice: HostedSlice): Promise<unknown> {
 }
 
 /** None while this node's repository does not run, or is old. */
-export async function publicProxiesOf(slice: HostedSlice): Promise<PublicProxies> {
+export async function publicProxiesOf(
+  slice: HostedSlice,
+  reader?: Principal,
+): Promise<PublicProxies> {
+  if (reader?.may('read') === false) {
+    return (await readMethod(slice, listPublicProxies, {}, reader)) ?? NO_PROXIES
+  }
   const found = await repositoryMethods(slice).publicProxies({})
   return found.ok ? found.value : NO_PROXIES
 }

@@ -159,7 +159,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const { slices } = loaded
   const { config, logger, newAdminToken = false } = options
   const authenticator = new Authenticator(anonymousAccess(config), accessFromElsewhere(config))
-  const publicProxies = () => publicProxiesOf(loaded.repository)
+  const publicProxies = (reader?: Principal) => publicProxiesOf(loaded.repository, reader)
   const http = httpOf(options, {
     metrics,
     authenticator,

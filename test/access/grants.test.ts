@@ -171,7 +171,20 @@ test('the list of repositories, the search and aether why show only what may be 
     },
   ])
   expect(await shop.ok('why com.acme.shop:cart:1.0')).toContain('releases')
-  expect((await shop.run('why com.acme.payments:ledger:1.0')).stderr).toContain('403')
+  expect(await reader.ok('why com.acme.shop:cart:1.0')).toContain('comes from releases')
+  expect((await reader.run('why com.acme.payments:ledger:1.0')).stderr).toContain('403')
+  const whyOf = async (artifact: string) => (await shop.ok(`why ${artifact}`)).replace(artifact, '')
+  expect(await whyOf('com.acme.payments:ledger:1.0')).toBe(await whyOf('org.none:absent:1.0'))
+})
+
+test('the start page offers a mirror of Central only to those who may read its proxy', async () => {
+  const reader = await admin.createToken('starter --repository releases')
+  const pages = await Promise.all([shop, reader].map((each) => each.get('/')))
+  const shown = pages.map(({ status, text }) => [status, text.includes('<mirror>')])
+  expect(shown).toEqual([
+    [200, true],
+    [200, false],
+  ])
 })
 
 test('the metadata of a group completes no version of the artifact at the same path', async () => {
@@ -370,6 +383,8 @@ test('a block on a hidden artifact does not show, not even after its deletion', 
   const called = await shop.send('POST', '/api/v1/call/artifact-repo/resolve', input)
   const javadoc = await shop.get('/javadoc/com.acme.payments/takeover/1.0/')
   expect([called.text.includes('leaks'), javadoc.status]).toEqual([false, 404])
+  expect(await shop.ok('why com.acme.payments:takeover:1.0')).not.toContain('leaks')
+  expect(await shop.ok('why org.lib:bad:1.0')).toContain('leaks')
   expect((await shop.get(`public/${pomPath('org.lib:bad:1.0')}`)).text).toContain('leaks')
   for (const target of targets) await admin.ok(`unblock ${target}`)
 })

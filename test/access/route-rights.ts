@@ -211,7 +211,7 @@ export const ADMIN_METHODS = {
 export const OTHER_ROUTES = {
   'GET /health/ready': ANYONE,
   'GET /metrics': READ,
-  'GET /': READ,
+  'GET /': READ_PART,
   // It only redirects to the console.
   'GET /search': ANYONE,
   'GET /repository/': READ_PART,

@@ -18,6 +18,8 @@ type BackendParts = {
 }
 
 type Change = { name: string; settings: Readonly<Record<string, unknown>> }
+/** `caller` is absent for someone who may read the artifact in every repository. */
+type Question = { repository: string; artifact: string; caller?: Principal }
 type ForSite = { site: string }
 type ForPart = { manifest: Manifest }
 type Arriving = ForPart & { files: readonly number[]; hasSet: boolean; frame: Frame }
@@ -41,8 +43,10 @@ export function createBackend({ registry, sources, catalog, proxies, mirror }: B
     remotes: () => proxies.status(),
     search: ({ text, caller }: { text: string; caller?: Principal }) =>
       catalog.searchPlainly(text, caller),
-    explain: ({ repository, artifact }: { repository: string; artifact: string }) =>
-      sources.explain(repository, artifact),
+    explain: ({ repository, artifact, caller }: Question) =>
+      caller === undefined
+        ? sources.explain(repository, artifact)
+        : sources.explainTo(caller, repository, artifact),
     async refresh({ artifact }: { artifact: string }) {
       const home = await sources.outdate(artifact)
       return home.ok ? registry.refresh(home.value) : home

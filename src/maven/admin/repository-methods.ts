@@ -1,7 +1,6 @@
 import * as api from '../../api-types/repositories.ts'
-import { err, ok } from '../../base/result.ts'
+import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
-import { forbidden } from '../model/refusal.ts'
 import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
 import { summarise } from './upstream-summary.ts'
 
@@ -48,11 +47,10 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
     ),
 
     defineAdminMethod(api.explainArtifact, async (input, { principal }) => {
-      // The answer tells which repositories have the artifact, so all must be readable.
       const [groupId, artifactId] = input.artifact.split(':')
-      if (!principal.may('read', { groupId, artifactId }))
-        return err(forbidden({ action: 'read', groupId }))
-      return explained(await parts().backend.explain(input))
+      const isLimited = !principal.may('read', { groupId, artifactId })
+      const request = isLimited ? { ...input, caller: principal } : input
+      return explained(await parts().backend.explain(request))
     }),
 
     defineAdminMethod(api.refreshArtifact, async (input) => {

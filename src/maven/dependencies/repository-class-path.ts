@@ -104,7 +104,7 @@ class RepositorySource implements JarSource {
   }
 
   async has(file: Coordinates): Promise<boolean> {
-    const found = await this.#turns.take(() => this.#find(file, this.#repositoryFor(file.groupId)))
+    const found = await this.#turns.take(() => this.#find(file, this.#repositoryFor(file)))
     return found?.ok !== false || found.error.kind !== 'not-found'
   }
 

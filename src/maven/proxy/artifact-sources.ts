@@ -1,10 +1,18 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
+import { maySeeBlockOn } from '../access/hidden-blocks.ts'
+import { findReadable } from '../access/readable.ts'
 import type { Block, Blocks } from '../blocks/blocks.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
 import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
 import { type ArtifactPath, METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { membersOf, proxiesOf, type Repositories } from '../repositories/repository.ts'
+import {
+  membersOf,
+  proxiesOf,
+  type Repositories,
+  type Repository,
+} from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { Ownership } from './ownership.ts'
@@ -58,12 +66,43 @@ export class ArtifactSources {
   async explain(through: string, text: string): Promise<Result<Source, Refusal>> {
     const layout = layoutOf(text)
     if (!layout.ok) return layout
-    const { repositories, ownership, facts } = this.#parts
-    const repository = repositories.find(through)
-    if (!repository.ok) return repository
-    const verdict = await ownership.judge(proxiesOf(repository.value), layout.value)
+    const repository = this.#parts.repositories.find(through)
+    return repository.ok ? this.#sourceOf(repository.value, layout.value) : repository
+  }
+
+  /** As `explain`, without anything that a request for the file would hide from the caller. */
+  async explainTo(
+    caller: Principal,
+    through: string,
+    text: string,
+  ): Promise<Result<Source, Refusal>> {
+    const layout = layoutOf(text)
+    if (!layout.ok) return layout
+    const { repositories } = this.#parts
+    const repository = findReadable(repositories, caller, through, layout.value.coordinates)
+    const source = repository.ok ? await this.#sourceOf(repository.value, layout.value) : repository
+    if (!source.ok) return source
+    const maySeeBlock = await maySeeBlockOn(this.#parts, caller, layout.value.home)
+    if (!maySeeBlock.ok) return maySeeBlock
+    const { found, blocked, asked, spared } = source.value
+    // A reason with a remedy names other repositories, and reveals that the artifact is there.
+    const { elsewhere = [], bySettings = [] } = Object.groupBy(spared, ({ remedy }) =>
+      remedy === undefined ? 'bySettings' : 'elsewhere',
+    )
+    const unexplained = found === undefined ? elsewhere.map((each) => each.repository) : []
+    return ok({
+      ...source.value,
+      blocked: maySeeBlock.value ? blocked : undefined,
+      asked: [...asked, ...unexplained],
+      spared: bySettings,
+    })
+  }
+
+  async #sourceOf(repository: Repository, layout: ArtifactPath): Promise<Result<Source, Refusal>> {
+    const { ownership, facts } = this.#parts
+    const verdict = await ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
-    const { groupId, artifactId, version } = layout.value.coordinates
+    const { groupId, artifactId, version } = layout.coordinates
     const offline = verdict.value.asked.filter((proxy) => proxy.offline)
     const resting = offline.map(({ name }) => ({ repository: name, reason: 'it is offline' }))
     const spared = verdict.value.spared.map(({ proxy, reason, remedy }) => {
@@ -71,17 +110,17 @@ export class ArtifactSources {
     })
     const source = {
       artifact: `${groupId}:${artifactId}:${version}`,
-      through,
-      blocked: describeBlock(this.#parts.blocks.onVersion(layout.value.home, version)),
+      through: repository.name,
+      blocked: describeBlock(this.#parts.blocks.onVersion(layout.home, version)),
       asked: verdict.value.asked.filter((proxy) => !proxy.offline).map(({ name }) => name),
       spared: [...spared, ...resting],
     }
-    for (const member of membersOf(repository.value)) {
-      const known = await facts.of(member.name, layout.value.home)
+    for (const member of membersOf(repository)) {
+      const known = await facts.of(member.name, layout.home)
       if (!known.ok) return known
       const path = pathIn(known.value, version)
       if (path === undefined) continue
-      const place = { partitionKey: `${member.name}/${layout.value.home}`, path }
+      const place = { partitionKey: `${member.name}/${layout.home}`, path }
       const stored = await this.#parts.store.file(place)
       if (!stored.ok) return stored
       if (stored.value === undefined) continue

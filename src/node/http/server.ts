@@ -1,7 +1,6 @@
 import {
   createServer as createPlainServer,
   type IncomingMessage,
-  type RequestListener,
   type Server,
   ServerResponse,
 } from 'node:http'
@@ -11,7 +10,7 @@ import type { Logger } from 'pino'
 import { FRAME_PROTOCOL } from '../../calls/index.ts'
 import { CONTEXT_PROTOCOL } from '../../context/index.ts'
 import { CHALLENGE, challengeOf } from '../../slice/challenge.http.ts'
-import type { HttpHandler, Principal, Problem } from '../../slice/index.ts'
+import { type HttpHandler, maySomewhere, type Principal, type Problem } from '../../slice/index.ts'
 import type { AccessState, Authenticator } from '../access/authenticator.ts'
 import type { Guard } from '../access/guard.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
@@ -53,7 +52,7 @@ export type HttpParts = {
    */
   readonly pathPrefix: string
   /** Serves what no slice has mounted: health, metrics, unknown paths. */
-  readonly fallback: RequestListener
+  readonly fallback: (request: IncomingMessage, response: ServerResponse, sender: Principal) => void
 }
 
 /**
@@ -254,7 +253,7 @@ export class HttpServer {
       this.#run(handler, exchange)
       return
     }
-    if (!isProbe && !principal.may('read')) {
+    if (!isProbe && !principal.may('read') && !mayReadStartPage(principal, path)) {
       if (principal.isAnonymous || principal.instanceOf) exchange.refuse(TOKEN_NEEDED, CHALLENGE)
       else exchange.refuse(challengeOf(principal).problem)
       return
@@ -262,7 +261,7 @@ export class HttpServer {
     // It is unknown whether an unrequested body follows, so the next request on this connection
     // could not be recognised.
     if (exchange.bodyHeldBack) response.shouldKeepAlive = false
-    this.#parts.fallback(request, response)
+    this.#parts.fallback(request, response, principal)
   }
 
   /** Undefined when its credentials have to be verified first. Probes never wait for tokens. */
@@ -411,4 +410,10 @@ const INTERNAL_ERROR: Problem = {
   status: 500,
   title: 'Internal error',
   detail: 'The server failed to answer. Its log has more under this request id.',
+}
+
+/** The start page is also for people and jobs who may read only a part. */
+function mayReadStartPage(principal: Principal, path: string): boolean {
+  const isPersonOrJob = !principal.isAnonymous && principal.instanceOf === undefined
+  return path === '/' && isPersonOrJob && maySomewhere(principal, 'read')
 }

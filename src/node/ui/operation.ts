@@ -1,7 +1,8 @@
-import type { RequestListener } from 'node:http'
-import { getRequestListener } from '@hono/node-server'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { getRequestListener, type HttpBindings } from '@hono/node-server'
 import { type Context, Hono } from 'hono'
 import type { PublicProxies } from '../../base/build-setup.ts'
+import type { Principal } from '../../slice/index.ts'
 import type { Authenticator } from '../access/authenticator.ts'
 import { RETRY_SOON } from '../http/refusal.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
@@ -13,20 +14,22 @@ export type OperationParts = PublicAddress & {
   /** Why the node cannot serve now; undefined when it can. */
   readonly notReady: () => string | undefined
   readonly authenticator: Authenticator
-  /** Only those who may read everything get the start page. */
-  readonly publicProxies: () => Promise<PublicProxies>
+  /** Those that the reader may read; without one, all. */
+  readonly publicProxies: (reader?: Principal) => Promise<PublicProxies>
 }
 
 /** Serves health checks and metrics. */
-export function operationListener(parts: OperationParts): RequestListener {
-  const app = new Hono()
+export function operationListener(parts: OperationParts) {
+  const senders = new WeakMap<object, Principal>()
+  const app = new Hono<{ Bindings: HttpBindings }>()
   app.get('/', async (context) => {
     const headers = context.req.header()
     const baseUrl = shownUrl({ url: context.req.url, headers }, parts)
     const anonymous = parts.authenticator.anonymous(headers)
     // The answer depends on headers, so it must not be cached for other clients.
     context.header('Cache-Control', 'no-store')
-    return context.text(welcome({ baseUrl, anonymous, proxies: await parts.publicProxies() }))
+    const proxies = await parts.publicProxies(senders.get(context.env.incoming))
+    return context.text(welcome({ baseUrl, anonymous, proxies }))
   })
   const asked = ['GET', 'OPTIONS']
   app.on(asked, '/health/live', (context) => context.json({ status: 'live' }))
@@ -56,7 +59,11 @@ export function operationListener(parts: OperationParts): RequestListener {
     )
   })
   // A probe may come without a Host, and is refused here unless there is a name to take its place.
-  return getRequestListener(app.fetch, { hostname: 'localhost' })
+  const listener = getRequestListener(app.fetch, { hostname: 'localhost' })
+  return (request: IncomingMessage, response: ServerResponse, sender: Principal): void => {
+    senders.set(request, sender)
+    void listener(request, response)
+  }
 }
 
 const NOT_FOUND = {
