@@ -173,6 +173,8 @@ test('the list of repositories, the search and aether why show only what may be 
   expect(await shop.ok('why com.acme.shop:cart:1.0')).toContain('releases')
   expect(await reader.ok('why com.acme.shop:cart:1.0')).toContain('comes from releases')
   expect((await reader.run('why com.acme.payments:ledger:1.0')).stderr).toContain('403')
+  await admin.ok('grant token:searcher read --repository central')
+  expect(await reader.ok('why com.acme.shop:cart:9.0')).toContain('central is not asked')
   const whyOf = async (artifact: string) => (await shop.ok(`why ${artifact}`)).replace(artifact, '')
   expect(await whyOf('com.acme.payments:ledger:1.0')).toBe(await whyOf('org.none:absent:1.0'))
 })

@@ -10,7 +10,7 @@ import { startStandIn } from './provider-stand-in.ts'
 
 const ALICE = { preferred_username: 'alice', groups: ['shop'] }
 
-/** A node that can be started again with other settings, and some days later. */
+/** A node that can be started again with other settings, and its clock set by some days. */
 async function company(settings: string) {
   const place = { port: await freePort(), data: join(temporaryDirectory(), 'data') }
   const start = (provider: string, env = {}) =>
@@ -43,11 +43,13 @@ async function buildsOfAlice(admin: Actor): Promise<Actor> {
 test('an outage of six days stops no build, one of eight does until it ends', async () => {
   const dex = await standIn('dex')
   const { admin, restart } = await company(dex.settings)
+  // The sign-in lies in the past, since a node distrusts a clock that jumps into the future.
+  await restart(dex.settings, -8)
   const builds = await buildsOfAlice(admin)
   dex.failure = [500, { error: 'invalid_request' }]
-  await restart(dex.settings, 6)
+  await restart(dex.settings, -2)
   expect(await builds.status('')).toBe(200)
-  await restart(dex.settings, 8)
+  await restart(dex.settings)
   expect((await builds.get('')).text).toContain('seven days')
   await expect.poll(async () => (await admin.audit()).join()).toContain('suspend user:alice')
   dex.failure = undefined

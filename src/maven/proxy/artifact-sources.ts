@@ -1,5 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
+import { mayUseFile } from '../access/group-id.ts'
 import { maySeeBlockOn } from '../access/hidden-blocks.ts'
 import { findReadable } from '../access/readable.ts'
 import type { Block, Blocks } from '../blocks/blocks.ts'
@@ -55,6 +56,8 @@ export type Deployed = { readonly artifacts: readonly string[]; readonly isCompl
 /** Enough for most repositories, and read in a second. */
 const DIRECTORIES_MAX = 2_000
 
+const FROM_ELSEWHERE = 'the artifact or its group comes from another repository'
+
 /** Reports where artifacts come from, and refreshes them. */
 export class ArtifactSources {
   readonly #parts: ArtifactSourcesParts
@@ -89,12 +92,16 @@ export class ArtifactSources {
     const { elsewhere = [], bySettings = [] } = Object.groupBy(spared, ({ remedy }) =>
       remedy === undefined ? 'bySettings' : 'elsewhere',
     )
-    const unexplained = found === undefined ? elsewhere.map((each) => each.repository) : []
+    const maySeeIt =
+      found !== undefined ||
+      repositories.hosted().some(({ name }) => mayUseFile(caller, 'read', name, layout.value))
+    const names = elsewhere.map((each) => each.repository)
+    const explained = names.map((name) => ({ repository: name, reason: FROM_ELSEWHERE }))
     return ok({
       ...source.value,
       blocked: maySeeBlock.value ? blocked : undefined,
-      asked: [...asked, ...unexplained],
-      spared: bySettings,
+      asked: maySeeIt ? asked : [...asked, ...names],
+      spared: maySeeIt ? [...bySettings, ...explained] : bySettings,
     })
   }
 

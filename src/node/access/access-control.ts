@@ -101,7 +101,14 @@ export class AccessControl {
     })
     const provider = () => accounts.provider()
     this.accounts = accounts
-    this.#recheck = new Recheck({ users, provider, intervalMs: recheckMs, audit, log })
+    this.#recheck = new Recheck({
+      users,
+      provider,
+      intervalMs: recheckMs,
+      reachedMs: options.reachedMs,
+      audit,
+      log,
+    })
   }
 
   /** With the grants as they were read last. */

@@ -36,3 +36,9 @@ export function isAllowed(
       return instanceOf === serviceOwner(right.slice(SERVICE.length))
   }
 }
+
+/** The start page is also for people and jobs who may read only a part. */
+export function mayReadStartPage(principal: Principal, path: string): boolean {
+  const isPersonOrJob = !principal.isAnonymous && principal.instanceOf === undefined
+  return path === '/' && isPersonOrJob && maySomewhere(principal, 'read')
+}

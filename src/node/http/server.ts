@@ -10,9 +10,10 @@ import type { Logger } from 'pino'
 import { FRAME_PROTOCOL } from '../../calls/index.ts'
 import { CONTEXT_PROTOCOL } from '../../context/index.ts'
 import { CHALLENGE, challengeOf } from '../../slice/challenge.http.ts'
-import { type HttpHandler, maySomewhere, type Principal, type Problem } from '../../slice/index.ts'
+import type { HttpHandler, Principal, Problem } from '../../slice/index.ts'
 import type { AccessState, Authenticator } from '../access/authenticator.ts'
 import type { Guard } from '../access/guard.ts'
+import { mayReadStartPage } from '../access/rights.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
 import { connectionLimit } from './connection-limit.ts'
 import { Connections, SILENT_MS } from './connections.ts'
@@ -410,10 +411,4 @@ const INTERNAL_ERROR: Problem = {
   status: 500,
   title: 'Internal error',
   detail: 'The server failed to answer. Its log has more under this request id.',
-}
-
-/** The start page is also for people and jobs who may read only a part. */
-function mayReadStartPage(principal: Principal, path: string): boolean {
-  const isPersonOrJob = !principal.isAnonymous && principal.instanceOf === undefined
-  return path === '/' && isPersonOrJob && maySomewhere(principal, 'read')
 }

@@ -10,6 +10,8 @@ export type RecheckOptions = {
   readonly users: UserStore
   readonly provider: () => Promise<IdentityProvider>
   readonly intervalMs: number
+  /** The time that the cluster has reached: one node's wrong clock must not suspend everybody. */
+  readonly reachedMs: () => number
   readonly audit: (action: string, subject: string) => Promise<void>
   readonly log: Log
 }
@@ -78,8 +80,8 @@ export class Recheck {
 
   /** Requests do not depend on this. It is for the audit log, and for nodes of 0.3.0. */
   async #suspendUnconfirmed(due: readonly UserRecord[]): Promise<void> {
-    const { users, intervalMs } = this.#options
-    const suspend = (user: UserRecord) => suspendIfUnconfirmed(user, intervalMs, Date.now())
+    const { users, intervalMs, reachedMs } = this.#options
+    const suspend = (user: UserRecord) => suspendIfUnconfirmed(user, intervalMs, reachedMs())
     for (const { name } of due.filter((user) => suspend(user) !== user)) {
       if (this.#closing.signal.aborted) return
       const changed = await users.change(name, (user) => ok(user && suspend(user)))
@@ -90,7 +92,9 @@ export class Recheck {
   #isDue({ checkedMs, isBeingChecked, tokens }: UserRecord): boolean {
     const nowMs = Date.now()
     const hasToken = tokens.some((token) => !isExpired(token, nowMs))
-    return hasToken && nowMs - checkedMs >= (isBeingChecked ? LEASE_MS : this.#options.intervalMs)
+    // A check far in the future was stamped by a wrong clock.
+    const sinceMs = Math.abs(nowMs - checkedMs)
+    return hasToken && sinceMs >= (isBeingChecked ? LEASE_MS : this.#options.intervalMs)
   }
 
   /** Undefined when another node checks this user: a refresh token must not be used twice. */
