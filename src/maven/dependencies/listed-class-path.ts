@@ -39,7 +39,7 @@ export async function listedClassPath(
   const bare = entries.filter(({ extension }) => extension === undefined)
   const described = await Promise.all([project, ...bare].map((gav) => poms.of(gav)))
   const known = described.filter((pom) => pom !== undefined)
-  const files = await Promise.all(entries.map((entry) => filesOf(entry, known, source)))
+  const files = await Promise.all(entries.map((entry) => filesOf(entry, entries, known, source)))
   const jars = new Map(files.flat().map((file) => [formatCoordinates(file), file]))
   return ok({
     jars: [...jars.values()].map((file) => ({ file, neededBy: [list.name] })),
@@ -54,6 +54,7 @@ function entriesOf(
   notice: (line: string) => void,
 ): Result<readonly Wanted[], Unresolvable> {
   const text = decodeUserText(bytes)
+  if (text.trim() === '') return refuse(`${name} is empty: the build has not written it`)
   const parsed = parseArtifactList(text, { isRuntimeOnly: true, notice })
   if (!parsed.ok) return refuse(`${name}, ${parsed.error.detail}`)
   const entries = parsed.value.filter(
@@ -101,9 +102,13 @@ function isBelow(taken: string, declared: Gav): boolean {
   return isExact && compareVersions(taken, declared.version) < 0
 }
 
-/** An entry without a type may be a BOM, which has no jar, or stand for jars with classifiers. */
+/**
+ * An entry without a type may have no jar: a BOM, one that stands for jars with classifiers, or a
+ * Kotlin Multiplatform library, of which Gradle fetches only the `-jvm` artifact.
+ */
 async function filesOf(
   entry: Wanted,
+  listed: readonly Wanted[],
   poms: readonly EffectivePom[],
   source: JarSource,
 ): Promise<readonly Coordinates[]> {
@@ -115,7 +120,8 @@ async function filesOf(
     .map((it) => fileOf({ ...it, version: entry.version }))
     .filter(({ classifier }) => classifier !== undefined && !classifier.includes('${'))
   const packaging = poms.find((pom) => formatGav(pom) === formatGav(entry))?.packaging
-  const mayLackJar = classified.length > 0 || packaging === 'pom'
+  const isMultiplatform = listed.some((it) => nameOf(it) === `${nameOf(entry)}-jvm`)
+  const mayLackJar = classified.length > 0 || packaging === 'pom' || isMultiplatform
   return mayLackJar && !(await source.has(main)) ? classified : [main, ...classified]
 }
 

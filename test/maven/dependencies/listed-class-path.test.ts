@@ -10,10 +10,12 @@ function locked(...names) {
   return names.map((name) => `${name}=runtimeClasspath\n`).join('')
 }
 
-/** The repository has the jar of each POM whose packaging is not `pom`. */
+/** The repository has the jar of each POM whose packaging is not `pom`, unless it `lacksJar`. */
 async function classPathOf(list, projects = {}) {
-  const has = async ({ groupId, artifactId, version }) =>
-    projects[`${groupId}:${artifactId}:${version}`]?.packaging !== 'pom'
+  const has = async ({ groupId, artifactId, version }) => {
+    const { packaging, lacksJar } = projects[`${groupId}:${artifactId}:${version}`] ?? {}
+    return packaging !== 'pom' && !lacksJar
+  }
   const file = { name: 'gradle.lockfile', bytes: Buffer.from(list) }
   const resolved = await listedClassPath(APP, file, { ...sourceOf(projects), has })
   if (!resolved.ok) return resolved.error.detail
@@ -48,6 +50,12 @@ test('adds the modules of the build and the classifiers, which a lock file lacks
   ])
 })
 
+test('needs only the jar of a multiplatform library that Gradle has fetched', async () => {
+  const projects = { 'org.x:http:5': { lacksJar: true } }
+  const list = locked('org.x:http-jvm:5', 'org.x:http:5')
+  expect(await classPathOf(list, projects)).toEqual(['org.x:http-jvm:5'])
+})
+
 test('warns of a list that is older than the POM', async () => {
   const projects = { 'com.acme:app:7': { dependencies: ['org.x:lang:3', 'org.x:new:1'] } }
   expect(await classPathOf(locked('org.x:lang:2'), projects)).toEqual([
@@ -59,6 +67,7 @@ test('warns of a list that is older than the POM', async () => {
 
 test.each([
   [locked('org.x:lang:1', 'org.x:lang:2'), 'has org.x:lang in the versions 1 and 2'],
+  ['\n', 'gradle.lockfile is empty'],
   ['org.x:lang:1=compileClasspath', 'has no configuration runtimeClasspath'],
   ['org.x:lang:1\nlang-2.jar', 'gradle.lockfile, line 2'],
 ])('refuses %j', async (list, reason) => {

@@ -51,6 +51,6 @@ export function debuggable(settings: SliceTable, debug: DebugPort | undefined): 
         'JAVA_TOOL_OPTIONS',
         `-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=${address}`,
       ]
-    : ['NODE_OPTIONS', `--allow-inspector --inspect=${address}`]
+    : ['NODE_OPTIONS', `--allow-inspector --disable-warning=PERM0004 --inspect=${address}`]
   return { ...paused, env: { ...env, [name]: `${env[name] ?? ''} ${option}`.trim() } }
 }
