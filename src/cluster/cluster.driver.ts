@@ -15,6 +15,7 @@ import type { OffloadStatus, OutsideStore } from './blob/offload/offload.driver.
 import type { ConsensusMeter } from './control/consensus.driver.ts'
 import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
 import type { Feature } from './feature.ts'
+import { LastQuorum } from './last-quorum.driver.ts'
 import { LastVitals } from './last-vitals.driver.ts'
 import { localDataOf } from './local-data.driver.ts'
 import { openReplicatedMap, type ReplicatedMap } from './map/map.driver.ts'
@@ -99,7 +100,8 @@ export type Cluster = {
   /** Checks and repairs the data of all members. */
   readonly verifier: Verifier
   /** Answers once this node has started and reaches a quorum. */
-  readonly control: ControlStore & Pick<ClusterMember['control'], 'revision' | 'writesAfter'>
+  readonly control: ControlStore &
+    Pick<ClusterMember['control'], 'applied' | 'revision' | 'writesAfter'>
   readonly members: ClusterAdmin
   /** The time that decides deletions by age. */
   readonly deletionClock: DeletionClock
@@ -121,6 +123,8 @@ export type Cluster = {
   health(): ReplicationHealth
   /** Whether the disk of this node completes its syncs. */
   readonly disk: Pick<DiskWatch, 'waitMs' | 'isStalled'>
+  /** For a start without a quorum. */
+  readonly lastQuorum: Pick<LastQuorum, 'useForReads'>
   /** Undefined without an object store. */
   offloadStatus(): OffloadStatus | undefined
   /** Publishes this node's vitals to all nodes. */
@@ -192,6 +196,9 @@ async function openOn(
     const isAlone = peering === undefined
     const clock = await NodeClock.open({ self, directory, member, report })
     const map = await openMap(member, storage, { self, isAlone }, report)
+    const isCurrent = () =>
+      (member.unavailableReason() ?? member.roles.catchUpReason()) === undefined
+    const lastQuorum = await LastQuorum.open({ directory, storage, map, isCurrent })
     const takeovers = new TakeoverLog({ self, health: () => map.replicas.health(), report })
     member.roles.partitions.follow((table) => takeovers.follow(table))
     const cache = new BlobCache(options.cacheBytesMax)
@@ -235,6 +242,7 @@ async function openOn(
         scrubbedMs: checks.scrubbedMs,
       }),
       disk: watch,
+      lastQuorum,
       offloadStatus: () => blobs.upkeep.offload?.status,
       setVitals: (current) => vitals.set(current),
       unavailableReason: () => member.unavailableReason(),
@@ -243,6 +251,7 @@ async function openOn(
         clock.start()
         await start(member, peering?.listen)
         watch.start()
+        if (!isAlone) lastQuorum.start()
         blobs.start()
         checks.start()
       },
@@ -253,6 +262,7 @@ async function openOn(
           () => clock.close(),
           () => checks.close(),
           () => blobs.close(),
+          () => lastQuorum.close(),
           () => member.close(),
           () => map.close(),
           () => watch.close(),

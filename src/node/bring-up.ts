@@ -11,6 +11,7 @@ import type { NodeBackups } from './backup/node-backups.ts'
 import type { HttpServer } from './http/server.ts'
 import { SliceVersions } from './slice-versions.ts'
 import type { LoadedSlices } from './slices.ts'
+import { Survivor } from './survivor.ts'
 
 export type BringUpParts = {
   readonly cluster: Cluster
@@ -37,6 +38,8 @@ export class BringUp {
   readonly backups: NodeBackups
   readonly #parts: BringUpParts
   readonly #versions: SliceVersions
+  readonly #survivor: Survivor
+  #isOutdated = false
   #slicesStart: Promise<void> | undefined
   #settled: Promise<void> | undefined
   #isStopped = false
@@ -46,10 +49,16 @@ export class BringUp {
     this.backups = parts.backups
     const { cluster, http, newRequestId, boot } = parts
     const worthAsking = () => this.#untilAnswering()
+    const survivor = new Survivor(cluster)
+    this.#survivor = survivor
     this.access = new AccessControl({
       settings: parts.accessSettings,
       audit: (action, subject) => this.#audit(action, subject),
-      control: { control: cluster.control, newRequestId, worthAsking },
+      control: {
+        control: survivor.control,
+        newRequestId,
+        worthAsking: () => this.#until(() => survivor.isReadingLocally || this.#isAnswering()),
+      },
       map: cluster.map,
       reachedMs: () => cluster.deletionClock.reachedMs(),
       isKnownByAll: (feature) => cluster.isKnownByAll(feature),
@@ -71,13 +80,18 @@ export class BringUp {
     })
   }
 
+  /** Whether this node has started without a quorum, and has not read the current state yet. */
+  get isOutdated(): boolean {
+    return this.#isOutdated
+  }
+
   /**
    * Resolves when the node serves, with the administrator's token if this node has made one (always
    * with `newAdminToken`). Never settles when it was stopped before. Rejects when no slice starts.
    */
   async run(newAdminToken: boolean): Promise<{ readonly freshToken: string | undefined }> {
     void this.restarts.follow()
-    await this.access.open()
+    await this.#openAccess()
     const { cluster, loaded, slicePlatform, platform } = this.#parts
     const { slices } = loaded
     if (!this.#isStopped) {
@@ -88,6 +102,7 @@ export class BringUp {
     }
     await this.#until(() => (cluster.catchUpReason() ?? slices.notReadyReason()) === undefined)
     if (!this.#isStopped) await platform.open(() => this.#untilAnswering())
+    this.#isOutdated = false
     await this.restarts.ready()
     // Last, since the token is shown only once, and a node that fails to start could not show it.
     const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.access.tokens.claim())
@@ -109,6 +124,36 @@ export class BringUp {
     await this.backups.close()
   }
 
+  /** Resolves when the tokens are known and the control state has answered. */
+  async #openAccess(): Promise<void> {
+    let isOpen = false
+    const opened = this.access.open().then(() => {
+      isOpen = true
+    })
+    await Promise.race([opened, this.#until(() => isOpen || this.#survivor.isDue())])
+    if (isOpen || this.#isStopped) return opened
+    this.#isOutdated = true
+    this.#slicesStart = this.#survivor.readLocally(async () => {
+      await opened
+      const message = (await this.#startRepository()) ? SURVIVES : SURVIVES_WITHOUT_RELEASES
+      this.#parts.log.warn({ reason: this.#parts.cluster.unavailableReason() }, message)
+    })
+    await this.#slicesStart
+    await this.#untilAnswering()
+  }
+
+  /** Starts the version that ran last, without a quorum. False when its state is too old. */
+  async #startRepository(): Promise<boolean> {
+    const { cluster, loaded, slicePlatform } = this.#parts
+    if (this.#isStopped || !(await cluster.lastQuorum.useForReads())) return false
+    const { control } = this.#survivor
+    await loaded.repository.start({
+      mountsOf: slicePlatform.mountsOf,
+      contextOf: (identity, http) => ({ ...slicePlatform.contextOf(identity, http), control }),
+    })
+    return true
+  }
+
   async #renewAdminToken(): Promise<string | undefined> {
     const text = await this.access.tokens.renew()
     if (text !== undefined) await this.#audit('replace', 'token admin')
@@ -120,13 +165,22 @@ export class BringUp {
   }
 
   #untilAnswering(): Promise<void> {
-    return this.#until(() => this.#parts.cluster.unavailableReason() === undefined)
+    return this.#until(() => this.#isAnswering())
+  }
+
+  #isAnswering(): boolean {
+    return this.#parts.cluster.unavailableReason() === undefined
   }
 
   async #until(holds: () => boolean): Promise<void> {
     while (!this.#isStopped && !holds()) await sleep(POLL_MS)
   }
 }
+
+const SURVIVES =
+  'this node has no quorum: it serves its status, metrics and complete releases from its last state'
+const SURVIVES_WITHOUT_RELEASES =
+  'this node has no quorum: it serves its status and metrics, and no releases, since it has had none within the last day'
 
 /** Unnoticeable to people, and cheap. */
 const POLL_MS = 20

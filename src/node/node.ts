@@ -37,6 +37,7 @@ import { showServices } from './metrics/service-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
 import { objectStorageOf, showObjectStorage } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
+import { reasonNotReady } from './readiness.ts'
 import { repositoryHost } from './repository-host.ts'
 import { NodeServices } from './services/node-services.ts'
 import { LoadedSlices } from './slices.ts'
@@ -166,7 +167,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     publicProxies,
     notReady: () => notReady(),
   })
-  const notReady = (): string | undefined => reasonNotReady(http, parts)
+  const notReady = (): string | undefined => reasonNotReady(http, cluster, slices, bringUp)
   const isReady = () => notReady() === undefined
   const vitals = vitalSigns(cluster, config, isReady)
   const backups = backupsOf(parts, options)
@@ -208,11 +209,13 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     backups,
     slicePlatform: slicePlatform(parts, http, options, host),
   })
+  authenticator.doubtWhile(() => bringUp.isOutdated || cluster.unavailableReason() !== undefined)
   const shown = {
     version: VERSION,
     isReady,
     ...cluster,
     restarts: bringUp.restarts,
+    isOutdated: () => bringUp.isOutdated,
     adminServices,
     requestStop: (by: string) => options.onStopRequest?.(by),
     access: bringUp.access,
@@ -264,12 +267,6 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
         () => cluster.close(),
       ]),
   }
-}
-
-function reasonNotReady(http: HttpServer, { cluster, loaded }: NodeParts): string | undefined {
-  if (http.isDraining) return 'the node is stopping'
-  if (cluster.disk.isStalled) return 'the disk of this node has stalled: it does not complete syncs'
-  return cluster.unavailableReason() ?? cluster.catchUpReason() ?? loaded.slices.notReadyReason()
 }
 
 /** Logs when the node is ready, or resolves with the reason why it cannot be. */

@@ -33,13 +33,16 @@ export class SliceVersions {
     this.#parts = parts
   }
 
-  /** Starts the loaded slice, or another version in its place; resolves in ACTIVE. */
+  /**
+   * Starts the loaded slice, or another version in its place; resolves in ACTIVE. After a start
+   * without a quorum the slice runs already.
+   */
   async start(slice: HostedSlice, platform: SlicePlatform): Promise<void> {
     const { self, loaded, isAlone, isRequested, platform: own } = this.#parts
     if (isAlone && !loaded.isPinned) await own.services.takeBuilds()
     const record = loaded.isPinned ? undefined : await this.#read(slice.name)
     if (record === undefined) {
-      await slice.start(platform)
+      if (slice.state !== 'ACTIVE') await slice.start(platform)
       this.#keepInMind(slice)
       return
     }
@@ -97,8 +100,12 @@ export class SliceVersions {
   }
 
   async #run(slice: HostedSlice, digest: Digest, platform: SlicePlatform): Promise<void> {
+    if (slice.digest === digest && slice.state === 'ACTIVE') return this.#keepInMind(slice)
     if (slice.digest !== digest || slice.state !== 'LOADED') {
-      await slice.load(await this.#fetch(digest))
+      const jar = await this.#fetch(digest)
+      // A version that does not stop in time is replaced all the same.
+      await slice.stop().catch(() => {})
+      await slice.load(jar)
       await this.#parts.loaded.configure([slice])
     }
     await slice.start(platform)

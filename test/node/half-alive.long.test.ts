@@ -2,7 +2,12 @@
 import { execFileSync } from 'node:child_process'
 import { closeSync, constants, openSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { text, utf8 } from '../../src/base/bytes.ts'
+import { localDisk } from '../../src/storage/disk.ts'
+import { FailStop } from '../../src/storage/fail-stop.ts'
+import { SnapshotFile } from '../../src/storage/snapshot.disk.ts'
 import { aether } from '../cli/fixture.ts'
 import { ClusterFixture, sendRequest } from '../fixture/cluster.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
@@ -94,4 +99,58 @@ test('a clone is refused and named by all, while the original goes on', async ()
   expect(logOf('n1').slice(logged)).not.toContain('a member is down')
   await clone.stop()
   await expect.poll(() => statusAt('n1'), PATIENCE).toContain('strength: full')
+})
+
+const APP = '/repository/releases/com/acme/app'
+const FILES = { 'app-1.jar': 'large '.repeat(50_000), 'app-1-sources.jar': 'small' }
+
+/** Deploys a complete release, stops all nodes, and starts n3 alone. */
+async function surviveWith(change: () => Promise<void> = async () => {}): Promise<void> {
+  for (const [name, bytes] of Object.entries(FILES)) {
+    expect((await ask('n1', `${APP}/1/${name}`, 'PUT', bytes)).status).toBe(201)
+  }
+  const versions = '<versioning><versions><version>1</version></versions></versioning>'
+  const metadata = `<metadata><groupId>com.acme</groupId><artifactId>app</artifactId>${versions}</metadata>`
+  expect((await ask('n1', `${APP}/maven-metadata.xml`, 'PUT', metadata)).status).toBe(200)
+  await expect.poll(() => statusAt('n3'), PATIENCE).toContain('strength: full')
+  // Longer than a node takes to record what is committed.
+  await sleep(5_000)
+  await Promise.all(IDS.map((id) => cluster.node(id).kill()))
+  await change()
+  await cluster.node('n3').start()
+  await expect.poll(() => logOf('n3'), PATIENCE).toContain('this node has no quorum')
+}
+
+test('a survivor of a power cut serves status, metrics and releases, and then rejoins', async () => {
+  await surviveWith()
+  expect(await statusAt('n3')).toMatch(/NO QUORUM.*Start n1 or n2. Only if.*cluster recover/)
+  expect((await ask('n3', '/metrics')).body).toContain('\naether_cluster_has_quorum 0\n')
+  for (const [name, body] of Object.entries(FILES)) {
+    expect(await ask('n3', `${APP}/1/${name}`)).toMatchObject({ status: 200, body })
+  }
+  expect((await ask('n3', `${APP}/2/app-2.jar`)).status).toBe(503)
+  expect((await ask('n3', '/health/ready')).status).toBe(503)
+  expect((await ask('n3', '/api/v1/blueprints')).status).toBe(503)
+  const headers = { Authorization: 'Bearer aether_unknown' }
+  const unknown = () => sendRequest(`${cluster.node('n3').origin}/api/v1/cluster`, { headers })
+  expect((await unknown()).status).toBe(503)
+  await cluster.node('n1').start()
+  await cluster.node('n3').ready(90_000)
+  expect((await unknown()).status).toBe(401)
+  expect((await ask('n3', `${APP}/2/app-2.jar`, 'PUT', 'next')).status).toBe(201)
+})
+
+test('a survivor whose state is more than a day old serves its status, and no release', async () => {
+  await surviveWith(async () => {
+    const path = join(cluster.node('n3').data, 'last-quorum')
+    const options = { disk: localDisk, path, failStop: new FailStop(), admit: async () => true }
+    const { file, content } = await SnapshotFile.open(options)
+    const saved = JSON.parse(text(content!))
+    await file.save(utf8(JSON.stringify({ ...saved, quorumMs: saved.quorumMs - 86_400_000 })))
+  })
+  expect(await statusAt('n3')).toContain('NO QUORUM')
+  expect((await ask('n3', `${APP}/1/app-1-sources.jar`)).status).toBe(503)
+  await cluster.node('n1').start()
+  await cluster.node('n3').ready(90_000)
+  expect((await ask('n3', `${APP}/1/app-1-sources.jar`)).status).toBe(200)
 })

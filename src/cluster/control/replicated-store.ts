@@ -21,6 +21,7 @@ import {
   type OrderedResult,
   type ProposedCommand,
 } from './ordered-command.ts'
+import type { ControlState } from './state.ts'
 import type { Transition } from './transitions.ts'
 import { Watch } from './watch.ts'
 
@@ -104,6 +105,11 @@ export class ReplicatedControlStore implements ControlStore {
     })
     this.#watches.add(watch)
     return watch
+  }
+
+  /** The state that this node has applied, which without a quorum may be of any age. */
+  get applied(): Pick<ControlState, 'get' | 'list'> {
+    return this.#options.machine.state
   }
 
   /** The latest revision that this node has applied. */

@@ -6,6 +6,7 @@
  */
 import { compareBytes } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
+import type { PartitionId } from '../../base/ids.ts'
 import {
   type Page,
   SCAN_BYTES_MAX,
@@ -14,7 +15,7 @@ import {
   type Versioned,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { isSameVersion, VERSION_NONE } from '../../base/write-version.ts'
+import { compareWriteVersions, isSameVersion, VERSION_NONE } from '../../base/write-version.ts'
 import { type Engine, type EngineEntry, entriesBytes, isCut } from '../../storage/index.ts'
 import { decodeEntry, isTombstone } from './entry.ts'
 import type { EntryCache } from './entry-cache.ts'
@@ -28,6 +29,8 @@ import type { MapWrite, NotServing, Replica } from './replica/index.ts'
 import type { TombstonePurger } from './tombstone-purger.driver.ts'
 
 export class LocalMap {
+  /** A write of the partition that was committed before this start, if `peek` may go by it. */
+  committedEarlier: ((partition: PartitionId) => Version | undefined) | undefined
   readonly #parts: LocalMapParts
 
   constructor(parts: LocalMapParts) {
@@ -151,7 +154,9 @@ export class LocalMap {
   peek(location: KeyLocation, sortKey: string): Versioned | undefined {
     const replica = this.#open(location)
     const entry = replica && this.#lookUpIntact(location, sortKey, replica)
-    return entry !== undefined && replica?.isCommitted(entry.version) ? entry : undefined
+    if (entry === undefined || replica?.isCommitted(entry.version)) return entry
+    const earlier = this.committedEarlier?.(location.partition) ?? VERSION_NONE
+    return compareWriteVersions(entry.version, earlier) <= 0 ? entry : undefined
   }
 
   /**

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts'
 import type { PartitionId } from '../../base/ids.ts'
-import type { DistributedMap, MapSpace, SpaceOptions } from '../../base/port.ts'
+import type { DistributedMap, MapSpace, SpaceOptions, Version } from '../../base/port.ts'
 import type { Engine } from '../../storage/index.ts'
 import { EntryCache } from './entry-cache.ts'
 import { ReplicaHost } from './host/replica-host.driver.ts'
@@ -84,6 +84,11 @@ export class ReplicatedMap implements DistributedMap {
     assert(made.consistency === consistency, `the space ${name} is not ${consistency}`)
     this.#spaces.set(name, made)
     return made
+  }
+
+  /** From now on `peek` also returns entries up to the write that `committedIn` names. */
+  assumeCommitted(committedIn: (partition: PartitionId) => Version | undefined): void {
+    this.#parts.local.committedEarlier = committedIn
   }
 
   /** The replicas of this node. */

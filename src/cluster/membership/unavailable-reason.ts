@@ -26,7 +26,9 @@ export function unavailableReason(view: MemberView): string | undefined {
   const { absent, reached, voters, needed } = missing
   const waits = `waits for ${listed(absent)}: ${reached} of ${voters} voters can be reached, and ${needed} are needed`
   const stranded = latest === undefined ? [] : [explainStranding(view, latest, absent)]
-  return [waits, ...explainRefusals(absent, refusals), ...stranded].join('; ')
+  const causes = [...explainRefusals(absent, refusals), ...stranded]
+  if (causes.length > 0) return [waits, ...causes].join('; ')
+  return `${waits}. Start ${listed(absent)}; only if too many are gone for good, see \`aether cluster recover\``
 }
 
 /** Why an empty founder waits for these of all `founders`, with the command if the rest is enough. */

@@ -49,6 +49,7 @@ export class Authenticator {
   #anonymous: Readonly<Record<'direct' | 'forwarded', Principal>>
   #tokens: ReadonlyMap<string, TokenRecord> = new Map()
   #instances: Instances | undefined
+  #isOutdated = () => false
   /** Both caches are replaced with the state, so a verification under way cannot fill the new. */
   #byDigest = new Map<string, Credential>()
   #byConnection = new WeakMap<object, ConnectionCredential>()
@@ -86,6 +87,11 @@ export class Authenticator {
     this.#instances = instances
   }
 
+  /** While `isOutdated` holds, a token that is unknown here may be new, and is not called wrong. */
+  doubtWhile(isOutdated: () => boolean): void {
+    this.#isOutdated = isOutdated
+  }
+
   /** The principal of a request without credentials. An instance has only its token's rights. */
   anonymous(headers: IncomingHttpHeaders, socket?: Socket): Principal {
     if (socket !== undefined && this.#instances?.isInstance(socket)) return NOBODY
@@ -120,7 +126,8 @@ export class Authenticator {
     const verifier = this.#state.verifiers?.find((each) => each.recognises(token))
     const verified = (await verifier?.verify(token)) ?? ok(undefined)
     if (verified.ok && verified.value !== undefined) remember(cache, sha256, verified.value)
-    return verified
+    const isUnknown = verified.ok && verified.value === undefined
+    return isUnknown && this.#isOutdated() ? err(NO_QUORUM) : verified
   }
 
   /** Whether a header that was accepted has a token of the cluster that is no longer valid. */
@@ -188,6 +195,13 @@ const NOT_READY: Problem = {
   status: 503,
   title: 'Not ready',
   detail: 'This node does not know the tokens yet; /health/ready tells what it waits for.',
+}
+
+const NO_QUORUM: Problem = {
+  status: 503,
+  title: 'Not ready',
+  detail:
+    'This node does not know this token, and cannot ask the others; /health/ready tells what it waits for.',
 }
 
 function tokenPrincipal(token: TokenRecord, policy: AccessPolicy): Principal {

@@ -7,6 +7,7 @@ import type { Authenticator } from '../access/authenticator.ts'
 import type { Auditor } from '../audit/auditor.ts'
 import type { BackupParts } from '../backup/cluster-access.ts'
 import type { AdminService } from './admin/admin-routes.ts'
+import { unanswered } from './api-refusal.ts'
 import type { RestartRequests } from './restart-requests.ts'
 import type { Route } from './route.ts'
 import { type AccessRouteParts, accessRoutes } from './routes/access/index.ts'
@@ -42,6 +43,8 @@ export type ApiParts = NodeRouteParts &
     readonly clockStatus: () => ClockStatus
     readonly verifier: Verifier
     readonly restarts: RestartRequests
+    /** As `BringUp.isOutdated`. */
+    readonly isOutdated: () => boolean
     /** The services that have admin methods now; asked for each request to one of them. */
     readonly adminServices: () => readonly AdminService[]
   }
@@ -57,10 +60,10 @@ export function routeTable(parts: ApiParts): Route[] {
     ...auditRoutes(parts.auditor),
     ...webhookRoutes(parts.auditor.webhooks),
     ...backupRoutes(parts),
-    ...blueprintRoutes(parts.platform),
-    ...logRoutes(parts.platform, parts.authenticator),
+    ...onceCurrent(blueprintRoutes(parts.platform), parts),
+    ...onceCurrent(logRoutes(parts.platform, parts.authenticator), parts),
     ...serviceRoutes(parts.platform),
-    ...routeRoutes(parts.platform),
+    ...onceCurrent(routeRoutes(parts.platform), parts),
     ...secretRoutes(parts.platform),
     ...selfRoutes(parts),
     ...callRoutes(parts.calls, parts.isInline),
@@ -68,4 +71,14 @@ export function routeTable(parts: ApiParts): Route[] {
     ...mapRoutes(parts.map, parts.newRequestId),
     ...sliceMapRoutes(parts.platform.maps, parts.newRequestId),
   ]
+}
+
+/** For routes that answer from the blueprints in memory: before those are read, none would exist. */
+function onceCurrent(routes: readonly Route[], { isOutdated }: ApiParts): Route[] {
+  const reason = 'This node has started without a quorum, and does not know the blueprints yet'
+  const refusal = unanswered({ kind: 'unavailable', reason }, 'aether cluster status says more.')
+  return routes.map(({ endpoint, serve }) => ({
+    endpoint,
+    serve: (request) => (isOutdated() ? refusal : serve(request)),
+  }))
 }

@@ -149,7 +149,7 @@ test('a member that was away while all others were replaced says so, and how to 
   const disk = await diskAt(setting, { epoch: 3, members })
   const { member, said } = await start({ ...setting, disk })
   expect(member.unavailableReason()).toBe(
-    'waits for n2: 1 of 2 voters can be reached, and 2 are needed',
+    'waits for n2: 1 of 2 voters can be reached, and 2 are needed. Start n2; only if too many are gone for good, see `aether cluster recover`',
   )
   const n2Node = peerAt(n2, other, { says: { epoch: 9 } })
   await n2Node.start()

@@ -75,6 +75,8 @@ function uptimeOf({ state, isConnected, vitals }: Member): string {
   return roughDuration(Date.now() - vitals.startedMs)
 }
 
+const RECOVER = 'Only if too many are gone for good: aether cluster recover'
+
 function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.length === 0) return `${self} does not know the members yet`
   const voters = members.filter(({ role }) => role === 'voter')
@@ -85,7 +87,7 @@ function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
     return `NO QUORUM for ${self}, whose disk has stalled. Ask another node.`
   }
   const missing = voters.filter(({ isConnected }) => !isConnected).map(({ id }) => id)
-  const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}.`
+  const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER}`
   return `NO QUORUM: ${reached}, so nothing can be decided.${next}`
 }
 

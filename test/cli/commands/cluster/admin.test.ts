@@ -106,7 +106,7 @@ test('status says what to do about nodes that wait and voters that are missing',
   })
   const { exitCode, stdout } = await run(['status'])
   expect(exitCode).toBe(0)
-  expect(stdout).toContain('NO QUORUM: 1 of 2 voters, so nothing can be decided. Start n2.\n')
+  expect(stdout).toContain('NO QUORUM: 1 of 2 voters, so nothing can be decided. Start n2. Only if')
   expect(stdout).toContain('n4 at 10.0.0.4:8090 waits to be added: aether cluster add n4\n')
 })
 

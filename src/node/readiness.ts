@@ -1,0 +1,17 @@
+import type { HostedSlices } from '../bootstrap/hosted-slices.driver.ts'
+import type { Cluster } from '../cluster/cluster.driver.ts'
+import type { BringUp } from './bring-up.ts'
+import type { HttpServer } from './http/server.ts'
+
+/** Why a load balancer should send the node no requests, in words; undefined when it is ready. */
+export function reasonNotReady(
+  http: Pick<HttpServer, 'isDraining'>,
+  cluster: Cluster,
+  slices: HostedSlices,
+  bringUp: Pick<BringUp, 'isOutdated'>,
+): string | undefined {
+  if (http.isDraining) return 'the node is stopping'
+  if (cluster.disk.isStalled) return 'the disk of this node has stalled: it does not complete syncs'
+  const reason = cluster.unavailableReason() ?? cluster.catchUpReason() ?? slices.notReadyReason()
+  return reason ?? (bringUp.isOutdated ? 'catches up with what the others have decided' : undefined)
+}
