@@ -6,6 +6,8 @@ import { checkHistory, type StoreOperation, type StoreVerdict } from './history.
 import { plan, type Step, type StepKind } from './plan.ts'
 import { RepositoryLoad, type RepositoryOutcomes } from './repository-load.ts'
 import { judgeRepository, type RepositoryVerdict } from './repository-verdict.ts'
+import { ServiceLoad, type ServiceReport } from './service-load.ts'
+import { Services } from './services.ts'
 import { perform } from './stage.ts'
 import { type Outcomes, Workload } from './workload.ts'
 
@@ -19,6 +21,8 @@ export type CampaignOptions = {
   readonly clients: number
   /** Builds that deploy to the repository, with half as many that resolve from it; none if 0. */
   readonly builders: number
+  /** Whether clients also write messages and objects. */
+  readonly hasServices: boolean
   readonly directory: string
   log(line: string): void
 }
@@ -33,6 +37,7 @@ export type Campaign = {
   readonly slot: number
   readonly control: ControlReport | undefined
   readonly repository: RepositoryReport | undefined
+  readonly services: ServiceReport | undefined
   /** What is wrong; nothing of it is expected. */
   readonly faults: readonly string[]
 }
@@ -57,16 +62,25 @@ export async function runCampaign(options: CampaignOptions): Promise<Campaign> {
   const founders = Array.from({ length: nodes }, (_, at) => `n${at + 1}`)
   const withSmallDisk = options.kinds.includes('full-disk')
   const arena = await Arena.open({ seed, founders, directory, withSmallDisk })
-  const stopOnSignal = () => void arena.close().finally(() => process.exit(1))
+  const services = options.hasServices ? new Services(arena) : undefined
+  const close = async () => {
+    await services?.close()
+    await arena.close()
+  }
+  const stopOnSignal = () => void close().finally(() => process.exit(1))
   process.once('SIGINT', stopOnSignal)
   process.once('SIGTERM', stopOnSignal)
   try {
+    await services?.configure()
     await arena.start()
-    return await new Course(arena, options).run()
+    await services?.install()
+    const serviceLoad = services && new ServiceLoad(services, new Random(seed).split('services'))
+    await serviceLoad?.prepare()
+    return await new Course(arena, options, serviceLoad).run()
   } finally {
     process.off('SIGINT', stopOnSignal)
     process.off('SIGTERM', stopOnSignal)
-    await arena.close()
+    await close()
   }
 }
 
@@ -76,14 +90,16 @@ class Course {
   readonly #options: CampaignOptions
   readonly #control: Workload | undefined
   readonly #repository: RepositoryLoad | undefined
+  readonly #services: ServiceLoad | undefined
   readonly #steps = new Map<StepKind, number>()
   readonly #faults: string[] = []
   readonly #beginMs = performance.now()
   #healMsMax = 0
   #gapMsMax = 0
 
-  constructor(arena: Arena, options: CampaignOptions) {
+  constructor(arena: Arena, options: CampaignOptions, services: ServiceLoad | undefined) {
     this.#arena = arena
+    this.#services = services
     this.#options = options
     const { seed, clients, builders } = options
     const target = { nodes: () => arena.nodes(), credentials: () => arena.cluster.credentials }
@@ -106,7 +122,9 @@ class Course {
 
   async run(): Promise<Campaign> {
     const { nodes } = this.#options
-    const loads = [this.#control, this.#repository].filter((load) => load !== undefined)
+    const loads = [this.#control, this.#repository, this.#services].filter(
+      (load) => load !== undefined,
+    )
     for (const load of loads) void load.start()
     await sleep(CALM_MS)
     await this.#inject()
@@ -118,10 +136,20 @@ class Course {
     })
     const control = await this.#judgeControl()
     const repository = await this.#judgeRepository()
-    for (const load of loads) load.close()
+    const services = await this.#judgeServices()
+    this.#control?.close()
+    this.#repository?.close()
     return {
-      ...{ nodes, seconds, steps: this.#steps, effects: this.#arena.proxy.effects },
-      ...{ healMsMax: this.#healMsMax, slot, control, repository, faults: this.#faults },
+      nodes,
+      seconds,
+      steps: this.#steps,
+      effects: this.#arena.proxy.effects,
+      healMsMax: this.#healMsMax,
+      slot,
+      control,
+      repository,
+      services,
+      faults: this.#faults,
     }
   }
 
@@ -187,6 +215,15 @@ class Course {
     return { outcomes, retries: client.retries, gapMsMax: this.#gapMsMax, verdict }
   }
 
+  async #judgeServices(): Promise<ServiceReport | undefined> {
+    let report: ServiceReport | undefined
+    await this.#attempt('reading messages and objects', async () => {
+      report = await this.#services?.judge()
+    })
+    this.#faults.push(...(report?.faults.slice(0, FAULTS_SHOWN) ?? []))
+    return report
+  }
+
   async #attempt(what: string, work: () => Promise<void>): Promise<boolean> {
     try {
       await work()
@@ -208,7 +245,7 @@ const CALM_MS = 1_000
 const FAULTS_SHOWN = 10
 
 export function describeCampaign(campaign: Campaign): string {
-  const { steps, effects, control, repository, seconds } = campaign
+  const { steps, effects, control, repository, services, seconds } = campaign
   const injected = [...steps].map(([kind, count]) => `${kind} ${count}`).join(', ')
   const network = Object.entries(effects)
     .map(([name, count]) => `${name} ${count.toLocaleString('en')}`)
@@ -220,6 +257,7 @@ export function describeCampaign(campaign: Campaign): string {
     `  whole again at most ${Math.round(campaign.healMsMax)} ms after a step`,
     ...(control === undefined ? [] : describeControl(control, seconds)),
     ...(repository === undefined ? [] : describeRepository(repository, seconds)),
+    ...(services === undefined ? [] : describeServices(services)),
     ...campaign.faults.map((fault) => `  FAULT: ${fault}`),
   ].join('\n')
 }
@@ -240,5 +278,13 @@ function describeRepository(report: RepositoryReport, seconds: number): string[]
     `  repository: ${deploys} deploys (${Math.round(deploys / seconds)}/s), ${beaten} beaten by another, ${givenUp} given up; ${reads} reads, ${readsGivenUp} given up; ${retries} requests repeated`,
     `  at most ${Math.round(gapMsMax)} ms without an acknowledged upload after a node was killed`,
     `  verdict: ${verdict.faults.length === 0 ? 'every node has' : 'NOT every node has'} all ${verdict.files} acknowledged files and ${verdict.versions} versions; ${verdict.unacknowledged} more without an answer`,
+  ]
+}
+
+function describeServices({ messages, objects, unconfirmed, faults }: ServiceReport): string[] {
+  return [
+    `  services: ${messages} messages and ${objects} changes of objects confirmed`,
+    ...[...unconfirmed].map(([outcome, count]) => `    not confirmed: ${count} ${outcome}`),
+    `  verdict: ${faults.length === 0 ? 'every' : 'NOT every'} node shows what was confirmed`,
   ]
 }

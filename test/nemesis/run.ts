@@ -1,8 +1,8 @@
 /**
- * `npm run nemesis -- [--minutes M] [--seed S] [--load control|repository|both] [--nodes 3] [--only kind]…`: real nodes, real
+ * `npm run nemesis -- [--minutes M] [--seed S] [--load control|repository|services|all] [--nodes 3] [--only kind]…`: real nodes, real
  * clients, and everything that can be done to them from outside; then whether what the clients of the control store saw could
- * have been one copy, and whether the repository has everything that it acknowledged, at every node. Half of the time there
- * are three nodes, half five. Exit code 1 when the verdict is bad.
+ * have been one copy, and whether the repository, `messaging` and `files` have everything that they acknowledged, at every
+ * node. Half of the time there are three nodes, half five. Exit code 1 when the verdict is bad.
  */
 import { writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,7 +17,7 @@ const { values: flags } = parseArgs({
     seed: { type: 'string' },
     nodes: { type: 'string', multiple: true, default: ['3', '5'] },
     only: { type: 'string', multiple: true, default: [] },
-    load: { type: 'string', default: 'both' },
+    load: { type: 'string', default: 'all' },
     clients: { type: 'string', default: '12' },
     builders: { type: 'string', default: '12' },
     directory: { type: 'string', default: tmpdir() },
@@ -29,8 +29,8 @@ process.exit(await main())
 
 async function main(): Promise<number> {
   const seed = Number(flags.seed ?? Math.floor(Math.random() * 2 ** 31))
-  if (!['control', 'repository', 'both'].includes(flags.load)) {
-    console.error('nemesis: --load is control, repository or both')
+  if (!['control', 'repository', 'services', 'all'].includes(flags.load)) {
+    console.error('nemesis: --load is control, repository, services or all')
     return 2
   }
   const kinds = STEP_KINDS.filter(isWanted)
@@ -57,8 +57,9 @@ async function main(): Promise<number> {
       nodes,
       seconds,
       kinds,
-      clients: flags.load === 'repository' ? 0 : Number(flags.clients),
-      builders: flags.load === 'control' ? 0 : Number(flags.builders),
+      clients: hasLoad('control') ? Number(flags.clients) : 0,
+      builders: hasLoad('repository') ? Number(flags.builders) : 0,
+      hasServices: hasLoad('services'),
       directory: flags.directory,
       log: (line) => console.log(line),
     })
@@ -75,7 +76,11 @@ async function main(): Promise<number> {
   return isWell ? 0 : 1
 }
 
-/** What members hold does not move to others yet, so with a repository the members stay the same. */
+function hasLoad(name: string): boolean {
+  return flags.load === name || flags.load === 'all'
+}
+
+/** Only the load of the control store follows changes of the members. */
 function isWanted(kind: StepKind): boolean {
   if (flags.load !== 'control' && MEMBER_STEPS.has(kind)) return false
   return flags.only.length === 0 || flags.only.includes(kind)
