@@ -67,37 +67,39 @@ class Readers {
   }
 }
 
-test.each(Array.from({ length: 6 }, (_, at) => at + 1))(
-  'a cache with a quorum is like a single copy while nodes die and are cut off: seed %i',
-  async (seed) => {
-    const random = new Random(seed)
-    const circle = await new Circle().start(...NAMES)
-    try {
+const TITLE = 'a cache with a quorum is like a single copy while nodes die and are cut off: seed %i'
+
+test.each([1])(TITLE, { tags: ['ci'] }, expectLinearizable)
+test.each([2, 3, 4, 5, 6])(TITLE, expectLinearizable)
+
+async function expectLinearizable(seed: number): Promise<void> {
+  const random = new Random(seed)
+  const circle = await new Circle().start(...NAMES)
+  try {
+    await circle.settled()
+    expect(await circle.client('a').ask(...OPEN)).toBe('+OK')
+    const readers = new Readers(circle, random.split('clients'))
+    const running = readers.run()
+    const faults = random.split('faults')
+    for (let count = 0; count < FAULTS; count++) {
       await circle.settled()
-      expect(await circle.client('a').ask(...OPEN)).toBe('+OK')
-      const readers = new Readers(circle, random.split('clients'))
-      const running = readers.run()
-      const faults = random.split('faults')
-      for (let count = 0; count < FAULTS; count++) {
-        await circle.settled()
-        await sleep(faults.int(0, 300))
-        const [first, ...others] = faults.shuffled(NAMES) as [string, string, string]
-        const isFatal = faults.chance(0.7)
-        // What it writes now is nowhere else, if it answers before others have it.
-        const cuts = others.slice(0, faults.int(isFatal ? 0 : 1, isFatal ? 2 : 1))
-        for (const other of cuts) await circle.cut(first, other)
-        await sleep(faults.int(0, 1_500))
-        if (isFatal) await circle.kill(first)
-        circle.mend()
-        if (isFatal) await circle.start(first)
-      }
-      await circle.settled()
-      readers.end()
-      await running
-      expect(readers.history.length).toBeGreaterThan(100)
-      expect(checkLinearizability(registerModel, readers.history)).toEqual({ kind: 'linearizable' })
-    } finally {
-      await circle.end()
+      await sleep(faults.int(0, 300))
+      const [first, ...others] = faults.shuffled(NAMES) as [string, string, string]
+      const isFatal = faults.chance(0.7)
+      // What it writes now is nowhere else, if it answers before others have it.
+      const cuts = others.slice(0, faults.int(isFatal ? 0 : 1, isFatal ? 2 : 1))
+      for (const other of cuts) await circle.cut(first, other)
+      await sleep(faults.int(0, 1_500))
+      if (isFatal) await circle.kill(first)
+      circle.mend()
+      if (isFatal) await circle.start(first)
     }
-  },
-)
+    await circle.settled()
+    readers.end()
+    await running
+    expect(readers.history.length).toBeGreaterThan(100)
+    expect(checkLinearizability(registerModel, readers.history)).toEqual({ kind: 'linearizable' })
+  } finally {
+    await circle.end()
+  }
+}
