@@ -1,9 +1,9 @@
 /**
- * npm run sim -- [--seeds N] [--seed S] [--nodes] [--faults 1,2|none] [--trace]
+ * npm run sim -- [--seeds N] [--seed S] [--nodes | --stack] [--faults 1,2|none] [--trace]
  *
  * Simulates N seeds of the log from S on, each twice, on all cores, and of every tenth one whole
- * nodes. With `--nodes` all seeds are of whole nodes and no others. `--trace` prints every event of
- * one seed.
+ * nodes and the storage stack with its drivers. With `--nodes` or `--stack` all seeds are of that
+ * kind. `--trace` prints every event of one seed.
  */
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -12,12 +12,14 @@ import { simulatePlatform } from '../test/sim/node/platform-simulation.ts'
 import { PlatformSummary } from '../test/sim/node/platform-summary.ts'
 import { type PlatformTrial, tryPlatformTwice } from '../test/sim/node/platform-trial.ts'
 import { simulate } from '../test/sim/simulation.ts'
+import { simulateStack } from '../test/sim/stack/simulation.ts'
+import { describeStackTrials, type StackTrial, tryStackTwice } from '../test/sim/stack/trial.ts'
 import { Summary } from '../test/sim/summary.ts'
 import { type Trial, tryTwice } from '../test/sim/trial.ts'
 
 const SEEDS = 1_000
 
-/** One history of whole nodes for so many of the log. */
+/** One history of whole nodes and one of the stack for so many of the log. */
 const NODES_EVERY = 10
 
 /** Room for a whole history, so that little of it is ever copied by the garbage collector. */
@@ -27,18 +29,20 @@ const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 64 }
 type Task = {
   readonly seed: number
   readonly kept: readonly number[] | undefined
-  readonly ofNodes: boolean
+  readonly kind: Tried['kind']
 }
 type Tried =
-  | { readonly ofNodes: true; readonly trial: PlatformTrial }
-  | { readonly ofNodes: false; readonly trial: Trial }
+  | { readonly kind: 'nodes'; readonly trial: PlatformTrial }
+  | { readonly kind: 'stack'; readonly trial: StackTrial }
+  | { readonly kind: 'log'; readonly trial: Trial }
 
 if (isMainThread) await main()
 else parentPort?.on('message', async (task: Task) => parentPort?.postMessage(await tryOne(task)))
 
-async function tryOne({ seed, kept, ofNodes }: Task): Promise<Tried> {
-  if (ofNodes) return { ofNodes, trial: await tryPlatformTwice(seed, kept) }
-  return { ofNodes, trial: await tryTwice(seed, kept) }
+async function tryOne({ seed, kept, kind }: Task): Promise<Tried> {
+  if (kind === 'stack') return { kind, trial: await tryStackTwice(seed) }
+  if (kind === 'nodes') return { kind, trial: await tryPlatformTwice(seed, kept) }
+  return { kind, trial: await tryTwice(seed, kept) }
 }
 
 async function main(): Promise<void> {
@@ -47,6 +51,7 @@ async function main(): Promise<void> {
       seeds: { type: 'string' },
       seed: { type: 'string' },
       nodes: { type: 'boolean', default: false },
+      stack: { type: 'boolean', default: false },
       faults: { type: 'string' },
       trace: { type: 'boolean', default: false },
     },
@@ -55,38 +60,41 @@ async function main(): Promise<void> {
   const isOne = values.seed !== undefined && values.seeds === undefined
   const count = Number(values.seeds ?? (isOne ? 1 : SEEDS))
   const kept = values.faults === undefined ? undefined : parsePlaces(values.faults)
-  if (values.trace) await trace({ seed: first, kept, ofNodes: values.nodes })
+  const kind = values.stack ? 'stack' : values.nodes ? 'nodes' : 'log'
+  if (values.trace) await trace({ seed: first, kept, kind })
   const seeds = Array.from({ length: count }, (_, i) => first + i)
-  const ofLog = values.nodes ? [] : seeds
-  const ofNodes = values.nodes ? seeds : seeds.filter((seed) => !isOne && seed % NODES_EVERY === 0)
-  const tasks = [
-    ...ofNodes.map((seed) => ({ seed, kept, ofNodes: true })),
-    ...ofLog.map((seed) => ({ seed, kept, ofNodes: false })),
-  ]
-  await tryAll(tasks)
+  const tenths = kind === 'log' && !isOne ? seeds.filter((seed) => seed % NODES_EVERY === 0) : []
+  const tasksOf = (kind: Task['kind'], seeds: readonly number[]) =>
+    seeds.map((seed) => ({ seed, kept, kind }))
+  await tryAll([...tasksOf('stack', tenths), ...tasksOf('nodes', tenths), ...tasksOf(kind, seeds)])
 }
 
 async function tryAll(tasks: Task[]): Promise<void> {
   const started = performance.now()
   const log = new Summary()
   const nodes = new PlatformSummary()
+  const stack: StackTrial[] = []
   await share(tasks, (tried) => {
     const { history, failure, replay } = tried.trial
-    if (tried.ofNodes) nodes.add(tried.trial)
+    if (tried.kind === 'stack') stack.push(tried.trial)
+    else if (tried.kind === 'nodes') nodes.add(tried.trial)
     else log.add(tried.trial)
-    if (failure !== undefined) console.log(`seed ${history.seed}: ${failure}\n  ${replay}`)
+    if (failure === undefined) return
+    console.log(`seed ${history.seed}: ${failure}\n  ${replay}`)
+    process.exitCode = 1
   })
   const { user, system } = process.cpuUsage()
+  if (stack.length > 0) console.log(describeStackTrials(stack))
   if (nodes.seeds > 0) console.log(nodes.text())
   const seconds = (performance.now() - started) / 1_000
   if (log.seeds > 0) console.log(log.text(seconds, (user + system) / 1e6))
-  if (log.failed + nodes.failed > 0) process.exitCode = 1
 }
 
-async function trace({ seed, kept, ofNodes }: Task): Promise<void> {
+async function trace({ seed, kept, kind }: Task): Promise<void> {
   const keep = (_: unknown, place: number) => kept?.includes(place) ?? true
   const watch = (line: string) => console.log(line)
-  if (ofNodes) await simulatePlatform({ seed, keep, watch })
+  if (kind === 'stack') await simulateStack({ seed, watch })
+  else if (kind === 'nodes') await simulatePlatform({ seed, keep, watch })
   else simulate({ seed, keep, watch })
 }
 

@@ -6,14 +6,14 @@ import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
 import type { ObjectStore } from '../object-store/index.ts'
 import { ChunkCache } from '../storage/chunk-cache.disk.ts'
-import { localDisk, timedDisk } from '../storage/disk.ts'
+import { localDisk } from '../storage/disk.ts'
 import { DiskWatch } from '../storage/disk-watch.disk.ts'
-import { BlobCache } from '../storage/index.ts'
-import { openLevelStore } from '../storage/level.disk.ts'
+import { BlobCache, type Disk } from '../storage/index.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
 import type { OffloadStatus, OutsideStore } from './blob/offload/offload.driver.ts'
 import type { ConsensusMeter } from './control/consensus.driver.ts'
 import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
+import { localDevices } from './devices.driver.ts'
 import type { Feature } from './feature.ts'
 import { LastQuorum } from './last-quorum.driver.ts'
 import { LastVitals } from './last-vitals.driver.ts'
@@ -160,7 +160,10 @@ const KEPT =
  * Opens the data directory and everything in it. Rejects with an AetherError when it cannot be
  * used.
  */
-export async function openCluster(options: ClusterOptions): Promise<Cluster> {
+export async function openCluster(
+  options: ClusterOptions,
+  devicesOf = localDevices,
+): Promise<Cluster> {
   const directory = resolve(options.directory)
   const watch = new DiskWatch({
     directory,
@@ -169,13 +172,10 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
     onSynced: options.onSynced,
     report: options.report,
   })
-  const storage = await openStorage({
-    disk: timedDisk(watch.time),
-    directory,
-    openStore: (path) => openLevelStore(path, watch.time),
-  })
+  const { disk, openStore } = devicesOf(watch.time)
+  const storage = await openStorage({ disk, directory, openStore })
   try {
-    return await openOn(storage, watch, { ...options, directory })
+    return await openOn(storage, disk, watch, { ...options, directory })
   } catch (cause) {
     await storage.close()
     throw cause
@@ -184,6 +184,7 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
 
 async function openOn(
   storage: Storage,
+  disk: Disk,
   watch: DiskWatch,
   options: ClusterOptions,
 ): Promise<Cluster> {
@@ -191,7 +192,7 @@ async function openOn(
   const { directory, peering, report } = options
   const self = peering?.id ?? ALONE
   const outside = await openOutside(storage, options)
-  const member = await openMember(storage, watch, self, options)
+  const member = await openMember(storage, disk, self, options)
   try {
     const isAlone = peering === undefined
     const clock = await NodeClock.open({ self, directory, member, report })
@@ -292,13 +293,13 @@ async function openOutside(
 
 function openMember(
   storage: Storage,
-  watch: DiskWatch,
+  disk: Disk,
   self: NodeId,
   options: ClusterOptions,
 ): Promise<ClusterMember> {
   const { directory, peering, meter, report } = options
   return ClusterMember.open({
-    disk: timedDisk(watch.time),
+    disk,
     directory,
     storage,
     cluster: peering?.name ?? DEFAULT_NAME,

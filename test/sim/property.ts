@@ -16,6 +16,8 @@ export class PropertyViolation extends Error {
  * - `compaction`: a log loses only what its node's durable snapshot covers and a quorum has applied.
  * - `single-primary`: in an epoch one node leads a partition, and nobody else acknowledges anything.
  * - `durability`: what was acknowledged is read from every node after healing.
+ * - `full-strength`: once the faults end, every node says `strength: full`, with no write and no restart.
+ * - `true-status`: no node says that while a member or a copy is missing.
  */
 export type Property =
   | 'agreement'
@@ -36,6 +38,8 @@ export type Property =
   | 'single-primary'
   | 'durability'
   | 'progress'
+  | 'full-strength'
+  | 'true-status'
 
 export function fail(property: Property, message: string): never {
   throw new PropertyViolation(property, message)

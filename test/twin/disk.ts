@@ -61,14 +61,19 @@ export class DiskTwin implements Disk {
   /** Power loss: stops the machine and gives the disk as it is found when the power is back. */
   crash(options: DiskTwinOptions = {}): DiskTwin {
     this.#stop()
-    const random = seededRandom(this.#options.seed ?? 1)
-    return this.#successor(options, survivingTree(this.#root, random))
+    return this.copy(options)
   }
 
   /** The process dies but the machine lives: nothing is lost, nothing becomes durable. */
   kill(options: DiskTwinOptions = {}): DiskTwin {
     this.#stop()
     return this.#successor(options, this.#root)
+  }
+
+  /** A snapshot of the disk, as a power loss now would leave it. The machine goes on. */
+  copy(options: DiskTwinOptions = {}): DiskTwin {
+    const random = seededRandom(this.#options.seed ?? 1)
+    return this.#successor(options, survivingTree(this.#root, random))
   }
 
   async open(path: string, mode: 'read' | 'create' | 'create-uncached'): Promise<TwinFile> {
