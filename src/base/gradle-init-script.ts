@@ -11,14 +11,17 @@ export type InitScriptOptions = {
 /** The first line of the script, by which `aether login` knows its own file. */
 export const INIT_SCRIPT_TITLE = '// Gets Maven Central from Aether, so that its blocks hold.'
 
+/** Gradle knows the address of Maven Central, and writes it with a slash at the end. */
+const CENTRAL_URL = "ArtifactRepositoryContainer.MAVEN_CENTRAL_URL - ~'/$'"
+
 /**
  * An init script that points the repositories of all builds at `public`, if that has their files.
- * They keep their order and their filters. Central has a second name, which builds write by hand.
+ * They keep their order and their filters.
  */
 export function gradleInitScript({ id, baseUrl, urls, isForAll }: InitScriptOptions): string {
   return `${INIT_SCRIPT_TITLE}
 def aether = new URI(${quoted(`${baseUrl}/repository/public`)})
-def proxied = [${urls.map(quoted).join(', ')}]
+def proxied = [${[CENTRAL_URL, ...urls.map(quoted)].join(', ')}]
 def all = ${isForAll} // true: every remote repository but the plugin portal
 def login = new Properties()
 def file = new File(gradle.gradleUserHomeDir, 'gradle.properties')
@@ -27,10 +30,9 @@ def token = login['${id}Password'] ?: System.getenv('AETHER_TOKEN')
 def redirect = { repository ->
   def url = repository instanceof MavenArtifactRepository ? repository.url : null
   if (!url?.host || url.authority == aether.authority) return
-  def isCentral = url.host ==~ /repo\\d*\\.maven\\.(apache\\.)?org/
   def isOther = all && !repository.name.startsWith('Gradle Central Plugin') &&
     !(url.host in ['localhost', '127.0.0.1'])
-  if (!isCentral && !isOther && !proxied.contains(url.toString().replaceAll('/+$', ''))) return
+  if (!isOther && !proxied.contains(url.toString().replaceAll('/+$', ''))) return
   repository.url = aether
   if (repository.hasProperty('allowInsecureProtocol')) repository.allowInsecureProtocol = true
   if (token) repository.credentials { username = 'token'; password = token }

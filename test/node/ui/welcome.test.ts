@@ -79,6 +79,6 @@ test.each([
   const text = welcome({ baseUrl, anonymous, proxies, homeUrl: baseUrl })
   expect(text).toContain(`<mirrorOf>${of}</mirrorOf>`)
   expect(text).toContain('external:*')
-  expect(text).toContain("def proxied = ['https://upstream.example/it\\'s']")
+  expect(text).toContain("'https://upstream.example/it\\'s']")
   expect(text).not.toContain('repo add central')
 })

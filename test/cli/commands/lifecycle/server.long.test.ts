@@ -158,6 +158,26 @@ test('limits of rules, weeks and exemptions exclude the artifact-repo 0.3.0, and
   }
 })
 
+test('no rule is limited while a node of 0.3.0 would run it without the limit', async () => {
+  const directory = temporaryDirectory()
+  const released = `${unpackReleased030Program(temporaryDirectory())}/bin/aether.mjs`
+  let isUpgraded = false
+  const launcher = (id: string) => (id === 'n1' && isUpgraded ? LAUNCHER : released)
+  const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, launcher })
+  onTestFinished(() => cluster.close())
+  const start = (node) => node.start().then(() => node.ready())
+  await Promise.all([...cluster.nodes.values()].map(start))
+  await cluster.authorize()
+  await cluster.node('n1').stop()
+  isUpgraded = true
+  await start(cluster.node('n1'))
+  const token = cluster.credentials['Authorization']!.replace('Bearer ', '')
+  const [fresh, old] = ['n1', 'n3'].map((id) => new Admin(cluster.node(id).origin, token, ''))
+  const limited = ['repo', 'set', 'releases', '--keep-versions', '1', '--cleanup-exclude', 'g']
+  expect((await fresh!.run(...limited)).exitCode).not.toBe(0)
+  expect((await old!.run('repo', 'cleanup', 'releases')).stderr).toContain('no clean-up rules')
+})
+
 test('nothing is blocked while a node of 0.2.0 runs', async () => {
   const directory = temporaryDirectory()
   const released = `${unpackReleased020Program(temporaryDirectory())}/bin/aether.mjs`

@@ -59,7 +59,7 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     const [alice, bob] = [userWith({}), userWith({}, 'bob')]
     expect((await alice.login()).stdout).toContain('Maven asks this server instead of: central')
     expect(alice.mirrors()).toEqual(['aether central'])
-    expect(alice.read(SCRIPT)).toContain("['https://upstream.test/maven2']")
+    expect(alice.read(SCRIPT)).toContain("'https://upstream.test/maven2']")
     expect((await bob.login()).stdout).toContain('no proxy named central that you may read')
     expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([[], false])
   })
