@@ -140,6 +140,11 @@ export type ServiceStatus = {
   readonly reached?: readonly string[] | undefined
   /** Abilities that older versions of the service lack; see `Placement.features`. */
   readonly features?: readonly string[] | undefined
+  /**
+   * Why it does not serve although it runs, in up to 300 characters. `aether cluster status` and
+   * `infra list` show it. Unlike a failed health check, it restarts nothing.
+   */
+  readonly problem?: string | undefined
 }
 
 /** What a process tells its node. A part that is left out stays as it was. */

@@ -1,7 +1,7 @@
 /** The process of the service `messaging`. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ServiceView, Slice, SliceContext } from 'aether/slice'
+import type { ServiceStatus, ServiceView, Slice, SliceContext } from 'aether/slice'
 import { utf8 } from '../base/bytes.ts'
 import { deletionClockOf } from '../base/deletion-clock.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
@@ -44,6 +44,8 @@ class Messaging {
   readonly #logins: Logins
   readonly #listener: Listener
   readonly #warnings: Warnings
+  /** What the last view gives this process to report. */
+  #status: ServiceStatus = {}
   #reported = ''
   #isStopped = false
 
@@ -79,7 +81,10 @@ class Messaging {
     const { feed, environment } = this.#context
     await this.#listener.listen(environment.listeners['api']?.bind ?? [])
     await feed.watch((view) => this.#use(view))
-    systemClock.every(MAINTAIN_MS, () => this.#brokers.maintain())
+    systemClock.every(MAINTAIN_MS, () => {
+      this.#brokers.maintain()
+      this.#report()
+    })
     systemClock.every(NODE_CHECK_MS, () => this.router.checkNode())
     systemClock.every(LOAD_MS, () => reportLoad(this.#context, this.#brokers.all()))
   }
@@ -94,7 +99,7 @@ class Messaging {
 
   #use(view: ServiceView): void {
     if (this.#isStopped) return
-    const { feed, environment } = this.#context
+    const { environment } = this.#context
     const ownership = new Ownership(view, this.#boot)
     this.blueprints = Object.keys(view.blueprints).sort()
     this.#logins.use(view)
@@ -105,14 +110,19 @@ class Messaging {
     for (const share of ownership.malformedShares) {
       this.#warnOnce(share, 'an entry of share is ignored: write it as "<name>:<blueprint>"')
     }
-    const status = {
+    this.#status = {
       boot: this.#boot,
       address: environment.listeners['api']?.address,
       // All data is in the cluster's stores, so rows can move at any time.
       settled: view.placement?.epoch,
       features: view.tls?.cluster === undefined ? [] : [TLS_FEATURE],
     }
-    if (JSON.stringify(status) !== this.#reported) feed.report({ status })
+    this.#report()
+  }
+
+  #report(): void {
+    const status = { ...this.#status, problem: this.#brokers.outages.problem }
+    if (JSON.stringify(status) !== this.#reported) this.#context.feed.report({ status })
     this.#reported = JSON.stringify(status)
   }
 

@@ -4,6 +4,9 @@ import type { MonotonicClock } from '../base/clock.ts'
 /** Longer than a takeover, or than the map takes to replace a lost primary. */
 const TOLERATED_MS = 10_000
 
+/** The node refuses a status with a longer text. */
+const PROBLEM_LENGTH_MAX = 300
+
 /** Why a blueprint's messages are not served, and since when by the monotonic clock. */
 export type Hindrance = { readonly sinceMs: number; readonly reason: string }
 
@@ -24,7 +27,7 @@ export class Outages {
     if (first === undefined) return undefined
     const [blueprint, { reason }] = first
     const others = this.#outages.size > 1 ? ` and of ${this.#outages.size - 1} more` : ''
-    return `the messages of ${blueprint}${others} are not served: ${reason}`
+    return `the messages of ${blueprint}${others} wait: ${reason}`.slice(0, PROBLEM_LENGTH_MAX)
   }
 
   /** Takes all that are hindered now. Logs when an outage begins and when it ends. */

@@ -45,7 +45,7 @@ test('writes wait for a busy map, the topics stay open, and the service says so'
   }
   expect(await problemAfter(9_000)).toBeUndefined()
   expect(await problemAfter(60_000)).toBe(
-    'the messages of shop are not served: the map is slow: too many writes',
+    'the messages of shop wait: the map is slow: too many writes',
   )
   world.intercept = pass
   expect(got(await settled(appended))).toBe(0)

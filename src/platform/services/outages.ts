@@ -23,7 +23,9 @@ export function outagesOf(
   reports: readonly NodeReport[],
 ): readonly Outage[] {
   return members.flatMap((member) => {
-    const reason = absenceOf(member) ?? troubleOf(processesOf(service, member.id, reports))
+    const status = reports.find(({ node }) => node === member.id)?.host.services?.[service]
+    const reason =
+      absenceOf(member) ?? troubleOf(processesOf(service, member.id, reports)) ?? status?.problem
     return reason === undefined ? [] : { node: member.id, reason }
   })
 }

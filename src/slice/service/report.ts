@@ -19,6 +19,7 @@ const Report = z.object({
       settled: z.optional(z.int()),
       reached: Names,
       features: Names,
+      problem: z.optional(Text),
     }),
   ),
   routing: z.optional(

@@ -149,6 +149,20 @@ test.each(['is killed without the service', 'stops as planned'] as const)(
   survive,
 )
 
+test('an owner that cannot reach the map says so in the status, until it serves again', async () => {
+  const owner = await site.owner()
+  const append = () => site.post(owner, '/streams/alone/append', { messages: [{ value: 'a' }] })
+  const status = async () => (await site.run(['cluster', 'status'], { at: owner })).stdout
+  expect((await append()).status).toBe(200)
+  for (const id of NODES.filter((it) => it !== owner)) await site.arena.node(id).kill()
+  const appending = append()
+  await until(async () => (await status()).includes(`on ${owner}: the messages of shop wait: `))
+  await site.restore()
+  await appending
+  await until(async () => (await append()).status === 200)
+  await until(async () => !(await status()).includes('the messages of shop'))
+})
+
 test('a slice answers requests with the variables that the platform sets', async () => {
   const cwd = join(site.directory, 'pricing')
   mkdirSync(join(cwd, 'node_modules'), { recursive: true })

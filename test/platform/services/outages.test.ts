@@ -4,10 +4,11 @@ import { outagesInside, outagesOf } from '../../../src/platform/services/outages
 
 const UP = { id: 'n1', state: 'up', isConnected: true, vitals: { isReady: true } }
 
-function reasonsFor(processes: readonly object[], member: object = UP): string[] {
+function reasonsFor(processes: readonly object[], member: object = UP, host = {}): string[] {
   const own = { blueprint: SERVICE_OWNER, slice: 'caching', restarts: 0 }
   const instances = processes.map((process) => ({ ...own, ...process }))
-  return outagesOf('caching', [member], [{ node: 'n1', instances }]).map(({ reason }) => reason)
+  const reports = [{ node: 'n1', instances, host }]
+  return outagesOf('caching', [member], reports).map(({ reason }) => reason)
 }
 
 test('a service serves where one of its processes is healthy', () => {
@@ -23,6 +24,11 @@ test.each([
   [{ state: 'healthy', blueprint: 'shop' }, 'the node has not reported a process of it'],
 ])('a process %j is an outage: %s', (process, reason) => {
   expect(reasonsFor([process])).toEqual([reason])
+})
+
+test('a healthy process that reports a problem does not serve', () => {
+  const host = { services: { caching: { problem: 'the map is slow' } } }
+  expect(reasonsFor([{ state: 'healthy' }], UP, host)).toEqual(['the map is slow'])
 })
 
 test('the last report of a node that is down or not reached proves nothing', () => {
