@@ -33,14 +33,20 @@ export class MissingBefore {
     const { removed = [], underReplicated = 0 } = this.#first.partitions ?? {}
     // A count that neither explains is of copies on their way, and ends by itself.
     const isLacking = status.members.some(({ vitals }) => (vitals?.missingChunks ?? 0) > 0)
-    const { serviceOutages = [] } = this.#first
+    // A server up to 0.3.0 names no outages, so any may be an old one.
+    const { serviceOutages } = this.#first
     return {
       lackingChunks: isUpgraded || removed.length > 0 || isLacking,
       outage: ({ service, node }) =>
-        serviceOutages.some((before) => before.service === service && before.node === node),
+        serviceOutages?.some((it) => it.service === service && it.node === node) ?? true,
       chunksOf: (member) => isUpgraded || this.#hasCaughtUp(member),
       underReplicated: removed.length > 0 ? underReplicated : 0,
     }
+  }
+
+  /** Whether the first status has told which services served. */
+  get knowsServices(): boolean {
+    return this.#first?.serviceOutages !== undefined
   }
 
   #hasRestarted({ id, vitals }: Member): boolean {

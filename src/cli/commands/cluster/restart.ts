@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterStatus, restartMember } from '../../../api-types/cluster.ts'
 import {
+  describeOutage,
   memberUnreadiness,
   type Tolerance,
   unreadiness,
@@ -143,14 +144,16 @@ export class RollingRestart {
     })
     if (!ready.ok) return err(refused(`the cluster is not at full strength: ${ready.error}`, NEXT))
     this.lastWeakness = weakness(ready.value)
-    if (this.lastWeakness !== undefined) this.#warn(this.lastWeakness)
+    if (this.lastWeakness !== undefined) this.#warn(this.lastWeakness, ready.value)
     return ready
   }
 
-  #warn(reason: string): void {
+  #warn(reason: string, { serviceOutages = [] }: ClusterStatus): void {
     if (this.#warned.has(withoutNumbers(reason))) return
     this.#warned.add(withoutNumbers(reason))
-    this.say(`warning: ${reason}; going on, since that was so before`)
+    const isOutage = serviceOutages.some((outage) => describeOutage(outage) === reason)
+    const was = isOutage && !this.#missingBefore.knowsServices ? 'may have been' : 'was'
+    this.say(`warning: ${reason}; going on, since that ${was} so before`)
   }
 
   #sayWaiting(reason: string): void {

@@ -25,7 +25,7 @@ class Cluster {
   underReplicated = 0
   removed: string[] = []
   lackingChunks = 0
-  serviceOutages: object[] = []
+  serviceOutages: object[] | undefined = []
   readonly asked: string[] = []
   /** Called with each request; true when it has been answered. */
   intercept: (line: string) => number | undefined = () => undefined
@@ -161,6 +161,18 @@ test('a service that does not serve after a restart ends it', async () => {
   const { exitCode, stderr } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([1, 1])
   expect(stderr).toContain('caching does not serve on n1: it keeps failing')
+})
+
+test('an upgrade from a release that names no outages is not ended by one', async () => {
+  const cluster = Object.assign(new Cluster(), { serviceOutages: undefined })
+  const { restart } = cluster
+  cluster.restart = (member) => {
+    restart(member)
+    cluster.serviceOutages = [OUTAGE]
+  }
+  const { exitCode, stdout } = await cluster.run('--timeout', '1')
+  expect([exitCode, cluster.asked.length]).toEqual([0, 3])
+  expect(stdout).toContain('it keeps failing; going on, since that may have been so before')
 })
 
 test('the replicas of a removed member only cause a warning', async () => {
