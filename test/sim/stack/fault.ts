@@ -52,11 +52,10 @@ export const FAULTS = {
     victim.slowness = 1
   },
 
-  async 'hung-disk'({ victim, random }) {
-    const release = victim.hangDisk()
-    await sleep(random.pick([3_000, 12_000, 25_000]))
-    release()
-  },
+  /** About as long as a node waits before it calls its disk stalled. */
+  'halting-disk': ({ victim, random }) => hangDisk(victim, random.int(3_000, 10_000)),
+
+  'hung-disk': ({ victim, random }) => hangDisk(victim, random.int(18_000, 30_000)),
 
   /** The clock jumps by a minute up to ten years, stays wrong for a while, and jumps back. */
   async 'wrong-clock'({ victim, random }) {
@@ -107,6 +106,12 @@ export const FAULTS = {
     clone.kill()
   },
 } satisfies Record<string, (scene: Scene) => Promise<void>>
+
+async function hangDisk(machine: Machine, durationMs: number): Promise<void> {
+  const release = machine.hangDisk()
+  await sleep(durationMs)
+  release()
+}
 
 /** Unless the node has left the cluster meanwhile. */
 function restart(site: Site, machine: Machine): void {

@@ -85,7 +85,7 @@ class Run {
       const own = random.split(kind)
       const victim = victims[place]!
       // Bits flip in copies that are there, so before anything moves.
-      if (!kind.startsWith('flipped')) await sleep(own.int(0, 3_000))
+      if (!kind.startsWith('flipped')) await sleep(own.int(0, FAULT_DELAY_MAX_MS))
       if (!site.machines.includes(victim)) return
       site.world.trace(`${kind} of ${victim.id}`)
       await FAULTS[kind]({ site, inspector, victim, intact, random: own })
@@ -110,6 +110,8 @@ class Run {
   }
 }
 
+/** Longer than the writes, so that some faults hit an idle cluster. */
+const FAULT_DELAY_MAX_MS = 7_000
 const CHANGE_DELAY_MS = 500
 const SETTLE_MS = 3_000
 
