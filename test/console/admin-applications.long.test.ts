@@ -299,3 +299,19 @@ test('the token of a release gets its own application, and cannot delete it', as
     await page.getByRole('navigation', { name: 'Application' }).getByRole('link').allInnerTexts(),
   ).toEqual(['Overview', 'Logs'])
 })
+
+test('a service that crashes is named with its error, also on the page of the cluster', async () => {
+  const main = "throw new Error('<b>no</b> licence')"
+  const files = { 'META-INF/aether/service.toml': 'memory = "128MB"' }
+  await admin.ok(`infra install ${await jarOf('dev.aether.infra:broken:1.0.0', main, files)}`)
+  const blueprint = '[blueprint]\nname = "needy"\nrequires = ["broken"]\n[slices]\n'
+  writeFileSync(join(admin.home, 'needy.toml'), blueprint)
+  await admin.ok('blueprint apply needy.toml --no-wait')
+  const page = await open('/services')
+  await see(page, 'broken does not serve on node-1')
+  await see(page, 'Error: <b>no</b> licence')
+  await checkPage(page, 'service-outage')
+  await follow(page, 'Cluster')
+  await see(page, 'broken does not serve on node-1')
+  await admin.ok('blueprint delete needy')
+})
