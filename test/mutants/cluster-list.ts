@@ -49,8 +49,8 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
   mutant(
     'show what may yet be taken back',
     LOCAL,
-    'entry !== undefined && replica?.isCommitted(entry.version) ? entry : undefined',
-    'entry',
+    'if (entry === undefined || replica?.isCommitted(entry.version)) return entry',
+    'if (replica !== undefined || entry === undefined) return entry',
   ),
 ]
 

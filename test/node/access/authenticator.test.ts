@@ -30,6 +30,19 @@ test('each request of a connection is from whom its own header names', () => {
   expect(headers.map(nameOf)).toEqual(['ci', 'ci', undefined, undefined, undefined, 'ops', 'ci'])
 })
 
+test('without a quorum a known token counts, and an unknown one is not called wrong', async () => {
+  const authenticator = new Authenticator('none')
+  let hasQuorum = false
+  authenticator.use({ tokens: TOKENS })
+  authenticator.doubtWhile(() => !hasQuorum)
+  expect(await authenticator.verify('aether_one')).toMatchObject({
+    value: { principal: { name: 'ci' } },
+  })
+  expect(await authenticator.verify('aether_new')).toMatchObject({ error: { status: 503 } })
+  hasQuorum = true
+  expect(await authenticator.verify('aether_new')).toEqual({ ok: true, value: undefined })
+})
+
 test.each([
   { forwarded: 'for=192.0.2.1' },
   { 'x-forwarded-for': '' },

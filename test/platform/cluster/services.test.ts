@@ -1,4 +1,6 @@
 /** Versions of services on three nodes: taken one node after the other, taken back where they fail, and kept through every end. */
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import type { Service } from '../../../src/node/index.ts'
 import { sendRequest } from '../../fixture/cluster.ts'
@@ -128,6 +130,17 @@ test('a deploy and a rolling restart upgrade all nodes, also after a change that
   await killWhileUpgrading('noted')
   await site.arena.start(['n1'])
   expect(await upgrade('2.0.0')).toContain('→ 2.0.0')
+  expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
+})
+
+test('a node that has served another version without a quorum takes that of the cluster', async () => {
+  await upgrade('2.0.0')
+  for (const id of NODES) await site.arena.node(id).kill()
+  const survivor = site.arena.node('n3')
+  rmSync(join(survivor.data, 'slices/artifact-repo.json'))
+  await survivor.start()
+  await until(() => survivor.logTail().includes('complete releases from its last state'))
+  await site.arena.start()
   expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
 })
 

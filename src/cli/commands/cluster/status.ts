@@ -13,6 +13,7 @@ export function formatStatus(status: ClusterStatus): string {
   const lines = [`cluster ${cluster} as ${self} sees it: epoch ${epoch}, slot ${slot}`]
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
+  lines.push(...members.flatMap(describeSlowDisk))
   lines.push(...describeServices(status), ...describeClocks(status), ...describeMoves(status), '')
   const rows = members.map((member) => [
     member.id,
@@ -55,6 +56,15 @@ function stateOf({ state, vitals, isDraining, isDiskStalled }: Member): string {
   if (isDiskStalled) return 'disk stalled'
   if (state === 'up' && isDraining) return 'draining'
   return state === 'up' && vitals?.isReady === false ? 'not ready' : state
+}
+
+/** A deploy waits for several syncs in a row, and times out after some seconds. */
+const SLOW_SYNC_MS = 1_000
+
+function describeSlowDisk({ id, state, isDiskStalled, vitals }: Member): string[] {
+  const waitMs = vitals?.diskWaitMs ?? 0
+  if (state !== 'up' || isDiskStalled || waitMs < SLOW_SYNC_MS) return []
+  return [`disk: SLOW on ${id}, a sync has taken ${(waitMs / 1_000).toFixed(1)} s`]
 }
 
 function diskOf({ vitals }: Member): string {

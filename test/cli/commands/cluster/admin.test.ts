@@ -110,6 +110,19 @@ test('status says what to do about nodes that wait and voters that are missing',
   expect(stdout).toContain('n4 at 10.0.0.4:8090 waits to be added: aether cluster add n4\n')
 })
 
+test('status names a disk that is slow, one that has stalled, and a clone', async () => {
+  const [n1] = STATUS.members
+  const statusWith = async (more: object) => {
+    const { run } = await answering(200, { ...STATUS, members: [{ ...n1, ...more }] })
+    return (await run(['status'])).stdout
+  }
+  expect(await statusWith({ vitals: vitals({ diskWaitMs: 2_500 }) })).toContain(
+    'disk: SLOW on n1, a sync has taken 2.5 s',
+  )
+  expect(await statusWith({ isDiskStalled: true })).toContain('the disk of n1 has stalled')
+  expect(await statusWith({ duplicateAt: '10.0.0.9' })).toContain('stop the clone at 10.0.0.9')
+})
+
 test('status of a node that does not know the members yet says so', async () => {
   const { run } = await answering(200, { ...STATUS, epoch: 0, members: [], hasQuorum: false })
   expect((await run(['status'])).stdout).toContain('\nn1 does not know the members yet\n')
