@@ -109,6 +109,11 @@ class LocalFile implements DiskFile {
     return filled
   }
 
+  async size(): Promise<number> {
+    // Synchronous: the kernel has this of an open file in memory.
+    return fs.fstatSync(this.#descriptor).size
+  }
+
   async write(bytes: Uint8Array, position: number): Promise<void> {
     const isDirect = this.#direct !== undefined && position % PAGE_BYTES === 0
     let written = isDirect ? await this.#writePages(bytes, position) : 0

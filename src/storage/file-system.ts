@@ -35,6 +35,8 @@ export interface DiskFile {
    * As `read`, but nothing else runs meanwhile: for a few kilobytes that are in memory most likely.
    */
   readNow(into: Uint8Array, position: number): number
+  /** In bytes. */
+  size(): Promise<number>
   /** Writes all of `bytes`, which must not change until it resolves. */
   write(bytes: Uint8Array, position: number): Promise<void>
   /**

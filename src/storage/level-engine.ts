@@ -10,7 +10,8 @@
  * durable with the file's first sync.
  */
 import { assert } from '../base/assert.ts'
-import { compareBytes, concat } from '../base/bytes.ts'
+import { compareBytes } from '../base/bytes.ts'
+import type { MonotonicClock, Timer } from '../base/clock.ts'
 import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
@@ -21,6 +22,7 @@ import { type Disk, isNoSpace } from './file-system.ts'
 import type { SpaceGuard } from './free-space.ts'
 import type { LevelStore } from './level-store.ts'
 import { openSealed, sealValue, type ValuePointer } from './sealed-value.ts'
+import { IDLE_CHECK_MS, type Move, ValueCollector } from './value-collector.ts'
 import { openValueFiles, type ValueFiles } from './value-files.ts'
 
 /**
@@ -36,19 +38,12 @@ export type LevelEngineOptions = {
   readonly space: SpaceGuard
   readonly failStop: FailStop
   readonly openStore: (directory: string) => Promise<LevelStore>
+  /** Without it the space of deleted values comes back only while others are written. */
+  readonly clock?: Pick<MonotonicClock, 'every'> | undefined
 }
 
 /** Values of this size and more are kept outside LevelDB: well above a record, below most POMs. */
 const LARGE_VALUE_BYTES = 1_024
-
-/** Entries read at a time in search of garbage: a few milliseconds. */
-const COLLECT_STEP = 500
-
-/**
- * A move needs this many times its size as free space: others write meanwhile, and a move must not
- * stop half-way.
- */
-const MOVE_ROOM = 1.5
 
 /** What LevelDB writes in a compaction before it frees anything, at most: 25 of its files. */
 const COMPACTION_BYTES = 50 * 1_024 * 1_024
@@ -57,9 +52,6 @@ const NO_SPACE = err({ kind: 'no-space' } as const)
 
 /** The value of a scan for keys alone. */
 const NOTHING = new Uint8Array()
-
-/** Above every key: none begins with this many bytes of 0xff. */
-const ABOVE_ALL = new Uint8Array(8).fill(0xff)
 
 export async function openLevelEngine(options: LevelEngineOptions): Promise<Engine> {
   const { disk, directory, valueDirectory, valueFileBytes } = options
@@ -94,26 +86,27 @@ class LevelEngine implements Engine {
   readonly #scans = new Set<Promise<unknown>>()
   /** States of the store that `snapshot` has handed out, and how often. */
   readonly #pinned = new Map<unknown, number>()
-  #collecting: Promise<void> | undefined
-  /**
-   * Steps that collections have read, minus the groups written since. The next collection waits
-   * until this is 0.
-   */
-  #readsOwed = 0
+  readonly #collector: ValueCollector
+  readonly #idleTimer: Timer | undefined
   #isClosed = false
 
-  constructor(store: LevelStore, values: ValueFiles, { space, failStop }: LevelEngineOptions) {
+  constructor(store: LevelStore, values: ValueFiles, options: LevelEngineOptions) {
+    const { space, failStop, clock } = options
     this.#store = store
     this.#values = values
     this.#space = space
     this.#failStop = failStop
     this.#visible = store.snapshot()
-    space.whenRefused(() => {
-      // No groups are written to a full disk, so each refusal counts as one; otherwise no
-      // collection would ever be due again.
-      if (this.#readsOwed > 0) this.#readsOwed--
-      this.#collectWhenDue({ isFull: true })
+    this.#collector = new ValueCollector({
+      values,
+      space,
+      failStop,
+      scan: (range) => store.scan(range, this.#visible),
+      move: (moves) => this.#queue.commit(moves),
+      scansEnded: () => Promise.allSettled(this.#scans),
     })
+    space.whenRefused(() => this.#collector.refused())
+    this.#idleTimer = clock?.every(IDLE_CHECK_MS, () => this.#collector.collectIfIdle())
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -169,7 +162,8 @@ class LevelEngine implements Engine {
   async close(): Promise<void> {
     this.#assertOpen()
     this.#isClosed = true
-    await this.#collecting
+    this.#idleTimer?.cancel()
+    await this.#collector.close()
     await this.#queue.drained()
     await Promise.allSettled(this.#scans)
     await this.#values.close()
@@ -215,7 +209,7 @@ class LevelEngine implements Engine {
       const isAdmitted = await this.#space.admit(sizeBytes, kindOf(operations))
       const sealed = isAdmitted ? await this.#seal(this.#withMoves(operations)) : NO_SPACE
       if (!sealed.ok) {
-        this.#collectWhenDue({ isFull: true })
+        this.#collector.collectWhenDue({ isFull: true })
         return sealed
       }
       await this.#store.write(sealed.value, { sync: true })
@@ -225,8 +219,7 @@ class LevelEngine implements Engine {
     const previous = this.#visible
     this.#visible = this.#store.snapshot()
     if (!this.#pinned.has(previous)) this.#store.release(previous)
-    if (this.#readsOwed > 0) this.#readsOwed--
-    this.#collectWhenDue({ isFull: false })
+    this.#collector.written()
     return ok(undefined)
   }
 
@@ -268,151 +261,12 @@ class LevelEngine implements Engine {
     return current !== undefined && compareBytes(current, sealed) === 0
   }
 
-  /**
-   * Frees the space of replaced and deleted values, when there may be enough of them or the disk is
-   * full. Since this reads every key, it waits until as many groups were written as the last
-   * collection took reads.
-   */
-  #collectWhenDue({ isFull }: { readonly isFull: boolean }): void {
-    const isDue = this.#readsOwed <= 0 && (isFull || this.#values.needsCollection)
-    if (isDue && !this.#isClosed) this.#collecting ??= this.#collect()
-  }
-
-  async #collect(): Promise<void> {
-    try {
-      if (await this.#removeGarbage()) this.#values.collected()
-    } catch (error) {
-      // Damage is reported to the reader of the value.
-      if (isDamage(error)) this.#values.collected()
-      else this.#failStop.fail(error)
-    } finally {
-      this.#collecting = undefined
-    }
-  }
-
-  /**
-   * Removes files without live values, then moves live values out of files that are mostly garbage.
-   * False when it ended early: there was no room, or the engine closes.
-   */
-  async #removeGarbage(): Promise<boolean> {
-    const { newest } = this.#values
-    const liveBytes = new Map<number, number>()
-    for await (const { pointer } of this.#pointers()) {
-      liveBytes.set(pointer.file, (liveBytes.get(pointer.file) ?? 0) + pointer.sizeBytes)
-    }
-    if (this.#isClosed) return false
-    const sparse = this.#values.sparseBelow(newest, liveBytes)
-    const dead = sparse.filter((file) => !liveBytes.has(file))
-    await this.#remove(dead)
-    for (let rest = sparse.slice(dead.length); rest.length > 0; ) {
-      const files = await this.#fitting(rest, liveBytes)
-      if (files.length === 0 || !(await this.#empty(files, liveBytes))) return false
-      rest = rest.slice(files.length)
-    }
-    return true
-  }
-
-  /**
-   * The first of the files, as many as have room for their live values elsewhere: their own space
-   * is freed only afterwards.
-   */
-  async #fitting(
-    files: readonly number[],
-    liveBytes: ReadonlyMap<number, number>,
-  ): Promise<readonly number[]> {
-    const sizeBytes = files.reduce((sum, file) => sum + (liveBytes.get(file) ?? 0), 0)
-    const neededBytes = MOVE_ROOM * sizeBytes
-    if (files.length === 0 || (await this.#space.admit(neededBytes, 'moves'))) return files
-    return this.#fitting(files.slice(0, files.length >> 1), liveBytes)
-  }
-
-  /**
-   * Moves the live values of the files and removes each file as soon as it is empty. False when it
-   * ended early.
-   */
-  async #empty(files: readonly number[], liveBytes: ReadonlyMap<number, number>): Promise<boolean> {
-    const left = new Map(files.map((file) => [file, liveBytes.get(file) ?? 0]))
-    for await (const { key, sealed, pointer } of this.#pointers()) {
-      const { file, sizeBytes } = pointer
-      const before = left.get(file)
-      if (before === undefined) continue
-      if (this.#isClosed) return false
-      const value = await this.#loadedForMove(pointer)
-      if (value === undefined) {
-        left.delete(file)
-        continue
-      }
-      const moved = await this.#queue.commit([{ kind: 'move', key, sealed, value }])
-      if (!moved.ok) return false
-      left.set(file, before - sizeBytes)
-      if (before > sizeBytes) continue
-      left.delete(file)
-      await this.#remove([file])
-    }
-    if (this.#isClosed) return false
-    // The files' other values were replaced or deleted meanwhile.
-    await this.#remove([...left.keys()])
-    return true
-  }
-
-  /** Undefined when it is damaged: its file has to stay, and readers of the value get the error. */
-  async #loadedForMove(pointer: ValuePointer): Promise<Uint8Array | undefined> {
-    try {
-      return await this.#values.load(pointer)
-    } catch (error) {
-      if (isDamage(error)) return undefined
-      throw error
-    }
-  }
-
-  /** Nothing durable points to these files any more; scans that began before may. */
-  async #remove(files: readonly number[]): Promise<void> {
-    if (files.length === 0) return
-    await Promise.allSettled(this.#scans)
-    await this.#values.remove(files)
-  }
-
-  /**
-   * Every key whose value is in a file, as the store has it at some moment during the iteration.
-   * Ends at `close`.
-   */
-  async *#pointers(): AsyncGenerator<Pointed> {
-    let gte: Uint8Array = new Uint8Array()
-    while (!this.#isClosed) {
-      const range = { gte, lt: ABOVE_ALL, limit: COLLECT_STEP }
-      const entries = await this.#store.scan(range, this.#visible)
-      this.#readsOwed++
-      for (const { key, value: sealed } of entries) {
-        const value = openSealed(key, sealed)
-        if (!(value instanceof Uint8Array)) yield { key, sealed, pointer: value }
-      }
-      const last = entries.at(-1)
-      if (last === undefined || entries.length < COLLECT_STEP) return
-      gte = concat([last.key, Uint8Array.of(0)])
-    }
-  }
-
   #assertOpen(): void {
     assert(!this.#isClosed, 'the engine is closed')
   }
 }
 
-/** Stores the value of a key elsewhere, unless the key has another value by now. */
-type Move = {
-  readonly kind: 'move'
-  readonly key: Uint8Array
-  /** What the store has under the key. */
-  readonly sealed: Uint8Array
-  readonly value: Uint8Array
-}
-
 type WriteOperation = EngineOperation | Move
-
-type Pointed = {
-  readonly key: Uint8Array
-  readonly sealed: Uint8Array
-  readonly pointer: ValuePointer
-}
 
 function ignore(): void {}
 

@@ -1,3 +1,4 @@
+import type { MonotonicClock } from '../base/clock.ts'
 import { closeInOrder } from '../base/closing.ts'
 import { AetherError } from '../base/fault.ts'
 import { openChunkFiles } from './chunk-files.disk.ts'
@@ -37,6 +38,8 @@ export type StorageOptions = {
   readonly disk: Disk
   readonly directory: string
   readonly openStore: (directory: string) => Promise<LevelStore>
+  /** With it an idle engine gives the space of deleted values back. */
+  readonly clock?: MonotonicClock
 }
 
 /**
@@ -58,6 +61,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     space,
     failStop,
     openStore,
+    clock: options.clock,
   })
   try {
     const highWater = await openHighWater({ disk, path: `${directory}/high-water`, failStop })

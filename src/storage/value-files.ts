@@ -63,6 +63,8 @@ export class ValueFiles {
   #keptCount: number
   /** The file being written; undefined when the next value begins another. */
   #current: Current | undefined
+  /** Files up to this number take no more values. */
+  #endedNumber = 0
   /** Used again, since making a buffer costs as much as filling it. */
   #buffer = new Uint8Array(64 * 1_024)
 
@@ -82,7 +84,8 @@ export class ValueFiles {
 
   /** Resolves when the values are durable. When it rejects, none of them counts. */
   async append(values: readonly Uint8Array[]): Promise<ValuePointer[]> {
-    const current = this.#current ?? (await this.#begin())
+    const isOpen = this.#current !== undefined && this.#current.number > this.#endedNumber
+    const current = (isOpen ? this.#current : undefined) ?? (await this.#begin())
     this.#current = current
     let end = current.end
     const pointers = values.map((value) => {
@@ -129,6 +132,18 @@ export class ValueFiles {
   /** The number of the newest file. Those with lower numbers are not written any more. */
   get newest(): number {
     return this.#number
+  }
+
+  /** Appends that begin from now on go to a new file. */
+  endFile(): void {
+    this.#endedNumber = this.#number
+  }
+
+  /** The bytes of each file that exists at the call. None may be removed meanwhile. */
+  async sizes(): Promise<ReadonlyMap<number, number>> {
+    const sizes = new Map<number, number>()
+    for (const [number, { file }] of [...this.#files]) sizes.set(number, await file.size())
+    return sizes
   }
 
   /**

@@ -246,6 +246,11 @@ export class TwinFile implements DiskFile {
     return this.#disk.read(this.#file, into, position)
   }
 
+  async size(): Promise<number> {
+    this.#assertOpen()
+    return this.#file.sizeBytes
+  }
+
   readNow(into: Uint8Array, position: number): number {
     this.#assertOpen()
     return this.#file.read(into, position)

@@ -11,7 +11,7 @@ import { openLevelTwin } from './level.ts'
  */
 export async function openEngineTwin(
   disk = new DiskTwin(),
-  options: { readonly valueFileBytes?: number } = {},
+  options: { readonly valueFileBytes?: number; readonly clock?: object } = {},
 ): Promise<EngineTwin> {
   const failStop = new FailStop()
   await disk.makeDirectory('/engine')

@@ -1,0 +1,77 @@
+import { expect, test } from 'vitest'
+import { utf8 } from '../../src/base/bytes.ts'
+import { IDLE_CHECK_MS } from '../../src/storage/value-collector.ts'
+import { VirtualClock } from '../twin/clock.ts'
+import { DiskTwin } from '../twin/disk.ts'
+import { openEngineTwin } from '../twin/engine.ts'
+
+const VALUE_BYTES = 20_000
+const keyOf = (number: number) => utf8(`key ${number}`)
+const bytesOf = (number: number) => new Uint8Array(VALUE_BYTES).fill(number)
+const put = (number: number) => ({ kind: 'put', key: keyOf(number), value: bytesOf(number) })
+const remove = (number: number) => ({ kind: 'delete', key: keyOf(number) })
+const upTo = (count: number) => Array.from({ length: count }, (_, number) => number)
+
+/** An engine with 40 values in one file. */
+async function open() {
+  const clock = new VirtualClock()
+  const { engine, disk } = await openEngineTwin(new DiskTwin(), { clock })
+  await engine.commit(upTo(40).map(put))
+  return { engine, disk, clock }
+}
+
+async function valuesOnDisk(disk: DiskTwin): Promise<number> {
+  let sizeBytes = 0
+  for (const name of await disk.list('/values')) {
+    const file = await disk.open(`/values/${name}`, 'read')
+    sizeBytes += await file.size()
+    await file.close()
+  }
+  return sizeBytes / VALUE_BYTES
+}
+
+test.each([40, 15])('an idle engine gives back the space of %i deleted values', async (count) => {
+  const { engine, disk, clock } = await open()
+  await engine.commit(upTo(count).map(remove))
+  await clock.advance(IDLE_CHECK_MS)
+  await expect.poll(() => valuesOnDisk(disk)).toBe(40 - count)
+  const { engine: again } = await openEngineTwin(disk.crash())
+  for (const number of upTo(40).slice(count))
+    expect(again.get(keyOf(number))).toEqual(bytesOf(number))
+})
+
+test('it does so after a restart too', async () => {
+  const { engine, disk } = await open()
+  await engine.commit(upTo(40).map(remove))
+  await engine.close()
+  const clock = new VirtualClock()
+  await openEngineTwin(disk, { clock })
+  await clock.advance(IDLE_CHECK_MS)
+  await expect.poll(() => valuesOnDisk(disk)).toBe(0)
+})
+
+test('a busy engine waits, and a little garbage is not worth rewriting a file', async () => {
+  const { engine, disk, clock } = await open()
+  await engine.commit(upTo(2).map(remove))
+  await clock.advance(3 * IDLE_CHECK_MS)
+  for (let round = 0; round < 60; round++) await engine.commit([remove(round % 30)])
+  await clock.advance(IDLE_CHECK_MS)
+  expect(await disk.list('/values')).toEqual(['1-0'])
+  await clock.advance(IDLE_CHECK_MS)
+  await expect.poll(() => valuesOnDisk(disk)).toBe(10)
+})
+
+test('values that are written while the newest file is freed stay', async () => {
+  const { engine, disk, clock } = await open()
+  await engine.commit(upTo(40).map(remove))
+  const later = upTo(20).map((number) => 100 + number)
+  const writing = Promise.withResolvers()
+  clock.after(IDLE_CHECK_MS, async () => {
+    for (const number of later) await engine.commit([put(number)])
+    writing.resolve()
+  })
+  await clock.advance(IDLE_CHECK_MS)
+  await writing.promise
+  await expect.poll(() => disk.list('/values')).not.toContain('1-0')
+  for (const number of later) expect(engine.get(keyOf(number))).toEqual(bytesOf(number))
+})
