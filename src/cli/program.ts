@@ -18,6 +18,7 @@ import { defineMessaging } from './commands/messaging/messaging.ts'
 import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
+import { defineSalvage } from './commands/salvage/command.ts'
 import { defineSearch } from './commands/search/command.ts'
 import { defineSliceCommands } from './commands/slice/command.ts'
 import { defineStorage } from './commands/storage/command.ts'
@@ -98,6 +99,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
   })
   defineBackup(program, run)
   defineVerify(program, run)
+  defineSalvage(program, run)
   defineStorage(program, run)
   defineLogin(program, run)
   defineAccess(program, run)

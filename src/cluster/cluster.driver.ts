@@ -4,6 +4,7 @@ import type { DeletionClock } from '../base/deletion-clock.ts'
 import { AetherError } from '../base/fault.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
 import type { ObjectStore } from '../object-store/index.ts'
 import { ChunkCache } from '../storage/chunk-cache.disk.ts'
 import { localDisk } from '../storage/disk.ts'
@@ -173,7 +174,7 @@ export async function openCluster(
     report: options.report,
   })
   const { disk, openStore } = devicesOf(watch.time)
-  const storage = await openStorage({ disk, directory, openStore })
+  const storage = await openStorage({ disk, directory, openStore, clock: systemClock })
   try {
     return await openOn(storage, disk, watch, { ...options, directory })
   } catch (cause) {
@@ -190,7 +191,7 @@ async function openOn(
 ): Promise<Cluster> {
   const { chunks } = storage
   const { directory, peering, report } = options
-  const self = peering?.id ?? ALONE
+  const { self } = namesOf(peering)
   const outside = await openOutside(storage, options)
   const member = await openMember(storage, disk, self, options)
   try {
@@ -302,7 +303,7 @@ function openMember(
     disk,
     directory,
     storage,
-    cluster: peering?.name ?? DEFAULT_NAME,
+    cluster: namesOf(peering).cluster,
     self,
     founding: foundingOf(peering),
     address: peering?.address ?? '',
@@ -359,6 +360,11 @@ function openMap(
     repaired,
     ...(isAlone ? {} : { cluster }),
   })
+}
+
+/** The names of the cluster and of the node with these settings. */
+export function namesOf(peering: Peering | undefined): { cluster: string; self: NodeId } {
+  return { cluster: peering?.name ?? DEFAULT_NAME, self: peering?.id ?? ALONE }
 }
 
 /** How a data directory with these settings begins. */

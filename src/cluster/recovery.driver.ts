@@ -45,7 +45,8 @@ export type RecoveryOptions = {
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean>
 }
 
-const NO_METER = { applied: () => {}, synced: () => {}, saved: () => {} }
+/** For a log that is opened outside a node. */
+export const NO_METER = { applied: () => {}, synced: () => {}, saved: () => {} }
 
 /**
  * Resolves with whether the node was recovered. Finishes an interrupted recovery without asking

@@ -30,3 +30,4 @@ export { escapeXml, POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from
 export { baseVersionOf, isSnapshot, sortVersions } from './model/version.ts'
 export { parseVersionRange, type VersionRange } from './model/version-range.ts'
 export { childrenOf, decodeXml, parseXml, textOf, textsOf, type XmlElement } from './model/xml.ts'
+export { type CheckedFiles, checkSalvagedFiles, fileOfEntry } from './store/salvage.ts'

@@ -8,8 +8,9 @@ import {
   releaseCgroup,
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
-import { readConfig } from './config/config.ts'
+import { type Config, readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
+import { withDamageAdvice } from './damage-advice.ts'
 import { type NodeLog, openLog } from './log.ts'
 import { type AetherNode, openNode } from './node.ts'
 import { welcome } from './ui/welcome.ts'
@@ -39,6 +40,7 @@ type Running = {
   readonly node: AetherNode
   readonly log: NodeLog
   readonly data: string
+  readonly config: Config
   readonly stop: Promise<StopCause>
 }
 
@@ -84,12 +86,12 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
       ...(slices === undefined ? {} : { slices }),
     })
     const stop = Promise.race([stopSignal(), request.promise])
-    const running = { node, log, stop, data: config.value.data }
+    const running = { node, log, stop, data: config.value.data, config: config.value }
     void notePid(running)
     return { stopped: run(running, options).finally(() => log.close()) }
   } catch (cause) {
     await log.close()
-    options.stderr.write(`aether: ${explain(cause)}\n`)
+    options.stderr.write(`aether: ${explain(withDamageAdvice(cause, config.value))}\n`)
     const isUsage = cause instanceof AetherError && cause.code === 'settings-refused'
     return { stopped: Promise.resolve(isUsage ? EXIT_BAD_USAGE : EXIT_FAILED) }
   }
@@ -198,7 +200,8 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   else if (isUp) logger.fatal({ reason: end.cause.message }, 'the node has to stop')
   await log.close()
   setTimeout(() => process.exit(EXIT_FAILED), CLOSE_GRACE_MS)
-  options.stderr.write(`aether: ${explain(end.cause)}\n`, () => process.exit(EXIT_FAILED))
+  const fault = withDamageAdvice(end.cause, running.config)
+  options.stderr.write(`aether: ${explain(fault)}\n`, () => process.exit(EXIT_FAILED))
   return new Promise(() => {})
 }
 

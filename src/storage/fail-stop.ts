@@ -1,4 +1,4 @@
-import { AetherError } from '../base/fault.ts'
+import { AetherError, isDamage } from '../base/fault.ts'
 
 /**
  * Knows whether the data directory can still be trusted. After a failed write or sync nobody knows
@@ -24,6 +24,8 @@ export class FailStop {
    * Records a disk failure and returns the error to reject with, always that of the first failure.
    */
   fail(cause: unknown): AetherError {
+    // Starting again does not help against damage.
+    if (isDamage(cause)) this.#error ??= cause
     this.#error ??= new AetherError(
       'disk-failed',
       `a write to the data directory failed: ${cause instanceof Error ? cause.message : String(cause)}`,

@@ -18,7 +18,7 @@ export async function openHighWater(options: {
 }): Promise<HighWater> {
   const { disk, path, failStop } = options
   await removeTemporary(disk, path)
-  return new HighWaterFile(disk, path, failStop, await load(disk, path))
+  return new HighWaterFile(disk, path, failStop, await readMarks(disk, path))
 }
 
 class HighWaterFile implements HighWater {
@@ -51,7 +51,8 @@ class HighWaterFile implements HighWater {
   }
 }
 
-async function load(disk: Disk, path: string): Promise<Marks> {
+/** Only reads. Rejects with `data-damaged`. */
+export async function readMarks(disk: Disk, path: string): Promise<Marks> {
   if (!(await disk.exists(path))) return new Map()
   const file = await disk.open(path, 'read')
   try {

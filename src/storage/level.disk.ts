@@ -106,12 +106,17 @@ class ClassicLevelStore implements LevelStore<Snapshot> {
     }
   }
 
-  write(
+  async write(
     operations: readonly EngineOperation[],
     { sync }: { readonly sync: boolean },
   ): Promise<void> {
-    const writing = this.#database.batch(operations.map(batchOperation), { sync })
-    return sync ? this.#time(writing) : writing
+    try {
+      const writing = this.#database.batch(operations.map(batchOperation), { sync })
+      await (sync ? this.#time(writing) : writing)
+    } catch (error) {
+      // After a compaction has met a damaged table, LevelDB refuses every write.
+      throw errorCode(error) === 'LEVEL_CORRUPTION' ? readFault(error) : error
+    }
   }
 
   async compact(start: Uint8Array, end: Uint8Array): Promise<void> {

@@ -191,7 +191,7 @@ export class LogScan {
       : [this.#sequence, this.#hash]
     if (header.sequence !== sequence || compareBytes(header.previous, previous) !== 0) {
       const at = this.#damage ?? { segment: header.segment, offset: header.offset }
-      throw damaged(`segment ${at.segment} is damaged at byte ${at.offset}`)
+      throw damaged(`segment ${at.segment} is damaged at byte ${at.offset}`, at)
     }
   }
 
@@ -254,15 +254,28 @@ const SCAN_BYTES = 256 * 1_024
 
 const EMPTY = new Uint8Array()
 
-function inTheMiddle({ segment, offset }: Damage): AetherError {
-  return damaged(`segment ${segment} is damaged at byte ${offset}, before intact frames`)
+/** The `cause` of a `data-damaged` that is at one place of the log. */
+export class DamagedPlace {
+  readonly segment: number
+  readonly offset: number
+
+  constructor({ segment, offset }: Damage) {
+    this.segment = segment
+    this.offset = offset
+  }
 }
 
-function damaged(what: string): AetherError {
+function inTheMiddle(at: Damage): AetherError {
+  const { segment, offset } = at
+  return damaged(`segment ${segment} is damaged at byte ${offset}, before intact frames`, at)
+}
+
+function damaged(what: string, at?: Damage): AetherError {
   return new AetherError(
     'data-damaged',
     `consensus log: ${what}`,
     'This node must not vote again: remove it from the cluster, empty its data directory and add it as a new member. ' +
       'The log is kept as it is; nothing else has to be done while the other members are a majority.',
+    at && new DamagedPlace(at),
   )
 }

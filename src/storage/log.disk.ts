@@ -52,7 +52,7 @@ export class ConsensusLog {
     options: ConsensusLogOptions,
     onEntry: (entry: LogEntry) => void,
   ): Promise<ConsensusLog> {
-    const tail = await scan(disk, options.directory, onEntry)
+    const tail = await scanLog(disk, options.directory, onEntry)
     const log = new ConsensusLog(disk, options, tail)
     log.#step({ kind: 'open' })
     await log.#running
@@ -213,7 +213,8 @@ type Waiting = {
   readonly reject: (fault: unknown) => void
 }
 
-async function scan(
+/** Only reads. Rejects as `ConsensusLog.open` does. */
+export async function scanLog(
   disk: Disk,
   directory: string,
   onEntry: (entry: LogEntry) => void,
@@ -241,7 +242,7 @@ async function scan(
   }
 }
 
-function segmentName(segment: number): string {
+export function segmentName(segment: number): string {
   return `${String(segment).padStart(10, '0')}.segment`
 }
 

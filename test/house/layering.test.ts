@@ -105,7 +105,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   '#route-registry': { in: ['launch'], doesIo: true },
   '@aws-sdk/client-s3': { in: ['object-store'], doesIo: true },
   '@hono/node-server': { in: ['node', 'launch'], doesIo: true },
-  '@platformatic/wasm-utils': { in: ['messaging'] },
+  '@platformatic/wasm-utils': { in: ['messaging', 'storage'] },
   // The package's own export for authors of slices.
   aether: {
     in: [

@@ -5,6 +5,7 @@ export {
   decodeReferences,
   isGenerationKey,
   MANIFEST_SPACE,
+  pageKey,
   piecesOf,
   REFERENCES_KEY,
   referencedChunks,

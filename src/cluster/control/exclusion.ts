@@ -37,7 +37,7 @@ export function removed(self: NodeId, cluster: string): AetherError {
 }
 
 /** The commands for a member whose disk can no longer be used. */
-function replacement(self: NodeId): string {
+export function replacement(self: NodeId): string {
   return `On another node run \`aether cluster remove ${self}\`.\n${readdition(self)}`
 }
 

@@ -1,4 +1,10 @@
 export type { ExportPage, ExportQuery, MapEntry } from './export-call.ts'
+export { tryParseEntryKey } from './key.ts'
 export { PARTITIONS_MAX, partitionOf } from './partitioning.ts'
-export { inspectReplica, salvageOperations } from './replica/index.ts'
-export { entriesIn, type StoredEntry } from './stored-values.ts'
+export {
+  inspectReplica,
+  repairHistory,
+  salvageOperations,
+  upgradeRecords,
+} from './replica/index.ts'
+export { entriesIn, entryKeyOf, type StoredEntry, storedValue } from './stored-values.ts'

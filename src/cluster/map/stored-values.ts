@@ -1,8 +1,8 @@
 import type { PartitionId } from '../../base/ids.ts'
 import type { Engine } from '../../storage/index.ts'
 import { decodeEntry } from './entry.ts'
-import { keyAfter, parseEntryKey, prefixEnd, spacePrefix } from './key.ts'
-import { PARTITIONS_MAX } from './partitioning.ts'
+import { entryKey, entryPrefix, keyAfter, parseEntryKey, prefixEnd, spacePrefix } from './key.ts'
+import { PARTITIONS_MAX, partitionOf } from './partitioning.ts'
 
 /** Values held in memory at a time; of the largest ones that is 16 MiB. */
 const VALUES_STEP = 64
@@ -14,13 +14,30 @@ export type StoredEntry = {
   readonly value: Uint8Array
 }
 
-/** The entries of a space in one partition of the engine, by key. Not one state under writes. */
+/** The engine key of an entry of a strong space. */
+export function entryKeyOf(name: ReturnType<typeof parseEntryKey>): Uint8Array {
+  const { space, partitionKey, sortKey } = name
+  return entryKey(entryPrefix(partitionOf(space, partitionKey), space, partitionKey), sortKey)
+}
+
+/** The value of a live entry in the engine. */
+export function storedValue(engine: Engine, key: Uint8Array): Uint8Array | undefined {
+  const bytes = engine.get(key)
+  return bytes && decodeEntry(bytes).value
+}
+
+/**
+ * The entries of a space in one partition of the engine, or of one partition key, by key. Not one
+ * state under writes.
+ */
 export async function* entriesIn(
   engine: Engine,
   partition: PartitionId,
   space: string,
+  onlyOf?: string,
 ): AsyncGenerator<StoredEntry> {
-  const prefix = spacePrefix(partition, space)
+  const prefix =
+    onlyOf === undefined ? spacePrefix(partition, space) : entryPrefix(partition, space, onlyOf)
   const lt = prefixEnd(prefix)
   for (let gte = prefix; ; ) {
     const found = await engine.scan({ gte, lt, limit: VALUES_STEP })

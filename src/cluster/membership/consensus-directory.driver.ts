@@ -239,7 +239,7 @@ function partMissing(part: string): AetherError {
 
 function recoveryUnfinished(): AetherError {
   return new AetherError(
-    'data-damaged',
+    'data-directory-foreign',
     'the recovery of this node was interrupted',
     'Run aether cluster recover again, with the same settings.',
   )

@@ -1,5 +1,6 @@
 /** What a stopped node has of a partition, for the recovery of its cluster. */
 import type { PartitionId } from '../../../base/ids.ts'
+import type { Version } from '../../../base/port.ts'
 import { VERSION_NONE } from '../../../base/write-version.ts'
 import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { recordKey } from '../key.ts'
@@ -43,11 +44,16 @@ export function salvageOperations(
   partition: PartitionId,
   { epoch }: StoredReplica,
 ): EngineOperation[] {
-  const records = Array.from({ length: RECORDS_RETAINED }, (_, index): EngineOperation => {
-    const version = { epoch: epoch + 1, seq: RECORDS_RETAINED + 1 + index }
+  const records = emptyHistory(partition, { epoch: epoch + 1, seq: RECORDS_RETAINED })
+  return [...records, incompleteOperation(partition, undefined)]
+}
+
+/** Replaces all records by writes of nothing, which follow the version. */
+export function emptyHistory(partition: PartitionId, { epoch, seq }: Version): EngineOperation[] {
+  return Array.from({ length: RECORDS_RETAINED }, (_, index): EngineOperation => {
+    const version = { epoch, seq: seq + 1 + index }
     const record = { version, requestId: NO_REQUEST, space: '', partitionKey: '', sortKeys: [] }
     const key = recordKey(partition, version.seq, RECORDS_RETAINED)
     return { kind: 'put', key, value: encodeRecord(record) }
   })
-  return [...records, incompleteOperation(partition, undefined)]
 }

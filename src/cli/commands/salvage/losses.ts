@@ -1,0 +1,83 @@
+import { showBytes } from '../../../base/quantity.ts'
+import { type CheckedFiles, fileOfEntry } from '../../../maven/index.ts'
+import type { EntryName, Salvage } from '../../../node/index.ts'
+import { plain } from '../../output/plain.ts'
+import { counted } from '../lifecycle/format.ts'
+
+/** What a salvage has found, by the names that users know. */
+export type Losses = {
+  readonly intactFiles: number
+  readonly newestFileMs: number
+  readonly control: Salvage['control']
+  /** `<repository>/<path>` */
+  readonly lostFiles: readonly string[]
+  readonly lostOthers: readonly string[]
+  readonly outdated: readonly string[]
+  readonly lostWrites: number
+  readonly unreadable: readonly string[]
+}
+
+export function lossesOf(salvage: Salvage, files: CheckedFiles): Losses {
+  const lost = [...files.lost, ...salvage.lostEntries]
+  const others = lost.filter((entry) => fileOfEntry(entry) === undefined).map(nameOf)
+  return {
+    intactFiles: files.intact,
+    newestFileMs: files.newestMs,
+    control: salvage.control,
+    lostFiles: sorted(lost.flatMap((entry) => fileOfEntry(entry) ?? [])),
+    lostOthers: sorted([...others, ...salvage.brokenBlobs.map((digest) => `blob ${digest}`)]),
+    outdated: sorted(salvage.outdatedEntries.map(nameOf)),
+    lostWrites: salvage.lostWrites,
+    unreadable: [...salvage.gaps.map(describeGap), ...salvage.damagedFiles],
+  }
+}
+
+/** Each list is cut after `linesMax`. */
+export function describeLosses(losses: Losses, linesMax: number): string {
+  const { intactFiles, newestFileMs, lostWrites } = losses
+  const list = (heading: string, lines: readonly string[]) => {
+    if (lines.length === 0) return []
+    const more = lines.length > linesMax ? [`and ${lines.length - linesMax} more`] : []
+    const shown = [...lines.slice(0, linesMax), ...more].map((line) => `  ${plain(line)}`)
+    return [[heading, ...shown].join('\n')]
+  }
+  const writes = `LOST: the last ${counted(lostWrites, 'write')}, of which not even the names are left. Repeat the latest deploys and deletes.`
+  const findings = [
+    ...list('LOST files; deploy them again:', losses.lostFiles),
+    ...list('LOST other data, such as of the trash, the search or services:', losses.lostOthers),
+    ...list('In an earlier state:', losses.outdated),
+    ...(lostWrites > 0 ? [writes] : []),
+    ...CONTROL[losses.control],
+    ...list(UNREADABLE, losses.unreadable),
+  ]
+  const newest = intactFiles > 0 ? `, the newest from ${new Date(newestFileMs).toISOString()}` : ''
+  const copied = `Copied ${counted(intactFiles, 'intact file')}${newest}.`
+  return [copied, ...(findings.length > 0 ? findings : ['No damage was found.'])].join('\n\n')
+}
+
+const UNREADABLE =
+  'Unreadable parts, in which more may be lost than is named here. What they deleted or revoked may be back:'
+
+const CONTROL: Readonly<Record<Salvage['control'], readonly string[]>> = {
+  intact: [],
+  earlier: [
+    'LOST: the later changes of tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If yours is missing, start with --new-admin-token.',
+  ],
+  lost: [
+    'LOST: all tokens, grants, blueprints, secrets and the settings of repositories that are not in aether.toml. The first start prints a new token; add the repositories again to reach their files.',
+  ],
+}
+
+function describeGap({ file, sizeBytes, neighbours }: Salvage['gaps'][number]): string {
+  if (sizeBytes === undefined) return `engine/${file} is missing`
+  const near = neighbours.length > 0 ? `, next to ${neighbours.map(nameOf).join(' and ')}` : ''
+  return `${showBytes(sizeBytes)} of engine/${file}${near}`
+}
+
+function nameOf(entry: EntryName): string {
+  return fileOfEntry(entry) ?? `record ${entry.space} ${entry.partitionKey} ${entry.sortKey}`
+}
+
+function sorted(names: readonly string[]): string[] {
+  return [...new Set(names)].sort()
+}

@@ -1,0 +1,91 @@
+/** The control state in the salvage of a single node. */
+import { randomUUID } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import { AetherError, isDamage } from '../base/fault.ts'
+import type { RequestId } from '../base/ids.ts'
+import { localDisk } from '../storage/disk.ts'
+import { cutLogAtDamage } from '../storage/salvage/consensus-log.disk.ts'
+import { copyTree } from '../storage/salvage/file-copy.disk.ts'
+import type { Storage } from '../storage/storage.disk.ts'
+import { INDEXED_KEY } from './blob/references/index-backfill.driver.ts'
+import { foundingOf, namesOf, type Peering } from './cluster.driver.ts'
+import type { Consensus } from './control/consensus.driver.ts'
+import { replacement } from './control/index.ts'
+import { openConsensusDirectory } from './membership/consensus-directory.driver.ts'
+import { NO_METER } from './recovery.driver.ts'
+
+/** `earlier`: the state before the damage in its log. `lost`: the node begins with an empty one. */
+export type ControlSalvage = 'intact' | 'earlier' | 'lost'
+
+type ControlSalvageOptions = {
+  readonly from: string
+  readonly to: string
+  /** Of `to`. */
+  readonly storage: Storage
+  readonly peering: Peering | undefined
+}
+
+const NO_PEERS = { send: () => {}, applied: () => {}, violated: () => {}, ticked: () => {} }
+
+/** Rejects with an AetherError when the node has other members, or may have. */
+export async function salvageControl(options: ControlSalvageOptions): Promise<ControlSalvage> {
+  const { from, to, peering } = options
+  if (!(await localDisk.exists(`${from}/consensus`))) return lost(options)
+  await copyTree(`${from}/consensus`, `${to}/consensus`)
+  const isCut = await cutLogAtDamage(`${to}/consensus/log`)
+  const consensus = await openCopy(options)
+  if (consensus === undefined) return lost(options)
+  try {
+    if (consensus.stalled !== undefined) {
+      const next = 'Use the version that this node has run.'
+      throw new AetherError('data-format-newer', consensus.stalled, next)
+    }
+    const isAlone = consensus.machine.membership.members.length === 1
+    // A member may have been added in the part of the log that is lost.
+    if (peering !== undefined && (!isAlone || isCut)) throw mayHaveOthers(peering)
+    await forgetChunkIndex(consensus)
+  } finally {
+    await consensus.close()
+  }
+  return isCut ? 'earlier' : 'intact'
+}
+
+/** Undefined when it is damaged. */
+async function openCopy(options: ControlSalvageOptions): Promise<Consensus | undefined> {
+  const { to: directory, storage, peering } = options
+  const { cluster, self } = namesOf(peering)
+  const founding = foundingOf(peering)
+  try {
+    const home = { disk: localDisk, directory, storage, cluster, self, founding, meter: NO_METER }
+    return (await openConsensusDirectory(home)).consensus
+  } catch (error) {
+    if (isDamage(error)) return undefined
+    throw error
+  }
+}
+
+/** References of chunks may be lost, so the node has to record them again before it sweeps. */
+async function forgetChunkIndex(consensus: Consensus): Promise<void> {
+  consensus.start(NO_PEERS)
+  const requestId = `salvage ${randomUUID()}` as RequestId
+  const written = await consensus.control.write([{ kind: 'delete', key: INDEXED_KEY }], {
+    requestId,
+  })
+  if (written.ok) return
+  const next = 'Check that the disk of the new directory works and has room.'
+  throw new AetherError('disk-failed', 'the control state of the copy cannot be written', next)
+}
+
+async function lost({ to, peering }: ControlSalvageOptions): Promise<'lost'> {
+  if (peering !== undefined) throw mayHaveOthers(peering)
+  await rm(`${to}/consensus`, { recursive: true, force: true })
+  return 'lost'
+}
+
+function mayHaveOthers({ id }: Peering): AetherError {
+  return new AetherError(
+    'data-directory-foreign',
+    `${id} is a member of a cluster, to which a salvaged copy could not keep its promises`,
+    `${replacement(id)}\nIf no other member has the data, restore a backup: aether backup restore`,
+  )
+}

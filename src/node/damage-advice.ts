@@ -1,0 +1,19 @@
+import { AetherError, isDamage } from '../base/fault.ts'
+import { replacement } from '../cluster/index.ts'
+import type { Config } from './config/config.ts'
+
+/** Damage that has stopped a node, with the commands that bring it back. Other faults as they are. */
+export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unknown {
+  if (!isDamage(fault)) return fault
+  const salvage = [
+    `  aether salvage <new directory> --data ${data}${cluster ? ' --config <file>' : ''}`,
+    'copies what is readable and lists what is lost. Or restore a backup: aether backup restore',
+  ]
+  const steps =
+    cluster === undefined
+      ? salvage
+      : [replacement(cluster.id), 'If this node is the only member:', ...salvage]
+  const next = ['Starting again does not help. Check the disk.', ...steps].join('\n')
+  const message = `the data directory ${data} is damaged: ${fault.message}`
+  return new AetherError('data-damaged', message, next, fault)
+}

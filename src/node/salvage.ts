@@ -1,0 +1,75 @@
+/** `aether salvage` on the data directory of a stopped node. */
+import { mkdir, realpath, rename, rm, rmdir } from 'node:fs/promises'
+import { basename, dirname, join, resolve, sep } from 'node:path'
+import { AetherError } from '../base/fault.ts'
+import { type Salvage, type SalvageOptions, salvageDirectory } from '../cluster/salvage.driver.ts'
+import { isRunning, readNode } from '../platform/agent/shutdown.process.ts'
+import { localDisk } from '../storage/disk.ts'
+import { namesIn } from '../storage/salvage/file-copy.disk.ts'
+import { readConfig } from './config/config.ts'
+import type { Flags, Variables } from './config/given.ts'
+
+export type NodeSalvageOptions = Pick<SalvageOptions, 'onStep' | 'check'> & {
+  readonly flags: Flags
+  readonly env: Variables
+  /** The new data directory: missing or empty. */
+  readonly to: string
+}
+
+/** The copy is made in here and then moved up, so an interrupted one is never taken for data. */
+const UNFINISHED = 'salvage-unfinished'
+
+/** Rejects with an AetherError or a system error, and then leaves nothing in `to`. */
+export async function salvageNode(
+  options: NodeSalvageOptions,
+): Promise<Salvage & { readonly from: string; readonly to: string }> {
+  const { flags, env, onStep, check } = options
+  const config = readConfig(flags, env)
+  if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
+  const [from, to] = [resolve(config.value.data), resolve(options.to)]
+  await checkSource(from)
+  await checkTarget(to, from)
+  const unfinished = join(to, UNFINISHED)
+  // As for a running node: only this user may read the data.
+  const umask = process.umask(0o077)
+  try {
+    await rm(unfinished, { recursive: true, force: true })
+    await mkdir(unfinished, { recursive: true })
+    const peering = config.value.cluster
+    const salvage = await salvageDirectory({ from, to: unfinished, peering, onStep, check })
+    for (const name of await namesIn(unfinished)) {
+      await rename(join(unfinished, name), join(to, name))
+    }
+    await rmdir(unfinished)
+    await localDisk.syncDirectory(to)
+    await localDisk.syncDirectory(dirname(to))
+    return { ...salvage, from, to }
+  } finally {
+    process.umask(umask)
+    await rm(unfinished, { recursive: true, force: true })
+  }
+}
+
+async function checkSource(from: string): Promise<void> {
+  if (!(await localDisk.exists(join(from, 'engine')))) {
+    const next = 'Name the damaged directory with --data, or the settings with --config.'
+    throw new AetherError('data-directory-foreign', `${from} is no data directory`, next)
+  }
+  const node = readNode(from)
+  if (node !== undefined && (await isRunning(node))) {
+    const next = `Stop it first: aether stop --data ${from}`
+    throw new AetherError('data-directory-in-use', `a node runs on ${from}`, next)
+  }
+}
+
+async function checkTarget(to: string, from: string): Promise<void> {
+  const next = 'Name a new directory, best on another disk.'
+  const real = await realpath(to).catch(async () => join(await realpath(dirname(to)), basename(to)))
+  if ((real + sep).startsWith((await realpath(from)) + sep)) {
+    throw new AetherError('data-directory-foreign', `${to} is inside the damaged directory`, next)
+  }
+  // The top of a file system has `lost+found`.
+  if ((await namesIn(to)).some((name) => name !== UNFINISHED && name !== 'lost+found')) {
+    throw new AetherError('data-directory-foreign', `${to} is not empty`, next)
+  }
+}

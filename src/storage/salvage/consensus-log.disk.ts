@@ -1,0 +1,26 @@
+import { truncate, unlink } from 'node:fs/promises'
+import { isDamage } from '../../base/fault.ts'
+import { localDisk } from '../disk.ts'
+import { scanLog, segmentName } from '../log.disk.ts'
+import { DamagedPlace } from '../log-scan.ts'
+import { namesIn } from './file-copy.disk.ts'
+
+/**
+ * Ends a copy of a consensus log before its first damaged frame, and says whether there was one.
+ * Only for a node without others, since the rest was promised to them.
+ */
+export async function cutLogAtDamage(directory: string): Promise<boolean> {
+  const names = await namesIn(directory)
+  try {
+    if (names.length > 0) await scanLog(localDisk, directory, () => {})
+    return false
+  } catch (error) {
+    if (!isDamage(error)) throw error
+    if (!(error.cause instanceof DamagedPlace)) return false
+    const damaged = segmentName(error.cause.segment)
+    for (const name of names) if (name > damaged) await unlink(`${directory}/${name}`)
+    await truncate(`${directory}/${damaged}`, error.cause.offset)
+    await localDisk.syncDirectory(directory)
+    return true
+  }
+}
