@@ -322,6 +322,8 @@ async function handOver({ roles }: ClusterMember, report: Report): Promise<void>
 
 const DAMAGED =
   'a stored record is damaged, and stays unreadable unless another node has it; check the disk of this node'
+const DAMAGED_ALONE =
+  'a stored record is damaged; check the disk, and run aether verify. What that cannot mend takes a backup, or aether salvage'
 const REPAIRED =
   'damaged or missing records were repaired from other nodes; check the disk of this node'
 
@@ -345,7 +347,8 @@ function openMap(
   }
   const known = new Set<PartitionId>()
   const damaged = (partition: PartitionId, reason: string) => {
-    if (!known.has(partition)) report('warn', DAMAGED, { partition, reason })
+    if (!known.has(partition))
+      report('warn', isAlone ? DAMAGED_ALONE : DAMAGED, { partition, reason })
     known.add(partition)
   }
   const repaired = (partition: PartitionId, count: number) => {
