@@ -128,7 +128,7 @@ class Reader {
   /** What is delivered, with an infinite `dueMs`, or waits to be delivered again. */
   #unacked = []
   #policy = {}
-  /** Messages were taken singly, each after the one before was done. A retry then keeps its turn. */
+  /** Each message was taken alone, after the one before was done. A retry then keeps its turn. */
   #isInOrder = false
 
   constructor(log, next) {

@@ -113,8 +113,8 @@ export class Namespace implements TopicOwner {
     if (!(used >= QUOTA_WARNING)) return undefined
     // In steps of 5 %, each of which is logged at once.
     const share = `${Math.floor(used * 20) * 5} % of its quota of ${showBytes(quota)}`
-    const state = `The messages of '${this.blueprint}' take ${share}, beyond which sending is refused`
-    return `${state}: ${QUOTA_REMEDY}.`
+    const state = `The messages of '${this.blueprint}' take ${share}`
+    return `${state}, beyond which sending is refused: ${QUOTA_REMEDY}.`
   }
 
   close(reason: string): void {

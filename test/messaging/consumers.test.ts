@@ -216,3 +216,13 @@ test.each([
   await call(broker, '/queues/q/send', messagesOf('c'))
   expect((await receive(broker, '/queues/q', { max: 1 })).seen).toBe('c1')
 })
+
+test('the log names the options that mean nothing to a consumer of this kind', async () => {
+  const broker = await world.takeOver()
+  await receive(broker, '/queues/q', { from: 'latest', maxAttempts: 1 })
+  await receive(broker, '/streams/s/groups/g', { from: 'latest', maxAttempts: 1 })
+  expect(world.logged).toEqual([
+    expect.stringMatching(/^from has no effect.*"queue":"q"/),
+    expect.stringMatching(/^maxAttempts has no effect.*"stream":"s"/),
+  ])
+})

@@ -44,6 +44,14 @@ export const receive = operation(
     if (isAtMostOnce && kind === 'stream') {
       return refuse('invalid', 'A consumer group delivers at least once.')
     }
+    const ignored = [
+      kind !== 'stream' && from !== 'earliest' && 'from',
+      kind !== 'topic' && temporary && 'temporary',
+      kind === 'stream' && policy.maxAttempts !== DEFAULT_POLICY.maxAttempts && 'maxAttempts',
+    ]
+    for (const option of ignored.filter(Boolean)) {
+      broker.warn({ [kind]: target.name }, `${option} has no effect on a consumer of a ${kind}`)
+    }
     const source = await (kind === 'stream'
       ? joinGroup(target, from)
       : subscribe(target, temporary))

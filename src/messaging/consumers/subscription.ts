@@ -85,7 +85,7 @@ export class Subscription implements Consumable {
   #policy: RetryPolicy
   #consumer: string
   readonly #instance: string | undefined
-  /** Messages were taken singly, each after the one before was done. A retry then keeps its turn. */
+  /** Each message was taken alone, after the one before was done. A retry then keeps its turn. */
   #isInOrder: boolean
 
   constructor(parts: SubscriptionParts, progress: Progress) {

@@ -1,4 +1,4 @@
-/** What a client may do, as the bits of Kafka's `AclOperation`. Tools show them, and hide the rest. */
+/** What a client may do, as the bits of Kafka's `AclOperation`. Tools offer only these. */
 
 const READ = 1 << 3
 const WRITE = 1 << 4
