@@ -16,6 +16,9 @@ export class Connection {
   readonly #splitter = new Splitter()
   #frames: { readonly reader: FrameReader; readonly writer: FrameWriter } | undefined
   #silentTicks = 0
+  /** Ticks and bytes since the last complete piece. */
+  #incompleteTicks = 0
+  #incompleteBytes = 0
   #hasEnded = false
   #isRefused = false
 
@@ -80,7 +83,10 @@ export class Connection {
     if (this.#frames === undefined || this.#hasEnded) return
     if (this.#silentTicks === SILENT_TICKS_MAX) {
       this.end('the other side is silent')
+    } else if (this.#isStuck) {
+      this.#drop('malformed')
     } else {
+      this.#incompleteTicks++
       this.#silentTicks++
       this.sendFrame([])
     }
@@ -99,15 +105,24 @@ export class Connection {
     this.#events.onEnd(reason)
   }
 
+  /** With a damaged length, all later frames count as the rest of one that takes hours to end. */
+  get #isStuck(): boolean {
+    const ticks = this.#incompleteTicks
+    return ticks >= INCOMPLETE_TICKS_MAX && this.#incompleteBytes < ticks * TICK_BYTES_MIN
+  }
+
   #receive(chunk: Uint8Array): void {
     if (this.#hasEnded) return
     this.#silentTicks = 0
+    this.#incompleteBytes += chunk.length
     this.#splitter.push(chunk)
     while (!this.#hasEnded) {
       const piece = this.#splitter.take(
         this.#frames === undefined ? HANDSHAKE_BYTES_MAX : FRAME_BYTES_MAX,
       )
       if (piece === 'incomplete') return
+      this.#incompleteTicks = 0
+      this.#incompleteBytes = 0
       if (piece === 'oversized') this.#drop('oversized')
       else if (this.#frames === undefined) this.#events.onPiece(piece)
       else this.#receiveFrame(this.#frames.reader, piece)
@@ -154,3 +169,9 @@ export type ConnectionEvents = {
 
 /** The other side is gone after this many silent ticks; one or two lost packets are harmless. */
 export const SILENT_TICKS_MAX = 3
+
+/** A frame may take longer than this, some 14 seconds, only while it keeps arriving. */
+const INCOMPLETE_TICKS_MAX = 20
+
+/** More than heartbeats bring in a tick, and less than the slowest useful link: 12 KB a second. */
+const TICK_BYTES_MIN = 8 * 1_024
