@@ -26,7 +26,7 @@ export class MissingBefore {
     }
     // The last restart of an upgrade lets the nodes find copies that they had always lacked.
     const isUpgraded =
-      !this.#first.copies?.isCounted &&
+      this.#first.members.some(isFromBeforeCounts) &&
       status.copies?.isCounted === true &&
       status.members.every((member) => this.#hasRestarted(member))
     // No restart brings back the replicas of a removed member.
@@ -62,4 +62,9 @@ export class MissingBefore {
     if (missingChunks === 0 || storage?.isCatchingUp) return false
     return missingChunks - (storage?.lostChunks ?? 0) <= (this.#chunks.get(id) ?? 0)
   }
+}
+
+/** The member runs 0.2.0 or earlier. `isCounted` cannot tell: it is false in a new cluster too. */
+function isFromBeforeCounts({ vitals }: Member): boolean {
+  return vitals !== undefined && vitals.storage === undefined
 }

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { aether, problem, startServer } from '../../fixture.ts'
 
 const IDS = ['n1', 'n2', 'n3']
+const STORAGE = { isCatchingUp: false, lostChunks: 0 }
 
 type Member = {
   id: string
@@ -20,11 +21,18 @@ class Cluster {
     isConnected: true,
     behindSlots: 0,
     replicasBehind: 0,
-    vitals: { boot: `${id}-0`, isReady: true, missingChunks: 0, hasAllChunks: true },
+    vitals: {
+      boot: `${id}-0`,
+      isReady: true,
+      missingChunks: 0,
+      hasAllChunks: true,
+      storage: STORAGE,
+    },
   }))
   underReplicated = 0
   removed: string[] = []
   lackingChunks = 0
+  isCounted = true
   serviceOutages: object[] | undefined = []
   readonly asked: string[] = []
   /** Called with each request; true when it has been answered. */
@@ -67,7 +75,7 @@ class Cluster {
     }
     const log = { cluster: 'builds', epoch: 1, slot: 1 }
     const chunks = this.lackingChunks > 0 ? [{ copies: 2, count: this.lackingChunks }] : []
-    const copies = { isCounted: true, partitions: [], chunks, chunksAgeMs: 2_400 }
+    const copies = { isCounted: this.isCounted, partitions: [], chunks, chunksAgeMs: 2_400 }
     const { members, serviceOutages } = this
     const data = { partitions, copies, serviceOutages }
     return { ...log, ...data, self: 'n1', hasQuorum: true, members, waiting: [] }
@@ -140,6 +148,22 @@ test('chunks that were missing before only cause a warning', async () => {
     'warning: n2 lacks 4 chunks; going on, since that was so before',
   ])
   expect(stdout).not.toContain('all are healthy')
+})
+
+test.each([
+  ['a new cluster waits for them', STORAGE, 1],
+  ['an upgrade from 0.2.0 warns of them', undefined, 0],
+])('when chunks lack copies after the last restart, %s', async (_, storage, expected) => {
+  const cluster = Object.assign(new Cluster(), { isCounted: false })
+  for (const { vitals } of cluster.members) Object.assign(vitals, { storage })
+  const { restart } = cluster
+  cluster.restart = (member) => {
+    restart(member)
+    if (member.id === 'n3') Object.assign(cluster, { isCounted: true, lackingChunks: 2 })
+  }
+  const { exitCode, stdout } = await cluster.run('--timeout', '1')
+  expect([exitCode, cluster.asked.length]).toEqual([expected, 3])
+  expect(stdout).toContain('2 chunks lack copies')
 })
 
 const OUTAGE = { service: 'caching', node: 'n1', reason: 'it keeps failing' }
