@@ -133,6 +133,8 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   /** Services that are not ACTIVE yet, and those of them that do not start. */
   waitingFor: Texts,
   failedServices: z.optional(Texts),
+  /** Why no node can take an instance that a degraded blueprint lacks. */
+  unplaced: z.optional(z.string()),
 })
 export type BlueprintStatus = Infer<typeof BlueprintStatus>
 

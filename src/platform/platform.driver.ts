@@ -133,6 +133,7 @@ export class Platform {
     this.feed = services.feed
     this.#serviceParts = services
     this.#reconciler = this.#createReconciler()
+    state.onChange(() => void this.#publishJavas())
     this.#autoscaler = this.#createAutoscaler()
     this.deployments = this.#createDeployments(this.jars, this.history, services)
   }
@@ -252,7 +253,11 @@ export class Platform {
 
   /** All blueprints with their status. */
   statuses(): readonly BlueprintStatus[] {
-    return statusesOf(this.#view())
+    return statusesOf(this.#view()).map((status) =>
+      status.state === 'degraded'
+        ? { ...status, unplaced: this.#reconciler.unplacedReason(status.name) }
+        : status,
+    )
   }
 
   instances(): readonly Instance[] {
@@ -376,6 +381,15 @@ export class Platform {
       default:
         return undefined
     }
+  }
+
+  /** A restore brings blueprints without the question that an apply asks each node first. */
+  async #publishJavas(): Promise<void> {
+    if (!this.isKnown || this.#javas !== undefined || this.state.records.blueprints.size === 0)
+      return
+    this.#javas = []
+    await this.#findJavas()
+    if (!this.stopping.aborted) this.statusReports.publish()
   }
 
   async #findJavas(): Promise<void> {

@@ -65,6 +65,13 @@ export class Reconciler {
     return this.#stepped
   }
 
+  /** Why no node can take an instance that the blueprint lacks; undefined if that is not so. */
+  unplacedReason(name: string): string | undefined {
+    const { progress } = decide(this.#world()).find((it) => it.name === name) ?? {}
+    if (progress?.kind !== 'failed' || progress.instance !== undefined) return undefined
+    return `${progress.slice} cannot start: ${progress.reason}`
+  }
+
   close(): void {
     this.#isClosed = true
     this.#timer.cancel()

@@ -189,6 +189,7 @@ function describe(status: BlueprintStatus): string {
     instance.reason ?? '',
   ])
   const lines = [`${name} revision ${revision} is ${state}: ${countsOf(slices)}`]
+  if (status.unplaced !== undefined) lines.push(plain(status.unplaced))
   if (canary !== undefined) {
     const share = `revision ${canary.revision} gets ${canary.percent}% of the requests`
     lines.push(`${share}: ${countsOf(canary.slices)}`)

@@ -97,6 +97,7 @@ function Trouble({ status }: { readonly status: BlueprintStatus }) {
           </div>
         </Notice>
       )}
+      {status.unplaced && <Notice tone="bad">{status.unplaced}</Notice>}
       {failedServices.length > 0 && (
         <Notice tone="bad">
           Services that it requires do not start: {failedServices.join(', ')}.
