@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { closeInOrder } from '../base/closing.ts'
 import type { DeletionClock } from '../base/deletion-clock.ts'
@@ -11,6 +12,7 @@ import { localDisk } from '../storage/disk.ts'
 import { DiskWatch } from '../storage/disk-watch.disk.ts'
 import { BlobCache, type Disk } from '../storage/index.ts'
 import { openStorage, type Storage } from '../storage/storage.disk.ts'
+import type { MissingStoreStatus } from './blob/offload/missing-store.driver.ts'
 import type { OffloadStatus, OutsideStore } from './blob/offload/offload.driver.ts'
 import type { ConsensusMeter } from './control/consensus.driver.ts'
 import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
@@ -52,6 +54,7 @@ export type ClusterOptions = {
         readonly store: ObjectStore
         readonly cacheBytesMax: number
         readonly isMovingBack: boolean
+        readonly requireOutside: OutsideStore['requireOutside']
       }
     | undefined
   /** Undefined for a node without a cluster. */
@@ -128,6 +131,10 @@ export type Cluster = {
   readonly lastQuorum: Pick<LastQuorum, 'useForReads'>
   /** Undefined without an object store. */
   offloadStatus(): OffloadStatus | undefined
+  /** The same after a new check of the store, which takes up to two seconds. */
+  checkedOffloadStatus(): Promise<OffloadStatus | undefined>
+  /** Undefined with an object store. */
+  missingStoreStatus(): MissingStoreStatus | undefined
   /** Publishes this node's vitals to all nodes. */
   setVitals(vitals: Vitals): void
   /** Why the control store does not answer, in words; undefined when it does. */
@@ -246,6 +253,8 @@ async function openOn(
       disk: watch,
       lastQuorum,
       offloadStatus: () => blobs.upkeep.offload?.status,
+      checkedOffloadStatus: async () => blobs.upkeep.offload?.checkedStatus(),
+      missingStoreStatus: () => blobs.upkeep.missingStore?.status,
       setVitals: (current) => vitals.set(current),
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
@@ -279,17 +288,19 @@ async function openOn(
 
 async function openOutside(
   { space }: Storage,
-  { directory, objectStorage }: ClusterOptions,
+  { directory, objectStorage, peering }: ClusterOptions,
 ): Promise<OutsideStore | undefined> {
   if (objectStorage === undefined) return undefined
-  const { store, cacheBytesMax: bytesMax, isMovingBack } = objectStorage
+  const { store, cacheBytesMax: bytesMax, isMovingBack, requireOutside } = objectStorage
   const cache = await ChunkCache.open({
     disk: localDisk,
     directory: `${directory}/chunk-cache`,
     space,
     bytesMax,
   })
-  return { store, cache, isMovingBack }
+  const { ino } = await stat(directory, { bigint: true })
+  const directoryId = peering === undefined ? `${ino}` : undefined
+  return { store, cache, isMovingBack, requireOutside, directoryId }
 }
 
 function openMember(

@@ -82,6 +82,10 @@ export const FEATURES = {
   formation: 6,
   /** The refusal `duplicate`. Sent at once: older nodes take it for malformed, and dial again. */
   duplicates: 6,
+  /** The control key `cluster/object-store-leases`. Written at once: older nodes never read it. */
+  'object-store-leases': 6,
+  /** Pages of an export that name damaged entries. Sent at once: older nodes refuse them. */
+  'export-damage': 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -39,6 +39,8 @@ export class NodeChecks {
       path: `${directory}/scrub.json`,
       async scrub(partition, afterChunk, signal) {
         await upkeep.scrubber.scrub(partition, { signal, afterChunk })
+        if (!placement.leads(partition)) return
+        await upkeep.objectScrubber.scrub(partition, { signal, readsContent: false })
       },
       async finish(afterPage, signal) {
         upkeep.sweeper.schedule()

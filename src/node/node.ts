@@ -35,7 +35,7 @@ import { showCopies, showReplication } from './metrics/replication-metrics.ts'
 import { RouteMetrics } from './metrics/route-metrics.ts'
 import { showServices } from './metrics/service-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
-import { objectStorageOf, showObjectStorage } from './object-storage.ts'
+import { objectStorageOf, showObjectStorage, storageReportOf } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
 import { reasonNotReady } from './readiness.ts'
 import { repositoryHost } from './repository-host.ts'
@@ -180,7 +180,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     answers: {
       requests: async () => metrics.history.read(Date.now()),
       backups: () => backups.schedules(),
-      storage: async () => ({ storage: cluster.offloadStatus() }),
+      storage: () => storageReportOf(cluster),
     },
   }
   const applications = createApplications(parts, options, node)

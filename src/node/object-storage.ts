@@ -1,5 +1,8 @@
 import { Gauge, type Registry } from 'prom-client'
+import type { StorageReport } from '../api-types/storage.ts'
 import type { Cluster, ClusterOptions } from '../cluster/cluster.driver.ts'
+import { unwrap } from './backup/cluster-access.ts'
+import { requireOutsideStore } from './backup/outside-store.ts'
 import type { StorageSettings } from './config/storage-section.ts'
 
 /** The store that `[storage]` names. Only then is the client library loaded. */
@@ -9,11 +12,35 @@ export async function objectStorageOf(
   if (settings === undefined) return undefined
   const { openS3 } = await import('../object-store/s3.http.ts')
   const store = await openS3(settings.s3)
-  return { store, cacheBytesMax: settings.cache, isMovingBack: settings.moveBack }
+  return {
+    store,
+    cacheBytesMax: settings.cache,
+    isMovingBack: settings.moveBack,
+    requireOutside: (control) =>
+      requireOutsideStore(store, async (key) => unwrap(await control.get(key))?.value),
+  }
 }
 
-/** The metrics exist only on a node with `[storage]`. */
+/** This node's part of `aether storage`. */
+export async function storageReportOf(cluster: Cluster): Promise<StorageReport> {
+  const storage = await cluster.checkedOffloadStatus()
+  if (storage !== undefined) return { storage }
+  const { failure, isCounted = true } = cluster.missingStoreStatus() ?? {}
+  return { missingStore: failure, isCounting: !isCounted }
+}
+
+/** The metrics have values only on a node that has `[storage]`, or needs it. */
 export function showObjectStorage(registry: Registry, cluster: Cluster): void {
+  new Gauge({
+    name: 'aether_storage_failing',
+    help: '1 while content cannot be moved to, read from or deleted in the object store.',
+    registers: [registry],
+    collect() {
+      const isFailing = isStorageFailing(cluster)
+      if (isFailing === undefined) this.remove()
+      else this.set(Number(isFailing))
+    },
+  })
   if (cluster.offloadStatus() === undefined) return
   new Gauge({
     name: 'aether_storage_bytes',
@@ -27,12 +54,13 @@ export function showObjectStorage(registry: Registry, cluster: Cluster): void {
       this.set({ place: 'cache' }, status?.cacheBytes ?? 0)
     },
   })
-  new Gauge({
-    name: 'aether_storage_failing',
-    help: '1 while content cannot move to or from the object store.',
-    registers: [registry],
-    collect() {
-      this.set(Number(cluster.offloadStatus()?.failure !== undefined))
-    },
-  })
+}
+
+/** Undefined while nothing was checked. */
+function isStorageFailing(cluster: Cluster): boolean | undefined {
+  const status = cluster.offloadStatus()
+  const failure =
+    status?.failure ?? status?.deletionFailure ?? cluster.missingStoreStatus()?.failure
+  if (failure !== undefined) return true
+  return status?.isChecked ? false : undefined
 }

@@ -9,7 +9,16 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3'
 import { AetherError } from '../base/fault.ts'
-import { formatS3Url, type ObjectStore, type S3Location, type StoredObject } from './index.ts'
+import { stepwiseHash } from '../base/stepwise-hash.driver.ts'
+import { adviceFor, type S3Failure } from './advice.ts'
+import {
+  type Credentials,
+  formatS3Url,
+  ObjectArchived,
+  type ObjectStore,
+  type S3Location,
+  type StoredObject,
+} from './index.ts'
 
 /** A build waits for a read, so a server that is gone has to be given up before the build does. */
 const CONNECT_MS = 5_000
@@ -17,6 +26,15 @@ const SILENCE_MS = 15_000
 
 /** Three attempts with 4 MiB over a slow link. */
 const CALL_MS = 120_000
+
+/** As many as the SDK makes for a request. It has returned by the time a body breaks off. */
+const DOWNLOAD_ATTEMPTS = 3
+
+/** The storage classes whose objects have to be restored before they can be read. */
+const ARCHIVES = ['GLACIER', 'DEEP_ARCHIVE']
+
+/** Intelligent-Tiering archives no object sooner. */
+const TIERING_ARCHIVE_MS = 90 * 86_400_000
 
 /** Servers other than Amazon's accept it, unless they have a region of their own. */
 const DEFAULT_REGION = 'us-east-1'
@@ -55,7 +73,9 @@ class S3Store implements ObjectStore {
   }
 
   async put(key: string, bytes: Uint8Array, sha256: string): Promise<void> {
-    const command = new PutObjectCommand({ ...this.#address(key), Body: bytes })
+    // Object Lock demands a checksum, and this is the one that all servers know.
+    const ContentMD5 = (await stepwiseHash('md5', bytes)).toString('base64')
+    const command = new PutObjectCommand({ ...this.#address(key), Body: bytes, ContentMD5 })
     // With this header the SDK does not hash the bytes again, on the event loop.
     command.middlewareStack.add(
       (next) => (call) => {
@@ -70,9 +90,31 @@ class S3Store implements ObjectStore {
 
   get(key: string, bytesMax: number): Promise<Uint8Array | undefined> {
     return this.#call('read from', async (abortSignal) => {
-      const command = new GetObjectCommand(this.#address(key))
-      const found = await unless('NoSuchKey', this.#client.send(command, { abortSignal }))
-      return found && collect(found.Body as Readable, bytesMax)
+      for (let attempt = 1; ; attempt++) {
+        const command = new GetObjectCommand(this.#address(key))
+        const found = await unless('NoSuchKey', this.#client.send(command, { abortSignal }))
+        try {
+          return found && (await collect(found.Body as Readable, bytesMax))
+        } catch (cause) {
+          if (cause instanceof RangeError || abortSignal.aborted) throw cause
+          if (attempt < DOWNLOAD_ATTEMPTS) continue
+          const message = `the download of ${key} broke off ${attempt} times`
+          throw Object.assign(new Error(message, { cause }), { code: 'ECONNRESET' })
+        }
+      }
+    })
+  }
+
+  probe(key: string): Promise<number | undefined> {
+    return this.#call('read from', async (abortSignal) => {
+      const command = new GetObjectCommand({ ...this.#address(key), Range: 'bytes=0-0' })
+      const sent = unless('NoSuchKey', this.#client.send(command, { abortSignal }))
+      // An empty object has no first byte.
+      const found = await unless('InvalidRange', sent)
+      if (found === undefined) return undefined
+      const body = found.Body as Readable
+      body.on('error', () => {}).resume()
+      return Number(found.ContentRange?.split('/')[1] ?? found.ContentLength)
     })
   }
 
@@ -80,7 +122,10 @@ class S3Store implements ObjectStore {
     return this.#call('read from', async (abortSignal) => {
       const command = new HeadObjectCommand(this.#address(key))
       const found = await unless('NotFound', this.#client.send(command, { abortSignal }))
-      return found && storedObject(key, found.ContentLength, found.LastModified)
+      if (found === undefined) return undefined
+      const { ContentLength = 0, LastModified, StorageClass = '', ArchiveStatus } = found
+      const isArchived = ARCHIVES.includes(StorageClass) || ArchiveStatus !== undefined
+      return { key, sizeBytes: ContentLength, modifiedMs: LastModified?.getTime() ?? 0, isArchived }
     })
   }
 
@@ -99,11 +144,17 @@ class S3Store implements ObjectStore {
       const page = await this.#call('list', (abortSignal) =>
         this.#client.send(command, { abortSignal }),
       )
-      for (const { Key = '', Size, LastModified } of page.Contents ?? []) {
-        yield storedObject(Key.slice(this.#location.prefix.length), Size, LastModified)
+      for (const { Key = '', Size = 0, LastModified, StorageClass = '' } of page.Contents ?? []) {
+        const key = Key.slice(this.#location.prefix.length)
+        const modifiedMs = LastModified?.getTime() ?? 0
+        yield { key, sizeBytes: Size, modifiedMs, isArchived: isArchive(StorageClass, modifiedMs) }
       }
       ContinuationToken = page.NextContinuationToken
     } while (ContinuationToken !== undefined)
+  }
+
+  credentials(): Promise<Credentials> {
+    return this.#call('sign in to', () => this.#client.config.credentials())
   }
 
   close(): void {
@@ -124,9 +175,12 @@ class S3Store implements ObjectStore {
     try {
       return await send(call.signal)
     } catch (cause) {
-      const { name, message, code } = cause as NodeJS.ErrnoException
-      const text = `cannot ${verb} ${this.url}: ${message || code || name}`
-      throw new AetherError('object-store-failed', text, adviceFor(name), cause)
+      const failure = cause as S3Failure
+      const isLate = call.signal.aborted && !this.#isClosed
+      const reason = isLate ? `no answer within ${CALL_MS / 1_000} s` : reasonOf(failure)
+      const text = `cannot ${verb} ${this.url}: ${reason}`
+      const Fault = failure.name === 'InvalidObjectState' ? ObjectArchived : AetherError
+      throw new Fault('object-store-failed', text, adviceFor(failure), cause)
     } finally {
       clearTimeout(timer)
       this.#calls.delete(call)
@@ -134,8 +188,17 @@ class S3Store implements ObjectStore {
   }
 }
 
-function storedObject(key: string, sizeBytes = 0, modified = new Date(0)): StoredObject {
-  return { key, sizeBytes, modifiedMs: modified.getTime() }
+/** Undefined when the storage class does not tell. */
+function isArchive(storageClass: string, modifiedMs: number): boolean | undefined {
+  if (storageClass !== 'INTELLIGENT_TIERING') return ARCHIVES.includes(storageClass)
+  return Date.now() - modifiedMs < TIERING_ARCHIVE_MS ? false : undefined
+}
+
+/** The SDK says "UnknownError" for an answer without an error code. */
+function reasonOf({ name, message, code, $metadata }: S3Failure): string {
+  const status = $metadata?.httpStatusCode
+  if (message === 'UnknownError' && status !== undefined) return `it answers ${status}`
+  return (message || code || name).replace(/\.$/, '')
 }
 
 /** Undefined when the call fails with the error of that name. */
@@ -153,23 +216,8 @@ async function collect(body: Readable, bytesMax: number): Promise<Uint8Array> {
   let sizeBytes = 0
   for await (const piece of body) {
     sizeBytes += piece.length
-    if (sizeBytes > bytesMax) throw new Error(`an object has more than ${bytesMax} bytes`)
+    if (sizeBytes > bytesMax) throw new RangeError(`an object has more than ${bytesMax} bytes`)
     pieces.push(piece)
   }
   return Buffer.concat(pieces)
-}
-
-function adviceFor(error: string): string {
-  switch (error) {
-    case 'CredentialsProviderError':
-    case 'InvalidAccessKeyId':
-    case 'SignatureDoesNotMatch':
-      return 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE.'
-    case 'NoSuchBucket':
-      return 'Create the bucket: aws s3 mb s3://<bucket>'
-    case 'AccessDenied':
-      return 'Allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket for these keys.'
-    default:
-      return "Check AWS_REGION, and for a server other than Amazon's AWS_ENDPOINT_URL_S3."
-  }
 }

@@ -20,9 +20,28 @@ export async function startStore(server: string) {
   const s3 = s3Client(endpoint, credentials, { requestChecksumCalculation: 'WHEN_REQUIRED' })
   await s3.createBucket({ Bucket: BUCKET })
   const link = await linkTo(Number(new URL(endpoint).port))
+  // With a name instead of an address, the SDK would put the bucket into the host.
+  const restore = useEndpoint(`http://localhost:${link.port}`, credentials)
+  return {
+    s3,
+    link,
+    async keys(Prefix: string): Promise<string[]> {
+      const { Contents = [] } = await s3.listObjectsV2({ Bucket: BUCKET, Prefix })
+      return Contents.map(({ Key }) => Key)
+    },
+    async close() {
+      restore()
+      link.close()
+      s3.destroy()
+      await stop()
+    },
+  }
+}
+
+/** Points the variables of the AWS tools at a store, and returns what undoes that. */
+export function useEndpoint(endpoint: string, credentials): () => void {
   const variables = {
-    // With a name instead of an address, the SDK would put the bucket into the host.
-    AWS_ENDPOINT_URL_S3: `http://localhost:${link.port}`,
+    AWS_ENDPOINT_URL_S3: endpoint,
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
     AWS_EC2_METADATA_DISABLED: 'true',
@@ -32,20 +51,7 @@ export async function startStore(server: string) {
     AWS_REGION: undefined,
   }
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
-  return {
-    s3,
-    link,
-    async keys(Prefix: string): Promise<string[]> {
-      const { Contents = [] } = await s3.listObjectsV2({ Bucket: BUCKET, Prefix })
-      return Contents.map(({ Key }) => Key)
-    },
-    async close() {
-      vi.unstubAllEnvs()
-      link.close()
-      s3.destroy()
-      await stop()
-    },
-  }
+  return () => void vi.unstubAllEnvs()
 }
 
 async function startFiles() {
@@ -57,9 +63,13 @@ async function startFiles() {
 async function linkTo(port: number) {
   const sockets = new Set<Socket>()
   let isCut = false
+  let receivedBytes = 0
   const server = createServer((near) => {
     if (isCut) return void near.destroy()
     const far = connect(port, '127.0.0.1')
+    far.on('data', ({ length }) => {
+      receivedBytes += length
+    })
     for (const [from, to] of [
       [near, far],
       [far, near],
@@ -76,6 +86,7 @@ async function linkTo(port: number) {
   }
   return {
     port: server.address().port,
+    receivedBytes: () => receivedBytes,
     cut,
     heal() {
       isCut = false

@@ -1,5 +1,5 @@
 /** Real nodes with `[storage]`, and backups to `s3://`, as an administrator uses them. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { Admin, bytesOf, filesIn, jarPath, MiB, sha256, startNode } from '../backup/fixture.ts'
@@ -60,6 +60,8 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     await expect.poll(summary, SLOW).toMatch(/All content of large files is in the store/)
     await expect.poll(chunksOnDisks, SLOW).toEqual([])
     await expectAll(admins[2])
+    expect(await summary()).not.toContain('deletes no')
+    expect((await admin.run('verify')).exitCode).toBe(0)
 
     await configure(`${storage}\nmove_back = true`)
     await expect.poll(summary, SLOW).toMatch(/All content is back/)
@@ -70,7 +72,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     await expectAll(admins[1])
   })
 
-  test('an outage is 503, and verify names a file whose object is gone', async () => {
+  test('an outage is 503, and verify names files whose objects are gone or altered', async () => {
     const cwd = temporaryDirectory()
     writeFileSync(join(cwd, 'aether.toml'), `[storage]\ns3 = "s3://${BUCKET}/alone"\n`)
     const first = await startNode(cwd, { cwd })
@@ -84,16 +86,56 @@ describe.each(SERVERS)('with %s as the store', (server) => {
 
     const { url } = await startNode(cwd, { cwd, data })
     const node = new Admin(url, first.token, cwd)
+    const summary = async () => (await node.run('storage')).stdout
     store.link.cut()
+    onTestFinished(() => store.link.heal())
     expect(await node.digest(jarPath('app'))).toBe(503)
+    expect(await summary()).toContain('cannot read from')
+    await expect.poll(summary).toContain('get 503')
+    expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
+    expect((await node.run('verify')).stdout).toContain('not checked completely: cannot read from')
     store.link.heal()
+    await expect.poll(summary, SLOW).toContain('All content')
     expect(await node.digest(jarPath('other'))).toBe(sha256(bytesOf('other', MiB)))
 
     const keys = await store.keys('alone/')
     const Key = keys.find((key) => key.endsWith(sha256(bytesOf('app', MiB))))
     await store.s3.deleteObject({ Bucket: BUCKET, Key })
-    const { exitCode, stdout, stderr } = await node.run('verify')
-    expect([exitCode, stdout + stderr]).toEqual([1, expect.stringContaining('app-1.jar')])
+    const other = keys.find((key) => key.endsWith(sha256(bytesOf('other', MiB))))
+    await store.s3.putObject({ Bucket: BUCKET, Key: other, Body: bytesOf('of the same size', MiB) })
+    const { exitCode, stdout } = await node.run('verify')
+    expect([exitCode, stdout]).toEqual([1, expect.stringMatching(/app-1.jar.*other-1.jar/s)])
+  })
+
+  test('a copy and its original name each other, and a node without its store says so', async () => {
+    const cwd = temporaryDirectory()
+    writeFileSync(join(cwd, 'aether.toml'), `[storage]\ns3 = "s3://${BUCKET}/copied"\n`)
+    const first = await startNode(cwd, { cwd })
+    const { data } = first.server
+    await first.deploy(jarPath('app'), bytesOf('app', MiB))
+    await expect.poll(() => chunksIn(data), SLOW).toEqual([])
+    await first.server.stop()
+    const start = async (options) =>
+      new Admin((await startNode(cwd, options)).url, first.token, cwd)
+    const [copy, bare] = [join(cwd, 'copy'), join(cwd, 'bare')]
+    for (const path of [copy, bare]) cpSync(data, path, { recursive: true })
+    const summaryOf = (node: Admin) => async () => (await node.run('storage')).stdout
+
+    for (const directory of [copy, data]) {
+      const node = await start({ cwd, data: directory })
+      await expect.poll(summaryOf(node), SLOW).toMatch(/deletes no unused objects: a copy of/)
+      expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
+      expect(await node.digest(jarPath('app'))).toBe(sha256(bytesOf('app', MiB)))
+    }
+
+    const node = await start({ data: bare })
+    const named = `is in s3://${BUCKET}/copied, and this node has no [storage]`
+    await expect.poll(summaryOf(node), SLOW).toContain(named)
+    expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
+    expect(await node.run('verify')).toMatchObject({
+      exitCode: 1,
+      stdout: expect.stringContaining(named),
+    })
   })
 
   test('a backup goes there, is pruned, verified and restored', { tags: ['ci'] }, async () => {

@@ -20,6 +20,10 @@ describe.each(SERVERS)('chunks in %s', (server) => {
   })
   afterAll(() => store.close())
 
+  async function objectsBelow(prefix: string): Promise<string[]> {
+    return (await store.keys(prefix)).filter((key) => !key.includes('/leases/'))
+  }
+
   /** `settings` apply to the nodes that start from then on. */
   async function openWorld(given = {}, nodes = ['n1', 'n2', 'n3']) {
     const settings = {
@@ -32,7 +36,8 @@ describe.each(SERVERS)('chunks in %s', (server) => {
       const { prefix, bytesMax, isMovingBack } = settings
       if (prefix === undefined) return undefined
       const cache = await ChunkCache.open({ disk, directory: CACHE, space, bytesMax })
-      return { store: await openS3({ bucket: BUCKET, prefix }), cache, isMovingBack }
+      const store = await openS3({ bucket: BUCKET, prefix })
+      return { store, cache, isMovingBack, requireOutside: async () => {} }
     }
     const world = await BlobWorld.open({ nodes, replicas: nodes, upkeep: true, outside })
     onTestFinished(async () => {
@@ -44,7 +49,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     return Object.assign(world, {
       settings,
       onDisks,
-      keys: () => store.keys(prefix),
+      keys: () => objectsBelow(prefix),
       untilOffloaded: () => expect.poll(onDisks, SWEEP).toEqual([]),
       async put(blob) {
         const put = await world.node('n1').store.put(inPieces(blob.bytes, MIB))
@@ -176,7 +181,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     store.link.heal()
     await restartWith({ prefix: `new-${prefix}`, isMovingBack: false })
     await world.untilOffloaded()
-    expect(await store.keys(`new-${prefix}`)).toHaveLength(2)
+    expect(await objectsBelow(`new-${prefix}`)).toHaveLength(2)
   })
 
   test('a damaged copy on the disk does not reach the store', async () => {
@@ -218,6 +223,44 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     await expect.poll(world.keys).toEqual([foreign, own, note].sort())
   })
 
+  test('no object is deleted while another claimant has a lease', async () => {
+    const world = await openWorld({}, ['n1'])
+    const { offload } = world.node('n1').upkeep
+    const stored = await world.put(blobOf(1, MIB))
+    await world.untilOffloaded()
+    const keys = await world.keys()
+    const Key = keys[0].replace(/\/[0-9a-f]{64}\/.*/, '/leases/rival')
+    await store.s3.putObject({ Bucket: BUCKET, Key, Body: 'x' })
+    await expect.poll(() => offload.status.deletionFailure).toContain(Key)
+    await world.node('n1').store.release(stored.digest, stored.reference)
+    await expect.poll(() => offload.status.offloadedBytes).toBe(0)
+    for (let check = 0; check < 10; check++) await offload.checkedStatus()
+    expect(await world.keys()).toEqual(keys)
+    await store.s3.deleteObject({ Bucket: BUCKET, Key })
+    await expect.poll(world.keys).toEqual([])
+  })
+
+  test('a download fetches each chunk once, also when the cache has no room', async () => {
+    const world = await openWorld({ bytesMax: 0 }, ['n1'])
+    const blob = blobOf(1, 5 * MIB)
+    await world.put(blob)
+    await world.untilOffloaded()
+    const before = store.link.receivedBytes()
+    expect(await world.has('n1', blob)).toBe(true)
+    expect(store.link.receivedBytes() - before).toBeLessThan(6 * MIB)
+  })
+
+  test('an outage shows in the status while nobody reads or writes, and ends with it', async () => {
+    const world = await openWorld({}, ['n1'])
+    const { offload } = world.node('n1').upkeep
+    await world.put(blobOf(1, MIB))
+    await world.untilOffloaded()
+    store.link.cut()
+    await expect.poll(() => offload.status.failure).toMatch(/cannot read from/)
+    store.link.heal()
+    await expect.poll(() => offload.status.failure).toBeUndefined()
+  })
+
   test('a node with the wrong prefix or none refuses the read, and marks nothing as lost', async () => {
     const world = await openWorld()
     const blob = blobOf(1, MIB)
@@ -229,6 +272,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     world.settings.prefix = undefined
     await world.restart('n3')
     await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*no s3 in \[storage\]/)
+    await expect.poll(() => world.node('n3').upkeep.missingStore.status.failure).toContain(BUCKET)
     expect(world.node('n1').upkeep.offload.status.offloadedBytes).toBe(MIB)
   })
 })

@@ -81,6 +81,8 @@ export class ChunkReader implements BlobReader {
   #position: number
   #page: { readonly index: number; readonly bytes: Uint8Array } | undefined
   #chunk: { readonly index: number; readonly entry: ChunkEntry } | undefined
+  /** The chunk at the position, if it came from the object store. A full disk caches nothing. */
+  #object: Uint8Array | undefined
   #last: Promise<Piece> | undefined
   #isClosed = false
 
@@ -101,6 +103,7 @@ export class ChunkReader implements BlobReader {
     this.#options.closed?.()
     const release = () => {
       if (this.#memory !== undefined) this.#options.memory.give(this.#memory)
+      this.#releaseObject()
     }
     // A read under way still writes into it.
     if (this.#last === undefined) release()
@@ -111,12 +114,13 @@ export class ChunkReader implements BlobReader {
     if (this.#copy !== undefined) giveBack(this.#copy)
     this.#copy = undefined
     if (this.#position >= this.#options.range.end) return ok(undefined)
+    if (this.#object !== undefined) return ok(this.#advanceIn(this.#object))
     const { memory } = this.#options
     this.#memory ??= memory.take()
     const filled = await (this.#memory === undefined ? this.#readCopy() : this.#fill(this.#memory))
-    const piece = filled.ok ? filled : await this.#readObject(filled.error)
-    if (piece.ok) this.#position += piece.value.length
-    return piece
+    if (!filled.ok) return this.#readObject(filled.error)
+    this.#position += filled.value.length
+    return filled
   }
 
   async #readCopy(): Promise<Filled> {
@@ -184,16 +188,29 @@ export class ChunkReader implements BlobReader {
     if (refused.kind !== 'on-no-node') return err(refused)
     const { blob, offloaded, suspect } = this.#options
     const { entry, error } = refused
-    const object = (await offloaded?.download(blob.digest, entry)) ?? ok(undefined)
+    const object = (await offloaded?.download(blob.digest, entry.digest)) ?? ok(undefined)
     if (!object.ok) return object
     if (object.value === undefined) {
       suspect?.(entry)
       return err(offloaded === undefined ? await this.#explain(entry, error) : error)
     }
-    // A copy, so that a slow client does not keep the whole chunk in memory.
+    if (offloaded?.hold()) this.#object = object.value
+    return ok(this.#advanceIn(object.value))
+  }
+
+  /** The next piece as a copy, so that a chunk stays in memory only while it is held. */
+  #advanceIn(chunk: Uint8Array): Uint8Array {
     const offset = this.#position % CHUNK_BYTES
     const end = offset + Math.min(SEGMENT_BYTES, this.#remainingBytes())
-    return ok(new Uint8Array(object.value.subarray(offset, end)))
+    const piece = new Uint8Array(chunk.subarray(offset, end))
+    this.#position += piece.length
+    if (end >= chunk.length) this.#releaseObject()
+    return piece
+  }
+
+  #releaseObject(): void {
+    if (this.#object !== undefined) this.#options.offloaded?.release()
+    this.#object = undefined
   }
 
   /** On a node without an object store, a chunk that is in one is no damage. */

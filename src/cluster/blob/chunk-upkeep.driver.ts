@@ -9,6 +9,8 @@ import { type ChunkPlacement, PARTITIONS } from './chunk-placement.ts'
 import { isOffloadedValue, REFERENCE_SPACE } from './chunk-reference.ts'
 import { MANIFEST_SPACE } from './manifest.ts'
 import { Manifests } from './manifests.driver.ts'
+import { MissingStore } from './offload/missing-store.driver.ts'
+import { ObjectScrubber } from './offload/object-scrubber.driver.ts'
 import { Offload, type OutsideStore } from './offload/offload.driver.ts'
 import { PeriodicTask } from './periodic-task.driver.ts'
 import { ChunkIndex } from './references/chunk-index.driver.ts'
@@ -75,6 +77,9 @@ export class ChunkUpkeep {
   readonly scrubber: ChunkScrubber
   /** Undefined without an object store. */
   readonly offload: Offload | undefined
+  /** Undefined with an object store. */
+  readonly missingStore: MissingStore | undefined
+  readonly objectScrubber: ObjectScrubber
   readonly #options: ChunkUpkeepOptions
   readonly #tasks: readonly PeriodicTask[]
   #followed = new Set<PartitionId>()
@@ -109,6 +114,8 @@ export class ChunkUpkeep {
     this.catalog = catalog
     this.fetcher = fetcher
     this.offload = this.#createOffload()
+    this.missingStore = this.offload ? undefined : new MissingStore({ catalog, control, report })
+    this.objectScrubber = new ObjectScrubber({ catalog, control, reads: this.offload?.reads })
     const throttle = new MoveThrottle({ placement, busyMembers: options.busyMembers })
     this.repair = new ChunkRepair({ chunks, catalog, placement, index, fetcher, throttle, report })
     const peers = replication?.peers
@@ -133,7 +140,6 @@ export class ChunkUpkeep {
       index,
       backfill,
       repair,
-      checkObjects: async (chunk) => this.offload?.check(chunk),
     })
     this.#tasks = this.#createTasks()
   }
@@ -166,6 +172,7 @@ export class ChunkUpkeep {
       const isReference = space === REFERENCE_SPACE
       const isFreed = value === undefined || (isReference && isOffloadedValue(value))
       if (isReference && isFreed) this.sweeper.schedule()
+      if (isReference) this.missingStore?.referenceChanged(partition, value)
       if (isReference) {
         this.offload?.referenceChanged(
           partition,
@@ -209,6 +216,7 @@ export class ChunkUpkeep {
     this.#hasLostReferences ||= this.#hasLostPartitions()
     this.census.tableChanged()
     this.offload?.tableChanged()
+    this.missingStore?.tableChanged()
   }
 
   /** Resolves when the work under way has ended, which may wait for calls to other nodes. */
@@ -259,6 +267,9 @@ export class ChunkUpkeep {
       task('missing chunks could not be fetched', (signal) => {
         this.#retryIfNodeReturned()
         return this.repair.fetch(signal)
+      }),
+      task('the content in an object store could not be counted', async (signal) => {
+        if (this.backfill.state !== 'unknown') await this.missingStore?.advance(signal)
       }),
       task('chunks that nothing refers to stay for now', async (signal) => {
         if (this.isIndexed && !this.#hasLostReferences) await this.sweeper.advance(signal)

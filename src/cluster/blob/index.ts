@@ -1,5 +1,5 @@
 export type { BlobMap } from './blob-map.ts'
-export { ChunkPlacement } from './chunk-placement.ts'
+export { ChunkPlacement, PARTITIONS } from './chunk-placement.ts'
 export { isOffloadedValue, REFERENCE_SPACE } from './chunk-reference.ts'
 export {
   decodeReferences,

@@ -1,7 +1,7 @@
 import { type Digest, isDigest, type NodeId } from '../../base/ids.ts'
 import type { Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { type BlobMap, type ChunkPlacement, MANIFEST_SPACE } from '../blob/index.ts'
+import { type BlobMap, MANIFEST_SPACE } from '../blob/index.ts'
 import { UNREADABLE_MAX } from '../blob/repair/chunk-census.driver.ts'
 import { Calls } from '../wire/calls.driver.ts'
 import { type PeerNetwork, VERIFY_CHANNEL } from '../wire/index.ts'
@@ -20,7 +20,6 @@ import {
 
 export type ClusterVerifierOptions = LocalCheckOptions & {
   readonly map: BlobMap
-  readonly placement: ChunkPlacement
   readonly network: PeerNetwork
   /** Whether all members know the feature `chunk-references`. */
   readonly isEnabled: () => boolean

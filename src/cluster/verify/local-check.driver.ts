@@ -1,18 +1,25 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { concurrently } from '../../base/concurrently.ts'
+import type { PartitionId } from '../../base/ids.ts'
 import type { ChunkUpkeep } from '../blob/chunk-upkeep.driver.ts'
+import { type ChunkPlacement, PARTITIONS } from '../blob/index.ts'
+import { describeFailure } from '../blob/offload/chunk-objects.driver.ts'
 import type { RecordRepair } from '../map/repair/record-repair.driver.ts'
 import type { Report } from '../report.ts'
 import type { NodeCheck, RecordKey } from './verifier.ts'
 
 export type LocalCheckOptions = {
   readonly upkeep: ChunkUpkeep
+  readonly placement: ChunkPlacement
   readonly records: RecordRepair
   readonly report: Report
 }
 
 /** One is hashed while the other is read; more would take the disk from clients. */
 const PARTITIONS_AT_ONCE = 2
+
+/** Each downloads one chunk at a time. */
+const DOWNLOADS_AT_ONCE = 4
 
 const POLL_MS = 50
 
@@ -36,8 +43,9 @@ export class LocalCheck {
   }
 
   get progress(): NodeCheck {
-    const { repair } = this.#options.upkeep
-    const chunkBytes = repair.stocks.reduce((sum, { tally }) => sum + tally.bytes, 0)
+    const { repair, offload } = this.#options.upkeep
+    const localBytes = repair.stocks.reduce((sum, { tally }) => sum + tally.bytes, 0)
+    const chunkBytes = localBytes + (offload?.status.offloadedBytes ?? 0)
     return { ...this.#progress, chunkBytes, missingChunks: repair.totals.missing }
   }
 
@@ -65,14 +73,17 @@ export class LocalCheck {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { upkeep } = this.#options
+    const { upkeep, placement } = this.#options
     const progress = this.#progress
+    // All nodes begin at the same time, so a later change of primaries leaves no partition out.
+    const led = new Set(PARTITIONS.filter((partition) => placement.leads(partition)))
     const fetchedBefore = upkeep.fetcher.fetched
     await this.#checkRecords(signal)
     progress.state = 'chunks'
     if (!(await this.#waitUntil(() => upkeep.isIndexed, signal))) {
       return this.#addProblem('the references of older chunks are still being recorded')
     }
+    await this.#checkObjects(led, signal)
     await this.#checkChunks(signal)
     progress.state = 'repair'
     if (!(await this.#waitUntil(() => !upkeep.repair.totals.isCatchingUp, signal))) {
@@ -97,13 +108,31 @@ export class LocalCheck {
     }
   }
 
+  /** Ends with the first refusal of the store, since each further one could take minutes. */
+  async #checkObjects(led: ReadonlySet<PartitionId>, signal: AbortSignal): Promise<void> {
+    const { upkeep } = this.#options
+    const afterChunk = (sizeBytes: number) => this.#countChunk(sizeBytes)
+    // A node without the store cannot serve the content of any partition that it holds.
+    const used = [...(await upkeep.usedPartitions())]
+    const partitions = used.filter((partition) => led.has(partition) || !upkeep.offload)
+    try {
+      await upkeep.offload?.checkStore()
+      await concurrently(partitions, DOWNLOADS_AT_ONCE, (partition) =>
+        upkeep.objectScrubber.scrub(partition, { signal, readsContent: true, afterChunk }),
+      )
+    } catch (cause) {
+      this.#addProblem(describeFailure(cause).replace(/\.$/, ''))
+    }
+  }
+
+  async #countChunk(sizeBytes: number): Promise<void> {
+    this.#progress.chunks++
+    this.#progress.bytes += sizeBytes
+  }
+
   async #checkChunks(signal: AbortSignal): Promise<void> {
     const { upkeep } = this.#options
-    const progress = this.#progress
-    const afterChunk = async (sizeBytes: number) => {
-      progress.chunks++
-      progress.bytes += sizeBytes
-    }
+    const afterChunk = (sizeBytes: number) => this.#countChunk(sizeBytes)
     await concurrently(await upkeep.usedPartitions(), PARTITIONS_AT_ONCE, async (partition) => {
       signal.throwIfAborted()
       try {

@@ -51,10 +51,15 @@ export function peerSecretOf(service: string, key = ''): string {
   return makeInstanceToken(bytesOfHex(key), serviceOwner(`${service}.peers`))
 }
 
+/** The secret with which a blueprint signs in to a service. `key` is the value of `INSTANCE_KEY`. */
+export function serviceSecretOf(key: string, service: string, blueprint: string): string {
+  return deriveSecret(bytesOfHex(key), `${service} for ${blueprint}`)
+}
+
 function credentialsOf(key: string, service: string, blueprint: string) {
   const bytes = bytesOfHex(key)
   return {
     token: makeInstanceToken(bytes, blueprint),
-    secret: deriveSecret(bytes, `${service} for ${blueprint}`),
+    secret: serviceSecretOf(key, service, blueprint),
   }
 }

@@ -8,13 +8,19 @@ import { plainTable } from '../../output/table.ts'
 
 const NONE = 'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
 
+const UNCHECKED = 'It answers slowly or not at all, or the nodes run an older version.'
+
+const COUNTING = 'The nodes are still counting.'
+
 /** `aether storage`: a row for each node, and what remains to be done. */
 export async function status({ server }: Session): Outcome {
   const answer = await callApi(server, getStorageStatus)
   if (!answer.ok) return answer
   const data = answer.value
+  const failures = data.nodes.flatMap(failuresOf).map(plain)
   if (data.silent.length === 0 && data.nodes.every(({ storage }) => storage === undefined)) {
-    return ok({ data, text: NONE })
+    const summary = data.nodes.some(({ isCounting }) => isCounting) ? COUNTING : NONE
+    return ok({ data, text: failures.length > 0 ? failures.join('\n') : summary })
   }
   const rows = data.nodes.map(({ node, storage }) => {
     if (storage === undefined) return [node, 'none', '', '', '']
@@ -22,25 +28,36 @@ export async function status({ server }: Session): Outcome {
     const sizes = [offloadedBytes, localBytes, cacheBytes].map(showBytes)
     return [node, isMovingBack ? `${url}, moving back` : url, ...sizes]
   })
-  const failures = data.nodes.flatMap(({ node, storage }) =>
-    storage?.failure === undefined ? [] : plain(`${node}: ${storage.failure}`),
-  )
   const table = plainTable(['node', 'store', 'in the store', 'on disks', 'cached'], rows)
   return ok({ data, text: [table, '', ...failures, summaryOf(data)].join('\n') })
 }
 
-/** Claims that a move is complete only when every node has said so. */
+function failuresOf({ node, storage, missingStore }: StorageStatus['nodes'][number]): string[] {
+  const { failure = missingStore, deletionFailure } = storage ?? {}
+  if (failure !== undefined) return [`${node}: ${failure}`]
+  return deletionFailure === undefined
+    ? []
+    : [`${node} deletes no unused objects: ${deletionFailure}`]
+}
+
+/** Claims that a move is complete only when every node has said so, and can read the store. */
 function summaryOf({ nodes, silent }: StorageStatus): string {
   if (silent.length > 0) return plain(`The sizes lack those of ${silent.join(', ')}.`)
   const all = nodes.flatMap(({ storage }) => storage ?? [])
   const settings = new Set(all.map(({ url, isMovingBack }) => `${url} ${isMovingBack}`))
   if (all.length < nodes.length || settings.size > 1) return 'Give all nodes the same [storage].'
-  if (!all.every(({ isCounted }) => isCounted)) return 'The nodes are still counting.'
+  if (!all.every(({ isCounted }) => isCounted)) return COUNTING
   const isMovingBack = all.some((it) => it.isMovingBack)
   const left = all.reduce((sum, it) => sum + (isMovingBack ? it.offloadedBytes : it.localBytes), 0)
   if (left > 0)
     return `${showBytes(left)} have yet to move ${isMovingBack ? 'back' : 'to the store'}.`
-  return isMovingBack
-    ? 'All content is back. When aether verify finds no fault, remove [storage] from all nodes.'
-    : 'All content of large files is in the store.'
+  if (isMovingBack) {
+    return 'All content is back. When aether verify finds no fault, remove [storage] from all nodes.'
+  }
+  if (all.some(({ failure }) => failure !== undefined)) {
+    return 'Large files that are not cached get 503 while the store cannot be read.'
+  }
+  const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))
+  if (unchecked.length === 0) return 'All content of large files is in the store.'
+  return plain(`It is not known whether ${unchecked.join(', ')} can read the store. ${UNCHECKED}`)
 }

@@ -17,21 +17,35 @@ import type { ObjectStore } from '../../../object-store/index.ts'
 import { CHUNK_BYTES } from '../../../storage/index.ts'
 import type { ReferenceName } from '../references/chunk-index.driver.ts'
 
-const INSTALLATION_KEY = 'cluster/object-store'
+/** Absent in a cluster that never had an object store. */
+export const INSTALLATION_KEY = 'cluster/object-store'
 
 /** The store that has the objects; absent before the first one, and after a move back has begun. */
-const URL_KEY = 'cluster/object-store-url'
+export const URL_KEY = 'cluster/object-store-url'
 
 const OBJECT_KEY = /^[0-9a-f]+\/([0-9a-f]{64})\/([0-9a-f]{32})\/([0-9a-f]{64})$/
+
+export type Control = Pick<ControlStore, 'get' | 'write'>
+
+export type ChunkObjectsOptions = {
+  readonly store: ObjectStore
+  readonly control: Control
+  /** Rejects when the store is a service of this very cluster. */
+  readonly requireOutside: () => Promise<void>
+}
 
 /** All calls reject with an AetherError when the store or the control state does not answer. */
 export class ChunkObjects {
   readonly #store: ObjectStore
-  readonly #control: Pick<ControlStore, 'get' | 'write'>
+  readonly #control: Control
+  readonly #requireOutside: () => Promise<void>
   #installation: string | undefined
   #isUrlRecorded = false
+  /** The latest write has succeeded, so the next one needs no check of the store. */
+  #isWritable = false
 
-  constructor(store: ObjectStore, control: Pick<ControlStore, 'get' | 'write'>) {
+  constructor({ store, control, requireOutside }: ChunkObjectsOptions) {
+    this.#requireOutside = requireOutside
     this.#store = store
     this.#control = control
   }
@@ -43,14 +57,27 @@ export class ChunkObjects {
   /** False, and nothing is written, when the bytes are not those of the chunk. */
   async put(name: ReferenceName, bytes: Uint8Array): Promise<boolean> {
     if ((await sha256Of(bytes)) !== name.chunk) return false
-    if (!this.#isUrlRecorded) await this.checkUrl()
-    await this.#store.put(await this.#keyOf(name), bytes, name.chunk)
+    if (!this.#isWritable) await this.checkStore()
+    try {
+      await this.#store.put(await this.#keyOf(name), bytes, name.chunk)
+    } catch (cause) {
+      this.#isWritable = false
+      throw cause
+    }
     // Only now, so that a store which takes nothing is never the cluster's.
     while (!this.#isUrlRecorded) {
-      await this.#write({ kind: 'put', key: URL_KEY, value: this.url }, 'absent')
+      await writeIf(this.#control, { kind: 'put', key: URL_KEY, value: this.url }, 'absent')
       await this.checkUrl()
     }
+    this.#isWritable = true
     return true
+  }
+
+  /** Rejects when this cluster must not write to the store. */
+  async checkStore(): Promise<void> {
+    this.#isWritable = false
+    await this.#requireOutside()
+    await this.checkUrl()
   }
 
   /** Rejects when the cluster keeps its objects in another store than this node's settings name. */
@@ -69,7 +96,8 @@ export class ChunkObjects {
   async releaseUrl(): Promise<void> {
     await this.checkUrl()
     const found = answerOf(await this.#control.get(URL_KEY))
-    if (found !== undefined) await this.#write({ kind: 'delete', key: URL_KEY }, found.revision)
+    if (found === undefined) return
+    await writeIf(this.#control, { kind: 'delete', key: URL_KEY }, found.revision)
   }
 
   /** The chunk's bytes; undefined when the object is missing or has others. */
@@ -78,8 +106,9 @@ export class ChunkObjects {
     return bytes !== undefined && (await sha256Of(bytes)) === name.chunk ? bytes : undefined
   }
 
+  /** Whether the object can be read and has this size. Its content is not checked. */
   async has(name: ReferenceName, sizeBytes: number): Promise<boolean> {
-    return (await this.#store.stat(await this.#keyOf(name)))?.sizeBytes === sizeBytes
+    return (await this.#store.probe(await this.#keyOf(name))) === sizeBytes
   }
 
   async remove(name: ReferenceName): Promise<void> {
@@ -88,34 +117,47 @@ export class ChunkObjects {
 
   /** The objects of this installation, or of one blob. Others' files among them are left out. */
   async *list(blob?: Digest): AsyncGenerator<ReferenceName> {
-    for await (const { key } of this.#store.list(`${await this.#prefix()}/${blob ?? ''}`)) {
+    for await (const { key } of this.#store.list(`${await this.installation()}/${blob ?? ''}`)) {
       const [, blob, generation, chunk] = OBJECT_KEY.exec(key) ?? []
       if (generation !== undefined) yield { blob, generation, chunk } as ReferenceName
     }
   }
 
   async #keyOf({ blob, generation, chunk }: ReferenceName): Promise<string> {
-    return [await this.#prefix(), blob, generation, chunk].join('/')
+    return [await this.installation(), blob, generation, chunk].join('/')
   }
 
-  async #prefix(): Promise<string> {
+  /** The folder of this cluster in the store. */
+  async installation(): Promise<string> {
     const key = INSTALLATION_KEY
     while (this.#installation === undefined) {
       this.#installation = answerOf(await this.#control.get(key))?.value
       if (this.#installation !== undefined) break
-      await this.#write({ kind: 'put', key, value: randomBytes(8).toString('hex') }, 'absent')
+      const value = randomBytes(8).toString('hex')
+      await writeIf(this.#control, { kind: 'put', key, value }, 'absent')
     }
     return this.#installation
   }
+}
 
-  /** Another node may have been first: callers read the key again. */
-  async #write(operation: ControlOperation, revision: Revision | 'absent'): Promise<void> {
-    const written = await this.#control.write([operation], {
-      preconditions: [{ key: operation.key, revision }],
-      requestId: `objects-${randomUUID()}` as RequestId,
-    })
-    if (!written.ok && written.error.kind !== 'conflict') throw noAnswer(written.error.reason)
-  }
+/** False when the key has another revision, because another node was first. */
+export async function writeIf(
+  control: Control,
+  operation: ControlOperation,
+  revision: Revision | 'absent',
+): Promise<boolean> {
+  const written = await control.write([operation], {
+    preconditions: [{ key: operation.key, revision }],
+    requestId: `objects-${randomUUID()}` as RequestId,
+  })
+  if (!written.ok && written.error.kind !== 'conflict') throw noAnswer(written.error.reason)
+  return written.ok
+}
+
+/** An error and its advice as one line of a status. */
+export function describeFailure(cause: unknown): string {
+  const next = cause instanceof AetherError ? `. ${cause.next}` : ''
+  return `${(cause as Error).message}${next}`
 }
 
 /** The value of an answer of the cluster. Throws when there is none. */

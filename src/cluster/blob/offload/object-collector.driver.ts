@@ -6,6 +6,8 @@ export type ObjectCollectorOptions = {
   readonly index: ChunkIndex
   /** Whether work that one node does for all is this one's. */
   readonly isCoordinator: () => boolean
+  /** As `DeletionLease.isHeld`. */
+  readonly mayDelete: () => Promise<boolean>
   /** `DELAY_MS` if absent. */
   readonly delayMs?: number | undefined
 }
@@ -44,14 +46,15 @@ export class ObjectCollector {
 
   /** Call it regularly. Rejects when the store or the cluster does not answer. */
   async advance(signal: AbortSignal): Promise<void> {
-    const { objects, index, isCoordinator } = this.#options
+    const { objects, index, isCoordinator, mayDelete } = this.#options
     for (const waiting of this.#waiting) {
       signal.throwIfAborted()
       if (waiting.dueMs > performance.now()) break
+      if (!(await mayDelete())) return
       if (answerOf(await index.isGarbage(waiting.name))) await objects.remove(waiting.name)
       this.#waiting.delete(waiting)
     }
-    if (performance.now() < this.#listAtMs || !isCoordinator()) return
+    if (performance.now() < this.#listAtMs || !isCoordinator() || !(await mayDelete())) return
     // A listing that fails is not repeated at once, since each page of it costs money.
     this.#listAtMs = performance.now() + this.#delayMs
     for await (const name of objects.list()) {

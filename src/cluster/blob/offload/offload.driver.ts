@@ -1,15 +1,16 @@
-import { AetherError } from '../../../base/fault.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Digest, PartitionId } from '../../../base/ids.ts'
-import type { ControlStore } from '../../../base/port.ts'
 import type { ObjectStore } from '../../../object-store/index.ts'
 import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { Report } from '../../report.ts'
-import { parseReferenceKey, type ReferencedChunk } from '../chunk-reference.ts'
+import { parseReferenceKey } from '../chunk-reference.ts'
 import { PeriodicTask } from '../periodic-task.driver.ts'
-import { ChunkObjects } from './chunk-objects.driver.ts'
+import { ChunkObjects, type Control, describeFailure } from './chunk-objects.driver.ts'
+import { DeletionLease } from './deletion-lease.driver.ts'
 import { ObjectCollector } from './object-collector.driver.ts'
 import { OffloadedReads } from './offloaded-reads.driver.ts'
 import { Offloader, type OffloaderOptions } from './offloader.driver.ts'
+import { ReadProbe } from './read-probe.driver.ts'
 
 /** The object store of a node that has one. */
 export type OutsideStore = {
@@ -17,11 +18,15 @@ export type OutsideStore = {
   readonly cache: ChunkCache
   /** The chunks are to return to the disks. */
   readonly isMovingBack: boolean
+  /** Rejects when the store is a service of the cluster that has this control state. */
+  readonly requireOutside: (control: Pick<Control, 'get'>) => Promise<void>
+  /** As in `DeletionLeaseOptions`. */
+  readonly directoryId: string | undefined
 }
 
 export type OffloadOptions = OutsideStore &
   Pick<OffloaderOptions, 'chunks' | 'catalog' | 'placement' | 'index' | 'fetcher' | 'suspect'> & {
-    readonly control: Pick<ControlStore, 'get' | 'write'>
+    readonly control: Control
     readonly isCoordinator: () => boolean
     readonly report: Report
     /** For tests: the time between all steps. */
@@ -33,8 +38,12 @@ export type OffloadStatus = Offloader['totals'] & {
   readonly url: string
   readonly isMovingBack: boolean
   readonly cacheBytes: number
-  /** Why chunks do not move. */
+  /** Why chunks do not move, or cannot be read. */
   readonly failure: string | undefined
+  /** Why unused objects are not deleted. */
+  readonly deletionFailure: string | undefined
+  /** Whether this node has tried to read from the store, which it does every minute. */
+  readonly isChecked: boolean
 }
 
 /** Uploads of the last second share a pass over their partition. */
@@ -43,6 +52,12 @@ const TICK_MS = 1_000
 /** After the store has failed. Meanwhile the disks fill, so this is shorter than for other work. */
 const FAILURE_PAUSE_MS = 10_000
 
+/** The store is probed and its leases are listed every minute: some 25 cents a month at Amazon. */
+const CHECK_MS = 60_000
+
+/** Another node waits two seconds for a status. */
+const STATUS_WAIT_MS = 1_500
+
 /** Keeps chunks in an object store instead of on the disks of the nodes. */
 export class Offload {
   readonly reads: OffloadedReads
@@ -50,13 +65,18 @@ export class Offload {
   readonly #objects: ChunkObjects
   readonly #offloader: Offloader
   readonly #collector: ObjectCollector
+  readonly #lease: DeletionLease
+  readonly #probe: ReadProbe
   readonly #tasks: readonly PeriodicTask[]
-  #failure: string | undefined
+  #moveFailure: string | undefined
+  #collectFailure: string | undefined
   #isUrlReleased = false
 
   constructor(options: OffloadOptions) {
     const { store, cache, control, catalog, index, isCoordinator, report, tickMs } = options
-    const objects = new ChunkObjects(store, control)
+    const requireOutside = () => options.requireOutside(control)
+    const objects = new ChunkObjects({ store, control, requireOutside })
+    const checkMs = tickMs === undefined ? CHECK_MS : 5 * tickMs
     this.#options = options
     this.#objects = objects
     this.reads = new OffloadedReads({ objects, cache, index, report })
@@ -66,7 +86,18 @@ export class Offload {
       markLost: (name) => this.reads.markLost(name),
       retryMs: tickMs,
     })
-    this.#collector = new ObjectCollector({ objects, index, isCoordinator, delayMs: tickMs })
+    const { directoryId } = options
+    this.#lease = new DeletionLease({ store, objects, control, directoryId, checkMs, report })
+    const sample = () => this.#offloader.sample
+    this.#probe = new ReadProbe({ store, objects, reads: this.reads, sample, checkMs, report })
+    const mayDelete = () => this.#lease.isHeld()
+    this.#collector = new ObjectCollector({
+      objects,
+      index,
+      isCoordinator,
+      mayDelete,
+      delayMs: tickMs,
+    })
     const task = (failure: string, run: (signal: AbortSignal) => Promise<void>) =>
       new PeriodicTask({
         intervalMs: tickMs ?? TICK_MS,
@@ -77,17 +108,35 @@ export class Offload {
       })
     this.#tasks = [
       task('chunks cannot move to or from the object store', (signal) => this.#move(signal)),
-      task('unused objects stay in the object store for now', (signal) =>
-        this.#collector.advance(signal),
-      ),
+      task('unused objects stay in the object store for now', (signal) => this.#collect(signal)),
+      task('the object store could not be checked', async () => {
+        if (this.#offloader.totals.isCounted) await this.#probe.advance()
+      }),
     ]
   }
 
   get status(): OffloadStatus {
     const { store, cache, isMovingBack } = this.#options
-    const { totals } = this.#offloader
-    const failure = this.#failure
-    return { ...totals, url: store.url, isMovingBack, cacheBytes: cache.bytes, failure }
+    return {
+      ...this.#offloader.totals,
+      url: store.url,
+      isMovingBack,
+      cacheBytes: cache.bytes,
+      failure: this.#moveFailure ?? this.reads.failedRead?.reason ?? this.#probe.failure,
+      deletionFailure: this.#lease.failure ?? this.#collectFailure,
+      isChecked: this.#probe.isChecked,
+    }
+  }
+
+  /** The status after a new check of the store. A check that takes too long counts as none. */
+  async checkedStatus(): Promise<OffloadStatus> {
+    const probed = this.#probe.check().then(() => true)
+    const late = sleep(STATUS_WAIT_MS, false, { ref: false })
+    const [isProbed] = await Promise.all([
+      Promise.race([probed, late]),
+      Promise.race([this.#lease.check(), late]),
+    ])
+    return { ...this.status, isChecked: isProbed }
   }
 
   start(): void {
@@ -105,13 +154,9 @@ export class Offload {
     this.#offloader.tableChanged()
   }
 
-  /** Marks those of the chunk's objects as lost that do not exist with its size. */
-  async check({ entry, references }: ReferencedChunk): Promise<void> {
-    for (const { blob, generation, isOffloaded } of references) {
-      const name = { blob, generation, chunk: entry.digest }
-      const isLost = isOffloaded && !(await this.#objects.has(name, entry.sizeBytes))
-      if (isLost) await this.reads.markLost(name)
-    }
+  /** Rejects when content is in a store that is not this cluster's, or is a part of it. */
+  async checkStore(): Promise<void> {
+    if (this.#offloader.totals.offloadedBytes > 0) await this.#objects.checkStore()
   }
 
   async close(): Promise<void> {
@@ -130,10 +175,20 @@ export class Offload {
       await this.#offloader.advance(signal)
       const { moved, totals } = this.#offloader
       const leftBytes = isMovingBack ? totals.offloadedBytes : totals.localBytes
-      if (moved > movedBefore || leftBytes === 0) this.#failure = undefined
+      if (moved > movedBefore || leftBytes === 0) this.#moveFailure = undefined
     } catch (cause) {
-      const next = cause instanceof AetherError ? `. ${cause.next}` : ''
-      this.#failure = `${(cause as Error).message}${next}`
+      this.#moveFailure = describeFailure(cause)
+      throw cause
+    }
+  }
+
+  async #collect(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#lease.advance()
+      await this.#collector.advance(signal)
+      this.#collectFailure = undefined
+    } catch (cause) {
+      this.#collectFailure = describeFailure(cause)
       throw cause
     }
   }

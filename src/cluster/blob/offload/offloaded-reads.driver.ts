@@ -4,10 +4,9 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { Report } from '../../report.ts'
-import type { ChunkEntry } from '../manifest.ts'
 import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver.ts'
 import type { Salvaged } from '../repair/chunk-fetcher.driver.ts'
-import { answerOf, type ChunkObjects } from './chunk-objects.driver.ts'
+import { answerOf, type ChunkObjects, describeFailure } from './chunk-objects.driver.ts'
 
 export type OffloadedReadsOptions = {
   readonly objects: ChunkObjects
@@ -25,6 +24,14 @@ const DOWNLOADS_AT_ONCE = 16
 /** They would wait for longer than clients do. */
 const DOWNLOADS_WAITING_MAX = 1_024
 
+/** Chunks that readers keep in memory while they send them: 256 MiB at most. */
+const HELD_MAX = 64
+
+/** A read that the store has refused. */
+export type FailedRead = { readonly blob: Digest; readonly chunk: Digest; readonly reason: string }
+
+const UNREADABLE = 'content cannot be read from the object store'
+
 const BUSY = err({
   kind: 'unavailable',
   reason: 'too many reads wait for the object store',
@@ -38,19 +45,37 @@ export class OffloadedReads {
   readonly #options: OffloadedReadsOptions
   readonly #turns = new Semaphore(DOWNLOADS_AT_ONCE, DOWNLOADS_WAITING_MAX)
   readonly #downloads = new Map<string, Promise<Download>>()
+  #heldCount = 0
+  #failedRead: FailedRead | undefined
 
   constructor(options: OffloadedReadsOptions) {
     this.#options = options
     this.cache = options.cache
   }
 
+  /** The latest read that has failed, until that same chunk was read or is no longer needed. */
+  get failedRead(): FailedRead | undefined {
+    return this.#failedRead
+  }
+
+  /** Whether a reader may keep a whole chunk in memory. If so, it calls `release` afterwards. */
+  hold(): boolean {
+    if (this.#heldCount >= HELD_MAX) return false
+    this.#heldCount++
+    return true
+  }
+
+  release(): void {
+    this.#heldCount--
+  }
+
   /** The verified bytes of a chunk of the blob, which are cached too. Readers share a download. */
-  download(blob: Digest, { digest }: ChunkEntry): Promise<Download> {
+  download(blob: Digest, digest: Digest): Promise<Download> {
     const key = `${blob}/${digest}`
     const underWay = this.#downloads.get(key)
     if (underWay !== undefined) return underWay
     const download = this.#turns
-      .take(() => this.#download(blob, digest))
+      .take(() => this.#noteOutcome(blob, digest, this.#download(blob, digest)))
       .then((outcome) => outcome ?? BUSY, unavailable)
       .finally(() => this.#downloads.delete(key))
     this.#downloads.set(key, download)
@@ -78,6 +103,21 @@ export class OffloadedReads {
   }
 
   /**
+   * Marks the object as lost unless it has the chunk's size, or with `readsContent` its SHA-256.
+   * Rejects when that cannot be found out.
+   */
+  async check(name: ReferenceName, sizeBytes: number, readsContent: boolean): Promise<void> {
+    const { objects, index } = this.#options
+    const isIntact = readsContent ? await objects.get(name) : await objects.has(name, sizeBytes)
+    if (isIntact) return
+    // The blob may have been deleted since the caller has read its reference.
+    const references = answerOf(await index.referencesOf(name.chunk, name.blob))
+    if (!references.some((it) => it.generation === name.generation && it.isOffloaded)) return
+    if (await this.markLost(name)) return
+    throw new Error(`chunk ${name.chunk} is missing or damaged in ${objects.url}`)
+  }
+
+  /**
    * The object of an offloaded reference is gone or damaged. The chunk counts as missing on the
    * disks from then on, so the status names its artifact and a new deploy of it repairs it.
    * Resolves with whether that could be recorded.
@@ -91,6 +131,19 @@ export class OffloadedReads {
       return index.setOffloaded(name, false)
     }
     throw new Error(`${objects.url} has no object of this cluster; check s3 in [storage]`)
+  }
+
+  async #noteOutcome(blob: Digest, chunk: Digest, download: Promise<Download>): Promise<Download> {
+    try {
+      const outcome = await download
+      if (this.#failedRead?.chunk === chunk) this.#failedRead = undefined
+      return outcome
+    } catch (cause) {
+      const reason = describeFailure(cause)
+      if (this.#failedRead === undefined) this.#options.report('warn', UNREADABLE, { reason })
+      this.#failedRead = { blob, chunk, reason }
+      throw cause
+    }
   }
 
   async #download(blob: Digest, chunk: Digest): Promise<Download> {

@@ -31,6 +31,9 @@ export type OffloaderOptions = {
 /** Where the chunks are, of the partitions that a node leads. */
 export type OffloadTally = { offloadedBytes: number; localBytes: number }
 
+/** An offloaded chunk, with which a check can find out whether the store answers. */
+export type Sample = { readonly name: ReferenceName; readonly sizeBytes: number }
+
 /** Each holds a chunk in memory. More would take the network from builds. */
 const PARTITIONS_AT_ONCE = 4
 
@@ -50,6 +53,7 @@ export class Offloader {
   /** The partitions to go through, each with the time before which that is of no use. */
   readonly #due = new Map<PartitionId, number>()
   readonly #tallies = new Map<PartitionId, OffloadTally>()
+  readonly #samples = new Map<PartitionId, Sample>()
   #led = new Set<PartitionId>()
   #moved = 0
 
@@ -69,6 +73,12 @@ export class Offloader {
     return totals
   }
 
+  /** Undefined while no partition that this node leads is known to have an offloaded chunk. */
+  get sample(): Sample | undefined {
+    for (const [partition, sample] of this.#samples) if (this.#led.has(partition)) return sample
+    return undefined
+  }
+
   /** A reference in the partition has come, changed or gone. */
   changed(partition: PartitionId): void {
     this.#due.set(partition, 0)
@@ -85,6 +95,7 @@ export class Offloader {
     for (const partition of led) {
       if (this.#led.has(partition)) continue
       this.#tallies.delete(partition)
+      this.#samples.delete(partition)
       this.changed(partition)
     }
     this.#led = led
@@ -110,6 +121,7 @@ export class Offloader {
     const { catalog, isMovingBack } = this.#options
     const tally = { offloadedBytes: 0, localBytes: 0 }
     let failure: unknown
+    let sample: Sample | undefined
     for await (const { entry, references } of catalog.referencesIn(partition)) {
       for (const reference of references) {
         signal.throwIfAborted()
@@ -123,9 +135,14 @@ export class Offloader {
         }
         if (isOffloaded !== reference.isOffloaded) this.#moved++
         tally[isOffloaded ? 'offloadedBytes' : 'localBytes'] += entry.sizeBytes
+        if (!isOffloaded || sample !== undefined) continue
+        const { blob, generation } = reference
+        sample = { name: { blob, generation, chunk: entry.digest }, sizeBytes: entry.sizeBytes }
       }
     }
     this.#tallies.set(partition, tally)
+    if (sample === undefined) this.#samples.delete(partition)
+    else this.#samples.set(partition, sample)
     if (failure !== undefined) throw failure
     return (isMovingBack ? tally.offloadedBytes : tally.localBytes) === 0
   }

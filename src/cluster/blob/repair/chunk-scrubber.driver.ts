@@ -1,6 +1,6 @@
 import type { PartitionId } from '../../../base/ids.ts'
 import type { ChunkPlacement } from '../chunk-placement.ts'
-import { isOnDisks, type ReferencedChunk } from '../chunk-reference.ts'
+import { isOnDisks } from '../chunk-reference.ts'
 import type { ChunkIndex } from '../references/chunk-index.driver.ts'
 import type { IndexBackfill } from '../references/index-backfill.driver.ts'
 import type { ChunkCatalog } from './chunk-catalog.ts'
@@ -12,8 +12,6 @@ export type ChunkScrubberOptions = {
   readonly index: ChunkIndex
   readonly backfill: IndexBackfill
   readonly repair: ChunkRepair
-  /** Looks for the chunk's objects. Absent without an object store. */
-  readonly checkObjects?: ((chunk: ReferencedChunk) => Promise<void>) | undefined
 }
 
 export type ScrubOptions = {
@@ -36,7 +34,7 @@ export class ChunkScrubber {
    * false if that needed a partition that did not answer.
    */
   async scrub(partition: PartitionId, { signal, afterChunk }: ScrubOptions): Promise<boolean> {
-    const { catalog, placement, index, backfill, repair, checkObjects } = this.#options
+    const { catalog, placement, index, backfill, repair } = this.#options
     const isPrimary = placement.leads(partition)
     const stock = repair.stockOf(partition)
     let hasFaults = false
@@ -44,7 +42,6 @@ export class ChunkScrubber {
       for await (const chunk of catalog.referencesIn(partition)) {
         signal.throwIfAborted()
         if (isPrimary) await index.blobsNeeding(chunk)
-        if (isPrimary) await checkObjects?.(chunk)
         if (!isOnDisks(chunk)) continue
         if ((await repair.verify(chunk.entry)) !== 'intact') hasFaults = true
         await afterChunk(chunk.entry.sizeBytes)

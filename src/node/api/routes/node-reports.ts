@@ -1,6 +1,6 @@
 import { getBackupStatus, type ScheduleStatus } from '../../../api-types/backup-status.ts'
 import { getRequestHistory, type NodeHistory } from '../../../api-types/request-history.ts'
-import { getStorageStatus, type NodeStorage } from '../../../api-types/storage.ts'
+import { getStorageStatus, type StorageReport } from '../../../api-types/storage.ts'
 import type { ControlStore } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
@@ -20,7 +20,7 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
     }),
 
     route(getStorageStatus, async () => {
-      const { told, silent } = await platform.askAll<{ storage?: NodeStorage }>('storage')
+      const { told, silent } = await platform.askAll<StorageReport>('storage')
       return ok({ nodes: told.map(({ node, answer }) => ({ node, ...answer })), silent })
     }),
 

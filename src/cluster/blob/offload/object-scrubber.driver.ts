@@ -1,0 +1,42 @@
+import type { PartitionId } from '../../../base/ids.ts'
+import type { ChunkCatalog } from '../repair/index.ts'
+import type { Control } from './chunk-objects.driver.ts'
+import { describeMissingStore } from './missing-store.driver.ts'
+import type { OffloadedReads } from './offloaded-reads.driver.ts'
+
+export type ObjectScrubberOptions = {
+  readonly catalog: ChunkCatalog
+  readonly control: Control
+  /** Undefined without an object store. */
+  readonly reads: OffloadedReads | undefined
+}
+
+export type ObjectScrubOptions = {
+  readonly signal: AbortSignal
+  /** Download and hash each object. Otherwise it only has to be readable and have its size. */
+  readonly readsContent: boolean
+  readonly afterChunk?: (sizeBytes: number) => Promise<void>
+}
+
+/** Checks the objects of a partition's offloaded chunks. */
+export class ObjectScrubber {
+  readonly #options: ObjectScrubberOptions
+
+  constructor(options: ObjectScrubberOptions) {
+    this.#options = options
+  }
+
+  /** A missing or damaged object makes its chunk count as lost. Rejects for one it cannot check. */
+  async scrub(partition: PartitionId, options: ObjectScrubOptions): Promise<void> {
+    const { catalog, control, reads } = this.#options
+    const { signal, readsContent, afterChunk } = options
+    for await (const { entry, references } of catalog.referencesIn(partition)) {
+      for (const { blob, generation } of references.filter((it) => it.isOffloaded)) {
+        signal.throwIfAborted()
+        if (reads === undefined) throw new Error(await describeMissingStore(control))
+        await reads.check({ blob, generation, chunk: entry.digest }, entry.sizeBytes, readsContent)
+        await afterChunk?.(entry.sizeBytes)
+      }
+    }
+  }
+}

@@ -1,0 +1,22 @@
+import { AetherError } from '../../base/fault.ts'
+import type { ObjectStore } from '../../object-store/index.ts'
+import { BLUEPRINTS, INSTANCE_KEY, serviceSecretOf } from '../../platform/index.ts'
+
+/**
+ * Rejects when `store` is the service `files` of the cluster whose control state `read` gives. The
+ * access key tells, since the endpoint may be any proxy or name of a node.
+ */
+export async function requireOutsideStore(
+  store: ObjectStore,
+  read: (key: string) => Promise<string | undefined>,
+): Promise<void> {
+  const { accessKeyId: blueprint, secretAccessKey } = await store.credentials()
+  if ((await read(BLUEPRINTS + blueprint)) === undefined) return
+  const key = await read(INSTANCE_KEY)
+  if (key === undefined || secretAccessKey !== serviceSecretOf(key, 'files', blueprint)) return
+  throw new AetherError(
+    'object-store-failed',
+    `${store.url} is in this cluster's own service files (the access key is that of the blueprint ${blueprint}), and would be lost with the cluster`,
+    'Set AWS_ENDPOINT_URL_S3, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a store outside of it.',
+  )
+}

@@ -1,0 +1,70 @@
+/** What the SDK or the system says about a failed call. */
+export type S3Failure = {
+  /** S3's error code, or the class of the error. */
+  readonly name: string
+  readonly message: string
+  /** The system's code, such as `ECONNREFUSED`. */
+  readonly code?: string | undefined
+  readonly $metadata?: { readonly httpStatusCode?: number | undefined }
+}
+
+const PERMISSIONS =
+  'Allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket for these keys.'
+
+/** What mends the cause of a failed call. */
+export function adviceFor(failure: S3Failure): string {
+  const { name, message } = failure
+  // S3 passes on a refusal of KMS as AccessDenied, and only the text tells them apart.
+  if (name.startsWith('KMS.') || /\bkms:/.test(message)) {
+    return "Enable the bucket's KMS key, and allow kms:GenerateDataKey and kms:Decrypt on it."
+  }
+  if (/object lock|\bWORM\b/i.test(message)) {
+    return 'Object Lock protects the object. Check the retention settings of the bucket.'
+  }
+  if (/quota|storage ?full/i.test(`${name} ${message}`)) {
+    return 'Make room in the store, or raise its quota.'
+  }
+  return adviceForCode(name) ?? adviceForConnection(failure)
+}
+
+function adviceForCode(name: string): string | undefined {
+  switch (name) {
+    case 'CredentialsProviderError':
+    case 'InvalidAccessKeyId':
+    case 'SignatureDoesNotMatch':
+      return 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE.'
+    case 'ExpiredToken':
+    case 'InvalidToken':
+      return 'Renew the temporary credentials: AWS_SESSION_TOKEN is no longer valid.'
+    case 'RequestTimeTooSkewed':
+      return 'Set the clock of this machine.'
+    case 'NoSuchBucket':
+      return 'Create the bucket: aws s3 mb s3://<bucket>'
+    case 'AccessDenied':
+      return `Check the access key and its secret. ${PERMISSIONS}`
+    case 'InvalidObjectState':
+      return 'Bring the object back with aws s3api restore-object, and remove the rule that archives.'
+    case 'AuthorizationHeaderMalformed':
+    case 'PermanentRedirect':
+      return 'Set AWS_REGION to the region of the bucket.'
+    case 'BadDigest':
+    case 'XAmzContentSHA256Mismatch':
+      return 'The bytes changed on their way. Check the proxies between this machine and the store.'
+    default:
+      return undefined
+  }
+}
+
+function adviceForConnection({ name, code = '', $metadata }: S3Failure): string {
+  const status = $metadata?.httpStatusCode ?? 0
+  // The answer to a HEAD has no body, and so no error code.
+  if (status === 403) return `Check the access key and its secret. ${PERMISSIONS}`
+  if (status === 429 || status >= 500) return 'The store is overloaded or failing. Try again later.'
+  if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
+    return "Check the store's certificate. NODE_EXTRA_CA_CERTS names the file of a private CA."
+  }
+  if (/^E[A-Z_]+$/.test(code) || name === 'TimeoutError' || name === 'AbortError') {
+    return 'Check that the store runs, the network to it, and AWS_ENDPOINT_URL_S3.'
+  }
+  return "Check AWS_REGION, and for a server other than Amazon's AWS_ENDPOINT_URL_S3."
+}
