@@ -85,6 +85,8 @@ export const readPage = endpoint({
     partition: Count,
     since: z.optional(z.string().check(z.maxLength(64))),
     after: z.optional(z.string().check(z.regex(/^[0-9a-f-]{36}\.[0-9a-f]{1,8400}$/))),
+    /** The head names damaged entries. Without this they fail the request. */
+    damage: z.optional(z.literal('list')),
   }),
   response: BYTES,
 })

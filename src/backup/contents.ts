@@ -45,6 +45,8 @@ const Contents = z.object({
   sections: z.object({ records: Sections, directories: Sections, blobs: Sections }),
   /** Blobs that were damaged on the server, so that the backup lacks chunks of them. */
   unreadableBlobs: z.array(Sha256).readonly(),
+  /** Small files and other records that were damaged there, so that the backup lacks them. */
+  unreadableRecords: z.array(z.string()).readonly().default([]),
   /** The control state, encrypted, in Base64. */
   control: z.base64(),
 })
@@ -54,6 +56,13 @@ export type Contents = z.output<typeof Contents>
 /** A backup in a directory. */
 export type Backup = Contents & { readonly id: string }
 
+/** What a backup lacks, since it was damaged on the server. */
+export type Unreadable = Pick<Contents, 'unreadableBlobs' | 'unreadableRecords'>
+
+export function countUnreadable({ unreadableBlobs, unreadableRecords }: Unreadable): number {
+  return unreadableBlobs.length + unreadableRecords.length
+}
+
 /** One key of the control state. */
 export const ControlRecord = z.object({ key: z.string(), value: z.string(), revision: z.int() })
 
@@ -62,9 +71,17 @@ export type ControlRecord = z.output<typeof ControlRecord>
 /** The time, so that ids sort by it, and the beginning of the file's SHA-256. */
 export const BACKUP_ID = /^\d{8}T\d{9}Z-[0-9a-f]{12}$/
 
-export function encodeContents(contents: Contents): { readonly id: string; readonly text: string } {
+/**
+ * The id sorts after `lastId` whatever the clock says, since the order of the ids decides which
+ * backups are pruned, and which one is restored.
+ */
+export function encodeContents(
+  contents: Contents,
+  lastId?: string,
+): { readonly id: string; readonly text: string } {
   const text = `${JSON.stringify(contents)}\n`
-  const time = new Date(contents.createdMs).toISOString().replace(/[-:.]/g, '')
+  const timeMs = Math.max(contents.createdMs, lastId === undefined ? 0 : timeOf(lastId) + 1)
+  const time = new Date(timeMs).toISOString().replace(/[-:.]/g, '')
   return { id: `${time}-${checksumOf(text)}`, text }
 }
 
@@ -90,6 +107,11 @@ export function parseJson(text: string): unknown {
   } catch {
     return undefined
   }
+}
+
+function timeOf(id: string): number {
+  const parts = /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d)(\d{3})Z.*/
+  return Date.parse(id.replace(parts, '$1-$2-$3:$4:$5.$6Z')) || 0
 }
 
 function checksumOf(text: string): string {

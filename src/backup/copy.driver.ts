@@ -1,10 +1,10 @@
 import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
 import { CHUNK_BYTES_MAX, type Chunk } from './blob-list.ts'
-import type { Contents, Group, Section } from './contents.ts'
-import { type BackupDirectory, digestOf } from './directory.driver.ts'
+import type { Contents, Group, Section, Unreadable } from './contents.ts'
+import { type BackupDirectory, digestOf, type ListedObjects } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
-import type { BackupSource, OnProgress } from './port.ts'
+import type { BackupSource, OnProgress, SourcePage } from './port.ts'
 
 export type CopyOptions = {
   readonly source: BackupSource
@@ -19,6 +19,12 @@ const UPDATES_MAX = 16
 /** Each attempt after the first means that the partition's primary has changed. */
 const ATTEMPTS_MAX = 5
 
+/** No server has this cursor, so the next backup reads a section that lacks entries again. */
+const CURSOR_DAMAGED = 'damaged'
+
+/** Bounds the table of contents when a whole disk has gone bad. */
+const UNREADABLE_RECORDS_MAX = 10_000
+
 /** A chunk that the directory lacks, and a blob that has it. */
 type Wanted = Chunk & { readonly blob: Digest }
 
@@ -31,17 +37,21 @@ export class BackupCopy {
   readonly #options: CopyOptions
   /** Objects in the directory that it needs. */
   readonly #used = new Set<Digest>()
+  readonly #archived: ReadonlySet<Digest>
+  readonly #unreadableBlobs = new Set<Digest>()
+  readonly #unreadableRecords = new Set<string>()
 
-  /** Takes ownership of `present`, the objects in the directory. */
-  constructor(directory: BackupDirectory, present: Set<Digest>, options: CopyOptions) {
+  /** Takes ownership of `present`. Archived objects count as absent, and are written again. */
+  constructor(directory: BackupDirectory, present: ListedObjects, options: CopyOptions) {
     this.#directory = directory
-    this.unused = present
+    this.unused = present.readable
+    this.#archived = present.archived
     this.#options = options
   }
 
   async run(
     previous: Contents | undefined,
-  ): Promise<Pick<Contents, 'sizeBytes' | 'sections' | 'unreadableBlobs'>> {
+  ): Promise<Pick<Contents, 'sizeBytes' | 'sections'> & Unreadable> {
     const records = await this.#copyGroup('records', previous)
     const directories = await this.#copyGroup('directories', previous)
     const wanted: Wanted[] = []
@@ -57,9 +67,15 @@ export class BackupCopy {
       }
       return true
     })
-    const unreadableBlobs = await this.#copyChunks(wanted)
+    await this.#copyChunks(wanted.filter(({ blob }) => !this.#unreadableBlobs.has(blob)))
+    for (const digest of this.#archived) if (!this.#used.has(digest)) this.unused.add(digest)
     for (const section of [...records, ...directories, ...blobs]) sizeBytes += section.sizeBytes
-    return { sizeBytes, sections: { records, directories, blobs }, unreadableBlobs }
+    return {
+      sizeBytes,
+      sections: { records, directories, blobs },
+      unreadableBlobs: [...this.#unreadableBlobs].sort(),
+      unreadableRecords: [...this.#unreadableRecords].sort(),
+    }
   }
 
   /** `accept` gets each section, and returns false if its pages turn out to be damaged. */
@@ -103,8 +119,11 @@ export class BackupCopy {
       const base = page?.isUpdate ? old : undefined
       const pages = [...(base?.pages ?? [])]
       let { updates, sizeBytes } = base ?? { updates: 0, sizeBytes: 0 }
+      let isWhole = true
       while (page !== undefined) {
-        const { bytes, cursor, next } = page
+        const { bytes, next } = page
+        if (this.#noteDamage(page)) isWhole = false
+        const cursor = isWhole ? page.cursor : CURSOR_DAMAGED
         if (bytes.length > 0) {
           const digest = await digestOf(bytes)
           const isPresent = this.unused.has(digest) || this.#used.has(digest)
@@ -125,15 +144,22 @@ export class BackupCopy {
     )
   }
 
-  /** Resolves with the blobs of which the server could not read a chunk. */
-  async #copyChunks(wanted: readonly Wanted[]): Promise<Digest[]> {
+  /** Whether the page lacks anything. */
+  #noteDamage({ unreadableBlobs = [], unreadableRecords = [] }: SourcePage): boolean {
+    for (const blob of unreadableBlobs) this.#unreadableBlobs.add(blob)
+    for (const name of unreadableRecords) {
+      if (this.#unreadableRecords.size < UNREADABLE_RECORDS_MAX) this.#unreadableRecords.add(name)
+    }
+    return unreadableBlobs.length + unreadableRecords.length > 0
+  }
+
+  async #copyChunks(wanted: readonly Wanted[]): Promise<void> {
     const { source, concurrency, signal, onProgress } = this.#options
     const byDigest = Map.groupBy(wanted, ({ digest }) => digest)
     let totalBytes = 0
     for (const [chunk] of byDigest.values()) totalBytes += chunk?.sizeBytes ?? 0
     let doneBytes = 0
     const buffers: Uint8Array[] = []
-    const unreadable = new Set<Digest>()
     await concurrently(byDigest.values(), concurrency, async (uses, worker) => {
       buffers[worker] ??= new Uint8Array(CHUNK_BYTES_MAX)
       for (const { blob, digest, start, sizeBytes } of uses) {
@@ -147,9 +173,8 @@ export class BackupCopy {
         this.#use(digest)
         return
       }
-      for (const { blob } of uses) unreadable.add(blob)
+      for (const { blob } of uses) this.#unreadableBlobs.add(blob)
     })
-    return [...unreadable].sort()
   }
 
   async #write(digest: Digest, bytes: Uint8Array): Promise<void> {

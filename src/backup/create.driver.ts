@@ -3,7 +3,14 @@
  * the table of contents. Objects that the directory has already are not fetched again, which makes
  * a backup incremental, and lets it resume one that was interrupted.
  */
-import { type Backup, type Contents, FORMAT } from './contents.ts'
+import type { ObjectStore } from '../object-store/index.ts'
+import {
+  type Backup,
+  type Contents,
+  type ControlRecord,
+  countUnreadable,
+  FORMAT,
+} from './contents.ts'
 import { BackupCopy } from './copy.driver.ts'
 import type { BackupDirectory } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
@@ -22,6 +29,11 @@ export type CreateOptions = {
   readonly keep: number | undefined
   /** How many objects are copied at a time; each takes 4 MiB of memory. */
   readonly concurrency: number
+  /** Rejects when the store of `directory` is a service of the cluster whose state `read` gives. */
+  readonly requireOutside: (
+    store: ObjectStore,
+    read: (key: string) => Promise<string | undefined>,
+  ) => Promise<void>
   readonly onProgress?: OnProgress
   readonly signal?: AbortSignal
 }
@@ -30,7 +42,15 @@ export type Created = Pruned & {
   readonly backup: Backup
   /** What had to be written. */
   readonly addedBytes: number
+  /** Objects of the directory that were in an archive. Those that it needs were written again. */
+  readonly archivedCount: number
   readonly isNewKey: boolean
+}
+
+/** What is read before the directory is touched. */
+type Beginning = BackupStart & {
+  readonly createdMs: number
+  readonly control: readonly ControlRecord[]
 }
 
 /** The lease and the lock both last five minutes. */
@@ -52,13 +72,17 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
   const renew = () => Promise.allSettled([source.renew(start.lease), lock?.refresh()])
   const timer = setInterval(renew, RENEW_MS).unref()
   try {
+    const createdMs = start.nowMs ?? Date.now()
+    const control = await source.control()
+    const read = async (key: string) => control.find((record) => record.key === key)?.value
+    if (directory.store !== undefined) await options.requireOutside(directory.store, read)
     await directory.prepare()
     lock = await DirectoryLock.acquire(directory.storage)
-    created = await write(directory, lock, start, options)
+    created = await write(directory, lock, { ...start, createdMs, control }, options)
     return created
   } finally {
     clearInterval(timer)
-    const isWhole = created?.backup.unreadableBlobs.length === 0
+    const isWhole = created !== undefined && countUnreadable(created.backup) === 0
     const ended = source.end(start.lease, isWhole ? created?.backup.createdMs : undefined)
     // Both expire by themselves.
     await Promise.allSettled([ended, lock?.release()])
@@ -68,7 +92,7 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
 async function write(
   directory: BackupDirectory,
   lock: DirectoryLock,
-  { lease, origin, aetherVersion, nowMs }: BackupStart,
+  { lease, origin, aetherVersion, createdMs, control }: Beginning,
   options: CreateOptions,
 ): Promise<Created> {
   const { source, keyFile, keep } = options
@@ -90,9 +114,8 @@ async function write(
   }
   const key = found ?? (await BackupKey.create(keyFile))
   await directory.storage.removePartial()
-  const createdMs = nowMs ?? Date.now()
-  const control = await source.control()
-  const copy = new BackupCopy(directory, await directory.listObjects(), options)
+  const present = await directory.listObjects()
+  const copy = new BackupCopy(directory, present, options)
   const copied = await copy.run(previous)
   if (!(await source.renew(lease))) {
     throw backupFailure(
@@ -111,8 +134,14 @@ async function write(
     control: key.encrypt(control, copied),
   }
   const backup = await directory.writeBackup(contents)
-  const pruned = await prune({ directory, lock, newest: backup.id, keep, unused: copy.unused })
-  return { ...pruned, backup, addedBytes: copy.addedBytes, isNewKey: found === undefined }
+  const pruned = await prune({ directory, lock, newest: backup, keep, unused: copy.unused })
+  return {
+    ...pruned,
+    backup,
+    addedBytes: copy.addedBytes,
+    archivedCount: present.archived.size,
+    isNewKey: found === undefined,
+  }
 }
 
 /** The newest backup whose table of contents is intact. */
@@ -120,6 +149,11 @@ async function newestBackup(directory: BackupDirectory): Promise<Backup | undefi
   for (const id of (await directory.ids()).reverse()) {
     const backup = await directory.readBackup(id)
     if (backup.ok) return backup.value
+    if (backup.error.problem !== 'archived') continue
+    throw backupFailure(
+      `${backup.error.file} in ${directory.path} is archived, so it is unknown whose backups these are`,
+      'Bring it back with aws s3api restore-object, or begin a new directory. Remove the rule that archives.',
+    )
   }
   return undefined
 }

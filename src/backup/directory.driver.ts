@@ -6,10 +6,10 @@
  *     partial/<uuid>             files being written
  *     locks/<uuid>               who is writing
  */
-import { createHash } from 'node:crypto'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type Digest, isDigest } from '../base/ids.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { stepwiseHash } from '../base/stepwise-hash.driver.ts'
+import { ObjectArchived, type ObjectStore } from '../object-store/index.ts'
 import { type ListedBlob, listBlobs } from './blob-list.ts'
 import {
   BACKUP_ID,
@@ -26,22 +26,25 @@ import { PARTIAL } from './storage.disk.ts'
 import type { BackupStorage } from './storage.ts'
 
 /** A file of a backup that cannot be used. `file` is relative to the directory. */
-export type Damage = { readonly file: string; readonly problem: 'missing' | 'damaged' }
+export type Damage = { readonly file: string; readonly problem: 'missing' | 'damaged' | 'archived' }
+
+/** The digests of the objects in a directory. Their bytes are not checked. */
+export type ListedObjects = { readonly readable: Set<Digest>; readonly archived: Set<Digest> }
 
 const FOLDERS = ['backups', 'objects', PARTIAL, 'locks']
 
 /** What file systems and their tools put into a directory by themselves. */
 const HARMLESS = /^([.@#]|lost\+found$)/
 
-/** Hashed in one turn of the event loop, which a node shares with its requests. */
-const HASH_STEP_BYTES = 512 * 1_024
-
 export class BackupDirectory {
   readonly storage: BackupStorage
   /** The absolute path or the URL. */
   readonly path: string
+  /** Undefined in a file system. */
+  readonly store: ObjectStore | undefined
 
-  constructor(storage: BackupStorage) {
+  constructor(storage: BackupStorage, store?: ObjectStore) {
+    this.store = store
     this.storage = storage
     this.path = storage.location
   }
@@ -87,7 +90,7 @@ export class BackupDirectory {
   /** Completes a backup, once all its objects are durable. */
   async writeBackup(contents: Contents): Promise<Backup> {
     await this.storage.sync('objects')
-    const { id, text } = encodeContents(contents)
+    const { id, text } = encodeContents(contents, (await this.ids()).at(-1))
     const bytes = Buffer.from(text)
     await this.storage.write(contentsFile(id), bytes, await digestOf(bytes))
     await this.storage.sync('backups')
@@ -100,14 +103,14 @@ export class BackupDirectory {
     if (ids.length > 0) await this.storage.sync('backups')
   }
 
-  /** The digests of all objects. Their bytes are not checked. */
-  async listObjects(): Promise<Set<Digest>> {
-    const digests = new Set<Digest>()
-    for await (const file of this.storage.filesBelow('objects')) {
-      const name = file.slice(3)
-      if (isDigest(name) && objectFile(name) === `objects/${file}`) digests.add(name)
+  async listObjects(): Promise<ListedObjects> {
+    const objects = { readable: new Set<Digest>(), archived: new Set<Digest>() }
+    for await (const { name, isArchived } of this.storage.filesBelow('objects')) {
+      const digest = name.slice(3)
+      if (!isDigest(digest) || objectFile(digest) !== `objects/${name}`) continue
+      objects[isArchived ? 'archived' : 'readable'].add(digest)
     }
-    return digests
+    return objects
   }
 
   /** The bytes of an object, checked against its digest. */
@@ -153,6 +156,7 @@ export class BackupDirectory {
       const bytes = await this.storage.read(file)
       return bytes === undefined ? err({ file, problem: 'missing' }) : ok(bytes)
     } catch (error) {
+      if (error instanceof ObjectArchived) return err({ file, problem: 'archived' })
       if (codeOf(error) === 'EIO') return err({ file, problem: 'damaged' })
       throw error
     }
@@ -161,12 +165,7 @@ export class BackupDirectory {
 
 /** The SHA-256 of an object. */
 export async function digestOf(bytes: Uint8Array): Promise<Digest> {
-  const hash = createHash('sha256')
-  for (let at = 0; at < bytes.length; at += HASH_STEP_BYTES) {
-    if (at > 0) await nextTurn()
-    hash.update(bytes.subarray(at, at + HASH_STEP_BYTES))
-  }
-  return hash.digest('hex') as Digest
+  return (await stepwiseHash('sha256', bytes)).toString('hex') as Digest
 }
 
 /** Relative to the directory. */

@@ -1,6 +1,15 @@
 /** The format of backups, and the ports of the servers that they are taken from and restored to. */
 export { CHUNK_BYTES_MAX, Reference } from './blob-list.ts'
-export { BACKUP_ID, type Backup, ControlRecord, GROUPS, type Group, Sha256 } from './contents.ts'
+export {
+  BACKUP_ID,
+  type Backup,
+  ControlRecord,
+  countUnreadable,
+  GROUPS,
+  type Group,
+  Sha256,
+  type Unreadable,
+} from './contents.ts'
 export { backupFailure } from './failure.ts'
 export { batches, byPartitionKey, decodePage, type Entry, encodePage } from './page.ts'
 export type * from './port.ts'

@@ -15,6 +15,9 @@ import type { BackupStorage } from './storage.ts'
 /** A lock that was not refreshed for this long has no holder. Holders refresh twice a minute. */
 const STALE_MS = 300_000
 
+/** Less than the time between two refreshes by a holder's timer. Stores limit the writes of a key. */
+const REWRITE_MS = 20_000
+
 /** `namespace` tells containers with the same host name apart, where the system has one. */
 const Holder = z.object({ host: z.string(), namespace: z.string(), pid: z.int().positive() })
 
@@ -27,6 +30,9 @@ export class DirectoryLock {
   readonly #storage: BackupStorage
   readonly #file: string
   readonly #text: string
+  /** By the wall clock, which also counts the time in which the machine was suspended. */
+  #writtenMs = Date.now()
+  #rewriting: Promise<boolean> | undefined
 
   private constructor(storage: BackupStorage, file: string, text: string) {
     this.#storage = storage
@@ -56,13 +62,32 @@ export class DirectoryLock {
     return lock
   }
 
-  /** Keeps the lock alive. Rejects when another process has taken it for stale. */
+  /** Keeps the lock alive; call it at any rate. Rejects when another process has taken it for stale. */
   async refresh(): Promise<void> {
-    if (await this.#storage.touch(this.#file, this.#text, true)) return
+    const isDue = Math.abs(Date.now() - this.#writtenMs) >= REWRITE_MS
+    const isHeld = isDue
+      ? await this.#rewrite()
+      : (await this.#storage.modifiedMs(this.#file)) !== undefined
+    if (isHeld) return
     throw backupFailure(
       'this backup has stalled, and another one has taken over its directory',
       'Run it again when that one has ended.',
     )
+  }
+
+  /** Calls at the same time share one write. False when the lock is gone. */
+  #rewrite(): Promise<boolean> {
+    const startMs = Date.now()
+    this.#rewriting ??= this.#storage
+      .touch(this.#file, this.#text, true)
+      .then((isHeld) => {
+        if (isHeld) this.#writtenMs = startMs
+        return isHeld
+      })
+      .finally(() => {
+        this.#rewriting = undefined
+      })
+    return this.#rewriting
   }
 
   async release(): Promise<void> {

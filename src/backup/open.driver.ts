@@ -13,5 +13,6 @@ export async function openBackups(given: string, cwd: string): Promise<BackupDir
     throw backupFailure(`${given} names no bucket`, 'Write it as s3://bucket/prefix.')
   }
   const { openS3 } = await import('../object-store/s3.http.ts')
-  return new BackupDirectory(new S3Storage(await openS3(location)))
+  const store = await openS3(location)
+  return new BackupDirectory(new S3Storage(store), store)
 }

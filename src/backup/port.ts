@@ -47,6 +47,9 @@ export type SourcePage = {
   readonly isUpdate: boolean
   readonly next?: string | undefined
   readonly bytes: Uint8Array
+  /** What the page lacks, since it is damaged on the server: paths of files, or other records. */
+  readonly unreadableRecords?: readonly string[] | undefined
+  readonly unreadableBlobs?: readonly Digest[] | undefined
 }
 
 /** Every call may be repeated. All but `begin` are refused unless that restore has begun. */

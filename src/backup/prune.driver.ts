@@ -1,13 +1,13 @@
 import type { Digest } from '../base/ids.ts'
-import { GROUPS } from './contents.ts'
+import { type Backup, countUnreadable, GROUPS } from './contents.ts'
 import type { BackupDirectory, Damage } from './directory.driver.ts'
 import type { DirectoryLock } from './lock.disk.ts'
 
 export type PruneOptions = {
   readonly directory: BackupDirectory
   readonly lock: DirectoryLock
-  /** The backup that was just made. It stays even if a wrong clock makes others look newer. */
-  readonly newest: string
+  /** The backup that was just made. */
+  readonly newest: Backup
   readonly keep: number | undefined
   /** The objects that `newest` does not need. Changed by the call. */
   readonly unused: Set<Digest>
@@ -20,11 +20,16 @@ export type Pruned = {
   readonly damage: Damage | undefined
 }
 
-/** Removes all but the newest `keep` backups, then the objects that no backup needs. */
+/**
+ * Removes all but the newest `keep` backups, then the objects that no backup needs. The newest whole
+ * backup stays in any case: it has the only good copy of what the later ones lack.
+ */
 export async function prune(options: PruneOptions): Promise<Pruned> {
   const { directory, lock, newest, keep = Number.POSITIVE_INFINITY, unused } = options
-  const older = (await directory.ids()).filter((id) => id !== newest).reverse()
-  const removed = older.splice(Math.min(keep - 1, older.length))
+  const others = (await directory.ids()).filter((id) => id !== newest.id).reverse()
+  const whole = countUnreadable(newest) === 0 ? newest.id : await firstWhole(directory, others)
+  const older = others.filter((id, at) => at < keep - 1 || id === whole)
+  const removed = others.filter((id) => !older.includes(id))
   await directory.removeBackups(removed)
   const damage = await dropNeeded(directory, older, unused)
   if (damage !== undefined) return { removed, damage }
@@ -34,6 +39,17 @@ export async function prune(options: PruneOptions): Promise<Pruned> {
     await directory.removeObject(digest)
   }
   return { removed, damage: undefined }
+}
+
+async function firstWhole(
+  directory: BackupDirectory,
+  ids: readonly string[],
+): Promise<string | undefined> {
+  for (const id of ids) {
+    const backup = await directory.readBackup(id)
+    if (backup.ok && countUnreadable(backup.value) === 0) return id
+  }
+  return undefined
 }
 
 /** Takes what these backups need out of `unused`, or returns why that is unknown. */

@@ -84,10 +84,14 @@ export class BackupRestore {
   async #upload({ digest, sizeBytes, chunks, references }: ListedBlob): Promise<void> {
     const { directory, backup, target } = this.#options
     let damage: Damage | undefined
+    let readFailure: unknown
     const advance = (bytes: number) => this.#advance(bytes)
     async function* open(): AsyncGenerator<Uint8Array> {
       for (const chunk of chunks) {
-        const bytes = await directory.readObject(chunk.digest)
+        const bytes = await directory.readObject(chunk.digest).catch((cause) => {
+          readFailure = cause
+          throw cause
+        })
         if (!bytes.ok) {
           damage = bytes.error
           throw new Error(`${damage.file} is ${damage.problem}`)
@@ -100,7 +104,8 @@ export class BackupRestore {
     try {
       await target.putBlob(backup.id, { digest, reference, sizeBytes, open })
     } catch (error) {
-      if (damage === undefined) throw error
+      // The target only knows that its upload broke off.
+      if (damage === undefined) throw readFailure ?? error
       this.#note(damage)
     }
   }

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { concurrently } from '../base/concurrently.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { namesIn, syncDirectory, unlessMissing, writeSynced } from './files.disk.ts'
-import type { BackupStorage } from './storage.ts'
+import type { BackupStorage, ListedFile } from './storage.ts'
 
 /** Where files are written before they get their names. */
 export const PARTIAL = 'partial'
@@ -25,11 +25,13 @@ export class DiskStorage implements BackupStorage {
     return namesIn(this.#path(folder))
   }
 
-  async *filesBelow(folder: string): AsyncGenerator<string> {
+  async *filesBelow(folder: string): AsyncGenerator<ListedFile> {
     for (const inner of await this.names(folder)) {
       if (!/^[0-9a-f]{2}$/.test(inner)) continue
       this.#folders.add(`${folder}/${inner}`)
-      for (const name of await this.names(`${folder}/${inner}`)) yield `${inner}/${name}`
+      for (const name of await this.names(`${folder}/${inner}`)) {
+        yield { name: `${inner}/${name}`, isArchived: false }
+      }
     }
   }
 

@@ -7,9 +7,9 @@ export interface BackupStorage {
   readonly location: string
   /** The names of the files and folders in a folder; none if it does not exist. */
   names(folder: string): Promise<string[]>
-  /** The files in the folders of `folder`, each as `<folder's name>/<file's name>`. */
-  filesBelow(folder: string): AsyncIterable<string>
-  /** Undefined when the file does not exist. */
+  /** The files in the folders of `folder`. */
+  filesBelow(folder: string): AsyncIterable<ListedFile>
+  /** Undefined when the file does not exist. Rejects with `ObjectArchived`. */
   read(file: string): Promise<Uint8Array | undefined>
   /** The file is whole or absent, also after a crash. It is durable after `sync`. */
   write(file: string, bytes: Uint8Array, sha256: string): Promise<void>
@@ -27,4 +27,11 @@ export interface BackupStorage {
   modifiedMs(file: string): Promise<number | undefined>
   /** Ends the calls that wait for another server. */
   close(): void
+}
+
+export type ListedFile = {
+  /** `<folder's name>/<file's name>` */
+  readonly name: string
+  /** It is in an archive such as Glacier, and cannot be read. */
+  readonly isArchived: boolean
 }

@@ -1,15 +1,13 @@
 import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
-import { type Backup, GROUPS } from './contents.ts'
+import { type Backup, GROUPS, type Unreadable } from './contents.ts'
 import { type BackupDirectory, contentsFile, type Damage } from './directory.driver.ts'
 import type { BackupKey } from './key.disk.ts'
 import type { OnProgress } from './port.ts'
 
-export type Verified = {
+export type Verified = Unreadable & {
   readonly id: string
   readonly damage: readonly Damage[]
-  /** Blobs that were damaged on the server already. */
-  readonly unreadableBlobs: readonly Digest[]
   /** Whether the encrypted part was checked, which needs the backup's key. */
   readonly isKeyChecked: boolean
 }
@@ -34,7 +32,15 @@ export class BackupVerifier {
 
   async verify(id: string): Promise<Verified> {
     const read = await this.#directory.readBackup(id)
-    if (!read.ok) return { id, damage: [read.error], unreadableBlobs: [], isKeyChecked: false }
+    if (!read.ok) {
+      return {
+        id,
+        damage: [read.error],
+        unreadableBlobs: [],
+        unreadableRecords: [],
+        isKeyChecked: false,
+      }
+    }
     const backup = read.value
     const found = await this.#checkObjects(backup)
     const isKeyChecked = this.#key?.id === backup.keyId
@@ -43,7 +49,8 @@ export class BackupVerifier {
     }
     const damage = [...new Map(found.map((each) => [each.file, each])).values()]
     damage.sort((a, b) => (a.file < b.file ? -1 : 1))
-    return { id, damage, unreadableBlobs: backup.unreadableBlobs, isKeyChecked }
+    const { unreadableBlobs, unreadableRecords } = backup
+    return { id, damage, unreadableBlobs, unreadableRecords, isKeyChecked }
   }
 
   async #checkObjects({ id, sections, unreadableBlobs }: Backup): Promise<Damage[]> {

@@ -27,6 +27,8 @@ export type DataTransfer = {
   readonly internalSpaces: readonly string[]
   /** What an entry of `manifestSpace` says about the blob of its partition key, if anything. */
   describeBlob(entry: MapEntry): BlobDescription | undefined
+  /** Whether the entry of `manifestSpace` with this sort key lists chunks. */
+  listsChunks(sortKey: string): boolean
 }
 
 /** `chunks` are SHA-256 and size; those of several entries follow in the order of the sort keys. */
@@ -43,6 +45,7 @@ export function dataTransferOf(map: MapTransfer, { store, pause }: NodeBlobs): D
     manifestSpace: MANIFEST_SPACE,
     internalSpaces: [MANIFEST_SPACE, PAUSE_SPACE, REFERENCE_SPACE],
     describeBlob,
+    listsChunks: (sortKey) => !isGenerationKey(sortKey) && sortKey !== REFERENCES_KEY,
   }
 }
 

@@ -268,6 +268,45 @@ test('backs up the rest when a file is damaged on the server, and says so', asyn
   expect(await next.digest(jarPath('jar1'))).toBe(sha256(jars.get(jarPath('jar1'))!))
 })
 
+test('names a damaged small file, keeps the last whole backup, and takes in its repair', async () => {
+  const first = await startNode()
+  const files = new Map(['bad', 'good'].map((name) => [jarPath('app', name), bytesOf(name, 9e3)]))
+  for (const [path, bytes] of files) await first.deploy(path, bytes)
+  const whole = await first.json('backup', 'create', 'out')
+  // A deletion makes the next backup read the partition again.
+  await first.deploy(jarPath('app', 'gone'), bytesOf('gone', 10))
+  await first.json('delete', 'com.acme:app:gone', '--purge')
+  await first.server.stop()
+  const { data } = first.server
+  for (const file of filesIn(join(data, 'values'))) {
+    const bytes = readFileSync(file)
+    const at = bytes.indexOf(bytesOf('bad', 9e3))
+    if (at >= 0) writeFileSync(file, bytes.fill(0, at, at + 8))
+  }
+  const node = new Admin((await startNode(first.home, { data })).url, first.token, first.home)
+  const name = 'releases/com/acme/app/bad/app-bad.jar'
+  for (const args of [
+    ['create', 'out', '--keep', '1'],
+    ['create', 'out', '--keep', '1'],
+    ['verify', 'out'],
+  ]) {
+    const ran = await node.run('backup', ...args)
+    expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(name) })
+  }
+  const { backups } = await node.json('backup', 'list', 'out')
+  expect(backups).toMatchObject([{ id: whole.id }, { unreadableRecords: [name] }])
+
+  const next = await startNode(node.home)
+  expect((await next.run('backup', 'restore', 'out')).stdout).toContain(name)
+  expect(await next.digest(jarPath('app', 'good'))).toBe(sha256(bytesOf('good', 9e3)))
+  expect(await next.digest(jarPath('app', 'bad'))).toBeGreaterThanOrEqual(500)
+  for (const admin of [node, next]) {
+    expect((await admin.send('PUT', jarPath('app', 'bad'), bytesOf('bad', 9e3))).ok).toBe(true)
+    await expectFiles(admin, files)
+  }
+  expect((await node.json('backup', 'create', 'out', '--keep', '1')).removed).toHaveLength(2)
+})
+
 test('refuses wrong keys, directories and servers before it changes anything', async () => {
   const node = await startNode()
   const jars = await deployJars(node, 1)

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { DirectoryLock } from '../../src/backup/lock.disk.ts'
 import { DiskStorage } from '../../src/backup/storage.disk.ts'
 import { temporaryDirectory } from '../cli/fixture.ts'
@@ -30,6 +30,8 @@ test('a lock that was not refreshed is taken over, and its holder finds out', as
   const stalled = await DirectoryLock.acquire(new DiskStorage(directory))
   const file = join(directory, 'locks', readdirSync(join(directory, 'locks'))[0]!)
   utimesSync(file, 0, 0)
+  vi.setSystemTime(Date.now() + 30_000)
+  onTestFinished(() => void vi.useRealTimers())
   await stalled.refresh()
   await expect(DirectoryLock.acquire(new DiskStorage(directory))).rejects.toThrow(
     'another backup is writing',

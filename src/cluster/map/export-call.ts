@@ -28,6 +28,8 @@ export type MapEntry = {
   readonly value: Uint8Array
 }
 
+export type EntryKey = Pick<MapEntry, 'space' | 'partitionKey' | 'sortKey'>
+
 /** All pages of one export show the same committed state of the partition. */
 export type ExportPage = {
   /** Names that state: a partition with the same cursor has the same entries. */
@@ -37,6 +39,8 @@ export type ExportPage = {
   readonly entries: readonly MapEntry[]
   /** Undefined on the last page. */
   readonly next: string | undefined
+  /** Entries that are left out, since no replica has a good copy. Feature `export-damage`. */
+  readonly damaged?: readonly EntryKey[] | undefined
 }
 
 /** The cursor of a partition that never had an entry. */
@@ -74,9 +78,18 @@ const entry = record<MapEntry>({
   value: blob(VALUE_BYTES_MAX),
 })
 
-export const EXPORT_PAGE = record<ExportPage>({
-  cursor: CURSOR,
-  isUpdate: flag,
-  entries: list(entry),
-  next,
+const PAGE = { cursor: CURSOR, isUpdate: flag, entries: list(entry), next }
+
+const wholePage = record<Omit<ExportPage, 'damaged'>>(PAGE)
+
+const damagedPage = record<ExportPage>({
+  ...PAGE,
+  damaged: maybe(list(record<EntryKey>({ space, partitionKey: key, sortKey: key })), undefined),
 })
+
+/** Only a page with damage has a fifth part, which older nodes refuse. */
+export const EXPORT_PAGE: Field<ExportPage> = {
+  pack: (page) => (page.damaged === undefined ? wholePage : damagedPage).pack(page),
+  unpack: (packed) =>
+    (Array.isArray(packed) && packed.length > 4 ? damagedPage : wholePage).unpack(packed),
+}

@@ -2,18 +2,27 @@
  * Reads whole partitions at their primary, for backups.
  *
  * A partition's cursor is the hash of its last write record that changed an entry. The record has
- * a unique request id, so a cursor survives failovers and matches no other cluster's data. While
- * the retained records reach back to a cursor, they also name the entries written since.
+ * a unique request id, so a cursor matches no other cluster's data. While the retained records
+ * reach back to a cursor, they also name the entries written since.
+ *
+ * A replica can lack entries until a repair, which leaves no write record. So in a cluster a cursor
+ * holds only for the process that gave it, and until that repairs the partition.
  */
 import { randomUUID } from 'node:crypto'
-import { concat, hex } from '../../base/bytes.ts'
+import { concat, hex, utf8 } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Engine, type EngineEntry, type EngineSnapshot, isCut } from '../../storage/index.ts'
 import { decodeEntry } from './entry.ts'
-import { CURSOR_EMPTY, type ExportPage, type ExportQuery, type MapEntry } from './export-call.ts'
+import {
+  CURSOR_EMPTY,
+  type EntryKey,
+  type ExportPage,
+  type ExportQuery,
+  type MapEntry,
+} from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
 import { isUnused } from './host/stored-history.driver.ts'
 import {
@@ -26,6 +35,7 @@ import {
   prefixEnd,
   recordKey,
   spacePrefix,
+  tryParseEntryKey,
 } from './key.ts'
 import type { MapRefusal } from './map-call.ts'
 import { consistencyOf } from './partitioning.ts'
@@ -63,6 +73,7 @@ type OpenExport = {
 export class PartitionExport {
   readonly #parts: PartitionExportParts
   readonly #open = new Map<string, OpenExport>()
+  readonly #boot = randomUUID()
   #isClosed = false
 
   constructor(parts: PartitionExportParts) {
@@ -78,15 +89,17 @@ export class PartitionExport {
 
   /**
    * Undefined when the export has to be started again: it is no longer open here, or has met damage
-   * that is repaired now. Rejects with `data-damaged` when that is not possible.
+   * that is repaired now. Rejects with `data-damaged` when not even the keys can be read.
    */
   async page(partition: PartitionId, query: ExportQuery): ExportResult<ExportPage | undefined> {
+    const isRepaired = () => this.#parts.repair.repairRange(partition, partitionRange(partition))
     try {
-      return await this.#page(partition, query)
+      const page = await this.#page(partition, query)
+      if (!page.ok || page.value?.damaged === undefined || !(await isRepaired())) return page
+      this.#release(page.value.next?.split('.')[0] ?? '')
+      return ok(undefined)
     } catch (fault) {
-      const { repair } = this.#parts
-      if (isDamage(fault) && (await repair.repairRange(partition, partitionRange(partition))))
-        return ok(undefined)
+      if (isDamage(fault) && (await isRepaired())) return ok(undefined)
       throw fault
     }
   }
@@ -133,14 +146,27 @@ export class PartitionExport {
     return outcome.ok ? ok(value) : outcome
   }
 
+  /** Undefined for a damaged value too, which makes the export read the whole partition. */
+  #get(partition: PartitionId, key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#parts.engine.get(key)
+    } catch (fault) {
+      if (!isDamage(fault)) throw fault
+      this.#parts.repair.suspect(partition)
+      return undefined
+    }
+  }
+
   /** The retained records from `seq` backwards, as far as there is no gap. */
   *#records(partition: PartitionId, seq: number) {
+    const { isAlone, repair } = this.#parts
+    const replica = utf8(isAlone ? '' : `${this.#boot} ${repair.repairsOf(partition)}`)
     for (let wanted = seq; wanted > 0; wanted--) {
-      const bytes = this.#parts.engine.get(recordKey(partition, wanted, RECORDS_RETAINED))
+      const bytes = this.#get(partition, recordKey(partition, wanted, RECORDS_RETAINED))
       if (bytes === undefined) return
       const record = decodeRecord(bytes)
       if (record.version.seq !== wanted) return
-      yield { record, cursor: hex(sha256(bytes).subarray(0, 16)) }
+      yield { record, cursor: hex(sha256(concat([bytes, replica])).subarray(0, 16)) }
     }
   }
 
@@ -169,7 +195,7 @@ export class PartitionExport {
       for (const sortKey of record.sortKeys) {
         const key = entryKey(prefix, sortKey)
         if (changed.has(hex(key))) continue
-        const value = this.#parts.engine.get(key)
+        const value = this.#get(partition, key)
         const entry = value && liveEntry(partition, { key, value })
         sizeBytes += key.length + (value?.length ?? 0)
         if (entry === undefined || sizeBytes > PAGE_BYTES) return undefined
@@ -193,17 +219,22 @@ export class PartitionExport {
     const prefix = only === undefined ? all : spacePrefix(partition, only)
     const gte = from ?? prefix
     const range = { gte, lt: prefixEnd(prefix), limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES }
-    const found = await open.snapshot.scan(range).catch((fault) => {
+    const found = await open.snapshot.scan({ ...range, includesDamaged: true }).catch((fault) => {
       this.#release(id)
       throw fault
     })
     const last = isCut(range, found) ? found.at(-1)?.key : undefined
     if (last === undefined) this.#release(id)
+    const damaged = found
+      .flatMap(({ key, value }) => (value.length === 0 ? keyOfDamaged(key) : []))
+      .filter(({ space }) => isWanted(space, query))
     const entries = found
+      .filter(({ value }) => value.length > 0)
       .flatMap((entry) => liveEntry(partition, entry) ?? [])
       .filter(({ space }) => isWanted(space, query))
     const next = last && `${id}.${hex(last.subarray(all.length))}`
-    return { cursor: open.cursor, isUpdate: false, entries, next }
+    const page = { cursor: open.cursor, isUpdate: false, entries, next }
+    return damaged.length === 0 ? page : { ...page, damaged }
   }
 
   #release(id: string): void {
@@ -216,6 +247,16 @@ export class PartitionExport {
 
 function isWanted(space: string, { spaces, isInverted }: ExportQuery): boolean {
   return spaces.includes(space) !== isInverted
+}
+
+/** The damage may be in the key itself. */
+function keyOfDamaged(key: Uint8Array): EntryKey {
+  const {
+    space = 'unknown',
+    partitionKey = '',
+    sortKey = hex(key).slice(0, 200),
+  } = tryParseEntryKey(key) ?? {}
+  return { space, partitionKey, sortKey }
 }
 
 /** Undefined for a tombstone. */

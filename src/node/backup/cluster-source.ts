@@ -9,7 +9,7 @@ import {
 } from '../../backup/index.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
-import type { Digest, PartitionId } from '../../base/ids.ts'
+import { type Digest, isDigest, type PartitionId } from '../../base/ids.ts'
 import {
   type BackupParts,
   BackupRefusal,
@@ -20,6 +20,7 @@ import {
   unwrap,
 } from './cluster-access.ts'
 import { isBackedUp, LAST_BACKUP, ORIGIN } from './control-keys.ts'
+import { recordName } from './record-name.ts'
 
 /** The cluster of this node as the source of a backup. Rejects with `BackupRefusal`. */
 export class ClusterSource implements BackupSource {
@@ -81,14 +82,21 @@ export class ClusterSource implements BackupSource {
     const query = { ...spacesOf(group, this.#parts), since, after }
     const page = unwrap(await transfer.map.page(partition as PartitionId, query))
     if (page === undefined) return undefined
-    const { entries, ...head } = page
-    if (group !== 'blobs') return { ...head, bytes: encodePage(entries) }
+    const { entries, damaged = [], ...head } = page
+    if (group !== 'blobs') {
+      return { ...head, bytes: encodePage(entries), unreadableRecords: damaged.map(recordName) }
+    }
+    // A blob whose references are damaged is restored without them, and then never deleted.
+    const unreadableBlobs = damaged
+      .filter(({ sortKey }) => transfer.listsChunks(sortKey))
+      .map(({ partitionKey }) => partitionKey)
+      .filter(isDigest)
     // A manifest's own form belongs to the data directory, and may change.
     const described = entries.flatMap((entry) => {
       const description = transfer.describeBlob(entry)
       return description ? [{ ...entry, value: utf8(JSON.stringify(description)) }] : []
     })
-    return { ...head, bytes: encodePage(described) }
+    return { ...head, bytes: encodePage(described), unreadableBlobs }
   }
 
   async readBlob(digest: Digest, start: number, into: Uint8Array): Promise<boolean> {

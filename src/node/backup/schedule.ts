@@ -4,12 +4,14 @@ import type { Logger } from 'pino'
 import type { ScheduleStatus } from '../../api-types/backup-status.ts'
 import { createBackup } from '../../backup/create.driver.ts'
 import type { BackupDirectory } from '../../backup/directory.driver.ts'
+import { countUnreadable } from '../../backup/index.ts'
 import { DirectoryBusy } from '../../backup/lock.disk.ts'
 import { openBackups } from '../../backup/open.driver.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
 import { ClusterSource } from './cluster-source.ts'
+import { requireOutsideStore } from './outside-store.ts'
 
 export type ScheduleOptions = {
   readonly schedule: BackupSchedule
@@ -80,20 +82,22 @@ async function backUpIfDue(options: ScheduleOptions): Promise<number> {
   using _ = addAbortListener(signal, () => backups.storage.close())
   const ageMs = await newestAgeMs(backups, parts.deletionClock.stampMs())
   if (ageMs < every) return every - ageMs
-  const { backup, addedBytes, removed, damage, isNewKey } = await createBackup({
+  const { backup, addedBytes, archivedCount, removed, damage, isNewKey } = await createBackup({
     source: new ClusterSource(parts),
     directory: backups,
     keyFile,
     keep,
     concurrency: CONCURRENCY,
+    requireOutside: requireOutsideStore,
     signal,
   })
-  const { id, keyId, sizeBytes, unreadableBlobs } = backup
+  const { id, keyId, sizeBytes, unreadableBlobs, unreadableRecords } = backup
   if (isNewKey) log.warn({ keyFile, keyId }, NEW_KEY)
   log.info({ directory, id, sizeBytes, addedBytes, removed, keyFile }, 'a backup is complete')
   if (damage !== undefined) log.warn({ directory, ...damage }, OLD_DAMAGE)
-  const isWhole = unreadableBlobs.length === 0
-  if (!isWhole) log.error({ id, unreadableBlobs }, LACKS_FILES)
+  if (archivedCount > 0) log.warn({ directory, archivedCount }, ARCHIVED)
+  const isWhole = countUnreadable(backup) === 0
+  if (!isWhole) log.error({ id, unreadableBlobs, unreadableRecords }, LACKS_FILES)
   options.onOutcome(isWhole ? undefined : LACKS_FILES)
   return Math.max(0, backup.createdMs + every - parts.deletionClock.stampMs())
 }
@@ -111,4 +115,6 @@ async function newestAgeMs(directory: BackupDirectory, nowMs: number): Promise<n
 const LACKS_FILES = 'the backup lacks files that are damaged on the server'
 const NEW_KEY =
   'a key for backups was made: keep a copy on another machine, since secrets cannot be restored without it'
+const ARCHIVED =
+  'files of backups were in an archive such as Glacier; remove the rule that archives them, since it can make any backup unrestorable'
 const OLD_DAMAGE = 'an older backup is damaged, so no space was freed; run aether backup verify'

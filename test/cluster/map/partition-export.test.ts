@@ -56,12 +56,13 @@ test('all pages show one state, whatever is written between them', async () => {
   expect({ ...first?.values, ...second?.values }).toEqual(largeValues('1'))
 })
 
-test('a new primary asks to start over, and gives the same cursor for the same entries', async () => {
+test('a new primary asks to start over, and has another cursor, since its entries may differ', async () => {
   await write(largeValues('1'))
   const first = await page()
   world.elect(2)
   expect(await page({ after: first?.next })).toBeUndefined()
-  expect(await cursor()).toBe(first?.cursor)
+  expect(await cursor()).not.toBe(first?.cursor)
+  expect(await page({ since: first?.cursor })).toMatchObject({ isUpdate: false })
 })
 
 test('gives only the changes since a cursor, unless an entry was deleted', async () => {

@@ -32,14 +32,28 @@ test('so is a listing', async () => {
   expect((await world.space().scan('p', '')).value.entries).toHaveLength(2)
 })
 
-test('an export starts again after a repair, and fails when there is no good copy', async () => {
+test('an export starts again after a repair, and names what has no good copy', async () => {
   const world = await withDamage(1)
   const page = () => world.nodes.map(1).transfer.page(PARTITION, { spaces: [], isInverted: true })
   expect(await page()).toEqual({ ok: true, value: undefined })
   expect((await page()).value.entries).toHaveLength(2)
   await world.rot(1, 5_200)
   for (const node of [2, 3]) await world.rot(node)
-  await expect(page()).rejects.toMatchObject({ code: 'data-damaged' })
+  const damaged = [{ space: 'notes', partitionKey: 'p', sortKey: 'large' }]
+  const remote = await world.nodes.map(2).transfer.page(PARTITION, { spaces: [], isInverted: true })
+  expect(remote.value).toMatchObject({ entries: { length: 1 }, damaged })
+})
+
+test('an entry that a repair brings back is in the next incremental export', async () => {
+  const world = await withDamage()
+  const { transfer } = world.nodes.map(1)
+  const page = (since) => transfer.page(PARTITION, { spaces: [], isInverted: true, since })
+  await world.lose(1, keyOf('large'))
+  const { cursor, entries } = (await page(undefined)).value
+  expect(entries).toHaveLength(1)
+  await verify(world, 1)
+  expect((await transfer.cursor(PARTITION)).value).not.toBe(cursor)
+  expect((await page(cursor)).value).toMatchObject({ isUpdate: false, entries: { length: 2 } })
 })
 
 test('a conditional write waits for the repair of its entry', async () => {

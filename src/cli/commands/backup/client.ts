@@ -29,7 +29,8 @@ export function sourceOf(server: Server): BackupSource {
     control: async () => (await call(server, api.readControl)).control,
     cursors: async () => (await call(server, api.readCursors)).cursors,
     async page(query) {
-      const reader = new BinaryReader(await bytesOf(server, urlOf(server, api.readPage, { query })))
+      const url = urlOf(server, api.readPage, { query: { ...query, damage: 'list' } })
+      const reader = new BinaryReader(await bytesOf(server, url))
       const head = JSON.parse(reader.sizedText()) as Omit<SourcePage, 'bytes'>
       return head.cursor === undefined ? undefined : { ...head, bytes: reader.rest() }
     },

@@ -1,6 +1,8 @@
 import { type Created, createBackup } from '../../../backup/create.driver.ts'
+import { countUnreadable } from '../../../backup/index.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, refused } from '../../output/failure.ts'
 import { sourceOf } from './client.ts'
@@ -25,24 +27,36 @@ export async function create(given: string, flags: CreateFlags, session: Session
       keyFile,
       keep: flags.keep,
       concurrency: CONCURRENCY,
+      requireOutside: requireOutsideStore,
       onProgress,
     })
-    const { id, createdMs, sizeBytes, keyId, unreadableBlobs } = created.backup
-    const { addedBytes, removed, isNewKey } = created
+    const { id, createdMs, sizeBytes, keyId, unreadableBlobs, unreadableRecords } = created.backup
+    const { addedBytes, archivedCount, removed, isNewKey } = created
     const key = { id: keyId, file: keyFile, isNew: isNewKey }
-    const data = { id, directory, createdMs, sizeBytes, addedBytes, key, removed, unreadableBlobs }
+    const data = {
+      id,
+      directory,
+      createdMs,
+      sizeBytes,
+      addedBytes,
+      key,
+      removed,
+      unreadableBlobs,
+      unreadableRecords,
+      archivedCount,
+    }
     const lines = describe(created, directory, keyFile)
-    if (unreadableBlobs.length === 0) return ok({ data, text: lines.join('\n') })
+    if (countUnreadable(created.backup) === 0) return ok({ data, text: lines.join('\n') })
     const failure = refused(
       'the backup was made, but lacks files that are damaged on the server:',
       'Deploy the same files again or delete them, and take another backup.',
     )
-    return err({ ...failure, lines: [...unreadableLines(unreadableBlobs), ...lines], data })
+    return err({ ...failure, lines: [...unreadableLines(created.backup), ...lines], data })
   })
 }
 
 function describe(created: Created, directory: string, keyFile: string): string[] {
-  const { backup, addedBytes, removed, damage, isNewKey } = created
+  const { backup, addedBytes, archivedCount, removed, damage, isNewKey } = created
   const size = `${showBytes(backup.sizeBytes)}, of which ${showBytes(addedBytes)} were copied`
   const lines = [
     `Backup ${backup.id} is in ${directory}: ${size}.`,
@@ -50,6 +64,12 @@ function describe(created: Created, directory: string, keyFile: string): string[
     'Keep a copy of that file apart from the backup: they cannot be restored without it.',
   ]
   if (removed.length > 0) lines.push(`Removed: ${removed.join(', ')}.`)
+  if (archivedCount > 0) {
+    lines.push(
+      `${archivedCount} files were in an archive such as Glacier. Those that this backup needs were copied again.`,
+      'Remove the rule that archives them: it can make any backup unrestorable, also the newest.',
+    )
+  }
   if (damage !== undefined) {
     lines.push(
       `No space was freed, since ${damage.file} of an older backup is ${damage.problem}.`,

@@ -1,4 +1,5 @@
 /** `aether backup list` and `verify`, which only read the directory. */
+import { countUnreadable } from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
 import { BackupVerifier, type Verified } from '../../../backup/verify.driver.ts'
 import { showBytes } from '../../../base/quantity.ts'
@@ -6,7 +7,14 @@ import { err, ok } from '../../../base/result.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { refused } from '../../output/failure.ts'
 import { plainTable } from '../../output/table.ts'
-import { chooseBackups, damageLines, keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
+import {
+  archiveAdvice,
+  chooseBackups,
+  damageLines,
+  keyFileOf,
+  runBackupCommand,
+  unreadableLines,
+} from './run.ts'
 
 /** `aether backup list`, oldest first. Reads only the tables of contents. */
 export function list(given: string, session: Session): Outcome {
@@ -17,13 +25,23 @@ export function list(given: string, session: Session): Outcome {
       const read = await directory.readBackup(id)
       if (!read.ok) {
         backups.push({ id, isDamaged: true })
-        rows.push([id, '', '', '', '', 'its table of contents is damaged'])
+        rows.push([id, '', '', '', '', `its table of contents is ${read.error.problem}`])
         continue
       }
-      const { createdMs, sizeBytes, aetherVersion, keyId, unreadableBlobs } = read.value
-      backups.push({ id, createdMs, sizeBytes, aetherVersion, keyId, unreadableBlobs })
+      const { createdMs, sizeBytes, aetherVersion, keyId, unreadableBlobs, unreadableRecords } =
+        read.value
+      backups.push({
+        id,
+        createdMs,
+        sizeBytes,
+        aetherVersion,
+        keyId,
+        unreadableBlobs,
+        unreadableRecords,
+      })
       const time = new Date(createdMs).toISOString().slice(0, 19).replace('T', ' ')
-      const note = unreadableBlobs.length > 0 ? `lacks files: ${unreadableBlobs.length}` : ''
+      const lacking = countUnreadable(read.value)
+      const note = lacking > 0 ? `lacks files: ${lacking}` : ''
       rows.push([id, time, showBytes(sizeBytes), aetherVersion, keyId, note])
     }
     const text = plainTable(['id', 'created (UTC)', 'size', 'version', 'key', ''], rows)
@@ -47,11 +65,16 @@ export function verify(
     for (const each of ids) backups.push(await verifier.verify(each))
     const data = { backups, checkedBytes: verifier.checkedBytes }
     const lines = backups.flatMap(describe)
-    if (backups.some(({ damage, unreadableBlobs }) => damage.length + unreadableBlobs.length > 0)) {
-      const next = backups.some(({ damage }) => damage.length > 0)
-        ? `Replace the damaged files from a copy. Or delete them: aether backup create ${directory.path} then fetches again what the server still has.`
-        : 'Deploy the same files again or delete them, and take another backup.'
-      const failure = refused(`not all backups in ${directory.path} are whole`, next)
+    const damage = backups.flatMap((backup) => backup.damage)
+    if (damage.length > 0 || backups.some((backup) => countUnreadable(backup) > 0)) {
+      const next =
+        damage.length > 0
+          ? `Replace the damaged files from a copy. Or delete them: aether backup create ${directory.path} then fetches again what the server still has.`
+          : 'Deploy the same files again or delete them, and take another backup.'
+      const failure = refused(
+        `not all backups in ${directory.path} are whole`,
+        archiveAdvice(damage) ?? next,
+      )
       return err({ ...failure, lines, data })
     }
     if (keyFlag !== undefined && backups.some(({ isKeyChecked }) => !isKeyChecked)) {
@@ -63,10 +86,11 @@ export function verify(
   })
 }
 
-function describe({ id, damage, unreadableBlobs, isKeyChecked }: Verified): string[] {
+function describe(backup: Verified): string[] {
+  const { id, damage, isKeyChecked } = backup
   const lines = damage.length > 0 ? [`${id} is damaged:`, ...damageLines(damage)] : []
-  if (unreadableBlobs.length > 0) {
-    lines.push(`${id} lacks what was damaged on the server:`, ...unreadableLines(unreadableBlobs))
+  if (countUnreadable(backup) > 0) {
+    lines.push(`${id} lacks what was damaged on the server:`, ...unreadableLines(backup))
   }
   if (lines.length > 0) return lines
   const unchecked = '; its secrets were not decrypted, which needs its key: --key <file>'

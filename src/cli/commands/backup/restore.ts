@@ -1,5 +1,10 @@
 import type { BackupDirectory } from '../../../backup/directory.driver.ts'
-import { type Backup, backupFailure, type ControlRecord } from '../../../backup/index.ts'
+import {
+  type Backup,
+  backupFailure,
+  type ControlRecord,
+  countUnreadable,
+} from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
 import { BackupRestore } from '../../../backup/restore.driver.ts'
 import { showBytes } from '../../../base/quantity.ts'
@@ -8,7 +13,14 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { targetOf } from './client.ts'
-import { chooseBackups, damageLines, keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
+import {
+  archiveAdvice,
+  chooseBackups,
+  damageLines,
+  keyFileOf,
+  runBackupCommand,
+  unreadableLines,
+} from './run.ts'
 
 export type RestoreFlags = {
   readonly key?: string
@@ -28,7 +40,7 @@ export async function restore(
   }
   return runBackupCommand(given, session, async (directory, onProgress) => {
     const backup = await chooseBackup(directory, wanted)
-    const { id, createdMs, sizeBytes, unreadableBlobs } = backup
+    const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords } = backup
     const { damage, end } = await new BackupRestore({
       directory,
       backup,
@@ -37,11 +49,12 @@ export async function restore(
       skipsDamaged: flags.skipDamaged === true,
       onProgress,
     }).run()
-    const data = { id, createdMs, sizeBytes, damage, unreadableBlobs, ...end }
+    const data = { id, createdMs, sizeBytes, damage, unreadableBlobs, unreadableRecords, ...end }
     if (end === undefined) {
       const failure = refused(
         `the restore is unfinished, since files of the backup ${id} cannot be read:`,
-        'Replace them from a copy and run this again, or finish without their content: --skip-damaged.',
+        archiveAdvice(damage) ??
+          'Replace them from a copy and run this again, or finish without their content: --skip-damaged.',
       )
       return err({ ...failure, lines: damageLines(damage), data })
     }
@@ -51,8 +64,8 @@ export async function restore(
     }
     if (flags.withoutKey) lines.push(WITHOUT_KEY)
     if (damage.length > 0) lines.push('Left out:', ...damageLines(damage))
-    if (unreadableBlobs.length > 0) {
-      lines.push('Damaged before the backup was made:', ...unreadableLines(unreadableBlobs))
+    if (countUnreadable(backup) > 0) {
+      lines.push('Damaged before the backup was made:', ...unreadableLines(backup))
     }
     return ok({ data, text: lines.join('\n') })
   })
@@ -64,7 +77,7 @@ async function chooseBackup(directory: BackupDirectory, id: string | undefined):
   if (backup.ok) return backup.value
   throw backupFailure(
     `${backup.error.file} in ${directory.path} is ${backup.error.problem}`,
-    `Name another backup of aether backup list ${directory.path}`,
+    archiveAdvice([backup.error]) ?? `Name another backup of aether backup list ${directory.path}`,
   )
 }
 

@@ -1,7 +1,7 @@
 /** What the backup commands share: their files, their progress line and their failures. */
 import { resolve } from 'node:path'
 import type { BackupDirectory, Damage } from '../../../backup/directory.driver.ts'
-import { backupFailure, type OnProgress } from '../../../backup/index.ts'
+import { backupFailure, type OnProgress, type Unreadable } from '../../../backup/index.ts'
 import { openBackups } from '../../../backup/open.driver.ts'
 import { AetherError } from '../../../base/fault.ts'
 import { err } from '../../../base/result.ts'
@@ -71,8 +71,15 @@ export function damageLines(damage: readonly Damage[]): string[] {
   return shortened(damage.map(({ file, problem }) => `  ${file} is ${problem}`))
 }
 
-export function unreadableLines(blobs: readonly string[]): string[] {
-  return shortened(blobs.map((digest) => `  the file with the SHA-256 ${digest}`))
+/** What to do about files of a backup that are in an archive; undefined if there are none. */
+export function archiveAdvice(damage: readonly Damage[]): string | undefined {
+  if (!damage.some(({ problem }) => problem === 'archived')) return undefined
+  return 'Bring the archived files back with aws s3api restore-object, and run this again. Remove the rule that archives them.'
+}
+
+export function unreadableLines({ unreadableBlobs, unreadableRecords }: Unreadable): string[] {
+  const blobs = unreadableBlobs.map((digest) => `the file with the SHA-256 ${digest}`)
+  return shortened([...unreadableRecords, ...blobs].map((name) => `  ${plain(name)}`))
 }
 
 function shortened(lines: readonly string[]): string[] {

@@ -92,6 +92,7 @@ export class RecordRepair {
   /** Partitions that are being searched for reported damage, or are in their back-off. */
   readonly #suspected = new Set<PartitionId>()
   readonly #damaged = new Map<string, Uint8Array>()
+  readonly #repairs = new Map<PartitionId, number>()
   #repaired = 0
   #comparedAtMs: number | undefined
   #timer: NodeJS.Timeout | undefined
@@ -139,6 +140,11 @@ export class RecordRepair {
       () => (check.damaged + check.uncompared === 0 ? release() : backOff()),
       backOff,
     )
+  }
+
+  /** How often the partition was repaired since the start of this node. */
+  repairsOf(partition: PartitionId): number {
+    return this.#repairs.get(partition) ?? 0
   }
 
   health(): RecordHealth {
@@ -215,6 +221,7 @@ export class RecordRepair {
     if (repair === undefined || repair.repaired === 0) return
     check.repaired += repair.repaired
     this.#repaired += repair.repaired
+    this.#repairs.set(partition, this.repairsOf(partition) + 1)
     this.#options.repaired?.(partition, repair.repaired)
   }
 

@@ -2,9 +2,9 @@ import type { ServerResponse } from 'node:http'
 import { finished } from 'node:stream/promises'
 import * as backup from '../../../api-types/backup.ts'
 import { BYTES } from '../../../api-types/endpoint.ts'
-import { CHUNK_BYTES_MAX } from '../../../backup/index.ts'
+import { CHUNK_BYTES_MAX, type SourcePage } from '../../../backup/index.ts'
 import { encodeBinary } from '../../../base/binary.ts'
-import { isDamage } from '../../../base/fault.ts'
+import { AetherError, isDamage } from '../../../base/fault.ts'
 import { ok } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import { type BackupParts, BackupRefusal } from '../../backup/cluster-access.ts'
@@ -57,11 +57,21 @@ function sourceRoutes(source: ClusterSource, partitionCount: number): Route[] {
 
     rawRoute(backup.readPage, async ({ query, exchange }) => {
       if (query.partition >= partitionCount) return badRequest('There is no such partition.')
-      const { bytes = new Uint8Array(), ...head } = (await source.page(query)) ?? {}
+      const page = await source.page(query)
+      if (query.damage === undefined) requireWhole(page)
+      const { bytes = new Uint8Array(), ...head } = page ?? {}
       const body = encodeBinary((writer) => writer.sizedText(JSON.stringify(head)).bytes(bytes))
       return sendBytes(exchange.response, body)
     }),
   ]
+}
+
+/** An older command line would take a page that lacks entries for a whole one. */
+function requireWhole(page: SourcePage | undefined): void {
+  const damaged = page?.unreadableRecords?.[0] ?? page?.unreadableBlobs?.[0]
+  if (damaged === undefined) return
+  const next = 'Use the command line of this version, which backs up everything else.'
+  throw new AetherError('data-damaged', `${damaged} is damaged`, next)
 }
 
 function blobRoute(source: ClusterSource): Route {

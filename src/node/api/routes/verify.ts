@@ -1,15 +1,10 @@
 import { getUnreadable, getVerification, startVerification } from '../../../api-types/verify.ts'
 import type { Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { MemberCheck, RecordKey, Unreadable, Verifier } from '../../../cluster/verify/index.ts'
+import type { MemberCheck, Unreadable, Verifier } from '../../../cluster/verify/index.ts'
+import { FILE_SPACE, fileOfRecord, recordName } from '../../backup/record-name.ts'
 import { unanswered } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
-
-/** Where the repository keeps its files: by `<repository>/<directory>`, then by their paths. */
-const FILE_SPACE = 'artifacts'
-
-/** Before the path in the key of a small file's bytes. Other keys with a colon are no files. */
-const BODY = 'body:'
 
 const NEXT = 'Upgrade and start all nodes: see aether cluster status.'
 
@@ -34,19 +29,13 @@ function named({ blobs, holders, records, isComplete }: Unreadable) {
   for (const holder of holders) {
     // A small file's bytes may quote the digest of another file.
     if (holder.sortKey.includes(':')) continue
-    files.add(pathOf(holder, holder.sortKey))
+    files.add(recordName(holder))
     unnamed.delete(holder.blob)
   }
   const others = new Set([...unnamed].map((digest) => `blob ${digest}`))
   for (const key of records) {
-    const { space, partitionKey, sortKey } = key
-    const path = sortKey.startsWith(BODY) ? sortKey.slice(BODY.length) : sortKey
-    if (space === FILE_SPACE && !path.includes(':')) files.add(pathOf(key, path))
-    else others.add(`record ${space} ${partitionKey} ${sortKey}`)
+    const names = fileOfRecord(key) === undefined ? others : files
+    names.add(recordName(key))
   }
   return { files: [...files].sort(), others: [...others].sort(), isComplete }
-}
-
-function pathOf({ partitionKey }: RecordKey, path: string): string {
-  return `${partitionKey.split('/', 1)[0]}/${path}`
 }

@@ -1,0 +1,65 @@
+/** Backups in a bucket with the rules of real providers. */
+import { expect, test } from 'vitest'
+import { startProvider } from '../object-store/provider.ts'
+import { bytesOf, jarPath, sha256, startNode } from './fixture.ts'
+
+const URL = 's3://bucket/out'
+
+test('pruning changes no key twice within a second', async () => {
+  const provider = await startProvider()
+  const node = await startNode()
+  for (let at = 0; at < 20; at++) await node.deploy(jarPath('old', `${at}`), bytesOf(`${at}`, 7e4))
+  await node.json('backup', 'create', URL)
+  const before = provider.objects.size
+  await node.json('delete', 'com.acme:old', '--purge')
+  await node.json('backup', 'create', URL, '--keep', '1')
+  expect(provider.objects.size).toBeLessThan(before - 19)
+  expect([...provider.objects.keys()].filter((key) => key.includes('locks/'))).toEqual([])
+  expect(provider.tooFast).toBe(0)
+})
+
+test('archived files are named, and the next backup copies them again', async () => {
+  const provider = await startProvider()
+  const node = await startNode()
+  const jars = ['GLACIER', 'INTELLIGENT_TIERING'].map((name) => [name, bytesOf(name, 1e5)] as const)
+  for (const [name, bytes] of jars) await node.deploy(jarPath(name), bytes)
+  await node.json('backup', 'create', URL)
+  for (const [name, bytes] of jars) {
+    provider.archive(`out/objects/${sha256(bytes).slice(0, 2)}/${sha256(bytes)}`, name)
+  }
+  const next = await startNode(node.home)
+  for (const command of ['verify', 'restore']) {
+    const { exitCode, stderr } = await next.run('backup', command, URL)
+    expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/is archived.*restore-object/s)])
+  }
+
+  expect((await node.run('backup', 'create', URL)).stdout).toContain('2 files were in an archive')
+  await node.json('backup', 'verify', URL)
+  const [first, second] = (await node.json('backup', 'list', URL)).backups
+  await next.json('backup', 'restore', URL, first.id)
+  for (const [name, bytes] of jars) expect(await next.digest(jarPath(name))).toBe(sha256(bytes))
+
+  // Without the table of contents a new, empty server could push out these backups.
+  provider.archive(`out/backups/${second.id}.json`)
+  expect((await node.run('backup', 'create', URL)).stderr).toContain('unknown whose backups')
+})
+
+test('a restore names the store when that fails in the middle of an upload', async () => {
+  const provider = await startProvider()
+  const node = await startNode()
+  const bytes = bytesOf('app', 1e5)
+  await node.deploy(jarPath('app'), bytes)
+  await node.json('backup', 'create', URL)
+  const { objects } = provider
+  const get = objects.get.bind(objects)
+  objects.get = (key) => {
+    provider.brokenDownloads = Number(key.endsWith(sha256(bytes)))
+    return get(key)
+  }
+  const next = await startNode(node.home)
+  expect((await next.run('backup', 'restore', URL)).stderr).toContain(`cannot read from ${URL}`)
+  objects.get = get
+  provider.brokenDownloads = 2
+  await next.json('backup', 'restore', URL)
+  expect(await next.digest(jarPath('app'))).toBe(sha256(bytes))
+})
