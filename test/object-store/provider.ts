@@ -20,8 +20,8 @@ export async function startProvider() {
     refusal: undefined as [number, string, string] | undefined,
     /** How many of the next downloads end after their first half. */
     brokenDownloads: 0,
-    /** Requests that came within a second of the last change of their key. */
-    tooFast: 0,
+    /** The keys that were changed twice within a second. */
+    tooFast: [] as string[],
     archive(key: string, storageClass = 'GLACIER') {
       Object.assign(provider.objects.get(key), { storageClass, isArchived: true, modifiedMs: 0 })
     },
@@ -36,7 +36,7 @@ export async function startProvider() {
         .end(`<Error><Code>${code}</Code><Message>${text}</Message></Error>`)
     if (provider.refusal) return fail(...provider.refusal)
     if (request.method === 'PUT' || request.method === 'DELETE') {
-      if (performance.now() - changedMs.get(key) < 1_000) provider.tooFast++
+      if (performance.now() - changedMs.get(key) < 1_000) provider.tooFast.push(key)
       changedMs.set(key, performance.now())
     }
     if (request.method === 'PUT') {
