@@ -1,5 +1,6 @@
 // Prints each step's time, every failure, and last `N passed, N failed`; exits with 1 after a
 // failure. The argument is a directory with the list of steps and their reports in vitest's JSON.
+// With `--passed` after it, only the lines of the steps without a failure are printed.
 import { existsSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
@@ -9,19 +10,27 @@ const TEST_STEPS = ['unit', 'tagged', 'containers']
 /** The exit code of `timeout` when the limit was reached. */
 const TIMED_OUT = 124
 
-const [directory] = process.argv.slice(2)
-const steps = readFileSync(join(directory, 'steps'), 'utf8').trim().split('\n').map(readStep)
-const failures = steps.flatMap((step) => step.failures.map((text) => `${step.name}: ${text}`))
+const [directory, mode] = process.argv.slice(2)
+const lines = readFileSync(join(directory, 'steps'), 'utf8').split('\n').filter(Boolean)
+const steps = lines.map(readStep)
 
-print('\n== summary')
-for (const { name, seconds, failures } of steps) {
-  print(`${name.padEnd(20)}${duration(seconds)}  ${failures.length === 0 ? 'ok' : 'FAILED'}`)
+if (mode === '--passed') print(lines.filter((_, at) => steps[at].failures.length === 0).join('\n'))
+else summarize()
+
+function summarize() {
+  const failures = steps.flatMap((step) => step.failures.map((text) => `${step.name}: ${text}`))
+  print('\n== summary')
+  for (const { name, seconds, failures } of steps) {
+    print(`${name.padEnd(20)}${duration(seconds)}  ${failures.length === 0 ? 'ok' : 'FAILED'}`)
+  }
+  print(`${'total'.padEnd(20)}${duration(sum('seconds'))}`)
+  for (const failure of failures) print(`FAILED ${failure}`)
+  if (failures.length > 0 && process.env.SEED) {
+    print(`SEED=${process.env.SEED} replays this run; npm run test:all -- --resume goes on with it`)
+  }
+  print(`${sum('passed')} passed, ${failures.length} failed`)
+  process.exitCode = failures.length === 0 ? 0 : 1
 }
-print(`${'total'.padEnd(20)}${duration(sum('seconds'))}`)
-for (const failure of failures) print(`FAILED ${failure}`)
-if (failures.length > 0 && process.env.SEED) print(`SEED=${process.env.SEED} replays this run`)
-print(`${sum('passed')} passed, ${failures.length} failed`)
-process.exitCode = failures.length === 0 ? 0 : 1
 
 function readStep(line) {
   const [name, status, seconds] = line.split(' ')
@@ -44,7 +53,7 @@ function failuresIn({ name, status, assertionResults }, step) {
   if (status === 'failed' && failed.length === 0) return [`${file} failed outside of its tests`]
   // What these tests need was installed, so none has a reason not to run.
   const isRequired = (test) =>
-    step === 'containers' || (step === 'tagged' && test.tags?.includes('ci'))
+    /^(containers$|test-)/.test(step) || (step === 'tagged' && test.tags?.includes('ci'))
   const skipped = assertionResults.filter((test) => test.status === 'skipped' && isRequired(test))
   return [
     ...failed.map((test) => `${file}: ${test.fullName}`),

@@ -84,16 +84,16 @@ describe('npm run test:all', () => {
   test('runs everything with all rounds, and with another seed each time', async () => {
     const [first, second] = await Promise.all([run(['.ci/all']), run(['.ci/all'])])
     expect(stepsOf(first.summary).join(' ')).toBe(
-      'compile tests rules sim nemesis-control nemesis-repository mutants containers',
+      'tools compile test-maven test-sim rules sim nemesis-control nemesis-repository mutants containers',
     )
-    expect(first.summary.at(-1)).toBe('68 passed, 0 failed')
+    expect(first.summary.at(-1)).toBe('128 passed, 0 failed')
     expect(first.calls[1]).toMatch(/^SEED=(\d+) ALL=1 .*--sequence.seed \1 /)
     expect(first.calls[1]).not.toBe(second.calls[1])
   })
 
   test.each([
-    ['test/maven', ['compile', 'tests']],
-    ['./test/sim/', ['compile', 'tests', 'sim']],
+    ['test/maven', ['tools', 'compile', 'test-maven']],
+    ['./test/sim/', ['tools', 'compile', 'test-sim', 'sim']],
   ])('runs only what belongs to %s', async (folder, steps) => {
     const { summary, calls } = await run(['.ci/all', folder], { env: { SEED: '9' } })
     expect(stepsOf(summary)).toEqual(steps)
@@ -107,7 +107,20 @@ describe('npm run test:all', () => {
 
   test('fails when a test with containers is skipped', async () => {
     const npm = { '*test:containers*': { report: report({ passed: 7, skipped: 1 }) } }
-    expect((await run(['.ci/all'], { npm })).summary.at(-1)).toBe('67 passed, 1 failed')
+    expect((await run(['.ci/all'], { npm })).summary.at(-1)).toBe('127 passed, 1 failed')
+  })
+
+  test('fails when a test is skipped, and resumes with the steps that have not passed', async () => {
+    const root = temporaryRoot()
+    const npm = { '*test/sim/': { report: report({ passed: 1, skipped: 1 }) } }
+    const first = await run(['.ci/all'], { npm, root, env: { SEED: '7' } })
+    expect(first.summary).toContain('FAILED test-sim: a.test.ts: skipped 1 was skipped')
+    const resumed = await run(['.ci/all', '--resume'], { root })
+    expect(resumed.calls.slice(first.calls.length)).toEqual([
+      expect.stringContaining('compile'),
+      expect.stringMatching(/^SEED=7 .* test\/sim\/$/),
+    ])
+    expect(resumed.summary.at(-1)).toBe('128 passed, 0 failed')
   })
 })
 
@@ -128,13 +141,17 @@ describe('.ci/with-docker', () => {
   })
 })
 
+function temporaryRoot(): string {
+  const root = mkdtempSync(join(tmpdir(), 'aether-ci-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  return root
+}
+
 /** `calls` has a line for each call of `npm`, and for each start and end of `dockerd`. */
 async function run(
   [command, ...args]: string[],
-  { npm = {}, env = {}, engine = 'reachable' } = {},
+  { npm = {}, env = {}, engine = 'reachable', root = temporaryRoot() } = {},
 ) {
-  const root = mkdtempSync(join(tmpdir(), 'aether-ci-'))
-  onTestFinished(() => rmSync(root, { recursive: true }))
   cpSync(join(ROOT, '.ci'), join(root, '.ci'), { recursive: true })
   for (const folder of ['bin', 'test/maven', 'test/sim']) {
     mkdirSync(join(root, folder), { recursive: true })
@@ -142,10 +159,12 @@ async function run(
   const script = (name: string, text: string) =>
     writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
   const log = join(root, 'calls.log')
-  const cases = Object.entries({ ...GREEN, ...npm }).map(([pattern, { report, exitCode = 0 }]) => {
-    const leave = report ? `echo '${JSON.stringify(report)}' > "$AETHER_TEST_REPORT"; ` : ''
-    return `${pattern}) ${leave}exit ${exitCode} ;;`
-  })
+  const cases = Object.entries({ ...npm, ...GREEN, ...npm }).map(
+    ([pattern, { report, exitCode = 0 }]) => {
+      const leave = report ? `echo '${JSON.stringify(report)}' > "$AETHER_TEST_REPORT"; ` : ''
+      return `${pattern}) ${leave}exit ${exitCode} ;;`
+    },
+  )
   script(
     'npm',
     `echo "SEED=$SEED ALL=$AETHER_TEST_ALL $*" >> ${log}
