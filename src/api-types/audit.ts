@@ -32,6 +32,15 @@ export const AuditEntry = z.object({
 })
 export type AuditEntry = Infer<typeof AuditEntry>
 
+export function concernsRepository(
+  { artifact, subject, detail }: Pick<AuditEntry, 'artifact' | 'subject' | 'detail'>,
+  name: string,
+): boolean {
+  if (artifact?.repository === name) return true
+  const words = `${subject} ${detail ?? ''}`.split(/[\s,;=()]+/)
+  return words.some((word) => word === name || word.startsWith(`${name}/`))
+}
+
 export const listAudit = endpoint({
   method: 'GET',
   path: '/audit',
@@ -43,6 +52,8 @@ export const listAudit = endpoint({
     action: Text,
     /** A part of the subject, the detail or the coordinates. */
     subject: Text,
+    /** Entries of its artifacts, and those that name it. */
+    repository: Text,
     sinceMs: TimeMs,
     untilMs: TimeMs,
     after: z.optional(z.string().check(z.regex(/^\d{15} [\x21-\x7e]{0,100}$/))),

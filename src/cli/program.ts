@@ -26,7 +26,9 @@ import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
 import { collect } from './input/collect.ts'
 import { numberFlag } from './input/number-flag.ts'
+import { warnOfUnusedOptions } from './input/unused-options.ts'
 import { badUsage, exitCodeOf, type Failure } from './output/failure.ts'
+import { warn } from './output/warn.ts'
 
 /**
  * Runs one command line and returns its exit code. With `--json` stdout gets one JSON document with
@@ -71,7 +73,7 @@ type GlobalFlags = { server?: string; token?: string; repository?: string[]; jso
 type Work = (session: Session) => Outcome
 
 /** Each command is loaded on demand, so that a node does not hold the client in memory. */
-function defineProgram(surroundings: Surroundings, exit: (code: number) => void): Command {
+export function defineProgram(surroundings: Surroundings, exit: (code: number) => void): Command {
   const program = new Command('aether')
     .description('A Maven repository that runs what you deploy to it.')
     .option('--server <url>', `URL of the server (AETHER_SERVER, ${DEFAULT_SERVER})`)
@@ -126,6 +128,7 @@ function defineProgram(surroundings: Surroundings, exit: (code: number) => void)
       const { version } = await import('./version.ts')
       finish(ok(version()))
     })
+  warnOfUnusedOptions(program, (text) => warn({ surroundings }, text))
   return program
 }
 

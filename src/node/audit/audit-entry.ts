@@ -5,6 +5,7 @@
  *     audit      2026-12           <TIME_MS_MAX - time> <id>     newest first
  *     platform   audit 2026-12     <time> <id>                   while 0.2.0 is a member
  */
+import { concernsRepository } from '../../api-types/audit.ts'
 import type { AuditEvent } from '../../slice/index.ts'
 
 export type AuditEntry = AuditEvent & {
@@ -19,6 +20,7 @@ export type AuditFilter = {
   readonly action?: string | undefined
   /** A part of the subject, the detail or an artifact's coordinates, in any letter case. */
   readonly subject?: string | undefined
+  readonly repository?: string | undefined
 }
 
 /** A year, and the month that has begun. */
@@ -43,7 +45,9 @@ export function entryOf(event: AuditEvent, timeMs: number): AuditEntry {
   }
 }
 
-export function matches(entry: AuditEntry, { by, action, subject }: AuditFilter): boolean {
+export function matches(entry: AuditEntry, filter: AuditFilter): boolean {
+  const { by, action, subject, repository } = filter
+  if (repository !== undefined && !concernsRepository(entry, repository)) return false
   if (by !== undefined && entry.by !== by) return false
   if (action !== undefined && entry.action !== action) return false
   if (subject === undefined) return true

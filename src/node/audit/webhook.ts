@@ -32,6 +32,10 @@ export function isSubscribed(webhook: Webhook, artifact: ArtifactChange): boolea
   if (!webhook.events.includes(artifact.change === 'deployed' ? 'deploy' : 'delete')) return false
   if (webhook.repository !== undefined && webhook.repository !== artifact.repository) return false
   if (webhook.groupId === undefined) return true
+  // By its path, the artifact `com.acme:payments` lies in the group `com.acme.payments`.
+  if (artifact.groupId !== undefined && artifact.version !== undefined) {
+    return `${artifact.groupId}.`.startsWith(`${webhook.groupId}.`)
+  }
   const group = `${webhook.groupId.replaceAll('.', '/')}/`
   const path = `${artifact.path}/`
   // Deleting a directory above the group deletes the group too.

@@ -67,7 +67,9 @@ test('deploys and deletes are in the audit log, checksums and repetitions are no
     expect.stringMatching(/app-1.0.jar$/),
   ])
   expect((await run('audit', '--until', '2020-01-01')).stdout).toBe('Nothing matches.\n')
-  expect((await run('audit', '--by', 'nobody')).stdout).toBe('Nothing matches.\n')
+  expect((await run('audit', '--by', 'admn')).stdout).toBe(
+    'Nothing matches.\nNo recent entry has --by admn. Did you mean admin?\n',
+  )
   expect(await run('audit', '--since', 'yesterday')).toMatchObject({ exitCode: 2 })
 })
 
@@ -97,6 +99,26 @@ test('a webhook gets signed messages of the deploys and deletes of its group', a
   const shown = JSON.stringify([await json('webhook', 'list'), await json('audit')])
   expect(shown).toContain('webhook team')
   expect(shown).not.toMatch(/private|whsec_/)
+})
+
+test('--repository narrows the audit log and a webhook, and --group means a groupId', async () => {
+  const receiver = await startReceiver()
+  await run('repo', 'add', 'untested', '--type', 'hosted')
+  await addWebhook('narrow', receiver.url, '--repository', 'releases', '--group', 'org.narrow.app')
+  await send('PUT', '/repository/untested/org/narrow/app/app/1/app-1.jar', '1')
+  await deploy('org/narrow', '1')
+  await deploy('org/narrow/app', '1')
+  await until(() => expect(receiver.requests).toHaveLength(1))
+  expect(JSON.parse(receiver.requests[0].body).data).toMatchObject({
+    repository: 'releases',
+    groupId: 'org.narrow.app',
+  })
+  const { entries } = await json('audit', '--repository', 'untested')
+  expect(entries.map(({ action }) => action)).toEqual(['deploy', 'add'])
+
+  onTestFinished(() => run('webhook', 'remove', 'typo'))
+  const typo = await run('webhook', 'add', 'typo', receiver.url, '--repository', 'relases')
+  expect(typo.stderr).toContain('relases is no hosted repository. Did you mean releases?')
 })
 
 test('a promotion, a delete, a restore and a clean-up reach a webhook', async () => {

@@ -1,8 +1,16 @@
-import { AUDIT_COUNT_MAX, type AuditEntry, listAudit } from '../../../api-types/audit.ts'
+import {
+  AUDIT_COUNT_MAX,
+  type AuditEntry,
+  concernsRepository,
+  listAudit,
+} from '../../../api-types/audit.ts'
 import { ok } from '../../../base/result.ts'
 import { callApi } from '../../client/api.ts'
+import type { Server } from '../../client/server.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
+import { alternatives } from '../../output/unmatched-name.ts'
 
 export type AuditFlags = {
   readonly count: number
@@ -14,21 +22,47 @@ export type AuditFlags = {
 }
 
 /** `aether audit`: who has changed what, newest first. */
-export async function audit({ count, ...filter }: AuditFlags, { server }: Session): Outcome {
+export async function audit(
+  { count, ...filter }: AuditFlags,
+  { server, repository }: Session,
+): Outcome {
   const { since: sinceMs, until: untilMs, ...fields } = filter
   const entries: AuditEntry[] = []
   let after: string | undefined
   do {
     const left = Math.min(count - entries.length, AUDIT_COUNT_MAX)
-    const query = { ...fields, sinceMs, untilMs, after, count: left }
+    const query = { ...fields, repository, sinceMs, untilMs, after, count: left }
     const page = await callApi(server, listAudit, { query })
     if (!page.ok) return page
-    entries.push(...page.value.entries)
+    // Nodes up to 0.3.0 do not know this filter.
+    entries.push(
+      ...page.value.entries.filter((it) => !repository || concernsRepository(it, repository)),
+    )
     after = page.value.next
   } while (after !== undefined && entries.length < count)
-  const none =
-    Object.keys(filter).length === 0 ? 'Nothing has been changed yet.' : 'Nothing matches.'
-  return ok({ data: { entries }, text: entries.length === 0 ? none : tableOf(entries) })
+  if (entries.length > 0) return ok({ data: { entries }, text: tableOf(entries) })
+  const isFiltered = Object.keys(filter).length > 0 || repository !== undefined
+  if (!isFiltered) return ok({ data: { entries }, text: 'Nothing has been changed yet.' })
+  const hints = await unmatchedNames(server, { by: filter.by, action: filter.action, repository })
+  return ok({ data: { entries }, text: ['Nothing matches.', ...hints].map(plain).join('\n') })
+}
+
+type Names = Readonly<Record<'by' | 'action' | 'repository', string | undefined>>
+
+/** A line for each name that none of the latest entries has, with those that they have. */
+async function unmatchedNames(server: Server, wanted: Names): Promise<readonly string[]> {
+  const latest = await callApi(server, listAudit, { query: { count: AUDIT_COUNT_MAX } })
+  const entries = latest.ok ? latest.value.entries : []
+  const found = {
+    by: entries.map(({ by }) => by),
+    action: entries.map(({ action }) => action),
+    repository: entries.flatMap(({ artifact }) => artifact?.repository ?? []),
+  }
+  return (['by', 'action', 'repository'] as const).flatMap((flag) => {
+    const [given, names] = [wanted[flag], [...new Set(found[flag])]]
+    if (given === undefined || names.length === 0 || names.includes(given)) return []
+    return `No recent entry has --${flag} ${given}. ${alternatives(given, names)}`
+  })
 }
 
 function tableOf(entries: readonly AuditEntry[]): string {

@@ -21,6 +21,7 @@ export function defineAudit(
     .option('--subject <text>', 'only subjects with this text, such as com.acme:app')
     .option('--since <time>', 'an age such as 7d, or a date or time in UTC', parseTime)
     .option('--until <time>', 'the same for the newest entry', parseTime)
+    .addHelpText('after', '\nWith --repository <name>, only changes in or of this repository.')
     .action((flags: AuditFlags) =>
       run(async (session) => (await import('./audit.ts')).audit(flags, session)),
     )

@@ -14,8 +14,8 @@ export function defineWebhook(
     .command('add <name> <url>')
     .description('add a webhook and print its signing secret, only now')
     .addOption(new Option('--event <event>', 'only this event').choices(['deploy', 'delete']))
-    .option('--repository <name>', 'only this hosted repository')
     .option('--group <groupId>', 'only this group and those below it')
+    .addHelpText('after', '\nWith --repository <name>, only for this hosted repository.')
     .action((name: string, url: string, flags: WebhookFlags) =>
       run(async (session) => (await load()).add(name, url, flags, session)),
     )
