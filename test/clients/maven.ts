@@ -100,6 +100,17 @@ export class Maven {
     return join(project, 'target', 'dependency', '*')
   }
 
+  /** Fetches `group:artifact:version:extension:classifier`; resolves with the file's path. */
+  async fetchFile(coordinates: string): Promise<string> {
+    const project = this.project({})
+    const flags = [`-Dartifact=${coordinates}`, `-DoutputDirectory=${project}`]
+    const copy = `${DEPENDENCY_PLUGIN}:copy`
+    const { code, output } = await this.#mvn(this.#directory, [copy, ...flags], PLUGIN_CACHE)
+    if (code !== 0) throw new Error(`${coordinates} cannot be fetched:\n${output}`)
+    const [, artifact, version, extension, classifier] = coordinates.split(':')
+    return join(project, `${artifact}-${version}-${classifier}.${extension}`)
+  }
+
   /** Lets Maven fetch the plugins of a build, so that no test waits for them. */
   async fetchPlugins(): Promise<Run> {
     const project = this.project({ 'pom.xml': this.pom({ artifactId: 'warm-up', version: '1.0' }) })

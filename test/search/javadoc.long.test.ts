@@ -32,5 +32,5 @@ test('real Javadoc works in a browser without credentials, and reaches no sessio
   await page.getByText('Holds goods.').waitFor()
   expect(refused).toEqual([])
   expect(await page.evaluate('origin')).toBe('null')
-  await expect(page.evaluate('localStorage.length')).rejects.toThrow(/sandboxed/)
+  await expect(page.evaluate('document.cookie')).rejects.toThrow(/sandboxed/)
 })

@@ -301,8 +301,21 @@ describe('the contents of jars', () => {
     }
     const headers = { Authorization: `Bearer ${server.token}`, 'Upgrade-Insecure-Requests': '1' }
     const page = await fetch(server.url + path, { headers })
-    expect([page.url, await page.text()]).toEqual([expect.stringContaining('/~'), '<h1>Cart</h1>'])
+    expect([page.url, await page.text()]).toEqual([
+      expect.stringContaining('/~'),
+      expect.stringMatching(/^<h1>Cart<\/h1><script>/),
+    ])
     expect(page.headers.get(POLICY)).toBeNull()
+  })
+
+  test('can be fetched by their own pages, which have no origin, only with a ticket', async () => {
+    const { javadocPath } = await read(shop, `artifacts/${CART}/versions/1.10`)
+    const answers = [
+      await anonymous.get(`/${javadocPath}index.html`),
+      await shop.get('/javadoc/com.acme.shop/cart/1.10/index.html'),
+    ]
+    const allowed = answers.map(({ headers }) => headers.get('Access-Control-Allow-Origin'))
+    expect(allowed).toEqual(['*', null])
   })
 
   test('need credentials without the ticket of that very jar', async () => {

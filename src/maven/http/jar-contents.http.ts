@@ -75,17 +75,21 @@ export class JarContentsHttp {
       const isHidden = !granted.value && this.#hidesMembers(exchange, repository.value)
       return isHidden && file.error.kind === 'not-found' ? forbidden() : file.error
     }
-    if (usesCredentials && isNavigation(exchange)) {
+    const isPage = isNavigation(exchange)
+    const needsTicket = usesCredentials || (jar.classifier === 'javadoc' && !granted.value)
+    if (isPage && needsTicket) {
       const [name = ''] = file.value.place.partitionKey.split('/')
       const issued = await tickets.issue(jar, name)
-      return issued.ok
-        ? redirect(exchange, { ...target.value, ticket: issued.value })
-        : issued.error
+      if (issued.ok) return redirect(exchange, { ...target.value, ticket: issued.value })
+      if (usesCredentials) return issued.error
     }
+    // A sandboxed page has no origin, so it can fetch only what every origin may. Without a ticket
+    // that would let any site read what anonymous may, through the browser of a visitor.
+    if (granted.value) exchange.response.setHeader('Access-Control-Allow-Origin', '*')
     if (entry === undefined) return redirect(exchange, target.value)
     const opened = await this.#jars.open(file.value)
     if (!opened.ok) return opened.error
-    return sendEntry(exchange, store.blobs, { name: jar, jar: opened.value, path: entry })
+    return sendEntry(exchange, store.blobs, { name: jar, jar: opened.value, path: entry, isPage })
   }
 
   #readable({ principal }: Exchange, jar: JarName): Result<Repository, Refusal> {

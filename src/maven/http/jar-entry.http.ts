@@ -3,6 +3,7 @@ import { pipeline } from 'node:stream/promises'
 import { createInflateRaw } from 'node:zlib'
 import type { BlobStore } from '../../base/port.ts'
 import type { Exchange } from '../../slice/index.ts'
+import { SANDBOX_SCRIPT, withSandboxScript } from '../jar/sandbox-script.ts'
 import { rangeOfEntry, type StoredJar } from '../jar/stored-jar.ts'
 import type { JarName } from '../jar/tickets.ts'
 import type { ZipEntry } from '../jar/zip-directory.ts'
@@ -14,7 +15,13 @@ import { redirectToListing } from './directory.http.ts'
 import { generatedHead, sandboxFor } from './head.http.ts'
 import { sendBytes } from './response.http.ts'
 
-type Wanted = { readonly name: JarName; readonly jar: StoredJar; readonly path: string }
+type Wanted = {
+  readonly name: JarName
+  readonly jar: StoredJar
+  readonly path: string
+  /** A browser opens it, as opposed to a script or a program that wants its bytes. */
+  readonly isPage: boolean
+}
 
 /** The index of the JDK's own Javadoc has a tenth of it. More is a zip bomb. */
 const ENTRY_BYTES_MAX = 256 * 1_024 * 1_024
@@ -26,7 +33,7 @@ const FLAT_FILES_MAX = 500
 export async function sendEntry(
   exchange: Exchange,
   blobs: BlobStore,
-  { name, jar, path }: Wanted,
+  { name, jar, path, isPage }: Wanted,
 ): Promise<Refusal | undefined> {
   const isJavadoc = name.classifier === 'javadoc'
   const isDirectory = path === '' || path.endsWith('/')
@@ -34,7 +41,8 @@ export async function sendEntry(
   const entry = jar.entries.get(file)
   if (entry !== undefined) {
     const mediaType = isJavadoc ? mediaTypeOf(file) : sourceTypeOf(file)
-    return sendBody(exchange, blobs, { jar, entry, mediaType })
+    const hasScript = isPage && mediaType.startsWith('text/html') && entry.sizeBytes > 0
+    return sendBody(exchange, blobs, { jar, entry, mediaType, hasScript })
   }
   const children = childrenOf(jar, isDirectory ? path : `${path}/`)
   if (children.length === 0 && path !== '') return refusal('not-found', `The jar has no ${path}.`)
@@ -65,12 +73,17 @@ function childrenOf({ entries }: StoredJar, directory: string): Child[] {
   })
 }
 
-type Body = { readonly jar: StoredJar; readonly entry: ZipEntry; readonly mediaType: string }
+type Body = {
+  readonly jar: StoredJar
+  readonly entry: ZipEntry
+  readonly mediaType: string
+  readonly hasScript: boolean
+}
 
 async function sendBody(
   { request, response }: Exchange,
   blobs: BlobStore,
-  { jar, entry, mediaType }: Body,
+  { jar, entry, mediaType, hasScript }: Body,
 ): Promise<Refusal | undefined> {
   if (entry.sizeBytes > ENTRY_BYTES_MAX) {
     return refusal('invalid', 'This entry is too large to be shown. Download the jar.')
@@ -79,19 +92,23 @@ async function sendBody(
   if (!range.ok) return range.error
   response.writeHead(200, {
     'Content-Type': mediaType,
-    'Content-Length': entry.sizeBytes,
+    'Content-Length': entry.sizeBytes + (hasScript ? SANDBOX_SCRIPT.length : 0),
     'Content-Security-Policy': sandboxFor(mediaType),
     'X-Content-Type-Options': 'nosniff',
     // The URL may contain a ticket.
     'Referrer-Policy': 'no-referrer',
     'Cache-Control': 'private, max-age=60',
+    Vary: 'Sec-Fetch-Mode, Upgrade-Insecure-Requests',
   })
   if (request.method === 'HEAD' || entry.sizeBytes === 0) {
     response.end()
     return undefined
   }
   const stored = copiesOf(pieces(blobs, jar.source, range.value))
-  const exact = (body: AsyncIterable<Uint8Array>) => exactly(entry.sizeBytes, body)
+  const exact = (body: AsyncIterable<Uint8Array>) => {
+    const checked = exactly(entry.sizeBytes, body)
+    return hasScript ? withSandboxScript(checked) : checked
+  }
   const sent =
     entry.method === 'deflated'
       ? pipeline(stored, createInflateRaw(), exact, response)
