@@ -171,6 +171,8 @@ export const ArtifactDetails = z.object({
   deployments: z.array(Deployment),
   /** The SVG badge, relative to the root of the server. */
   badgePath: z.string(),
+  /** Only what builds can resolve from a hosted repository has one. */
+  hasBadge: z.optional(z.boolean()),
 })
 export type ArtifactDetails = Infer<typeof ArtifactDetails>
 

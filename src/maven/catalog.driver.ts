@@ -63,7 +63,7 @@ export class ArtifactCatalog {
   readonly #parts: CatalogParts & { readonly jars: JarReader }
 
   constructor(parts: CatalogParts) {
-    const { context, store, repositories, blocks, sleep } = parts
+    const { context, store, reader, repositories, blocks, sleep } = parts
     const space = context.map.space(SEARCH_SPACE)
     const tickets = new Tickets({
       entry: new JsonEntry(store, space, 'state', 'ticket-key'),
@@ -74,7 +74,7 @@ export class ArtifactCatalog {
     this.index = new SearchIndex({ ...this.#parts, space, log: context.log, isLoaded })
     const refresh = () => this.index.refresh()
     this.search = { store, space, blocks, refresh, catalog: new Catalog(space, sleep) }
-    this.details = { store, blocks, tickets, hosting: context.hosting }
+    this.details = { store, reader, blocks, tickets, hosting: context.hosting }
     // A node of release 0.2.0 does not tell its address.
     const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
     this.nexus = { repositories, search: this.search, rootUrlOf }

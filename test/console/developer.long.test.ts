@@ -1,9 +1,10 @@
 /** @module-tag ci */
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type Actor, startCompany } from '../access/fixture.ts'
 import { jarOf } from '../fixture/jar.ts'
+import { press } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 import { deploy, deploySample, LEDGER, ledgerJar, pomOf, stemOf } from './sample.ts'
 
@@ -22,7 +23,8 @@ beforeAll(async () => {
   await deploySample(developer)
 })
 
-const open = ({ url, token }: Actor, path?: string) => openConsole(url, path, { token })
+const open = ({ url, token }: Actor, path?: string, refusals?: number[]) =>
+  openConsole(url, path, { token, refusals })
 const clipboardOf = (page) => page.evaluate(() => navigator.clipboard.readText())
 const firstColumnOf = (page, name: string) =>
   page.getByRole('table', { name }).locator('td:first-child a').allTextContents()
@@ -107,8 +109,45 @@ test('opens Javadoc and sources where they cannot reach the token', async () => 
     await page.getByRole('link', { name, exact: true }).click()
     const opened = await opening
     await see(opened, text)
-    await expect(opened.evaluate(() => localStorage.length)).rejects.toThrow('sandboxed')
+    const reach = () => {
+      const frame = document.body.appendChild(document.createElement('iframe'))
+      return frame.contentWindow.localStorage.length
+    }
+    await expect(opened.evaluate(reach)).rejects.toThrow('SecurityError')
+    expect(await opened.evaluate(() => origin)).toBe('null')
   }
+})
+
+test('promotes a version and deletes it, for those who may', async () => {
+  const TOOL = 'org.staged:tool:1.0'
+  await admin.ok('repo add staging --type hosted')
+  await deploy(admin, TOOL, { '.pom': pomOf(TOOL), '.jar': 'tool' })
+  await admin.ok(`promote ${TOOL} --from releases --to staging`)
+  const page = await open(admin, '/artifacts/org.staged/tool/1.0')
+  await press(page, 'Delete')
+  await page.getByLabel('From the repository').selectOption('releases')
+  await checkPage(page, 'delete-version')
+  await press(page.getByRole('dialog'), 'Delete')
+  await see(page, `${TOOL} of releases is in the trash`)
+
+  await press(page, 'Promote')
+  await page.getByRole('list', { name: 'What is promoted' }).getByText(TOOL).waitFor()
+  await checkPage(page, 'promote-version')
+  await press(page.getByRole('dialog'), 'Promote')
+  await see(page, 'Promoted 1 artifact to releases')
+  expect((await admin.get(`releases/${stemOf(TOOL)}.jar`)).text).toBe('tool')
+
+  const own = await open(developer, LEDGER_PAGE)
+  await own.getByRole('button', { name: 'Promote' }).waitFor()
+  expect(await own.getByRole('button', { name: 'Delete' }).count()).toBe(0)
+})
+
+test('a block leads to what it blocks', async () => {
+  onTestFinished(() => admin.ok(`unblock ${LEDGER}:[1.2,1.9]`))
+  await admin.ok(`block ${LEDGER}:[1.2,1.9] --reason broken`)
+  const page = await open(admin, '/blocks')
+  await page.getByRole('link', { name: LEDGER }).click()
+  await page.getByRole('row').filter({ hasText: '1.2.0' }).getByText('blocked').waitFor()
 })
 
 test('shows markup in a POM as text', async () => {
@@ -129,7 +168,7 @@ test('shows markup in a POM as text', async () => {
 })
 
 test('browses by group down to an artifact', async () => {
-  const page = await open(developer, '/browse')
+  const page = await open(developer, '/browse', [404])
   for (const name of ['com', 'acme', 'payments']) {
     await page.getByRole('table').getByRole('link', { name, exact: true }).click()
   }
@@ -142,7 +181,7 @@ test('browses by group down to an artifact', async () => {
 })
 
 test('shows and offers a reader only what the token allows', async () => {
-  const page = await open(reader)
+  const page = await open(reader, '/', [404])
   await see(page, 'checkout')
   expect(await page.locator('main').textContent()).not.toContain('ledger')
   const links = await page
@@ -192,7 +231,7 @@ test('uploads a dropped jar with the coordinates and the POM that are in it', as
 })
 
 test('says why an upload is refused, and keeps the form', async () => {
-  const page = await open(developer, '/upload')
+  const page = await open(developer, '/upload', [403])
   const pom = Buffer.from(`\ufeff${pomOf(`${LEDGER}:2.1.0`)}`, 'utf16le')
   await drop(page, { 'pom.xml': pom })
   await expect.poll(() => page.getByLabel('Group').inputValue()).toBe('com.acme.payments')

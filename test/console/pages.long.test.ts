@@ -16,7 +16,7 @@ async function visit(page, url: string, pages: Record<string, readonly [string, 
 
 test('an empty node says on each page what to do next', async () => {
   const { url } = await startServer()
-  await visit(await openConsole(url), url, {
+  await visit(await openConsole(url, '/', { refusals: [404] }), url, {
     'home-empty': ['/', 'No artifacts yet'],
     'search-empty': ['/search?q=app', 'Nothing found'],
     'browse-empty': ['/browse', 'Nothing is here'],

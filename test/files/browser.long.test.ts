@@ -1,14 +1,17 @@
 /** Chromium with the links and forms of the newest boto3, on three nodes and beside Garage. */
-import { execFileSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { launchChromium } from '../console/chromium.ts'
 import { checkPage, openConsole, see } from '../console/fixture.ts'
 import { download, s3Client } from './client.ts'
 import { hasGarage, startGarage } from './garage.ts'
 import { FilesSite } from './site.ts'
+
+const execute = promisify(execFile)
 
 let site: FilesSite
 let origin: string
@@ -16,19 +19,20 @@ const pages = createServer((_request, response) => response.end('<!doctype html>
 
 beforeAll(async () => {
   site = await FilesSite.open()
-  execFileSync('python3', ['-m', 'venv', join(site.directory, 'python')])
+  await execute('python3', ['-m', 'venv', join(site.directory, 'python')])
   const packages = ['boto3', 'django-storages', 's3cmd']
-  execFileSync(join(site.directory, 'python/bin/pip'), ['install', '--quiet', ...packages])
+  await execute(join(site.directory, 'python/bin/pip'), ['install', '--quiet', ...packages])
   await once(pages.listen(0, '127.0.0.1'), 'listening')
   origin = `http://127.0.0.1:${pages.address().port}`
 }, 600_000)
+beforeEach(() => site.served())
 afterAll(async () => {
   pages.close()
   await site?.close()
 })
 
 /** Creates the bucket with one object and a CORS rule. */
-function sign({ endpoint, credentials }, bucket: string) {
+async function sign({ endpoint, credentials }, bucket: string) {
   const env = {
     HOME: site.directory,
     AWS_EC2_METADATA_DISABLED: 'true',
@@ -38,7 +42,9 @@ function sign({ endpoint, credentials }, bucket: string) {
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   }
   const args = [join(import.meta.dirname, 'sign.py'), bucket, 'a b+c/ä €.txt', origin]
-  return JSON.parse(`${execFileSync(join(site.directory, 'python/bin/python'), args, { env })}`)
+  return JSON.parse(
+    (await execute(join(site.directory, 'python/bin/python'), args, { env })).stdout,
+  )
 }
 
 function aether() {
@@ -74,20 +80,20 @@ async function uploadFromPage(uploads): Promise<number[]> {
 }
 
 test('the default links of boto3, django-storages and s3cmd work', async () => {
-  for (const [library, url] of Object.entries(sign(aether(), 'linked').links)) {
+  for (const [library, url] of Object.entries((await sign(aether(), 'linked')).links)) {
     expect(await (await fetch(url)).text(), library).toBe('hello')
   }
 })
 
 test.each(['v2', 'v4'])('a page uploads with signatures of %s', async (version) => {
-  expect(await uploadFromPage(sign(aether(), 'uploads')[version])).toEqual([200, 204, 400])
+  expect(await uploadFromPage((await sign(aether(), 'uploads'))[version])).toEqual([200, 204, 400])
   expect(`${await download(site.client('n3'), 'uploads', `${version}/form.txt`)}`).toBe('posted')
 })
 
 test.skipIf(!hasGarage)('Garage takes the same uploads', async () => {
   const garage = await startGarage(join(site.directory, 'garage'))
   onTestFinished(() => garage.stop())
-  const statuses = await uploadFromPage(sign(garage, 'uploads').v4)
+  const statuses = await uploadFromPage((await sign(garage, 'uploads')).v4)
   expect(statuses.slice(0, 2)).toEqual([200, 204])
   const s3 = s3Client(garage.endpoint, garage.credentials)
   expect(`${await download(s3, 'uploads', 'v4/form.txt')}`).toBe('posted')

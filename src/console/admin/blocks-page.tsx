@@ -1,3 +1,4 @@
+import { Link } from 'wouter-preact'
 import type { Infer } from '../../api-types/endpoint.ts'
 import type { addBlock, listBlocks, removeBlock } from '../../api-types/lifecycle.ts'
 import { callRepository } from '../api/client.ts'
@@ -9,6 +10,7 @@ import { Field, type FormValues } from '../components/form.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
+import { blockedHref } from '../developer/links.ts'
 import { ConfirmButton } from './components/confirm-button.tsx'
 
 type Block = Infer<typeof addBlock.output>
@@ -90,7 +92,11 @@ const COLUMNS: readonly Column<Block>[] = [
   {
     title: 'Blocked',
     sortBy: (it) => it.target,
-    cell: ({ target }) => <code class="breakable">{target}</code>,
+    cell: ({ target }) => (
+      <Link href={blockedHref(target)}>
+        <code class="breakable">{target}</code>
+      </Link>
+    ),
   },
   { title: 'Reason', cell: ({ reason }) => reason },
   { title: 'By', isOptional: true, cell: ({ by }) => by },

@@ -25,6 +25,8 @@ type TableProps<Row> = {
   readonly empty?: ComponentChildren
   /** How many rows are shown at first. */
   readonly rowsMax?: number
+  /** On a phone each row is a list of its cells: for columns of which none can be left out. */
+  readonly isStacked?: boolean
 }
 
 /** A browser lays this many out without a pause. */
@@ -40,7 +42,7 @@ export function Table<Row>(props: TableProps<Row>) {
   if (rows.length === 0) return <>{empty}</>
   const shown = sorted(rows, columns, order).slice(0, shownMax)
   return (
-    <div class="table" ref={scroller}>
+    <div class={props.isStacked ? 'table stacked' : 'table'} ref={scroller}>
       <table aria-label={label}>
         <thead>
           <tr>
@@ -53,7 +55,7 @@ export function Table<Row>(props: TableProps<Row>) {
           {shown.map((row) => (
             <tr key={keyOf(row)}>
               {columns.map((column) => (
-                <td key={column.title} class={classOf(column)}>
+                <td key={column.title} class={classOf(column)} data-title={column.title}>
                   {column.cell(row)}
                 </td>
               ))}

@@ -14,6 +14,15 @@ export function coordinatesHref(coordinates: string): string {
   return artifactHref({ groupId, artifactId }, version)
 }
 
+/** The page of what a block names: a version, the versions of an artifact, or a search. */
+export function blockedHref(target: string): string {
+  const [, checksum] = /^sha(?:1|256):([0-9a-f]+)$/.exec(target) ?? []
+  if (checksum !== undefined) return href`/search?q=${checksum}`
+  const [groupId = '', artifactId = '', version] = target.split(':')
+  const isOne = version !== undefined && !/^[[(]/.test(version)
+  return isOne ? coordinatesHref(target) : `${artifactHref({ groupId, artifactId })}?tab=versions`
+}
+
 export function browseHref(path: string, repository = ''): string {
   const query = repository === '' ? '' : href`?repository=${repository}`
   return `/browse${path === '' ? '' : `/${encodePath(path)}`}${query}`

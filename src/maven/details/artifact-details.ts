@@ -8,7 +8,9 @@ import { isMainFile } from '../metadata/metadata.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { type ArtifactSelector, parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
+import type { Reader } from '../read/reader.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import { badgeVersion } from './badge-version.ts'
 import { type Paging, pageOf } from './paging.ts'
 import type { Scope } from './scope.ts'
 import {
@@ -24,6 +26,7 @@ import {
 
 export type DetailsParts = {
   readonly store: ArtifactStore
+  readonly reader: Reader
   readonly blocks: Blocks
   readonly tickets: Tickets
   readonly hosting: Hosting | undefined
@@ -68,6 +71,8 @@ export async function describeArtifact(
   const { repositories } = summaryOf([...found.value.values()].flat())
   const deployments = await deploymentsOf(parts, scope, artifact.value, repositories)
   if (!deployments.ok) return deployments
+  const badge = await badgeVersion(parts.reader, scope, artifact.value)
+  if (!badge.ok) return badge
   return ok({
     groupId,
     artifactId,
@@ -78,6 +83,7 @@ export async function describeArtifact(
     next: page.value.next,
     deployments: deployments.value,
     badgePath: `badge/${groupId}/${artifactId}.svg`,
+    hasBadge: badge.value !== undefined,
   })
 }
 

@@ -1,8 +1,8 @@
 /** `/badge/<groupId>/<artifactId>.svg`: the latest version of a hosted artifact. */
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { renderBadge } from '../details/badge.ts'
+import { badgeVersion } from '../details/badge-version.ts'
 import { scopeOf } from '../details/scope.ts'
-import { latestOf } from '../details/stored-versions.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import type { Reader } from '../read/reader.ts'
@@ -14,7 +14,7 @@ export type BadgeParts = { readonly repositories: Repositories; readonly reader:
 
 const TARGET = /^(?:https?:\/\/[^/]*)?\/badge\/([\w.-]+)\/([\w.-]+)\.svg(?:\?(.*))?$/
 
-/** Answers, or returns why not. Blocked versions do not count. */
+/** Answers, or returns why not. */
 export async function sendBadge(
   { repositories, reader }: BadgeParts,
   exchange: Exchange,
@@ -32,14 +32,12 @@ export async function sendBadge(
   if (!scope.ok) return scope.error
   const readable = scope.value.membersFor(artifact.value.home)
   if (readable.length === 0) return forbidden({ action: 'read', groupId })
-  const members = readable.filter(({ type }) => type === 'hosted')
-  const versions = await reader.versions({ type: 'group', name: 'hosted', members }, artifact.value)
-  if (!versions.ok) return versions.error
-  const latest = latestOf(versions.value)
-  if (latest === undefined) {
+  const latest = await badgeVersion(reader, scope.value, artifact.value)
+  if (!latest.ok) return latest.error
+  if (latest.value === undefined) {
     return refusal('not-found', `No hosted repository has ${groupId}:${artifactId}.`)
   }
-  const bytes = Buffer.from(renderBadge(parameters.get('label') || 'maven', latest))
+  const bytes = Buffer.from(renderBadge(parameters.get('label') || 'maven', latest.value))
   sendBytes(exchange, generatedHead('image/svg+xml', bytes), bytes)
   return undefined
 }

@@ -62,6 +62,7 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen 
           columns={shown}
           rows={rows}
           keyOf={({ key }) => key}
+          isStacked
           empty={<Empty title={state}>{advice}</Empty>}
         />
       )}

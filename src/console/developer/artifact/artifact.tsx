@@ -10,6 +10,7 @@ import { type ArtifactId, artifactHref, browseCrumbs } from '../links.ts'
 import { Dependencies, Dependents } from './dependencies.tsx'
 import { Overview } from './overview.tsx'
 import { loadArtifact, type ShownArtifact } from './shown-artifact.ts'
+import { VersionActions } from './version-actions.tsx'
 import { Versions } from './versions.tsx'
 
 /** The links to Javadoc and sources have tickets, which last for an hour. */
@@ -25,10 +26,14 @@ export function Artifact({ params }: PageProps<'group' | 'artifact' | 'version'>
     { refreshMs: REFRESH_MS },
   )
   if (loading.problem?.status === 404) return <NotHere id={id} version={params.version} />
-  return <Loaded from={loading}>{(shown) => <Details shown={shown} />}</Loaded>
+  return (
+    <Loaded from={loading}>{(shown) => <Details shown={shown} onChange={loading.reload} />}</Loaded>
+  )
 }
 
-function Details({ shown }: { readonly shown: ShownArtifact }) {
+type DetailsProps = { readonly shown: ShownArtifact; readonly onChange: () => void }
+
+function Details({ shown, onChange }: DetailsProps) {
   const { artifact, version, pom, isOneVersion } = shown
   const [chosen] = useQueryParameter('tab')
   const tabs = [
@@ -59,6 +64,7 @@ function Details({ shown }: { readonly shown: ShownArtifact }) {
         <>
           <ArchiveLink path={version.javadocPath} label="Javadoc" />
           <ArchiveLink path={version.sourcesPath} label="Sources" />
+          <VersionActions shown={shown} onChange={onChange} />
         </>
       }
     >

@@ -32,7 +32,7 @@ export function Overview({ shown }: Props) {
         <About shown={shown} />
         <Deployments deployments={(isOneVersion ? version : artifact).deployments} />
         <NewestVersions shown={shown} />
-        <VersionBadge artifact={artifact} />
+        {artifact.hasBadge !== false && <VersionBadge artifact={artifact} />}
       </div>
     </div>
   )

@@ -23,7 +23,7 @@ export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails 
     },
     [badgePath, latest],
   )
-  // Only what builds can resolve from a hosted repository has a badge.
+  // An `artifact-repo` up to 0.3.0 does not say beforehand whether there is a badge.
   if (badge.isPending || badge.problem?.status === 404) return null
   const markdown = `[![Latest version](<${NODE_URL}/${badgePath}>)](<${NODE_URL}/console${artifactHref(artifact)}>)`
   return (

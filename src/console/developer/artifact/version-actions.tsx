@@ -1,0 +1,160 @@
+/** Delete and Promote on the page of an artifact, for those who have the rights. */
+import { useState } from 'preact/hooks'
+import { useLocation } from 'wouter-preact'
+import type { VersionDetails } from '../../../api-types/catalog.ts'
+import type { Infer } from '../../../api-types/endpoint.ts'
+import type { deleteArtifacts, promote } from '../../../api-types/lifecycle.ts'
+import { callRepository } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Button } from '../../components/button.tsx'
+import { Dialog, DialogButton } from '../../components/dialog.tsx'
+import { Loaded, Notice } from '../../components/feedback.tsx'
+import { Checkbox, Form, type FormValues, Select } from '../../components/form.tsx'
+import { toast } from '../../components/toast.tsx'
+import { showBytes, showCount } from '../../format.ts'
+import { artifactHref, browseHref } from '../links.ts'
+import { useRepositories } from '../repositories.tsx'
+import type { ShownArtifact } from './shown-artifact.ts'
+
+type ActionsProps = { readonly shown: ShownArtifact; readonly onChange: () => void }
+
+export function VersionActions({ shown, onChange }: ActionsProps) {
+  const { may } = useSession()
+  const { value: repositories = [] } = useRepositories()
+  const [isPromoting, setPromoting] = useState(false)
+  const { version } = shown
+  const { groupId, artifactId } = version
+  const hosted = repositories.filter(({ type }) => type === 'hosted').map(({ name }) => name)
+  const holders = hosted.filter((name) => version.repositories.includes(name))
+  const allowed = (action: 'deploy' | 'delete') => (repository: string) =>
+    may(action, { repository, groupId, artifactId })
+  const deletable = holders.filter(allowed('delete'))
+  const targets = hosted.filter((name) => !holders.includes(name)).filter(allowed('deploy'))
+  const isRelease = !version.version.endsWith('-SNAPSHOT')
+  return (
+    <>
+      {isRelease && holders.length > 0 && targets.length > 0 && (
+        <Button onClick={() => setPromoting(true)}>Promote</Button>
+      )}
+      {isPromoting && (
+        <PromoteDialog
+          version={version}
+          sources={holders}
+          targets={targets}
+          onChange={onChange}
+          onClose={() => setPromoting(false)}
+        />
+      )}
+      {deletable.length > 0 && (
+        <DeleteButton shown={shown} repositories={deletable} onChange={onChange} />
+      )}
+    </>
+  )
+}
+
+type DeleteProps = ActionsProps & { readonly repositories: readonly string[] }
+
+function DeleteButton({ shown, repositories, onChange }: DeleteProps) {
+  const [, navigate] = useLocation()
+  const { artifact, version, isOneVersion } = shown
+  const target = coordinatesOf(version)
+  const remove = async ({ text }: FormValues) => {
+    const input = { target, repository: text('repository') }
+    const deleted = await callRepository<typeof deleteArtifacts>('delete', input)
+    const place = deleted.purgedFiles === 0 ? 'is in the trash' : 'is deleted for good'
+    toast(`${target} of ${deleted.repository} ${place}.`)
+    const isGone = version.repositories.length === 1
+    if (isGone && artifact.total === 1) navigate(browseHref(''))
+    else if (isGone && isOneVersion) navigate(artifactHref(artifact))
+    else onChange()
+  }
+  return (
+    <DialogButton
+      text="Delete"
+      title={`Delete ${version.artifactId} ${version.version}?`}
+      submit="Delete"
+      isDangerous
+      onSubmit={remove}
+    >
+      <p>Builds that need this version fail from then on. It can be restored from the trash.</p>
+      {version.deployments.length > 0 && (
+        <Notice tone="bad">
+          It runs in {version.deployments.map((it) => it.name).join(', ')}.
+        </Notice>
+      )}
+      <Select name="repository" label="From the repository" options={repositories} />
+    </DialogButton>
+  )
+}
+
+type PromoteProps = {
+  readonly version: VersionDetails
+  readonly sources: readonly string[]
+  readonly targets: readonly string[]
+  readonly onChange: () => void
+  readonly onClose: () => void
+}
+
+/** Shows what a dry run answers for the choices that are made. */
+function PromoteDialog({ version, sources, targets, onChange, onClose }: PromoteProps) {
+  const [from, setFrom] = useState(sources[0] ?? '')
+  const [to, setTo] = useState(targets.find((name) => name === 'releases') ?? targets[0] ?? '')
+  const [modules, setModules] = useState(version.packaging === 'pom')
+  const input = { artifact: coordinatesOf(version), from, to, modules }
+  const preview = useLoad(
+    (signal) => callRepository<typeof promote>('promote', { ...input, dryRun: true }, signal),
+    [input],
+  )
+  const submit = async () => {
+    const { artifacts } = await callRepository<typeof promote>('promote', input)
+    toast(`Promoted ${showCount(artifacts.length, 'artifact')} to ${to}.`)
+    onChange()
+    onClose()
+  }
+  return (
+    <Dialog title={`Promote ${version.artifactId} ${version.version}`} onClose={onClose}>
+      <Form submit="Promote" onSubmit={submit} onCancel={onClose}>
+        <Select name="from" label="From" options={sources} value={from} onChange={setFrom} />
+        <Select name="to" label="To" options={targets} value={to} onChange={setTo} />
+        <Checkbox
+          name="modules"
+          label="With its modules"
+          checked={modules}
+          onChange={(event) => setModules(event.currentTarget.checked)}
+        />
+        <Loaded from={preview}>{(planned) => <Preview planned={planned} />}</Loaded>
+      </Form>
+    </Dialog>
+  )
+}
+
+function Preview({ planned }: { readonly planned: Infer<typeof promote.output> }) {
+  const { from, artifacts, leftBehind = [], warnings = [] } = planned
+  return (
+    <>
+      <ul class="pairs" aria-label="What is promoted">
+        {artifacts.map(({ artifact, bytes, isNew }) => (
+          <li key={artifact}>
+            <code class="breakable">{artifact}</code>
+            <span class="faint">{isNew ? showBytes(bytes) : 'is there already'}</span>
+          </li>
+        ))}
+      </ul>
+      {leftBehind.map(({ artifact, reason }) => (
+        <Notice key={artifact} tone="warning">
+          {artifact} is needed too ({reason}), but stays in {from}.
+        </Notice>
+      ))}
+      {warnings.map((warning) => (
+        <Notice key={warning} tone="warning">
+          {warning}
+        </Notice>
+      ))}
+    </>
+  )
+}
+
+function coordinatesOf({ groupId, artifactId, version }: VersionDetails): string {
+  return `${groupId}:${artifactId}:${version}`
+}
