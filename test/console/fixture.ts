@@ -24,14 +24,16 @@ type Options = BrowserContextOptions & {
   readonly token?: string
   /** Other servers of the test that the browser may visit. */
   readonly otherOrigins?: readonly string[]
+  /** The statuses of the refusals that the test provokes. */
+  readonly refusals?: readonly number[]
 }
 
 /**
  * Opens `path` of the console of the node at `url`, in a browser profile of its own. The test fails
- * if a script throws, the security policy is violated, or a request goes to another origin.
+ * if a script throws, the security policy is violated, or a request fails or goes to another origin.
  */
 export async function openConsole(url: string, path = '/', options: Options = {}): Promise<Page> {
-  const { token, otherOrigins = [], ...settings } = options
+  const { token, otherOrigins = [], refusals = [], ...settings } = options
   const { origin, pathname } = new URL(`${url}/console`)
   const localStorage =
     token === undefined ? [] : [{ name: `aether-token:${pathname}`, value: token }]
@@ -48,6 +50,11 @@ export async function openConsole(url: string, path = '/', options: Options = {}
   context.on('console', (message) => {
     if (/Content Security Policy|Trusted ?(Type|HTML)/.test(message.text()))
       faults.push(message.text())
+  })
+  context.on('response', (response) => {
+    const { origin: server, pathname: asked } = new URL(response.url())
+    if (server !== origin || response.status() < 400 || refusals.includes(response.status())) return
+    faults.push(`${response.status()} for ${response.request().method()} ${asked}`)
   })
   const isForeign = (target: URL) => ![origin, ...otherOrigins].includes(target.origin)
   await context.route(isForeign, (route) => {

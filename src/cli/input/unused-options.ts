@@ -39,6 +39,7 @@ export const WITHOUT_SERVER: ReadonlySet<string> = new Set([
   'cluster start',
   'mirror approve',
   'mirror verify',
+  'salvage',
   'slice build',
   'slice new',
   'slice update',
