@@ -41,7 +41,6 @@ export const WITHOUT_SERVER: ReadonlySet<string> = new Set([
   'mirror verify',
   'salvage',
   'slice build',
-  'slice new',
   'slice update',
   'start',
   'version',
