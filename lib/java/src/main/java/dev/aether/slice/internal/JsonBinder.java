@@ -247,17 +247,25 @@ final class JsonBinder {
     }
   }
 
-  /** The scope of the fields of a class. */
+  /** The scope of the fields of a class, with those that it inherits. */
   JsonBinder within(Type type) {
-    if (!(type instanceof ParameterizedType)) {
-      return isText ? TEXTS : STRICT;
+    var inner = new JsonBinder(isText, new HashMap<>());
+    inner.addArguments(type, this);
+    Type base = rawOf(type).getGenericSuperclass();
+    while (base != null) {
+      inner.addArguments(base, inner);
+      base = rawOf(base).getGenericSuperclass();
     }
-    var arguments = new HashMap<Type, Argument>();
-    Type[] parameters = rawOf(type).getTypeParameters();
-    for (int i = 0; i < parameters.length; i++) {
-      arguments.put(parameters[i], new Argument(argumentOf(type, i), this));
+    return inner;
+  }
+
+  private void addArguments(Type type, JsonBinder scope) {
+    if (type instanceof ParameterizedType) {
+      Type[] parameters = rawOf(type).getTypeParameters();
+      for (int i = 0; i < parameters.length; i++) {
+        variables.put(parameters[i], new Argument(argumentOf(type, i), scope));
+      }
     }
-    return new JsonBinder(isText, arguments);
   }
 
   static Class<?> rawOf(Type type) {

@@ -50,7 +50,14 @@ class RoundTripTest {
     T id;
   }
 
-  static class Inherits extends Base<Card> {}
+  @SuppressWarnings("rawtypes")
+  static class InheritsRaw extends Base {}
+
+  static class Linked<K, N> extends Base<List<K>> {
+    N next;
+  }
+
+  static class Inherits extends Linked<Card, Inherits> {}
 
   static class Shadows extends Base<Object> {
     String id;
@@ -81,7 +88,7 @@ class RoundTripTest {
           Payment.class,
           Animal.class,
           Money.class,
-          Inherits.class,
+          InheritsRaw.class,
           Shadows.class,
           Box.class,
           Date.class,
@@ -181,6 +188,15 @@ class RoundTripTest {
     assertEquals(Map.of(LocalTime.NOON, Instant.MAX), value.until());
     assertEquals(Instant.parse("2026-01-02T11:00:00Z"), value.at().toInstant());
     assertEquals("\"2026-01-02T12:00+01:00\"", JsonWriter.writeKey(value.at()));
+  }
+
+  @Test
+  void readsInheritedFieldsAsTheTypesThatTheSubclassNames() {
+    declare(Inherits.class);
+    String stored = "{\"id\":[],\"next\":{\"id\":[{\"number\":\"4\"}]}}";
+    Inherits value = Json.read(stored.getBytes(UTF_8), Inherits.class);
+    assertEquals(List.of(new Card("4")), value.next.id);
+    assertEquals(stored, Json.text(value));
   }
 
   private static void declare(Type type) {
