@@ -107,7 +107,9 @@ function checkValue(name: string, value: string): Outcome<string> {
 
 /** As in Kafka, only a size that somebody has set limits a topic that is kept for ever. */
 function withDefaults(config: TopicConfig, blueprint: BlueprintSettings): TopicConfig {
-  const isKeptForEver = Number(config['retention.ms'] ?? blueprint.retention) < 0
+  const retentionMs = Number(config['retention.ms'] ?? blueprint.retention)
+  // Applications also say "for ever" with Java's Long.MAX_VALUE.
+  const isKeptForEver = retentionMs < 0 || retentionMs >= Number.MAX_SAFE_INTEGER
   const { retentionBytes = isKeptForEver ? -1 : RETENTION_BYTES_DEFAULT } = blueprint
   return {
     'cleanup.policy': 'delete',

@@ -12,6 +12,7 @@ test.each([
   [{}, {}, 2 ** 30],
   [{ 'retention.ms': '5' }, {}, 2 ** 30],
   [{ 'retention.ms': '-1' }, {}, Infinity],
+  [{ 'retention.ms': '9223372036854775807' }, {}, Infinity],
   [{ 'retention.ms': '-1', 'cleanup.policy': 'compact,delete' }, {}, Infinity],
   [{ 'retention.ms': '-1', 'retention.bytes': '7' }, {}, 7],
   [{ 'retention.ms': '-1' }, { retentionBytes: 9 }, 9],
