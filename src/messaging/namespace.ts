@@ -77,7 +77,7 @@ export class Namespace implements TopicOwner {
     this.offsetExpiry.restore(recordsIn)
     const restored = await this.subscriptions.restore(recordsIn)
     if (!restored.ok) this.close(restored.error.detail)
-    this.#usedBytes = this.sizeBytes
+    this.#countUsedBytes()
     return restored
   }
 
@@ -145,6 +145,12 @@ export class Namespace implements TopicOwner {
     return ok(undefined)
   }
 
+  /** With the appends that are under way, which the quota has admitted already. */
+  #countUsedBytes(): void {
+    const logs = this.topics().flatMap((topic) => topic.logs)
+    this.#usedBytes = logs.reduce((sum, log) => sum + log.sizeBytes + log.unwrittenBytes, 0)
+  }
+
   topics(): StoredTopic[] {
     return [...this.#topics.values()]
   }
@@ -202,7 +208,7 @@ export class Namespace implements TopicOwner {
       this.#topics.delete(name)
       await topic.closeLogs()
       this.#deleted.add(record)
-      this.#usedBytes = this.sizeBytes
+      this.#countUsedBytes()
       return written
     })
   }
@@ -242,7 +248,7 @@ export class Namespace implements TopicOwner {
   async maintain(): Promise<void> {
     await this.subscriptions.maintain()
     for (const topic of this.topics()) await topic.applyRetention()
-    this.#usedBytes = this.sizeBytes
+    this.#countUsedBytes()
     await this.#expireOffsets()
     const reason = this.quotaWarning
     if (reason) this.#stores.warnings.warn({ reason }, 'a quota is nearly used', HOURLY_MS)

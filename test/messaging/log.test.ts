@@ -203,6 +203,19 @@ test('the quota refuses appends until something is deleted', async () => {
   expect(got(await other.append(batch))).toBe(1)
 })
 
+test('the quota counts an append that is under way while the usage is counted anew', async () => {
+  const broker = await world.takeOver({ quota: 1_500 })
+  const log = await logOf(broker)
+  const gate = Promise.withResolvers<void>()
+  world.intercept = (write) => gate.promise.then(write)
+  const batch = batchOf(['x'.repeat(1_000)])
+  const first = log.append(batch)
+  await broker.maintain()
+  const second = log.append(batch)
+  gate.resolve()
+  expect([kindOf(await first), kindOf(await second)]).toEqual([0, 'quota-exceeded'])
+})
+
 test('compaction keeps the last record of each key, and a tombstone for a day', async () => {
   const broker = await world.takeOver()
   got(await broker.createTopic('t', { config: { 'cleanup.policy': 'compact' } }))

@@ -56,6 +56,7 @@ export class Log implements Partition {
   readonly #waiting: Append[] = []
   /** By idempotent producer, the sequence of a batch that was refused and will come again. */
   readonly #postponed = new Map<number, number>()
+  #unwrittenBytes = 0
   #isDraining = false
   #sealing: Promise<Outcome<void>> | undefined
   #isClosed = false
@@ -98,12 +99,22 @@ export class Log implements Partition {
     return this.state.sealedBytes + this.state.tailBytes
   }
 
+  /** Of the appends that were admitted and are not answered yet. */
+  get unwrittenBytes(): number {
+    return this.#unwrittenBytes
+  }
+
   append(batch: Uint8Array): Promise<Outcome<number>> {
     const header = batchHeader(batch)
     const admitted = this.#admit(header)
     if (!admitted.ok) return Promise.resolve(admitted)
     this.#stores.tails.waitingBytes += batch.length
-    return new Promise((resolve) => {
+    this.#unwrittenBytes += batch.length
+    return new Promise((answer) => {
+      const resolve = (outcome: Outcome<number>) => {
+        this.#unwrittenBytes -= batch.length
+        answer(outcome)
+      }
       this.#waiting.push({ batch, header, resolve })
       if (!this.#isDraining) void this.#drain()
     })
