@@ -30,13 +30,15 @@ final class TextTypes {
 
   private TextTypes() {}
 
-  /** Times as RFC 3339 has them, always with seconds. Other values as they print themselves. */
+  /**
+   * Times as RFC 3339 has them, always with seconds. Those that it lacks, such as {@code
+   * Instant.MAX}, are in ISO 8601. Other values are as they print themselves.
+   */
   static String format(Object value) {
     if (value instanceof ZonedDateTime time) {
       return format(time.toOffsetDateTime());
     }
     if (value instanceof OffsetDateTime time) {
-      requireRfc3339(time, time.getOffset().getTotalSeconds() % 60 == 0);
       return format(time.toLocalDateTime()) + time.getOffset();
     }
     if (value instanceof LocalDateTime time) {
@@ -45,18 +47,6 @@ final class TextTypes {
     if (value instanceof LocalTime time && time.getSecond() == 0 && time.getNano() == 0) {
       return time + ":00";
     }
-    String text = value.toString();
-    if (value instanceof LocalDate || value instanceof Instant) {
-      // Other years are printed with a sign.
-      requireRfc3339(value, Character.isDigit(text.charAt(0)));
-    }
-    return text;
-  }
-
-  private static void requireRfc3339(Object time, boolean isValid) {
-    if (!isValid) {
-      throw new IllegalArgumentException(
-          "RFC 3339 has the years 0 to 9999 and offsets in whole minutes, unlike " + time);
-    }
+    return value.toString();
   }
 }

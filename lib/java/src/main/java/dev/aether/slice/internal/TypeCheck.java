@@ -4,7 +4,6 @@ import java.lang.reflect.Field;
 import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
-import java.lang.reflect.TypeVariable;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.ZonedDateTime;
@@ -85,9 +84,6 @@ final class TypeCheck {
     Type type = resolved.type();
     JsonBinder scope = resolved.scope();
     Class<?> raw = JsonBinder.rawOf(type);
-    if (type instanceof TypeVariable && use != Use.WRITTEN) {
-      throw refusal(path, type, "is a type variable without a value here: name the class");
-    }
     if (INEXACT.containsKey(raw)) {
       warnings.add(path + ": " + raw.getSimpleName() + " " + INEXACT.get(raw));
     }

@@ -50,9 +50,6 @@ class RoundTripTest {
     T id;
   }
 
-  @SuppressWarnings("rawtypes")
-  static class InheritsRaw extends Base {}
-
   static class Linked<K, N> extends Base<List<K>> {
     N next;
   }
@@ -88,7 +85,6 @@ class RoundTripTest {
           Payment.class,
           Animal.class,
           Money.class,
-          InheritsRaw.class,
           Shadows.class,
           Box.class,
           Date.class,
@@ -154,7 +150,7 @@ class RoundTripTest {
   }
 
   @Test
-  void writesTimesAsRfc3339OrRefusesThem() {
+  void writesTimesAsRfc3339AndReturnsThoseThatItLacks() {
     for (int round = 0; round < 500; round++) {
       OffsetDateTime time = time();
       for (Object each : List.of(time, time.toInstant(), time.toZonedDateTime())) {
@@ -165,8 +161,8 @@ class RoundTripTest {
     assertEquals(
         "{\"2026-01-02T12:00:00\":\"12:00:00\"}", Json.text(Map.of(noon, noon.toLocalTime())));
     var beforeZones = noon.withYear(1850).atZone(ZoneId.of("Europe/Berlin"));
-    for (Object each : List.of(Instant.MAX, LocalDate.MIN, beforeZones)) {
-      assertThrows(IllegalArgumentException.class, () -> Json.text(each));
+    for (Object each : List.of(Instant.MAX, LocalDate.MIN, beforeZones.toOffsetDateTime())) {
+      assertEquals(each, Json.read(Json.bytes(each), each.getClass()));
     }
   }
 

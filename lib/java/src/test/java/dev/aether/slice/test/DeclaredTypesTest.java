@@ -102,6 +102,15 @@ class DeclaredTypesTest {
     assertThrows(IllegalStateException.class, () -> platform.stub("a", Clock.class, Date::new));
   }
 
+  record Page<T>(List<T> items) {}
+
+  @Test
+  void takesARawGenericClassAsOneOfObjects() {
+    var pages = platform.map("pages", Page.class);
+    pages.put("a", new Page<>(List.of("one"))).join();
+    assertEquals(Optional.of(new Page<>(List.of("one"))), pages.get("a").join());
+  }
+
   @Test
   void storesNoValueThatWouldComeBackChanged() {
     var customers = platform.map("customers", Customer.class);
