@@ -322,6 +322,26 @@ test.each([
   })
 })
 
+test.each([
+  ['--group com.acme.paymnts', 'matches nothing stored so far; did you mean com.acme.payments?'],
+  ['--artifact com.acem.oss:tool', 'did you mean com.acme.oss:tool?'],
+  ['--artifact com.acme.oss:toll', 'did you mean com.acme.oss:tool?'],
+  ['--group com.acme.oss.tool', 'did you mean the artifact com.acme.oss:tool?'],
+  ['--group com.acme.oss --repository snapshots', 'matches nothing stored in snapshots so far\n'],
+])('a grant with %s is stored with a warning', async (limit, warning) => {
+  const grant = () => admin.run(`grant blueprint:absent read ${limit}`)
+  await expect.poll(async () => (await grant()).stderr).toContain(warning)
+  expect((await grant()).stderr).toContain('there is no blueprint absent yet')
+})
+
+test.each(['--group com.acme.shop', '--artifact com.acme:shop', '--artifact com.acme:shop.hidden'])(
+  'a grant with %s, which is stored here, gets no such warning',
+  async (limit) => {
+    const granted = await admin.run(`grant blueprint:absent read ${limit}`)
+    expect(granted).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('nothing') })
+  },
+)
+
 test('a grant on one artifact opens neither its group nor the group of the same path', async () => {
   for (const name of [':web:1.0', ':web:next', ':web.core:1.0', ':other:1.0', '.web:ui:1.0']) {
     await admin.deploy(`org.firm${name}`)

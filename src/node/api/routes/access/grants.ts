@@ -26,6 +26,7 @@ import {
   requireUpgrade,
 } from './checks.ts'
 import { rightsOf, splitSubject } from './subjects.ts'
+import { warningOnTarget } from './targets.ts'
 
 export function grantRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
@@ -51,7 +52,10 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
         return err(added.error.kind === 'too-many' ? TOO_MANY : unanswered(added.error, SEE_GRANTS))
       }
       if (added.value) await audit(describeGrant(grant))
-      const warning = whyNotInEffect(parts, grant) ?? rights.value.warning
+      const warning = both(
+        whyNotInEffect(parts, grant) ?? rights.value.warning,
+        await warningOnTarget(parts.repository, grant),
+      )
       return ok({ grant, isNew: added.value, warning })
     }),
 
@@ -108,6 +112,12 @@ function whyNotInEffect({ platform }: AccessRouteParts, grant: Grant): string | 
   if (!isForArtifact(grant) || !WITHOUT_ARTIFACT_GRANTS.test(version)) return undefined
   const remedy = `aether infra upgrade ${ARTIFACT_REPO}`
   return `${ARTIFACT_REPO} ${version} allows nothing by a grant on one artifact: ${remedy}`
+}
+
+/** An answer has one warning. */
+function both(first: string | undefined, second: string | undefined): string | undefined {
+  if (first === undefined || second === undefined) return first ?? second
+  return `${first}${first.endsWith('?') ? '' : '.'} Also, ${second}`
 }
 
 function describeGrant(grant: Grant): string {

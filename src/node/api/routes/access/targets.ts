@@ -1,0 +1,44 @@
+/** Whether the groupId or the artifact of a grant names anything that is stored. */
+import { browse } from '../../../../api-types/catalog.ts'
+import type { Grant } from '../../../../api-types/grants.ts'
+import { nearest } from '../../../../base/nearest.ts'
+import { type InlineService, readMethod } from '../../admin/read-method.ts'
+
+/** The largest page of `browse`. A directory with more entries gets no warning. */
+const ENTRIES_MAX = 1_000
+
+/** A clause, if the grant matches nothing. Undefined too when that cannot be told now. */
+export async function warningOnTarget(
+  service: InlineService,
+  { repository, groupId: target }: Grant,
+): Promise<string | undefined> {
+  if (target === undefined) return undefined
+  const [groupId = '', artifactId] = target.split(':')
+  const names = [...groupId.split('.'), ...(artifactId === undefined ? [] : [artifactId])]
+  const unmatched = `${target} matches nothing stored${repository ? ` in ${repository}` : ''} so far`
+  for (const [depth, name] of names.entries()) {
+    const path = names.slice(0, depth).join('/')
+    const page = await readMethod(service, browse, { path, repository, limit: ENTRIES_MAX })
+    if (page === undefined || page.isIndexing || page.next !== undefined) return undefined
+    const entries = page.entries.filter(({ kind }) => kind === 'directory' || kind === 'artifact')
+    const found = entries.find((entry) => entry.name === name)
+    if (found === undefined) {
+      const near = nearest(
+        name,
+        entries.map((entry) => entry.name),
+      )
+      if (near === undefined) return unmatched
+      return `${unmatched}; did you mean ${targetOf(names.with(depth, near), artifactId)}?`
+    }
+    const isLast = depth === names.length - 1
+    if (isLast && artifactId === undefined && found.kind === 'artifact') {
+      return `${unmatched}; did you mean the artifact ${found.artifact}?`
+    }
+  }
+  return undefined
+}
+
+function targetOf(names: readonly string[], artifactId: string | undefined): string {
+  if (artifactId === undefined) return names.join('.')
+  return `${names.slice(0, -1).join('.')}:${names.at(-1)}`
+}
