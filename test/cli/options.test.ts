@@ -118,3 +118,17 @@ describe('--repository reaches the server', () => {
     expect(server.requests.map((it) => `${it.line} ${it.body}`).join('\n')).toContain('chosen')
   })
 })
+
+test.each([
+  ['block --repository a', '--repository has no effect on the list of blocks'],
+  ['infra install cache --repository a', '--repository has no effect on a service that comes'],
+  ['search --reindex --repository a', '--repository has no effect on --reindex'],
+  ['access check user:a read releases/g --repository a', '--repository a has no effect beside'],
+  ['access check user:a read com.acme --group org.lib', 'org.lib has no effect beside com.acme'],
+])('aether %s warns of the option that this use leaves out', async (line, warning) => {
+  const server = await startServer((request, response) => {
+    request.on('end', () => problem(response, 400, 'Refused', 'This server only listens.'))
+    return true
+  })
+  expect((await aether([...line.split(' '), '--server', server.url])).stderr).toContain(warning)
+})

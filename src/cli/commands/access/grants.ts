@@ -15,6 +15,7 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
+import { warn as warnOfOption } from '../../output/warn.ts'
 import { checkUsage, warn } from './role.ts'
 
 export type GrantFlags = {
@@ -130,6 +131,12 @@ function grantOf(
     return err(badUsage(`a grant has one ${flag}`, 'Make one for each.'))
   }
   const { repository = session.repository, groupId = limit } = targetOf(what)
+  if (session.repository !== undefined && session.repository !== repository) {
+    warnOfOption(session, `--repository ${session.repository} has no effect beside ${what}`)
+  }
+  if (limit !== undefined && limit !== groupId) {
+    warnOfOption(session, `${limit} has no effect beside ${what}`)
+  }
   const named = action === 'admin' ? 'administer' : action
   return checkUsage(Grant, { subject, action: named, repository, groupId })
 }

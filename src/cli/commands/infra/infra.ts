@@ -8,6 +8,7 @@ import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { refused } from '../../output/failure.ts'
 import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
 import { askStatus } from '../cluster/admin.ts'
 import { RollingRestart } from '../cluster/restart.ts'
 import { deployService } from '../deploy/deploy.ts'
@@ -35,6 +36,9 @@ export async function listServices(session: Session): Outcome {
 /** `aether infra install caching`, or your own jar, which is stored in the repository `infra`. */
 export async function install(nameOrJar: string, session: Session): Outcome {
   if (nameOrJar.endsWith('.jar')) return installJar(nameOrJar, session)
+  if (session.repository !== undefined) {
+    warn(session, '--repository has no effect on a service that comes with Aether')
+  }
   const answer = await callApi(session.server, api.installService, { body: { name: nameOrJar } })
   if (!answer.ok) return answer
   const { name, version, newer } = answer.value

@@ -6,6 +6,7 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
 import { showTime } from './format.ts'
 
 /** `aether block 'g:a:[2.0,2.17.1)' --reason CVE-2021-44228` */
@@ -14,7 +15,12 @@ export async function block(
   reason: string | undefined,
   session: Session,
 ): Outcome {
-  if (target === undefined && reason === undefined) return blockList(session)
+  if (target === undefined && reason === undefined) {
+    if (session.repository !== undefined) {
+      warn(session, '--repository has no effect on the list of blocks, which hold everywhere')
+    }
+    return blockList(session)
+  }
   if (target === undefined || !reason?.trim()) {
     const example = 'aether block org.lib:lib:1.0 --reason CVE-2024-1234'
     return err(badUsage('a block needs a target and a --reason, which builds are told', example))

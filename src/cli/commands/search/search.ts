@@ -4,6 +4,7 @@ import { ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
 import { counted, showTime } from '../lifecycle/format.ts'
 
 export type SearchFlags = { readonly limit?: number; readonly reindex?: true }
@@ -18,6 +19,9 @@ export async function search(
   session: Session,
 ): Outcome {
   if (flags.reindex) {
+    if (session.repository !== undefined) {
+      warn(session, '--repository has no effect on --reindex, which indexes all repositories')
+    }
     const done = await callAdmin(session, ARTIFACT_REPO, reindex, {})
     if (!done.ok) return done
     const text = `Indexed ${counted(done.value.artifacts, 'artifact')}.`
