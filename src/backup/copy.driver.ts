@@ -55,13 +55,15 @@ export class BackupCopy {
     const records = await this.#copyGroup('records', previous)
     const directories = await this.#copyGroup('directories', previous)
     const wanted: Wanted[] = []
+    const counted = new Set<Digest>()
     let sizeBytes = 0
     const blobs = await this.#copyGroup('blobs', previous, async (section) => {
       const listed = await this.#directory.readBlobs(section)
       if (!listed.ok) return false
       for (const { digest: blob, chunks } of listed.value) {
         for (const chunk of chunks) {
-          if (!this.#used.has(chunk.digest)) sizeBytes += chunk.sizeBytes
+          if (!counted.has(chunk.digest)) sizeBytes += chunk.sizeBytes
+          counted.add(chunk.digest)
           if (!this.#use(chunk.digest)) wanted.push({ ...chunk, blob })
         }
       }

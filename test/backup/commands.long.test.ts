@@ -147,6 +147,16 @@ test('copies only what has changed, and keeps the newest backups', async () => {
   }
 })
 
+test('counts a chunk that several files share once', async () => {
+  const node = await startNode()
+  const shared = bytesOf('shared', 4 * MiB)
+  for (const version of ['1', '2']) {
+    await node.deploy(jarPath('twin', version), Buffer.concat([shared, Buffer.from(version)]))
+  }
+  const { sizeBytes, addedBytes } = await node.json('backup', 'create', 'out')
+  expect(sizeBytes - addedBytes).toBeLessThan(MiB)
+})
+
 test('has the files that are deleted while it runs, whose space comes back afterwards', async () => {
   const node = await startNode()
   const jars = await deployJars(node, 2)
