@@ -13,7 +13,11 @@ export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unk
     cluster === undefined
       ? salvage
       : [replacement(cluster.id), 'If this node is the only member:', ...salvage]
-  const next = ['Starting again does not help. Check the disk.', ...steps].join('\n')
+  const next = [
+    'Starting again does not help. Check the disk, and end the instances that still run:',
+    `  aether stop --data ${data}`,
+    ...steps,
+  ].join('\n')
   const message = `the data directory ${data} is damaged: ${fault.message}`
   return new AetherError('data-damaged', message, next, fault)
 }

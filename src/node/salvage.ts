@@ -3,7 +3,7 @@ import { mkdir, realpath, rename, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { AetherError } from '../base/fault.ts'
 import { type Salvage, type SalvageOptions, salvageDirectory } from '../cluster/salvage.driver.ts'
-import { isRunning, readNode } from '../platform/agent/shutdown.process.ts'
+import { hasRunningInstances, isRunning, readNode } from '../platform/agent/shutdown.process.ts'
 import { localDisk } from '../storage/disk.ts'
 import { namesIn } from '../storage/salvage/file-copy.disk.ts'
 import { readConfig } from './config/config.ts'
@@ -56,9 +56,15 @@ async function checkSource(from: string): Promise<void> {
     throw new AetherError('data-directory-foreign', `${from} is no data directory`, next)
   }
   const node = readNode(from)
-  if (node !== undefined && (await isRunning(node))) {
+  if (node === undefined) return
+  if (await isRunning(node)) {
     const next = `Stop it first: aether stop --data ${from}`
     throw new AetherError('data-directory-in-use', `a node runs on ${from}`, next)
+  }
+  // They would write while their files are copied, and keep their ports from the new node.
+  if (await hasRunningInstances(from)) {
+    const next = `Stop them first: aether stop --data ${from}`
+    throw new AetherError('data-directory-in-use', `instances still run on ${from}`, next)
   }
 }
 

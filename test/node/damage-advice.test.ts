@@ -17,6 +17,11 @@ test('a single node is told to salvage its directory', () => {
   expect(next).not.toContain('cluster')
 })
 
+test.each([undefined, { id: 'n3' }])('the instances are stopped first, in %o', (cluster) => {
+  const { next } = withDamageAdvice(DAMAGE, { data: '/d', cluster })
+  expect(next.match(/aether .*/)[0]).toBe('aether stop --data /d')
+})
+
 test('a failed sync is no damage', () => {
   const fault = new FailStop().fail(new Error('EIO'))
   expect(withDamageAdvice(fault, { data: '/d' })).toBe(fault)

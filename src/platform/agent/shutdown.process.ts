@@ -47,6 +47,11 @@ export function readNode(data: string): NodeProcess | undefined {
   }
 }
 
+/** Whether an instance that was started for `data`, or for the original of this copy, runs. */
+export async function hasRunningInstances(data: string): Promise<boolean> {
+  return (await Promise.all(readRecord(data).instances.map(isRunning))).includes(true)
+}
+
 /** The last step of a node that leaves instances running: lets systemd start the next one. */
 export function releaseCgroup(): void {
   CgroupTree.inUse()?.disableControllers()

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { hash, randomBytes } from 'node:crypto'
 import { cpSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { cleanEnvironment } from '../../../fixture/environment.ts'
 import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
 
@@ -139,4 +139,21 @@ test('refuses a running node, and a target that is in use or inside the director
   const refused = aether('salvage', `${used}/new`, '--data', server.data)
   expect([refused.status, refused.stderr]).toEqual([1, expect.stringContaining('a node runs on')])
   await server.stop()
+})
+
+test('refuses while the services of a node that has ended hold their ports', async () => {
+  const server = await startServer()
+  onTestFinished(() => void aether('stop', '--data', server.data))
+  const blueprint = `${temporaryDirectory()}/shop.toml`
+  writeFileSync(blueprint, '[blueprint]\nname = "shop"\nrequires = ["files"]\n[slices]\n')
+  const admin = ['--server', server.url, '--token', server.token]
+  expect(aether('infra', 'install', 'files', ...admin).status).toBe(0)
+  expect(aether('blueprint', 'apply', blueprint, ...admin).status).toBe(0)
+  await server.kill()
+  const to = `${temporaryDirectory()}/new`
+  const refused = aether('salvage', to, '--data', server.data)
+  expect(refused.stderr).toContain(`aether stop --data ${server.data}`)
+  expect(refused.status).toBe(1)
+  expect(aether('stop', '--data', server.data).status).toBe(0)
+  expect(aether('salvage', to, '--data', server.data).status).toBe(0)
 })
