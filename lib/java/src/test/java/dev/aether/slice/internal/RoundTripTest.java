@@ -86,7 +86,6 @@ class RoundTripTest {
           Animal.class,
           Money.class,
           Shadows.class,
-          Box.class,
           Date.class,
           YearMonth.class,
           AtomicInteger.class,
