@@ -92,7 +92,8 @@ beforeAll(async () => {
   for (const version of ['1.0', '2.0']) await deploy(`com.acme:shop:${version}`, program(version))
 })
 
-const open = (path: string, { url, token } = admin) => openConsole(url, path, { token })
+const open = (path: string, { url, token } = admin, refusals = []) =>
+  openConsole(url, path, { token, refusals })
 
 function jarOf(artifact: string, main: string, files = {}): Promise<string> {
   const manifest = `Slice-Artifact: ${artifact}\nSlice-Main: main.mjs\n\n`
@@ -142,7 +143,8 @@ async function settled(page: Page, name: string, version: string): Promise<void>
 test('applies a blueprint, tries a canary, promotes it and rolls back', {
   tags: ['ci'],
 }, async () => {
-  const page = await open('/applications')
+  // A faulty blueprint, and the page's last refresh of the deleted one.
+  const page = await open('/applications', admin, [422, 404])
   await press(page, 'Apply blueprint')
   await fill(page, { Blueprint: blueprintOf('shop', { instances: '"many"' }) })
   await press(page, 'Check')
@@ -254,7 +256,7 @@ test('a service of one’s own gets forms and tables, and scaling is explained',
   await admin.ok(`infra install ${await jarOf('dev.aether.infra:flags:1.0.0', FLAGS, files)}`)
   const instances = '{ min = 1, max = 2, load = { flags = 1 } }'
   await applyByCommand('scaled', { requires: ['flags'], instances })
-  const page = await open('/services/flags')
+  const page = await open('/services/flags', admin, [400])
   await see(page, 'No flag yet')
   await press(page, 'Create flag')
   await fill(page, { Name: '<i>new</i>', Share: '2', Kind: 'experiment', Teams: 'web, app' })

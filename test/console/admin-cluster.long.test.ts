@@ -21,7 +21,8 @@ function adminAt(id: string): Actor {
 
 function openCluster() {
   const { url, token } = adminAt('n1')
-  return openConsole(url, '/cluster', { token })
+  // While a node is lost or moves, some answers are not to be had.
+  return openConsole(url, '/cluster', { token, refusals: [503] })
 }
 
 test('any node has the requests of all nodes, and shows when one is lost', async () => {

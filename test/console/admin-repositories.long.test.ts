@@ -18,7 +18,8 @@ beforeAll(async () => {
   ;({ admin } = await startCompany())
 })
 
-const open = (path: string, { url, token } = admin) => openConsole(url, path, { token })
+const open = (path: string, { url, token } = admin, refusals = []) =>
+  openConsole(url, path, { token, refusals })
 
 /** Versions 1.1 to 1.`count`, with the metadata that ends their deploy. */
 async function deployVersions(repository: string, artifact: string, count: number) {
@@ -63,7 +64,7 @@ test('adds, changes and removes an upstream', async () => {
   upstream.answer(found, { body: '<project/>' })
   upstream.answer(`${found}.sha1`, { body: createHash('sha1').update('<project/>').digest('hex') })
   upstream.answer(broken, { status: 500 })
-  const page = await open('/repositories')
+  const page = await open('/repositories', admin, [400])
   await press(page, 'Add repository')
   await fill(page, { Name: 'vendor', URL: 'ftp://vendor' })
   await press(page, 'Add')

@@ -11,7 +11,7 @@ import { checkPage, openConsole, see } from './fixture.ts'
 test('asks for a token, refuses a wrong one, and asks again when it is revoked', async () => {
   const { admin } = await startCompany()
   const { token } = await admin.createToken('laptop --role read')
-  const page = await openConsole(admin.url)
+  const page = await openConsole(admin.url, '/', { refusals: [401] })
   await page.getByLabel('Token').fill('aether_wrong')
   await page.keyboard.press('Enter')
   await see(page, 'This token is not known here')
