@@ -1,11 +1,13 @@
 /** @module-tag ci */
+import { hash } from 'node:crypto'
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { type Server, startServer } from '../fixture/server.ts'
 import { Client, detailOf, head, hex, metadataNaming, noise, Wire } from './client.ts'
 
 const UPLOAD_BYTES_MAX = 8 * 1_024 * 1_024
+const CHUNK_BYTES = 4 * 1_024 * 1_024
 const DIRECTORY = 'releases/org/upload/app/1.0'
 
 const SIZES = [
@@ -32,23 +34,20 @@ afterAll(async () => {
 })
 
 it('a large file that is purged gives back its space', async () => {
-  // A node of its own, whose disk has nothing of other tests.
-  const server = await startServer()
-  const client = new Client(server)
-  onTestFinished(() => client.close())
+  const bytes = noise(5_000_000, 'space')
+  // By their digests, since the node stores its own services meanwhile.
+  const chunks = [bytes.subarray(0, CHUNK_BYTES), bytes.subarray(CHUNK_BYTES)]
+  const names = chunks.map((chunk) => hash('sha256', chunk))
   const usedBytes = () =>
     readdirSync(`${server.data}/chunks`, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile())
+      .filter(({ name }) => names.includes(name))
       .reduce((sum, { parentPath, name }) => sum + statSync(`${parentPath}/${name}`).size, 0)
-  // The node puts its own services into the repository after its start.
-  await expect.poll(usedBytes, { timeout: 20_000 }).toBeGreaterThan(0)
-  const before = usedBytes()
-  expect((await client.put('releases/space/a.bin', noise(5_000_000, 'space'))).status).toBe(201)
-  expect(usedBytes()).toBe(before + 5_000_000)
+  expect((await client.put('releases/space/a.bin', bytes)).status).toBe(201)
+  expect(usedBytes()).toBe(5_000_000)
   expect((await client.delete('releases/space')).status).toBe(204)
   const env = { AETHER_SERVER: server.url, AETHER_TOKEN: `${server.token}` }
   expect(await aether(['trash', 'purge', '--all'], { env })).toMatchObject({ exitCode: 0 })
-  await expect.poll(usedBytes, { timeout: 20_000 }).toBe(before)
+  await expect.poll(usedBytes, { timeout: 20_000 }).toBe(0)
 })
 
 describe.each(SIZES)('a file ($kind)', ({ size }) => {
