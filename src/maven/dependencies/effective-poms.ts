@@ -282,8 +282,15 @@ function hasReferences({ properties, dependencies, managed, plugins }: Profile):
   return properties.size + dependencies.length + managed.length + versioned.length > 0
 }
 
+const MISSING = 'no repository has the'
+
 function describeMissing(role: string, gav: Gav): string {
-  return `no repository has the ${role} ${formatGav(gav)}`
+  return `${MISSING} ${role} ${formatGav(gav)}`
+}
+
+/** Whether a fault says that a POM is not here, as opposed to one that cannot be read. */
+export function isMissingPom(fault: string): boolean {
+  return fault.startsWith(MISSING)
 }
 
 function isImport({ scope, type }: Dependency): boolean {

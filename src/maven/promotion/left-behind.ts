@@ -1,4 +1,5 @@
 import { ok, type Result } from '../../base/result.ts'
+import { isMissingPom } from '../dependencies/effective-poms.ts'
 import { chosenIn, type Need, rangeOf } from '../dependencies/needs.ts'
 import { homeOf } from '../details/scope.ts'
 import { type Needed, reasonOf, type StoredNeeds } from '../details/stored-needs.ts'
@@ -13,6 +14,9 @@ type Move = Build & {
   readonly isVisible: (home: string) => boolean
 }
 
+/** `warnings` name the versions whose needs are not all known. */
+type LeftBehind = { readonly needed: readonly Needed[]; readonly warnings: readonly string[] }
+
 /** Far more than anybody promotes by hand. */
 const LISTED_MAX = 1_000
 
@@ -20,14 +24,22 @@ const LISTED_MAX = 1_000
 export async function leftBehind(
   stored: StoredNeeds,
   move: Move,
-): Promise<Result<readonly Needed[], Refusal>> {
+): Promise<Result<LeftBehind, Refusal>> {
   const users = move.homes.map((home) => ({ repository: move.from, home, version: move.version }))
   const seen = new Set(users.map(({ home, version }) => versionName(home, version)))
   const needed: Needed[] = []
+  const warnings: string[] = []
   // The loop also visits what it adds.
   for (const user of users) {
     const found = await stored.of(user)
     if (!found.ok) return found
+    const { fault } = found.value
+    // It is usual that nobody has fetched a parent of another server.
+    if (fault !== undefined && !isMissingPom(fault)) {
+      warnings.push(
+        `${versionName(user.home, user.version)} may need more than is named: ${fault}.`,
+      )
+    }
     for (const need of found.value.needs) {
       const home = homeOf(need)
       const asked = versionName(home, need.version)
@@ -37,14 +49,14 @@ export async function leftBehind(
       const artifact = version.value && versionName(home, version.value)
       if (version.value && artifact && !seen.has(artifact)) {
         if (needed.push({ artifact, reason: reasonOf(need, user) }) === LISTED_MAX)
-          return ok(needed)
+          return ok({ needed, warnings })
         users.push({ repository: move.from, home, version: version.value })
         seen.add(artifact)
       }
       seen.add(asked)
     }
   }
-  return ok(needed)
+  return ok({ needed, warnings })
 }
 
 /** The version of the source that meets a need, if the destination has none. */

@@ -88,8 +88,8 @@ async function run(
     to: input.to,
     dryRun,
     artifacts: promoted.value,
-    leftBehind: left.value,
-    warnings: warningsOn(build.value, input.from),
+    leftBehind: left.value.needed,
+    warnings: [...warningsOn(build.value, input.from), ...left.value.warnings],
   })
 }
 

@@ -64,6 +64,13 @@ test('names what the promoted versions need and only the source has', async () =
   ])
 })
 
+test('warns when it cannot tell all that a version needs', async () => {
+  const { warnings } = await promoted({
+    'g:crm-parent:2': { packaging: 'pom', xml: '<modules>' },
+  })
+  expect(warnings).toEqual([expect.stringMatching(/^g:crm-parent:2 may need more than is named: /)])
+})
+
 test('does not name what the caller may not read', async () => {
   const { leftBehind } = await promoted(STAGED, {}, [{ action: 'deploy', groupId: 'g' }])
   expect(leftBehind.map(({ artifact }) => artifact)).toEqual(['g:lib:1.5', 'g:old:1', 'g:base:1'])
