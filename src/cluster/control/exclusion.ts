@@ -44,7 +44,8 @@ export function replacement(self: NodeId): string {
 /** The commands for a node that is no longer a member. */
 function readdition(self: NodeId): string {
   return [
-    'Here empty the data directory, set `join = true` in [cluster] and start; then on another node run',
+    'Here end what still runs with `aether stop --data <directory>`, empty the data directory,',
+    'set `join = true` in [cluster] and start; then on another node run',
     `\`aether cluster add ${self}\`. The others give it what it needs.`,
   ].join('\n')
 }

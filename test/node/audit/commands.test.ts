@@ -118,7 +118,11 @@ test('--repository narrows the audit log and a webhook, and --group means a grou
 
   onTestFinished(() => run('webhook', 'remove', 'typo'))
   const typo = await run('webhook', 'add', 'typo', receiver.url, '--repository', 'relases')
-  expect(typo.stderr).toContain('relases is no hosted repository. Did you mean releases?')
+  const listed = await run('trash', '--repository', 'relases')
+  const purged = await run('trash', 'purge', '--all', '--repository', 'relases')
+  for (const { stderr } of [typo, listed, purged]) {
+    expect(stderr).toContain('relases is no hosted repository. Did you mean releases?')
+  }
 })
 
 test('a promotion, a delete, a restore and a clean-up reach a webhook', async () => {

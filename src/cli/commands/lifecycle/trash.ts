@@ -8,6 +8,7 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
+import { warnUnlessHosted } from '../../client/hosted-repository.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
@@ -46,6 +47,7 @@ export async function list(
   if (!listed.ok) return listed
   const { items, total } = listed.value
   if (items.length === 0) {
+    await warnUnlessHosted(session)
     const isAll = Object.values(input).every((value) => value === undefined)
     return ok({ data: listed.value, text: `The trash ${isAll ? 'is empty' : 'has no such item'}.` })
   }
@@ -96,6 +98,7 @@ export async function purge(
   const input = { target, repository: session.repository, ...flags }
   const purged = await callAdmin(session, ARTIFACT_REPO, purgeTrash, input)
   if (!purged.ok) return purged
+  if (purged.value.items === 0) await warnUnlessHosted(session)
   const text = `Purged ${counted(purged.value.items, 'item')}: ${showAmount(purged.value)}.`
   return ok({ data: purged.value, text })
 }

@@ -1,4 +1,3 @@
-import { ARTIFACT_REPO, listRepositories } from '../../../api-types/repositories.ts'
 import {
   addWebhook,
   listWebhooks,
@@ -8,13 +7,12 @@ import {
 } from '../../../api-types/webhooks.ts'
 import { SCAN_LIMIT_MAX } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
-import { callAdmin, callApi } from '../../client/api.ts'
+import { callApi } from '../../client/api.ts'
+import { warnUnlessHosted } from '../../client/hosted-repository.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { alternatives } from '../../output/unmatched-name.ts'
-import { warn } from '../../output/warn.ts'
 
 export type WebhookFlags = {
   readonly event?: 'deploy' | 'delete'
@@ -32,7 +30,7 @@ export async function add(
   const body = { name, url, events: event && [event], repository, groupId: group }
   const added = await callApi(server, addWebhook, { body })
   if (!added.ok) return added
-  if (repository !== undefined) await warnUnlessHosted(repository, session)
+  await warnUnlessHosted(session)
   if (!json) surroundings.stderr.write(`The signing secret of ${name}, shown this once:\n`)
   return ok({ data: added.value, text: added.value.secret })
 }
@@ -65,17 +63,6 @@ export async function test(name: string, { server }: Session): Outcome {
 export async function remove(name: string, { server }: Session): Outcome {
   const removed = await callApi(server, removeWebhook, { params: { name } })
   return removed.ok ? ok({ data: removed.value, text: `${name} is removed.` }) : removed
-}
-
-/** The repository may be added later, so the webhook is accepted. */
-async function warnUnlessHosted(name: string, session: Session): Promise<void> {
-  const listed = await callAdmin(session, ARTIFACT_REPO, listRepositories, {})
-  if (!listed.ok) return
-  const hosted = listed.value.repositories.filter(({ type }) => type === 'hosted')
-  const names = hosted.map((repository) => repository.name)
-  if (names.includes(name)) return
-  const fault = `the webhook gets nothing, since ${name} is no hosted repository`
-  warn(session, `${fault}. ${alternatives(name, names)}`)
 }
 
 function lastAttemptOf({ lastAttempt }: WebhookStatus): string {
