@@ -226,7 +226,7 @@ test('gives the attributes of an object, with a page of its parts', async () => 
   expect(await s3.getObjectAttributes(asked)).toMatchObject({
     ETag: JSON.parse(ETag),
     ObjectSize: 5 * MIB + 3,
-    Checksum: { ChecksumSHA256: ChecksumSHA256.replace('-2', ''), ChecksumType: 'COMPOSITE' },
+    Checksum: { ChecksumSHA256, ChecksumType: 'COMPOSITE' },
     ObjectParts: {
       TotalPartsCount: 2,
       IsTruncated: false,

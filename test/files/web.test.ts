@@ -70,6 +70,7 @@ describe('a form', () => {
     const given = { bucket: Bucket, key: Key }
     const valid = { ...signer.form(given, conditions), 'Content-Type': 'image/png' }
     const refused = {
+      '400 BadDigest': [formOf({ ...valid, 'x-amz-checksum-crc32': 'AAAAAA==' })],
       '400 EntityTooLarge': [formOf(valid, bytesOf('large', 2 * MIB))],
       '400 EntityTooSmall': [formOf(valid, 'a')],
       '400 InvalidPolicyDocument': [formOf(signer.form(given, [['ends-with', '$key', 'a']]))],
@@ -234,6 +235,8 @@ describe('without a signature', () => {
     ])
     await s3.putObjectAcl({ Bucket, Key, AccessControlPolicy: { Owner, Grants } })
     expect(await summary(get(`${Bucket}/${Key}`))).toBe('200')
+    const ownerless = { Bucket, Key, AccessControlPolicy: { Owner, Grants: [] } }
+    expect(await outcomeOf(s3.putObjectAcl(ownerless))).toBe('501 NotImplemented')
     await s3.putObjectAcl({ Bucket, Key, ACL: 'private' })
     expect(await summary(get(`${Bucket}/${Key}`))).toBe('403 AccessDenied')
   })

@@ -1,5 +1,4 @@
 import { ok } from '../../base/result.ts'
-import type { Checksum } from '../protocol/checksum.ts'
 import { checkRead, httpDate, PRECONDITION_FAILED } from '../protocol/conditions.ts'
 import type { XmlFields } from '../protocol/xml.ts'
 import { type Outcome, refuse } from '../refusal.ts'
@@ -27,19 +26,16 @@ export const getObjectAttributes: Operation = async (call) => {
   if (!parts.ok) return parts
   const all: XmlFields = {
     ETag: record.etag,
-    Checksum: record.checksum && checksumFields(record.checksum),
+    Checksum: record.checksum && {
+      ...checksumField(record.checksum),
+      ChecksumType: record.checksum.type,
+    },
     ObjectParts: parts.value,
     StorageClass: 'STANDARD',
     ObjectSize: record.sizeBytes,
   }
   const fields = Object.entries(all).filter(([name]) => wanted.includes(name))
   return xmlReply('GetObjectAttributesResponse', Object.fromEntries(fields), headers)
-}
-
-/** Here a composite checksum comes without its number of parts. */
-function checksumFields(checksum: Checksum): XmlFields {
-  const value = checksum.value.replace(/-\d+$/, '')
-  return { ...checksumField({ ...checksum, value }), ChecksumType: checksum.type }
 }
 
 /** Parts count from 1 without gaps, as for the `partNumber` of a download. */

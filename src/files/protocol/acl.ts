@@ -28,17 +28,21 @@ export function isPublicByPolicy(document: XmlElement, owner: string): Outcome<b
   const [list] = childrenOf(document, 'AccessControlList')
   if (list === undefined) return malformedXml('<AccessControlList> is missing')
   let isPublic = false
+  let hasOwner = false
   for (const grant of childrenOf(list, 'Grant')) {
     const [grantee] = childrenOf(grant, 'Grantee')
     if (grantee === undefined) return malformedXml('a <Grant> needs a <Grantee>')
     const permission = textOf(grant, 'Permission')?.trim()
-    if (textOf(grantee, 'ID')?.trim() === owner && permission === 'FULL_CONTROL') continue
+    if (textOf(grantee, 'ID')?.trim() === owner && permission === 'FULL_CONTROL') {
+      hasOwner = true
+      continue
+    }
     if (textOf(grantee, 'URI')?.trim() !== ALL_USERS || permission !== 'READ') {
       return notImplemented(`other grants than FULL_CONTROL for ${owner} and READ for AllUsers`)
     }
     isPublic = true
   }
-  return ok(isPublic)
+  return hasOwner ? ok(isPublic) : notImplemented(`an ACL without FULL_CONTROL for ${owner}`)
 }
 
 /** Refuses the public ACL of a bucket, which in S3 lets everybody list it. */

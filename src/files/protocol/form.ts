@@ -26,8 +26,9 @@ type Policy = SizeRange & {
   readonly conditions: readonly FieldCondition[]
 }
 
-/** The fields that need no condition. */
-const UNCONDITIONAL = /^(?:policy|signature|awsaccesskeyid|x-amz-signature|x-ignore-.*)$/
+/** The fields that need no condition. A checksum can only refuse a file. */
+const UNCONDITIONAL =
+  /^(?:policy|signature|awsaccesskeyid|x-amz-signature|x-(?:ignore|amz-checksum)-.*)$/
 
 /** `fields` include `bucket`. Each must meet its conditions, and have at least one. */
 export function checkPolicy(fields: FormFields, nowMs: number): Outcome<SizeRange> {
