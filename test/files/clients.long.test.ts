@@ -88,7 +88,9 @@ describe.each(hasGarage ? ['aether', 'garage'] : ['aether'])('against %s', (name
         server.killDuring('synced'),
       ])
       expect(await succeed('aws-current s3 sync tree s3://synced')).toBe('')
-      await succeed('aws-current s3 mv s3://synced/large.bin s3://synced/moved.bin')
+      // Garage has no GetObjectTagging, which the copy of a large object asks for.
+      const props = name === 'garage' ? ' --copy-props none' : ''
+      await succeed(`aws-current s3 mv s3://synced/large.bin s3://synced/moved.bin${props}`)
       await succeed('aws-current s3 sync s3://synced/many s3://synced/copied')
       await succeed('aws-current s3 sync s3://synced back')
       for (const [file, size] of Object.entries(FILES)) {

@@ -71,10 +71,13 @@ const syncSites = [
 /** The port, its fulfilment by the machine, and what has a crash suite of its own that leaves out each of its syncs. */
 const portFiles = ['file-system.ts', 'disk.ts', 'log.disk.ts', 'snapshot.disk.ts']
 
+/** Its sync only measures the disk, and protects no data. */
+const probeFile = 'disk-watch.disk.ts'
+
 function sourceLines(): { file: string; number: number; line: string }[] {
   const directory = new URL('../../src/storage/', import.meta.url)
   return readdirSync(directory)
-    .filter((file) => !portFiles.includes(file))
+    .filter((file) => file.endsWith('.ts') && !portFiles.includes(file) && file !== probeFile)
     .flatMap((file) =>
       readFileSync(new URL(file, directory), 'utf8')
         .split('\n')
