@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { JAVA_LIBRARY, libraryFileNames } from '../src/base/java-library.ts'
 import { type JarEntry, packJar } from '../src/cli/commands/slice/jar.ts'
-import { findJavas } from '../src/launch/javas.process.ts'
+import { findJavas } from '../src/platform/launch/javas.process.ts'
 import { MANIFEST_PATH } from '../src/slice/index.ts'
 
 /** Where the files are, below the root of the program. */

@@ -63,10 +63,13 @@ await fill(JAVA_OUTPUT, java ?? [])
 if (java === undefined && (isRelease || !quiet)) process.stderr.write(`${NO_JDK}\n`)
 
 // A file of its own, since its process outlives the one that starts it, and is small.
-await fill('dist/runner', (await bundle('src/runner/main.driver.ts')).slice(-1))
+await fill('dist/runner', (await bundle('src/platform/runner/main.driver.ts')).slice(-1))
 
 // What only requests need is a part of its own here as well: most instances wait most of the time.
-await fill('dist/launch', await bundle('src/launch/module-host.driver.ts', { splitting: true }))
+await fill(
+  'dist/launch',
+  await bundle('src/platform/launch/module-host.driver.ts', { splitting: true }),
+)
 
 const web = await buildConsole(root)
 await fill('dist/console', [await licencesOf(web.inputs), ...web.files])

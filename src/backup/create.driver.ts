@@ -3,7 +3,7 @@
  * the table of contents. Objects that the directory has already are not fetched again, which makes
  * a backup incremental, and lets it resume one that was interrupted.
  */
-import type { ObjectStore } from '../object-store/index.ts'
+import type { ObjectStore } from '../storage/s3-client/index.ts'
 import {
   type Backup,
   type Contents,

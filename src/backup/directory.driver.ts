@@ -9,7 +9,7 @@
 import { type Digest, isDigest } from '../base/ids.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { stepwiseHash } from '../base/stepwise-hash.driver.ts'
-import { ObjectArchived, type ObjectStore } from '../object-store/index.ts'
+import { ObjectArchived, type ObjectStore } from '../storage/s3-client/index.ts'
 import { type ListedBlob, listBlobs } from './blob-list.ts'
 import {
   BACKUP_ID,

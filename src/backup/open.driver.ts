@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { isS3Url, parseS3Url } from '../object-store/index.ts'
+import { isS3Url, parseS3Url } from '../storage/s3-client/index.ts'
 import { BackupDirectory } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import { S3Storage } from './s3-storage.driver.ts'
@@ -12,7 +12,7 @@ export async function openBackups(given: string, cwd: string): Promise<BackupDir
   if (location === undefined) {
     throw backupFailure(`${given} names no bucket`, 'Write it as s3://bucket/prefix.')
   }
-  const { openS3 } = await import('../object-store/s3.http.ts')
+  const { openS3 } = await import('../storage/s3-client/s3.http.ts')
   const store = await openS3(location)
   return new BackupDirectory(new S3Storage(store), store)
 }

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { concurrently } from '../base/concurrently.ts'
-import type { ObjectStore } from '../object-store/index.ts'
+import type { ObjectStore } from '../storage/s3-client/index.ts'
 import type { BackupStorage, ListedFile } from './storage.ts'
 
 /** Far above a chunk, a page or a table of contents; bounds the memory that a wrong object takes. */

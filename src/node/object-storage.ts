@@ -10,7 +10,7 @@ export async function objectStorageOf(
   settings: StorageSettings | undefined,
 ): Promise<ClusterOptions['objectStorage']> {
   if (settings === undefined) return undefined
-  const { openS3 } = await import('../object-store/s3.http.ts')
+  const { openS3 } = await import('../storage/s3-client/s3.http.ts')
   const store = await openS3(settings.s3)
   return {
     store,

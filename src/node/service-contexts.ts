@@ -1,9 +1,9 @@
 import type { Logger } from 'pino'
 import { Gauge, type Registry } from 'prom-client'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import { CONTEXT_MOUNT } from '../context/index.ts'
-import { ServiceConnections } from '../context/server/connections.http.ts'
-import type { FeedSource } from '../context/server/feed.driver.ts'
+import { CONTEXT_MOUNT } from '../slice/context/index.ts'
+import { ServiceConnections } from '../slice/context/server/connections.http.ts'
+import type { FeedSource } from '../slice/context/server/feed.driver.ts'
 import type { Authenticator } from './access/authenticator.ts'
 import type { HttpServer } from './http/server.ts'
 

@@ -1,6 +1,6 @@
 /** Backups in a bucket with the rules of real providers. */
 import { expect, test } from 'vitest'
-import { startProvider } from '../object-store/provider.ts'
+import { startProvider } from '../storage/s3-client/provider.ts'
 import { bytesOf, jarPath, sha256, startNode } from './fixture.ts'
 
 const URL = 's3://bucket/out'

@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BlueprintStatus } from '../../src/node/index.ts'
-import { killRunner } from '../../src/runner/start.process.ts'
+import { killRunner } from '../../src/platform/runner/start.process.ts'
 import { ClusterFixture, type ClusterNode } from '../fixture/cluster.ts'
 import { jarOf } from '../fixture/jar.ts'
 import { bundledSlice } from '../fixture/slice.ts'

@@ -1,7 +1,7 @@
 import { Agent } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { sendRequest } from '../fixture/cluster.ts'
-import { metadataNaming } from '../http/client.ts'
+import { metadataNaming } from '../maven/protocol/client.ts'
 import { put } from './cluster-http.ts'
 import type { Contender, Member } from './consensus-cluster.ts'
 import { killUnder, longestPauseMs, write } from './kill.ts'

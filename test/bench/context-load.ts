@@ -1,6 +1,6 @@
 /** The load of `bench:context`: on the node's own ports, or as a process, through a context. */
 import { randomBytes, randomUUID } from 'node:crypto'
-import { ServiceClient } from '../../src/context/client/service-client.driver.ts'
+import { ServiceClient } from '../../src/slice/context/client/service-client.driver.ts'
 
 const VALUE = randomBytes(200_000)
 const PIECE = randomBytes(1_000_000)

@@ -7,7 +7,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { readRecord } from '../../src/runner/record.disk.ts'
+import { readRecord } from '../../src/platform/runner/record.disk.ts'
 import { aether as runAether } from '../cli/fixture.ts'
 import { Maven } from '../clients/maven.ts'
 import { freePort } from '../fixture/port.ts'

@@ -1,4 +1,4 @@
-import { type PreparedLaunch, prepareLaunch } from '../../src/launch/launch.driver.ts'
+import { type PreparedLaunch, prepareLaunch } from '../../src/platform/launch/launch.driver.ts'
 
 /** How a node starts this jar. */
 export async function preparedLaunch(jar: string, directory: string): Promise<PreparedLaunch> {

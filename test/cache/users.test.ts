@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Users } from '../../src/cache/users.ts'
 import { TokenCheck } from '../../src/slice/service/index.ts'
-import { ContextNode } from '../context/fixture.ts'
+import { ContextNode } from '../slice/context/fixture.ts'
 import { VirtualClock } from '../twin/clock.ts'
 import { Place } from './redis/place.ts'
 

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ClusterFixture } from '../fixture/cluster.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
-import { Client } from '../http/client.ts'
+import { Client } from '../maven/protocol/client.ts'
 import { GROUP, GROUP_PATH, Maven, missingMaven, type Run } from './maven.ts'
 
 const NODES = ['n1', 'n2', 'n3']

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { rounds, SEED } from '../fixture/seed.ts'
 import { startServer, temporaryDirectory } from '../fixture/server.ts'
-import { Client } from '../http/client.ts'
+import { Client } from '../maven/protocol/client.ts'
 import { deployUntilCut, Ledger } from './load.ts'
 import { Random } from './random.ts'
 

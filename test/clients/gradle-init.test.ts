@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type Actor, startCompany } from '../access/fixture.ts'
 import { Publisher } from '../cli/commands/mirror/sides.ts'
 import { type Server, temporaryDirectory } from '../fixture/server.ts'
 import { pomOf } from '../maven/dependencies/poms.ts'
+import { type Actor, startCompany } from '../node/access/fixture.ts'
 import { GRADLE_OPTS } from './gradle.ts'
 import { isInstalled, Maven, run } from './maven.ts'
 

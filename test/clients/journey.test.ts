@@ -2,11 +2,11 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Directory, isSlapdMissing, login } from '../access/directory.ts'
-import { Actor, startCompany } from '../access/fixture.ts'
 import { Publisher } from '../cli/commands/mirror/sides.ts'
 import { type Server, temporaryDirectory } from '../fixture/server.ts'
 import { type Project, pomOf } from '../maven/dependencies/poms.ts'
+import { Directory, isSlapdMissing, login } from '../node/access/directory.ts'
+import { Actor, startCompany } from '../node/access/fixture.ts'
 import { GRADLE_OPTS } from './gradle.ts'
 import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, run } from './maven.ts'
 

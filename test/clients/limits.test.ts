@@ -3,8 +3,8 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
-import { Client, detailOf, head, hex, noise, Wire } from '../http/client.ts'
-import { downloadLarge, largeOf, MiB, PIECE, uploadLarge } from '../http/large.ts'
+import { Client, detailOf, head, hex, noise, Wire } from '../maven/protocol/client.ts'
+import { downloadLarge, largeOf, MiB, PIECE, uploadLarge } from '../maven/protocol/large.ts'
 
 const directory = temporaryDirectory()
 

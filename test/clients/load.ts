@@ -1,4 +1,4 @@
-import { type Client, hex } from '../http/client.ts'
+import { type Client, hex } from '../maven/protocol/client.ts'
 import type { Random } from './random.ts'
 
 /** What a server has acknowledged, and so must never lose. */

@@ -1,10 +1,10 @@
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { startIssuer } from '../access/ci-issuer.ts'
-import { Directory, isSlapdMissing, login } from '../access/directory.ts'
-import { Actor, startCompany } from '../access/fixture.ts'
 import { type Server, temporaryDirectory } from '../fixture/server.ts'
+import { startIssuer } from '../node/access/ci-issuer.ts'
+import { Directory, isSlapdMissing, login } from '../node/access/directory.ts'
+import { Actor, startCompany } from '../node/access/fixture.ts'
 import { gradle } from './gradle.ts'
 import { GROUP, isInstalled, Maven, missingMaven } from './maven.ts'
 

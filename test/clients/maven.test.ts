@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
-import { Client, hex, metadataNaming } from '../http/client.ts'
+import { Client, hex, metadataNaming } from '../maven/protocol/client.ts'
 import { dependency, GROUP, GROUP_PATH, Maven, missingMaven, type Run } from './maven.ts'
 
 const missing = missingMaven()

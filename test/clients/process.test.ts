@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
-import { Client, head, noise, Wire } from '../http/client.ts'
+import { Client, head, noise, Wire } from '../maven/protocol/client.ts'
 
 const MiB = 1_024 * 1_024
 const JAR = 'releases/org/process/app/1.0/app-1.0.jar'

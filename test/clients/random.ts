@@ -1,4 +1,4 @@
-import { noise } from '../http/client.ts'
+import { noise } from '../maven/protocol/client.ts'
 
 /** Numbers and bytes that are the same for the same seed. */
 export class Random {

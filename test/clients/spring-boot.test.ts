@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { findJavas } from '../../src/launch/javas.process.ts'
+import { findJavas } from '../../src/platform/launch/javas.process.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
-import { Instance, prepared } from '../launch/jars.ts'
+import { Instance, prepared } from '../platform/launch/jars.ts'
 import { missingMaven } from './maven.ts'
 import { springBootJar } from './spring.ts'
 

@@ -1,9 +1,9 @@
 /** Javadoc jars of real libraries in Chromium, inside their sandbox. */
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { type Actor, startCompany } from '../access/fixture.ts'
 import { Maven } from '../clients/maven.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
+import { type Actor, startCompany } from '../node/access/fixture.ts'
 import { launchChromium } from './chromium.ts'
 import { deploy, pomOf } from './sample.ts'
 

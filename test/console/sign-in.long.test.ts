@@ -2,10 +2,10 @@
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import { expect, onTestFinished, test } from 'vitest'
-import { Directory, isSlapdMissing } from '../access/directory.ts'
-import { Actor, startCompany } from '../access/fixture.ts'
-import { startProvider } from '../access/openid-provider.ts'
 import { freePort } from '../fixture/port.ts'
+import { Directory, isSlapdMissing } from '../node/access/directory.ts'
+import { Actor, startCompany } from '../node/access/fixture.ts'
+import { startProvider } from '../node/access/openid-provider.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
 test('asks for a token, refuses a wrong one, and asks again when it is revoked', async () => {

@@ -5,59 +5,69 @@ import { factsOf, isIoFile, readSources, type SourceFile } from './source.ts'
 /**
  * Which folder may import which: `base ← storage ← cluster` and `base ← slice ← services`, which meet in `node ← cli`. A
  * service is loaded from its jar, so `node` imports none; the CLI reads coordinates and versions as the service does.
+ * A subfolder with a line of its own is a layer like any other: the rights of its parent are not its own.
  */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   storage: ['base'],
-  'object-store': ['base'],
-  cluster: ['base', 'storage', 'object-store'],
+  'storage/s3-client': ['base'],
+  cluster: ['base', 'storage', 'storage/s3-client'],
   slice: ['base'],
-  runner: ['base'],
-  'bundle-format': ['base'],
-  backup: ['base', 'object-store'],
-  'api-types': ['base', 'slice', 'backup', 'bundle-format'],
-  maven: ['base', 'slice', 'bundle-format', 'api-types'],
-  'route-table': [],
-  routing: ['base', 'slice', 'calls', 'route-table'],
+  'platform/runner': ['base'],
+  'maven/bundle-format': ['base'],
+  backup: ['base', 'storage/s3-client'],
+  'api-types': ['base', 'slice', 'backup', 'maven/bundle-format'],
+  maven: ['base', 'slice', 'maven/bundle-format', 'api-types'],
+  'slice/route-table': [],
+  routing: ['base', 'slice', 'slice/calls', 'slice/route-table'],
   cache: ['base', 'slice', 'api-types'],
   messaging: ['base', 'slice', 'api-types'],
   files: ['base', 'slice', 'api-types'],
-  compat: ['base', 'slice', 'api-types', 'route-table', 'maven'],
+  compat: ['base', 'slice', 'api-types', 'slice/route-table', 'maven'],
   bootstrap: ['base', 'slice'],
-  blueprint: ['base', 'slice'],
-  calls: ['base', 'slice'],
-  context: ['base', 'slice', 'calls'],
-  launch: ['base', 'slice', 'calls', 'context', 'cache'],
+  'platform/blueprint': ['base', 'slice'],
+  'slice/calls': ['base', 'slice'],
+  'slice/context': ['base', 'slice', 'slice/calls'],
+  'platform/launch': ['base', 'slice', 'slice/calls', 'slice/context', 'cache'],
   platform: [
     'base',
     'api-types',
     'slice',
     'cluster',
-    'blueprint',
-    'runner',
-    'launch',
-    'route-table',
+    'platform/blueprint',
+    'platform/runner',
+    'platform/launch',
+    'slice/route-table',
     'compat',
-    'calls',
+    'slice/calls',
   ],
   node: [
     'base',
     'storage',
-    'object-store',
+    'storage/s3-client',
     'cluster',
     'slice',
     'bootstrap',
     'platform',
-    'route-table',
-    'calls',
-    'context',
-    'bundle-format',
+    'slice/route-table',
+    'slice/calls',
+    'slice/context',
+    'maven/bundle-format',
     'backup',
     'api-types',
     'compat',
   ],
   console: ['base', 'slice', 'api-types'],
-  cli: ['base', 'slice', 'maven', 'blueprint', 'node', 'bundle-format', 'backup', 'api-types'],
+  cli: [
+    'base',
+    'slice',
+    'maven',
+    'platform/blueprint',
+    'node',
+    'maven/bundle-format',
+    'backup',
+    'api-types',
+  ],
 }
 
 /**
@@ -102,9 +112,9 @@ const SMALL_FILES = ['src/slice/context-error.ts', 'src/slice/principal.ts']
 /** Who uses a package. A package that does I/O or keeps module state stays out of the pure files. */
 const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }>> = {
   // What `aether/slice` shares with the host of slices alone.
-  '#route-registry': { in: ['launch'], doesIo: true },
-  '@aws-sdk/client-s3': { in: ['object-store'], doesIo: true },
-  '@hono/node-server': { in: ['node', 'launch'], doesIo: true },
+  '#route-registry': { in: ['platform/launch'], doesIo: true },
+  '@aws-sdk/client-s3': { in: ['storage/s3-client'], doesIo: true },
+  '@hono/node-server': { in: ['node', 'platform/launch'], doesIo: true },
   '@platformatic/wasm-utils': { in: ['messaging', 'storage'] },
   // The package's own export for authors of slices.
   aether: {
@@ -113,9 +123,9 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
       'files',
       'platform',
       'slice',
-      'calls',
-      'context',
-      'launch',
+      'slice/calls',
+      'slice/context',
+      'platform/launch',
       'routing',
       'cache',
       'messaging',
@@ -141,19 +151,19 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   uplot: { in: ['console'] },
   'wouter-preact': { in: ['console'] },
   xml2js: { in: ['maven'] },
-  yauzl: { in: ['slice', 'launch', 'cli'], doesIo: true },
-  yazl: { in: ['launch', 'cli'], doesIo: true },
+  yauzl: { in: ['slice', 'platform/launch', 'cli'], doesIo: true },
+  yazl: { in: ['platform/launch', 'cli'], doesIo: true },
   zod: {
     in: [
-      'context',
+      'slice/context',
       'slice',
       'maven',
-      'bundle-format',
+      'maven/bundle-format',
       'routing',
       'cache',
       'messaging',
       'bootstrap',
-      'blueprint',
+      'platform/blueprint',
       'backup',
       'node',
       'api-types',
@@ -175,8 +185,14 @@ function layeringViolations(files: readonly SourceFile[]): string[] {
   )
 }
 
+function layerOf(path: string): string {
+  const [, folder = '', subfolder] = path.split('/')
+  return `${folder}/${subfolder}` in MAY_IMPORT ? `${folder}/${subfolder}` : folder
+}
+
 function refuseFile(from: string, to: string): string | undefined {
-  const [fromFolder = '', toFolder = ''] = [from, to].map((path) => path.split('/')[1] ?? '')
+  const fromFolder = layerOf(from)
+  const toFolder = layerOf(to)
   const allowed = MAY_IMPORT[fromFolder]
   if (allowed === undefined) return `src/${fromFolder} is not in the table of folders`
   if (!to.startsWith('src/')) return 'it is outside src'
@@ -212,7 +228,7 @@ function refusePackage(from: string, specifier: string): string | undefined {
     .slice(0, specifier.startsWith('@') ? 2 : 1)
     .join('/')
   const rule = PACKAGES[name]
-  const folder = from.split('/')[1] ?? ''
+  const folder = layerOf(from)
   if (rule === undefined) return 'it is not in the table of packages'
   if (!rule.in.includes(folder)) return `only ${rule.in.join(', ')} may use it`
   if (rule.doesIo && !isIoFile(from))
@@ -231,8 +247,12 @@ test.each([
   ['src/storage/a.ts', '../cluster/index.ts', 'storage may import only base'],
   ['src/cluster/membership/a.ts', '../../slice/index.ts', 'cluster may import only base, storage'],
   ['src/slice/a.ts', '../storage/index.ts', 'slice may import only base'],
-  ['src/maven/a.ts', '../cluster/index.ts', 'maven may import only base, slice, bundle-format'],
-  ['src/maven/a.ts', '../cache/index.ts', 'maven may import only base, slice, bundle-format'],
+  [
+    'src/maven/a.ts',
+    '../cluster/index.ts',
+    'maven may import only base, slice, maven/bundle-format',
+  ],
+  ['src/maven/a.ts', '../cache/index.ts', 'maven may import only base, slice, maven/bundle-format'],
   ['src/node/a.ts', '../maven/index.ts', 'node may import only'],
   ['src/node/a.ts', '../cli/index.ts', 'node may import only'],
   ['src/cli/a.ts', '../storage/index.ts', 'cli may import only'],
@@ -245,6 +265,9 @@ test.each([
   ['src/cluster/rabia/a.ts', '../cluster.driver.ts', 'may import only nothing of cluster'],
   ['src/cluster/misc/a.ts', '../rabia/index.ts', 'not in the table of rooms'],
   ['src/node/http/a.ts', '../api/api.ts', 'may import only access, metrics of node'],
+  ['src/platform/runner/a.ts', '../index.ts', 'platform/runner may import only base'],
+  ['src/slice/a.ts', './calls/index.ts', 'slice may import only base'],
+  ['src/node/a.ts', '../platform/runner/index.ts', 'node may import only'],
   ['src/misc/a.ts', '../base/result.ts', 'not in the table of folders'],
   ['src/node/a.ts', '../../test/fixture.ts', 'outside src'],
   ['src/maven/a.ts', 'level', 'only storage may use it'],

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { readSources, type SourceFile } from './source.ts'
 
-/** The folders that know a service by its descriptor alone. */
-const GENERIC = /^src\/(platform|node|launch)\//
+/** The folders that know a service by its descriptor alone. A blueprint has sections that name them. */
+const GENERIC = /^src\/(platform(?!\/blueprint\/)|node)\//
 
 /** The bundled services, and the protocol that one of them speaks. Comments count too. */
 const SERVICE_NAME = /\b(artifact-repo|http-routing|caching)\b|redis/i
@@ -18,7 +18,7 @@ function serviceNames(files: readonly SourceFile[]): string[] {
     )
 }
 
-test('platform, node and launch name no service', () => {
+test('platform and node name no service', () => {
   const files = readSources('src')
   expect(files.filter(({ path }) => GENERIC.test(path)).length).toBeGreaterThan(100)
   expect(serviceNames(files)).toEqual([])
@@ -27,7 +27,7 @@ test('platform, node and launch name no service', () => {
 test.each([
   ['src/platform/a.ts', "name === 'caching'", 1],
   ['src/node/a.ts', 'const CACHING = 1', 1],
-  ['src/launch/a.ts', "env['REDIS_URL']", 1],
+  ['src/platform/launch/a.ts', "env['REDIS_URL']", 1],
   ['src/bootstrap/a.ts', "'artifact-repo'", 0],
   ['src/compat/a.ts', "'http-routing'", 0],
 ])('in %s, %s is found %i times', (path, text, count) => {

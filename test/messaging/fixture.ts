@@ -8,7 +8,7 @@ import { TailBudget } from '../../src/messaging/log/tail-budget.ts'
 import { decodeRecords, encodeBatch, splitBatches } from '../../src/messaging/records/index.ts'
 import { sharesOf } from '../../src/messaging/shares.ts'
 import { Warnings } from '../../src/messaging/warnings.ts'
-import { ContextNode } from '../context/fixture.ts'
+import { ContextNode } from '../slice/context/fixture.ts'
 import { VirtualClock } from '../twin/clock.ts'
 
 export const DEFAULTS = {

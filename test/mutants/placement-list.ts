@@ -1,6 +1,6 @@
 import { type Mutant, mutant } from './mutant.ts'
 
-const ROLLOUT = 'src/blueprint/rollout.ts'
+const ROLLOUT = 'src/platform/scheduler/rollout.ts'
 const COORDINATION = 'src/platform/scheduler/scheduler.ts'
 const TASKS = 'src/platform/agent/tasks.ts'
 
@@ -80,7 +80,7 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'take a late answer for a fresh one',
-    'src/runner/supervisor.ts',
+    'src/platform/runner/supervisor.ts',
     'heard(nowMs - input.agoMs)',
     'heard(nowMs)',
   ),

@@ -1,7 +1,7 @@
 /** What a build tool uploads, as values: the files of one version, and the metadata that name it. */
 import { createHash } from 'node:crypto'
 import { pomOf } from '../bench/deploy.ts'
-import { noise } from '../http/client.ts'
+import { noise } from '../maven/protocol/client.ts'
 import type { Random } from '../sim/random.ts'
 
 export type Upload = { readonly path: string; readonly bytes: Buffer; readonly sha256: string }

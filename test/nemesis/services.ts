@@ -2,7 +2,7 @@
 import { appendFileSync, chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { S3 } from '@aws-sdk/client-s3'
-import { killRunner } from '../../src/runner/start.process.ts'
+import { killRunner } from '../../src/platform/runner/start.process.ts'
 import { aether } from '../cli/fixture.ts'
 import { s3Client } from '../files/client.ts'
 import { sendRequest } from '../fixture/cluster.ts'

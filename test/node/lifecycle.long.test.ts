@@ -5,7 +5,7 @@ import { concurrently } from '../../src/base/concurrently.ts'
 import { Admin, bytesOf, sha256 } from '../backup/fixture.ts'
 import { rounds, SEED } from '../fixture/seed.ts'
 import { NODES, sharedCluster } from '../fixture/shared-cluster.ts'
-import { metadataNaming } from '../http/client.ts'
+import { metadataNaming } from '../maven/protocol/client.ts'
 import { seededRandom } from '../twin/random.ts'
 
 const cluster = await sharedCluster()

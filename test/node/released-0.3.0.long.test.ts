@@ -8,7 +8,7 @@ import { download, s3Client } from '../files/client.ts'
 import { freePort } from '../fixture/port.ts'
 import { released030, unpackReleased030Backup, unpackReleased030Data } from '../fixture/released.ts'
 import { startServer, temporaryDirectory } from '../fixture/server.ts'
-import { useEndpoint } from '../object-store/fixture.ts'
+import { useEndpoint } from '../storage/s3-client/fixture.ts'
 
 const { tokens, filesSecret } = released030
 

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { sendRequest } from '../fixture/cluster.ts'
 import { NODES, sharedCluster } from '../fixture/shared-cluster.ts'
 import { Upstream } from '../fixture/upstream.ts'
-import { hex } from '../http/client.ts'
+import { hex } from '../maven/protocol/client.ts'
 
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'
 const JAR = 'org/lib/lib/1.0/lib-1.0.jar'

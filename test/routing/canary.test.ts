@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Target } from '../../src/route-table/index.ts'
+import type { Target } from '../../src/slice/route-table/index.ts'
 import { Place } from './place.ts'
 
 const place = new Place()

@@ -7,8 +7,8 @@ import {
   type Socket,
 } from 'node:net'
 import { text as textOf } from 'node:stream/consumers'
-import type { Route } from '../../src/route-table/index.ts'
 import { HttpRouter } from '../../src/routing/proxy/router.http.ts'
+import type { Route } from '../../src/slice/route-table/index.ts'
 import { SEED } from '../fixture/seed.ts'
 import { seededRandom } from '../twin/random.ts'
 

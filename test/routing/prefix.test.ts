@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from 'vitest'
-import type { Route } from '../../src/route-table/index.ts'
+import type { Route } from '../../src/slice/route-table/index.ts'
 import { ask, Place } from './place.ts'
 
 const place = new Place()

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Instance, moduleJar, prepared } from '../launch/jars.ts'
+import { Instance, moduleJar, prepared } from '../platform/launch/jars.ts'
 import { ask, Place } from './place.ts'
 
 const place = new Place()

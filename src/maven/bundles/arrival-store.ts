@@ -8,7 +8,7 @@ import {
   nameOf,
   parseSet,
   type Withdrawn,
-} from '../../bundle-format/index.ts'
+} from '../bundle-format/index.ts'
 import { takeIn } from '../deploy/intake.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { bytesOf } from '../store/content.ts'

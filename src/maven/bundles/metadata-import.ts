@@ -1,5 +1,5 @@
 import { ok, type Result } from '../../base/result.ts'
-import type { Manifest, PluginName } from '../../bundle-format/index.ts'
+import type { Manifest, PluginName } from '../bundle-format/index.ts'
 import type { Deployer } from '../deploy/deployer.ts'
 import { type Metadata, mergeMetadata } from '../metadata/metadata.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'

@@ -1,7 +1,7 @@
 import { ok, type Result } from '../../base/result.ts'
-import { type Listed, nameOf } from '../../bundle-format/index.ts'
 import type { InlineContext } from '../../slice/index.ts'
 import type { Blocks } from '../blocks/blocks.ts'
+import { type Listed, nameOf } from '../bundle-format/index.ts'
 import type { Deployer } from '../deploy/deployer.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { type MetadataPath, parseLayout } from '../model/layout.ts'

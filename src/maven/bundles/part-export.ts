@@ -2,6 +2,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Digest } from '../../base/ids.ts'
 import { ok, type Result } from '../../base/result.ts'
+import type { Block, Blocks } from '../blocks/blocks.ts'
 import {
   type Component,
   type Manifest,
@@ -12,8 +13,7 @@ import {
   renderSbom,
   renderSet,
   type Withdrawn,
-} from '../../bundle-format/index.ts'
-import type { Block, Blocks } from '../blocks/blocks.ts'
+} from '../bundle-format/index.ts'
 import { isMainFile } from '../metadata/metadata.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { artifactPath } from '../model/coordinates.ts'

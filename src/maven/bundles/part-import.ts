@@ -1,12 +1,12 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Blocks } from '../blocks/blocks.ts'
 import {
   type Frame,
   type Manifest,
   nameOf,
   type PartFile,
   type Withdrawn,
-} from '../../bundle-format/index.ts'
-import type { Blocks } from '../blocks/blocks.ts'
+} from '../bundle-format/index.ts'
 import type { Deployer } from '../deploy/deployer.ts'
 import { interrupted } from '../deploy/intake.ts'
 import { parseLayout } from '../model/layout.ts'

@@ -1,4 +1,4 @@
-import type { About, Licence } from '../../bundle-format/index.ts'
+import type { About, Licence } from '../bundle-format/index.ts'
 import { POM_BYTES_MAX } from '../model/pom.ts'
 import { childrenOf, parseXml, textOf } from '../model/xml.ts'
 

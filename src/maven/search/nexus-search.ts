@@ -12,8 +12,8 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
 import type { ArtifactKey } from './index-store.ts'
-import { rankByWords, withChecksum } from './matches.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
+import { rankByWords, withChecksum } from './ranking.ts'
 import { compareTexts, hasChecksum, type SearchParts } from './search.ts'
 
 /** `matching` is never empty. */

@@ -20,8 +20,8 @@ import { pagesIn } from '../store/walk.ts'
 import type { Catalog, Listed } from './catalog.ts'
 import { versionOfClass } from './class-list.ts'
 import { bucketOf, entryKey, versionKey } from './index-store.ts'
-import { type Match, matchClasses, rankByIds, rankByWords, withChecksum } from './matches.ts'
 import { parseQuery, type Query } from './query.ts'
+import { type Match, matchClasses, rankByIds, rankByWords, withChecksum } from './ranking.ts'
 
 export type SearchParts = {
   readonly store: ArtifactStore

@@ -11,7 +11,6 @@ import { Listeners } from '../listeners.ts'
 import { Mutex } from '../mutex.ts'
 import { encodeBatch, type StoredRecord } from '../records/index.ts'
 import { NOT_OWNER } from '../refusal.ts'
-import { withFailure, withoutFailure } from './dead-letter.ts'
 import {
   backoffMsAfter,
   type Consumable,
@@ -19,6 +18,7 @@ import {
   type Receive,
   type RetryPolicy,
 } from './delivery.ts'
+import { withFailure, withoutFailure } from './failure-header.ts'
 import { longPoll } from './long-poll.ts'
 import type { ReadAhead } from './read-ahead.ts'
 import { parseReceipts, receiptOf } from './receipt.ts'

@@ -1,6 +1,6 @@
 import { AetherError } from '../../base/fault.ts'
-import type { ObjectStore } from '../../object-store/index.ts'
 import { BLUEPRINTS, INSTANCE_KEY, serviceSecretOf } from '../../platform/index.ts'
+import type { ObjectStore } from '../../storage/s3-client/index.ts'
 
 /**
  * Rejects when `store` is the service `files` of the cluster whose control state `read` gives. The

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
 import { parseDuration } from '../../base/quantity.ts'
-import { isS3Url } from '../../object-store/index.ts'
 import { integer } from '../../slice/index.ts'
+import { isS3Url } from '../../storage/s3-client/index.ts'
 
 const Path = z
   .string()

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
 import { ok, type Result } from '../../base/result.ts'
-import { readPublicKey } from '../../bundle-format/index.ts'
+import { readPublicKey } from '../../maven/bundle-format/index.ts'
 import { boolean, integer, readSettings, type SliceSettings } from '../../slice/index.ts'
 import { SignInSection } from '../access/users/settings.ts'
 import { BackupSection } from './backup-section.ts'

@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { parseBytes } from '../../base/quantity.ts'
-import { parseS3Url } from '../../object-store/index.ts'
 import { boolean } from '../../slice/index.ts'
+import { parseS3Url } from '../../storage/s3-client/index.ts'
 
 /** Each download from the store needs room for its chunk, and sixteen run at a time. */
 const CACHE_BYTES_MIN = 64 * 1_024 * 1_024

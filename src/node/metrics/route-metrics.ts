@@ -4,7 +4,7 @@ import {
   DURATIONS_S,
   nameOfTraffic,
   type RouteTraffic,
-} from '../../route-table/index.ts'
+} from '../../slice/route-table/index.ts'
 
 const Counts = z.array(z.number())
 

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { dirname } from 'node:path'
-import { cgroupMemoryLimitBytes } from '../../runner/system/cgroup-tree.process.ts'
+import { cgroupMemoryLimitBytes } from '../runner/system/cgroup-tree.process.ts'
 
 /**
  * The memory for all instances on this machine. The node keeps its share: its cache, its uploads

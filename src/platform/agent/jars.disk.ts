@@ -8,7 +8,7 @@ import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
-import type { Library } from '../../launch/index.ts'
+import type { Library } from '../launch/index.ts'
 import { decodeClassPathList } from '../state/class-path-list.ts'
 import type { Jar } from '../state/records.ts'
 

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { stripVTControlCharacters } from 'node:util'
 import type { NodeId } from '../../base/ids.ts'
-import type { LogLine } from '../../runner/index.ts'
-import { readLog } from '../../runner/logs/log-file.disk.ts'
-import { logDirectory } from '../../runner/paths.disk.ts'
+import type { LogLine } from '../runner/index.ts'
+import { readLog } from '../runner/logs/log-file.disk.ts'
+import { logDirectory } from '../runner/paths.disk.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 
 export type InstanceLine = LogLine & { readonly instance: string }

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import type { Report } from '../../cluster/index.ts'
-import { Runner } from '../../runner/client.driver.ts'
-import type { InstanceSpec, InstanceStatus } from '../../runner/index.ts'
-import { runnerDirectory } from '../../runner/paths.disk.ts'
+import { Runner } from '../runner/client.driver.ts'
+import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
+import { runnerDirectory } from '../runner/paths.disk.ts'
 import type { NodeLease } from './node-lease.driver.ts'
 import { mayOverlap } from './tasks.ts'
 

@@ -1,12 +1,12 @@
 /** Finds and ends the processes of a data directory: its node, its runner and their instances. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Runner } from '../../runner/client.driver.ts'
-import type { ProcessIdentity } from '../../runner/index.ts'
-import { readRecord } from '../../runner/record.disk.ts'
-import { killRunner } from '../../runner/start.process.ts'
-import { CgroupTree } from '../../runner/system/cgroup-tree.process.ts'
-import { listProcesses } from '../../runner/system/process-table.process.ts'
+import { Runner } from '../runner/client.driver.ts'
+import type { ProcessIdentity } from '../runner/index.ts'
+import { readRecord } from '../runner/record.disk.ts'
+import { killRunner } from '../runner/start.process.ts'
+import { CgroupTree } from '../runner/system/cgroup-tree.process.ts'
+import { listProcesses } from '../runner/system/process-table.process.ts'
 
 export type { ProcessIdentity }
 

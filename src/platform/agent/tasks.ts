@@ -1,8 +1,8 @@
 import type { Digest, NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
-import type { Instance } from '../../blueprint/index.ts'
-import type { InstanceSpec } from '../../runner/index.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
+import type { Instance } from '../blueprint/index.ts'
+import type { InstanceSpec } from '../runner/index.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import { jarsIn, versionsOn } from '../services/service-change.ts'
 import {

@@ -2,11 +2,12 @@ import type { Clock, MonotonicClock, Timer } from '../../base/clock.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
-import type { Autoscaling, Placer } from '../../blueprint/index.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
+import type { Autoscaling } from '../blueprint/index.ts'
 import { isLeader } from '../scheduler/leader.ts'
+import type { Placer } from '../scheduler/placer.ts'
 import { placerOf, wantedOf } from '../scheduler/scheduler.ts'
 import type { PlatformPeers } from '../state/peers.driver.ts'
 import {
@@ -19,9 +20,9 @@ import {
 } from '../state/records.ts'
 import type { NodeLoad } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { coolDownMsOf, decideScale, isLackOfMemory, withSample } from './decision-tree.ts'
 import { type Loads, type Sample, sampleOf } from './sample.ts'
 import { scaledSlices, withDecision } from './scaled.ts'
+import { coolDownMsOf, decideScale, isLackOfMemory, withSample } from './scaling-policy.ts'
 
 export type AutoscalerOptions = {
   readonly control: ControlStore

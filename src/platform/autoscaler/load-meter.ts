@@ -1,7 +1,7 @@
 import type { LoadFigure } from 'aether/slice'
 import type { MonotonicClock } from '../../base/clock.ts'
-import type { Answered } from '../../route-table/index.ts'
-import type { InstanceStatus } from '../../runner/index.ts'
+import type { Answered } from '../../slice/route-table/index.ts'
+import type { InstanceStatus } from '../runner/index.ts'
 import type { NodeLoad } from '../state/report.ts'
 
 /** A figure of a service, with the time since it was reported. */

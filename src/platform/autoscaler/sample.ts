@@ -1,5 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
-import { type Autoscaling, hasStayedHealthy, type InstanceHealth } from '../../blueprint/index.ts'
+import type { Autoscaling, InstanceHealth } from '../blueprint/index.ts'
+import { hasStayedHealthy } from '../scheduler/rollout.ts'
 import type { NodeLoad } from '../state/report.ts'
 
 /** The load of all instances of a slice together, at one moment. */

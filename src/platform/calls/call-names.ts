@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/ids.ts'
 import { nearest } from '../../base/nearest.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { CallFailure } from '../../calls/index.ts'
+import type { CallFailure } from '../../slice/calls/index.ts'
 import { SERVICE_OWNER } from '../agent/tasks.ts'
 import { canarySlices } from '../deployments/canary.ts'
 import type { Assignment, BlueprintRecord, Read } from '../state/records.ts'

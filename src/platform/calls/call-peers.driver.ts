@@ -1,6 +1,11 @@
 import type { NodeId } from '../../base/ids.ts'
-import { CallLink, type OutcomeCallback, type Serve, unsent } from '../../calls/link.driver.ts'
 import { CALL_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
+import {
+  CallLink,
+  type OutcomeCallback,
+  type Serve,
+  unsent,
+} from '../../slice/calls/link.driver.ts'
 
 export type CallPeersOptions = {
   readonly network: PeerNetwork

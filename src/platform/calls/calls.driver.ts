@@ -1,9 +1,10 @@
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeId } from '../../base/ids.ts'
-import { callOneOf, type Target } from '../../calls/attempts.driver.ts'
-import { acceptLink } from '../../calls/connect.tcp.ts'
-import { Instance } from '../../calls/instance.tcp.ts'
+import type { PeerNetwork } from '../../cluster/wire/index.ts'
+import { callOneOf, type Target } from '../../slice/calls/attempts.driver.ts'
+import { acceptLink } from '../../slice/calls/connect.tcp.ts'
+import { Instance } from '../../slice/calls/instance.tcp.ts'
 import {
   type CallLink,
   type LocalPorts,
@@ -11,9 +12,8 @@ import {
   type OutcomeCallback,
   type Serve,
   unsent,
-} from '../../calls/link.driver.ts'
-import { turnMs } from '../../calls/turn.driver.ts'
-import type { PeerNetwork } from '../../cluster/wire/index.ts'
+} from '../../slice/calls/link.driver.ts'
+import { turnMs } from '../../slice/calls/turn.driver.ts'
 import type { Principal } from '../../slice/index.ts'
 import { SERVICE_OWNER } from '../agent/tasks.ts'
 import { type Callee, CallNames, type CallView } from './call-names.ts'

@@ -1,16 +1,16 @@
 import { utf8 } from '../../base/bytes.ts'
+import { type Principal, readSettings } from '../../slice/index.ts'
+import { type ServiceDescriptor, schemaOfSettings } from '../../slice/service/index.ts'
 import {
   type Blueprint,
   type Fault,
   type Host,
-  Placer,
   type Route,
   routeText,
   type SliceSpec,
   secretsBelow,
-} from '../../blueprint/index.ts'
-import { type Principal, readSettings } from '../../slice/index.ts'
-import { type ServiceDescriptor, schemaOfSettings } from '../../slice/service/index.ts'
+} from '../blueprint/index.ts'
+import { Placer } from '../scheduler/placer.ts'
 import { wantedOf } from '../scheduler/scheduler.ts'
 import type { DeployedSlice, Deployment, Records } from '../state/records.ts'
 

@@ -1,17 +1,17 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { BlobStore, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Report } from '../../cluster/index.ts'
+import type { AuditRecorder } from '../../slice/index.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
 import {
   type Blueprint,
   examineBlueprint,
   type FaultAt,
   inOrder,
   type Written,
-} from '../../blueprint/index.ts'
-import type { Report } from '../../cluster/index.ts'
-import type { AuditRecorder } from '../../slice/index.ts'
-import type { JarFiles } from '../agent/jars.disk.ts'
-import type { StatusReports } from '../agent/status-reports.driver.ts'
+} from '../blueprint/index.ts'
 import {
   mixedCluster,
   type PlatformFeature,

@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import { type SliceSpec, secretOf } from '../../blueprint/index.ts'
-import type { InstanceSpec } from '../../runner/index.ts'
+import { type SliceSpec, secretOf } from '../blueprint/index.ts'
+import type { InstanceSpec } from '../runner/index.ts'
 import type { Read, SecretRecord } from '../state/records.ts'
 import { notText, secretsIn } from './checks.ts'
 

@@ -1,8 +1,8 @@
 import type { BlueprintStatus, Instance, SliceSummary } from '../../api-types/blueprints.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { minHealthyMsOf } from '../../blueprint/index.ts'
 import type { SliceState } from '../../slice/index.ts'
 import { scaledSlices } from '../autoscaler/scaled.ts'
+import { minHealthyMsOf } from '../blueprint/index.ts'
 import {
   ownedRoutes,
   type RouteRecords,

@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto'
 import { err, ok, type Result } from '../../base/result.ts'
+import type { ServiceDescriptor } from '../../slice/service/index.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
 import {
   type Blueprint,
   type Fault,
   type SliceSpec,
   secretOf,
   secretsBelow,
-} from '../../blueprint/index.ts'
-import { inspectJar } from '../../launch/jar.disk.ts'
-import type { ServiceDescriptor } from '../../slice/service/index.ts'
-import type { JarFiles } from '../agent/jars.disk.ts'
+} from '../blueprint/index.ts'
+import { inspectJar } from '../launch/jar.disk.ts'
 import type { DeployedSlice, Jar, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { type ClassPathParts, type PinnedClassPath, pinClassPath } from './class-path.driver.ts'

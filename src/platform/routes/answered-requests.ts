@@ -1,4 +1,4 @@
-import type { Answered } from '../../route-table/index.ts'
+import type { Answered } from '../../slice/route-table/index.ts'
 
 /** The requests that a node's instances have answered, as its routers count them. */
 export class AnsweredRequests {

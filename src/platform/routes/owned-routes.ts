@@ -6,7 +6,7 @@ import {
   type RoutePattern,
   routeKey,
   routeText,
-} from '../../blueprint/index.ts'
+} from '../blueprint/index.ts'
 import type { Read } from '../state/records.ts'
 import {
   type Assignment,

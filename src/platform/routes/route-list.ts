@@ -1,4 +1,4 @@
-import { parseTarget, type Route, RouteFinder, type Target } from '../../route-table/index.ts'
+import { parseTarget, type Route, RouteFinder, type Target } from '../../slice/route-table/index.ts'
 import type { PlacedRoute } from './routes.ts'
 
 /** A route as administrators see it. */

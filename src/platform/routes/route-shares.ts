@@ -1,4 +1,4 @@
-import type { Route, Target } from '../../route-table/index.ts'
+import type { Route, Target } from '../../slice/route-table/index.ts'
 import { canarySlices } from '../deployments/canary.ts'
 import type { BlueprintRecord } from '../state/records.ts'
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeId } from '../../base/ids.ts'
-import type { RouteTable } from '../../route-table/index.ts'
+import type { RouteTable } from '../../slice/route-table/index.ts'
 import type { RoutingStatus } from '../../slice/service/index.ts'
 import { makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'

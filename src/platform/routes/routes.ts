@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
-import { routeKey } from '../../blueprint/index.ts'
-import type { Route, Target } from '../../route-table/index.ts'
+import type { Route, Target } from '../../slice/route-table/index.ts'
+import { routeKey } from '../blueprint/index.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { type OwnedRoute, ownedRoutes, type RouteRecords } from './owned-routes.ts'
 import { sharesOf } from './route-shares.ts'

@@ -1,19 +1,13 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
+import { scaledSlices } from '../autoscaler/scaled.ts'
 import {
   type Host,
   type Instance,
   type InstanceHealth,
-  isHealthy,
   minHealthyMsOf,
-  nextInstances,
-  Placer,
-  type Progress,
-  progressOf,
-  type Situation,
   type Wanted,
-} from '../../blueprint/index.ts'
-import { scaledSlices } from '../autoscaler/scaled.ts'
+} from '../blueprint/index.ts'
 import { canarySlices, FAILED_MAX, withoutCanary } from '../deployments/canary.ts'
 import type { Read } from '../state/records.ts'
 import {
@@ -26,6 +20,8 @@ import {
   sliceOf,
   versionsIn,
 } from '../state/records.ts'
+import { Placer } from './placer.ts'
+import { isHealthy, nextInstances, type Progress, progressOf, type Situation } from './rollout.ts'
 
 /** The instances of one node, and the assignments that it knows. */
 export type NodeStatuses = {

@@ -6,8 +6,9 @@
  */
 
 import type { Digest, NodeId } from '../../base/ids.ts'
-import { hasStayedHealthy, type InstanceHealth } from '../../blueprint/index.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
+import type { InstanceHealth } from '../blueprint/index.ts'
+import { hasStayedHealthy } from '../scheduler/rollout.ts'
 import type { Jar, ServiceRecord, ServiceVersion } from '../state/records.ts'
 
 /**

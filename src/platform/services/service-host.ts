@@ -1,11 +1,11 @@
 import type { Result } from '../../base/result.ts'
-import type { InstanceSpec } from '../../runner/index.ts'
 import type {
   NodeTls,
   ServiceDescriptor,
   ServiceEnvironment,
   SettingValues,
 } from '../../slice/service/index.ts'
+import type { InstanceSpec } from '../runner/index.ts'
 
 type Refusal = { readonly detail: string }
 

@@ -1,7 +1,6 @@
 /** The parts of a service's feed that follow from the records. */
 import { bytesOfHex } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
-import { builtInSettingsFor } from '../../blueprint/index.ts'
 import {
   fillTemplate,
   type ServiceDescriptor,
@@ -9,6 +8,7 @@ import {
   validSettings,
 } from '../../slice/service/index.ts'
 import { deriveSecret, makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
+import { builtInSettingsFor } from '../blueprint/index.ts'
 import type { Records } from '../state/records.ts'
 
 /** The blueprints that require the service, with their credentials and settings. */

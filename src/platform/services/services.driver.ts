@@ -1,12 +1,12 @@
 import type { Outage, Service } from '../../api-types/services.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Requirement } from '../../blueprint/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { SliceState } from '../../slice/index.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { requiredBy, SERVICE_OWNER } from '../agent/tasks.ts'
+import type { Requirement } from '../blueprint/index.ts'
 import { lifecycleOf } from '../deployments/overview.ts'
 import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
 import {

@@ -14,9 +14,9 @@
 
 import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
-import type { Blueprint, Instance, RegisteredRoute, SliceSpec } from '../../blueprint/index.ts'
 import { placementKeyOf } from '../../compat/index.ts'
 import type { Placement, ServiceDescriptor } from '../../slice/service/index.ts'
+import type { Blueprint, Instance, RegisteredRoute, SliceSpec } from '../blueprint/index.ts'
 
 /**
  * A jar that is kept for as long as it may run, with its own reference, even if the artifact is

@@ -2,8 +2,8 @@ import type { LoadFigure } from 'aether/slice'
 import type { NodeId } from '../../base/ids.ts'
 import type { Revision } from '../../base/port.ts'
 import type { ReleasedHostFields } from '../../compat/index.ts'
-import type { InstanceStatus } from '../../runner/index.ts'
 import type { ServiceStatus } from '../../slice/service/index.ts'
+import type { InstanceStatus } from '../runner/index.ts'
 
 /**
  * A node's report about its instances, sent directly to the others, best effort, and never stored.

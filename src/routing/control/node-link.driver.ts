@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Feed, ServiceView } from 'aether/slice'
-import type { RouteTable } from '../../route-table/index.ts'
 import { askNode } from '../../slice/ask-node.http.ts'
+import type { RouteTable } from '../../slice/route-table/index.ts'
 import type { HttpRouter } from '../proxy/router.http.ts'
 import { edgeOf } from './edge.ts'
 

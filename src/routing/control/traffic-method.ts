@@ -1,5 +1,5 @@
 import { type AdminMethod, CallError, defineAdminMethod } from 'aether/slice'
-import type { RouteTraffic, TrafficReport } from '../../route-table/index.ts'
+import type { RouteTraffic, TrafficReport } from '../../slice/route-table/index.ts'
 
 /** `aether admin http-routing traffic`. `current` is undefined until the router has started. */
 export function trafficMethod(current: () => Omit<TrafficReport, 'run'> | undefined): AdminMethod {

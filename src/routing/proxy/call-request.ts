@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER } from '../../calls/index.ts'
-import type { Route, RoutedCall } from '../../route-table/index.ts'
+import { CALL_BYTES_MAX, CALL_HEADER, DEADLINE_HEADER } from '../../slice/calls/index.ts'
+import type { Route, RoutedCall } from '../../slice/route-table/index.ts'
 
 /** How a method is called: `POST /<method>` with JSON. */
 export type CallRequest = {

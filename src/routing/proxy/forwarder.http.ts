@@ -1,6 +1,11 @@
-import { CALL_BYTES_MAX } from '../../calls/index.ts'
-import type { Answered, RequestTarget } from '../../route-table/index.ts'
-import { type Match, type Route, RouteFinder, type RouteTable } from '../../route-table/index.ts'
+import { CALL_BYTES_MAX } from '../../slice/calls/index.ts'
+import type { Answered, RequestTarget } from '../../slice/route-table/index.ts'
+import {
+  type Match,
+  type Route,
+  RouteFinder,
+  type RouteTable,
+} from '../../slice/route-table/index.ts'
 import { Balancer, type Log, type Program, type Way } from '../upstream/balancer.tcp.ts'
 import type { Upstream } from '../upstream/upstream.tcp.ts'
 import { rewriteHeaders } from './public-urls.ts'

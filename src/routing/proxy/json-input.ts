@@ -1,4 +1,4 @@
-import { CALL_BYTES_MAX } from '../../calls/index.ts'
+import { CALL_BYTES_MAX } from '../../slice/calls/index.ts'
 
 /**
  * Watches a client's body on its way into the input of a method. As a part of an object it has to

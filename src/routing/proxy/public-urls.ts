@@ -1,4 +1,4 @@
-import type { Route } from '../../route-table/index.ts'
+import type { Route } from '../../slice/route-table/index.ts'
 
 /** Where a program is, as its client sees it and as it sees itself. */
 export type Mount = {

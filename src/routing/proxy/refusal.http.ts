@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import { showBytes } from '../../base/quantity.ts'
-import type { Route } from '../../route-table/index.ts'
+import type { Route } from '../../slice/route-table/index.ts'
 import type { Outcome } from '../upstream/connection.tcp.ts'
 import type { CallRefusal } from './call-request.ts'
 

@@ -2,14 +2,14 @@ import { createServer, type IncomingMessage, type Server, ServerResponse } from 
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https'
 import type { AddressInfo, ListenOptions, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import type { TrafficReport } from '../../route-table/index.ts'
+import type { TrafficReport } from '../../slice/route-table/index.ts'
 import {
   type Match,
   parseTarget,
   type RequestTarget,
   RouteFinder,
   type RouteTable,
-} from '../../route-table/index.ts'
+} from '../../slice/route-table/index.ts'
 import { type Edge, PLAIN } from '../control/edge.ts'
 import { AccessLog } from '../stats/access-log.driver.ts'
 import { RequestStats } from '../stats/request-stats.http.ts'

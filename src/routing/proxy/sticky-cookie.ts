@@ -1,4 +1,4 @@
-import type { Route } from '../../route-table/index.ts'
+import type { Route } from '../../slice/route-table/index.ts'
 
 /** One for each slice, whatever the route. Names of blueprints and slices have no `_`. */
 function nameOf({ blueprint, slice }: Route): string {

@@ -1,6 +1,6 @@
 import type { Result } from '../../base/result.ts'
-import type { Route, RoutedCall } from '../../route-table/index.ts'
-import { pathAfter, type RequestTarget, withMergedSlashes } from '../../route-table/index.ts'
+import type { Route, RoutedCall } from '../../slice/route-table/index.ts'
+import { pathAfter, type RequestTarget, withMergedSlashes } from '../../slice/route-table/index.ts'
 import { requestHead, withoutBody } from '../upstream/request-head.ts'
 import { type CallRefusal, type CallRequest, callRequest } from './call-request.ts'
 import { JsonInput } from './json-input.ts'

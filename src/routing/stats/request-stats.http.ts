@@ -1,12 +1,12 @@
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { Route } from '../../route-table/index.ts'
+import type { Route } from '../../slice/route-table/index.ts'
 import {
   DURATIONS_S,
   nameOfTraffic,
   newTraffic,
   type RouteTraffic,
-} from '../../route-table/index.ts'
+} from '../../slice/route-table/index.ts'
 import type { UnreadableRequest } from '../proxy/client-error.http.ts'
 import { addressOf } from '../proxy/proxy-headers.ts'
 import type { Expectation } from '../proxy/response.http.ts'

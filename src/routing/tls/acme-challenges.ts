@@ -1,4 +1,4 @@
-import type { Match } from '../../route-table/index.ts'
+import type { Match } from '../../slice/route-table/index.ts'
 
 /** Authorities of certificates ask here, without TLS, to see whose host it is. */
 export const CHALLENGES = '/.well-known/acme-challenge/'

@@ -1,4 +1,4 @@
-import type { Answered, Route, Target } from '../../route-table/index.ts'
+import type { Answered, Route, Target } from '../../slice/route-table/index.ts'
 import { type Candidate, choose } from './choice.ts'
 import { mayEject } from './ejection.ts'
 import { RetryBudget } from './retry-budget.ts'

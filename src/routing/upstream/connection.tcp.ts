@@ -1,4 +1,4 @@
-import type { Line } from '../../calls/trunk.tcp.ts'
+import type { Line } from '../../slice/calls/trunk.tcp.ts'
 import { ProxyResponse, type UpstreamRequest } from '../proxy/response.http.ts'
 import { atEndOfTurn } from '../turn.driver.ts'
 import { IdleTimer, type Wire } from './idle-timer.tcp.ts'

@@ -5,7 +5,7 @@ import type { CacheOptions, SliceContext } from 'aether/slice'
 import { startSlices } from 'aether/slice/test'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { SliceCache } from '../../../src/cache/client/slice-cache.driver.ts'
-import { contextOf } from '../../../src/launch/slice-context.driver.ts'
+import { contextOf } from '../../../src/platform/launch/slice-context.driver.ts'
 import { Place } from '../../cache/redis/place.ts'
 import { sliceCacheConformance } from '../../conformance/slice-cache.ts'
 

@@ -3,8 +3,8 @@ import { hash } from 'node:crypto'
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
-import { noise } from '../../http/client.ts'
 import type { Reply } from '../../twin/remotes.ts'
+import { noise } from '../protocol/client.ts'
 import { file, openProxy } from './proxy-fixture.ts'
 
 let proxy: Awaited<ReturnType<typeof openProxy>>

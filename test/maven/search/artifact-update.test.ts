@@ -10,8 +10,8 @@ import { BUSY } from '../../../src/maven/search/index-writer.ts'
 import { PendingChanges } from '../../../src/maven/search/pending-changes.ts'
 import { pagesIn } from '../../../src/maven/store/walk.ts'
 import { jarOf } from '../../fixture/jar.ts'
-import { pomOf } from '../../search/fixture.ts'
 import { openRepository } from '../fixture.ts'
+import { pomOf } from './on-nodes/fixture.ts'
 
 const KEY = { repository: 'r', home: 'com/acme/app' }
 

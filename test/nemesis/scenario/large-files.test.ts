@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { ClusterFixture, type ClusterNode, sendRequest } from '../../fixture/cluster.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
-import { Client, head, noise, Wire } from '../../http/client.ts'
-import { downloadLarge, largeOf, MiB, PIECE, uploadLarge } from '../../http/large.ts'
+import { Client, head, noise, Wire } from '../../maven/protocol/client.ts'
+import { downloadLarge, largeOf, MiB, PIECE, uploadLarge } from '../../maven/protocol/large.ts'
 
 const NODES = ['n1', 'n2', 'n3']
 /** Of the blob store: larger bodies are cut there. */

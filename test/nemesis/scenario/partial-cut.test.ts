@@ -1,7 +1,7 @@
 /** Two nodes that do not reach each other, and a third one that reaches both. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Client, noise } from '../../http/client.ts'
-import { MiB } from '../../http/large.ts'
+import { Client, noise } from '../../maven/protocol/client.ts'
+import { MiB } from '../../maven/protocol/large.ts'
 import { Arena } from '../arena.ts'
 
 const NODES = ['n1', 'n2', 'n3']

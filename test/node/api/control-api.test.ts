@@ -15,7 +15,7 @@ import { readConfig } from '../../../src/node/config/config.ts'
 import { HttpServer } from '../../../src/node/http/server.ts'
 import { NodeMetrics } from '../../../src/node/metrics/metrics.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
-import { type Answer, Client, head, Wire } from '../../http/client.ts'
+import { type Answer, Client, head, Wire } from '../../maven/protocol/client.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'aether-control-api-'))
 const logger = pino({ level: 'silent' })

@@ -5,7 +5,7 @@ import { pino } from 'pino'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { type AetherNode, openNode } from '../../../src/node/node.ts'
-import { type Answer, Client } from '../../http/client.ts'
+import { type Answer, Client } from '../../maven/protocol/client.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'aether-map-api-'))
 let node: AetherNode

@@ -7,7 +7,7 @@ import { type AetherNode, openNode } from '../../../src/node/node.ts'
 import { writeJar } from '../../cli/fixture.ts'
 import { unpackReleased020Program } from '../../fixture/released.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
-import { head, Wire } from '../../http/client.ts'
+import { head, Wire } from '../../maven/protocol/client.ts'
 import { DocumentedApi } from './documented-api.ts'
 import { useRepository } from './repository-scenario.ts'
 

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { requireOutsideStore } from '../../../src/node/backup/outside-store.ts'
-import { openS3 } from '../../../src/object-store/s3.http.ts'
 import { BLUEPRINTS, INSTANCE_KEY, serviceSecretOf } from '../../../src/platform/index.ts'
-import { useEndpoint } from '../../object-store/fixture.ts'
+import { openS3 } from '../../../src/storage/s3-client/s3.http.ts'
+import { useEndpoint } from '../../storage/s3-client/fixture.ts'
 
 const KEY = 'ab'.repeat(32)
 

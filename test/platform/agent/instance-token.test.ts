@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { parseBlueprint } from '../../../src/blueprint/index.ts'
 import {
   makeInstanceToken,
   ownerOfToken,
   serviceOwner,
 } from '../../../src/platform/agent/instance-token.ts'
+import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 
 const key = new Uint8Array(32).fill(7)
 

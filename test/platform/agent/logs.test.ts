@@ -4,8 +4,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { ChannelListener, PeerNetwork } from '../../../src/cluster/wire/index.ts'
 import { InstanceLogs } from '../../../src/platform/agent/logs.driver.ts'
+import { formatLogHead, type LogStream } from '../../../src/platform/runner/logs/log-line.ts'
 import { PlatformPeers } from '../../../src/platform/state/peers.driver.ts'
-import { formatLogHead, type LogStream } from '../../../src/runner/logs/log-line.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
 
 /** Nodes in this process; each has a directory, and reaches those that are up. */

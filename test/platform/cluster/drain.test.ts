@@ -1,7 +1,7 @@
 /** A node with instances and caches is drained while requests go on. */
 import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
-import { listProcesses } from '../../../src/runner/system/process-table.process.ts'
+import { listProcesses } from '../../../src/platform/runner/system/process-table.process.ts'
 import { hello } from './hello.ts'
 import { Site } from './site.ts'
 import { Traffic } from './traffic.ts'

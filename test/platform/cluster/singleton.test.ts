@@ -2,7 +2,7 @@
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { isRunning } from '../../runner/fixture.ts'
+import { isRunning } from '../runner/fixture.ts'
 import { sharedSite } from './shared-site.ts'
 import { NODES, until } from './site.ts'
 

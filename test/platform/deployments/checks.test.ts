@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Blueprint } from '../../../src/blueprint/index.ts'
+import type { Blueprint } from '../../../src/platform/blueprint/index.ts'
 import { changesOf } from '../../../src/platform/deployments/changes.ts'
 import {
   overreachOf,

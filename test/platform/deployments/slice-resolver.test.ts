@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseBlueprint } from '../../../src/blueprint/index.ts'
+import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import { buildOf } from '../../../src/platform/deployments/slice-resolver.driver.ts'
 
 function buildWith(settings, secretRevision = 7) {

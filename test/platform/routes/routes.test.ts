@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
-import type { RegisteredRoute } from '../../../src/blueprint/index.ts'
+import type { RegisteredRoute } from '../../../src/platform/blueprint/index.ts'
 import {
   ownedRoutes,
   superfluousRoutes,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
-import type { Instance } from '../../../src/blueprint/index.ts'
+import type { Instance } from '../../../src/platform/blueprint/index.ts'
 import { decide, type NodeStatuses } from '../../../src/platform/scheduler/scheduler.ts'
 import type { Assignment } from '../../../src/platform/state/records.ts'
 import { Random } from '../../sim/random.ts'

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { BlobReference, Digest, NodeId } from '../../../src/base/ids.ts'
-import type { InstanceHealth } from '../../../src/blueprint/index.ts'
+import type { InstanceHealth } from '../../../src/platform/blueprint/index.ts'
 import {
   advanced,
   type Surroundings,

@@ -5,10 +5,10 @@ import { StatusReports } from '../../../src/platform/agent/status-reports.driver
 import { LEASE_MS, leaseMsOf, mayOverlap } from '../../../src/platform/agent/tasks.ts'
 import { Autoscaler } from '../../../src/platform/autoscaler/autoscaler.driver.ts'
 import { LoadMeter } from '../../../src/platform/autoscaler/load-meter.ts'
+import { LeaseRenewal } from '../../../src/platform/runner/lease-renewal.ts'
 import { Reconciler } from '../../../src/platform/scheduler/reconciler.driver.ts'
 import { PlatformPeers, type Question } from '../../../src/platform/state/peers.driver.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
-import { LeaseRenewal } from '../../../src/runner/lease-renewal.ts'
 import type { VirtualMember } from './member.ts'
 import type { VirtualRunner } from './runner.ts'
 

@@ -1,7 +1,7 @@
-import type { InstanceSpec, InstanceStatus } from '../../../src/runner/index.ts'
-import type { RunnerInput } from '../../../src/runner/supervisor.ts'
-import { Supervisor } from '../../../src/runner/supervisor.ts'
-import type { RunnerEffect } from '../../../src/runner/supervisor-messages.ts'
+import type { InstanceSpec, InstanceStatus } from '../../../src/platform/runner/index.ts'
+import type { RunnerInput } from '../../../src/platform/runner/supervisor.ts'
+import { Supervisor } from '../../../src/platform/runner/supervisor.ts'
+import type { RunnerEffect } from '../../../src/platform/runner/supervisor-messages.ts'
 import { ProcessClock, type VirtualClock } from '../../twin/clock.ts'
 
 /** One process of an instance, from its start to its end. */

@@ -11,7 +11,7 @@ import {
   SET,
   SIGNATURE,
   signersOf,
-} from '../../../bundle-format/index.ts'
+} from '../../../maven/bundle-format/index.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { damaged, StoredZip } from './zip.ts'
 

@@ -1,6 +1,6 @@
 import * as api from '../../../api-types/routes.ts'
 import { err, ok } from '../../../base/result.ts'
-import { routeText } from '../../../blueprint/index.ts'
+import { routeText } from '../../../platform/blueprint/index.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, refused } from '../../output/failure.ts'

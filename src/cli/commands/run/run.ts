@@ -1,7 +1,11 @@
 import { basename } from 'node:path'
 import { stringify } from 'smol-toml'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { parseBlueprint, parseSliceArtifact, sliceNameOf } from '../../../blueprint/index.ts'
+import {
+  parseBlueprint,
+  parseSliceArtifact,
+  sliceNameOf,
+} from '../../../platform/blueprint/index.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure, refused } from '../../output/failure.ts'
 import { applyText } from '../blueprint/blueprint-admin.ts'

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { stringify } from 'smol-toml'
 import { decodeUserText } from '../../../base/user-text.ts'
-import { readBlueprintTable } from '../../../blueprint/index.ts'
+import { readBlueprintTable } from '../../../platform/blueprint/index.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import {
   type Debugging,

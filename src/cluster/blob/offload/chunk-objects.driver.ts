@@ -13,8 +13,8 @@ import { AetherError } from '../../../base/fault.ts'
 import type { Digest, RequestId } from '../../../base/ids.ts'
 import type { ControlOperation, ControlStore, Revision, Unavailable } from '../../../base/port.ts'
 import type { Result } from '../../../base/result.ts'
-import type { ObjectStore } from '../../../object-store/index.ts'
 import { CHUNK_BYTES } from '../../../storage/index.ts'
+import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { ReferenceName } from '../references/chunk-index.driver.ts'
 
 /** Absent in a cluster that never had an object store. */

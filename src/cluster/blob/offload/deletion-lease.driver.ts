@@ -10,7 +10,7 @@
 import { hash, randomUUID } from 'node:crypto'
 import type { Revision } from '../../../base/port.ts'
 import { SingleFlight } from '../../../base/single-flight.ts'
-import type { ObjectStore, StoredObject } from '../../../object-store/index.ts'
+import type { ObjectStore, StoredObject } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
 import {
   answerOf,

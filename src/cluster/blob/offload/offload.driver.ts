@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Digest, PartitionId } from '../../../base/ids.ts'
-import type { ObjectStore } from '../../../object-store/index.ts'
 import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
+import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
 import { parseReferenceKey } from '../chunk-reference.ts'
 import { PeriodicTask } from '../periodic-task.driver.ts'

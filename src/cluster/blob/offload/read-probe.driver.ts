@@ -1,5 +1,5 @@
 import { SingleFlight } from '../../../base/single-flight.ts'
-import type { ObjectStore } from '../../../object-store/index.ts'
+import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
 import { type ChunkObjects, describeFailure } from './chunk-objects.driver.ts'
 import type { OffloadedReads } from './offloaded-reads.driver.ts'

@@ -1,12 +1,12 @@
 import { callMethod, openCallConnection } from '../../../api-types/calls.ts'
+import type { PlatformCalls } from '../../../platform/calls/calls.driver.ts'
 import {
   CALL_BYTES_MAX,
   type CallFailure,
   DEADLINE_HEADER,
   problemOf,
   waitMsOf,
-} from '../../../calls/index.ts'
-import type { PlatformCalls } from '../../../platform/calls/calls.driver.ts'
+} from '../../../slice/calls/index.ts'
 import { challengeOf } from '../../../slice/challenge.http.ts'
 import { sendJsonText } from '../../http/json.ts'
 import { RETRY_SOON } from '../../http/refusal.ts'

@@ -18,7 +18,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { ClusterStatus } from '../../../../src/cluster/membership/index.ts'
 import { freePort } from '../../../fixture/port.ts'
 import { temporaryDirectory as directoryOfFile } from '../../../fixture/server.ts'
-import { Client } from '../../../http/client.ts'
+import { Client } from '../../../maven/protocol/client.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
 describe('a trial of three nodes', () => {

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type Server, startServer } from '../../../fixture/server.ts'
 import { Upstream } from '../../../fixture/upstream.ts'
-import { Client } from '../../../http/client.ts'
+import { Client } from '../../../maven/protocol/client.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
 let server: Server

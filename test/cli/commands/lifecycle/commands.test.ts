@@ -1,6 +1,6 @@
 /** The commands as the manual shows them, against one real node. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { detailOf, metadataNaming } from '../../../http/client.ts'
+import { detailOf, metadataNaming } from '../../../maven/protocol/client.ts'
 import { Publisher, Side } from '../mirror/sides.ts'
 
 let node: Side

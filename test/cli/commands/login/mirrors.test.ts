@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { SettingsFile, textIn } from '../../../../src/cli/commands/login/settings-file.ts'
-import { Directory, isSlapdMissing } from '../../../access/directory.ts'
-import { Actor, startCompany } from '../../../access/fixture.ts'
+import { Directory, isSlapdMissing } from '../../../node/access/directory.ts'
+import { Actor, startCompany } from '../../../node/access/fixture.ts'
 import { aether } from '../../fixture.ts'
 
 const mirror = (id: string, of: string, more = '') =>

@@ -10,10 +10,10 @@ import {
   frameHead,
   localHeader,
   type Manifest,
-} from '../../../../src/bundle-format/index.ts'
+} from '../../../../src/maven/bundle-format/index.ts'
 import { type Server, startServer, temporaryDirectory } from '../../../fixture/server.ts'
 import { Upstream } from '../../../fixture/upstream.ts'
-import { Client } from '../../../http/client.ts'
+import { Client } from '../../../maven/protocol/client.ts'
 import { aether, pomOf } from '../../fixture.ts'
 
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'

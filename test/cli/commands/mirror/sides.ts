@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { type Server, startServer, temporaryDirectory } from '../../../fixture/server.ts'
 import { Upstream } from '../../../fixture/upstream.ts'
-import { Client } from '../../../http/client.ts'
+import { Client } from '../../../maven/protocol/client.ts'
 import { aether, pomOf, type RunOptions } from '../../fixture.ts'
 
 /** A server with its command line. */

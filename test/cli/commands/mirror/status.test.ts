@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { type Server, startServer } from '../../../fixture/server.ts'
 import { Upstream } from '../../../fixture/upstream.ts'
-import { hex } from '../../../http/client.ts'
+import { hex } from '../../../maven/protocol/client.ts'
 import { aether } from '../../fixture.ts'
 
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type Server, startServer } from '../../../fixture/server.ts'
 import { Upstream } from '../../../fixture/upstream.ts'
-import { Client, detailOf } from '../../../http/client.ts'
+import { Client, detailOf } from '../../../maven/protocol/client.ts'
 import { file, metadataOf } from '../../../maven/proxy/proxy-fixture.ts'
 import { aether, temporaryDirectory, writeJar } from '../../fixture.ts'
 

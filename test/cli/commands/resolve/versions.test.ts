@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { renderListing } from '../../../../src/maven/read/listing.ts'
-import { metadataNaming } from '../../../http/client.ts'
+import { metadataNaming } from '../../../maven/protocol/client.ts'
 import { aether, problem, startServer } from '../../fixture.ts'
 
 const METADATA = '/repository/public/org/acme/app/maven-metadata.xml'

@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { openPromise } from 'yauzl'
-import { inspectJar } from '../../../../src/launch/jar.disk.ts'
+import { inspectJar } from '../../../../src/platform/launch/jar.disk.ts'
 import { aether, startServer, temporaryDirectory } from '../../fixture.ts'
 
 const ROOT = join(import.meta.dirname, '../../../..')

@@ -1,13 +1,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { parseBlueprint } from '../../../../src/blueprint/index.ts'
 import {
   devBlueprint,
   unreadableBlueprint,
   usefulUrls,
 } from '../../../../src/cli/commands/slice/dev-blueprint.ts'
 import { findSlices, type SliceProject } from '../../../../src/cli/commands/slice/project.ts'
+import { parseBlueprint } from '../../../../src/platform/blueprint/index.ts'
 import { temporaryDirectory } from '../../fixture.ts'
 
 const FILE = `[blueprint]

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { IssuerKeys } from '../../../../src/node/access/trust/issuer-keys.ts'
-import { startIssuer } from '../../../access/ci-issuer.ts'
+import { startIssuer } from '../ci-issuer.ts'
 
 async function open() {
   vi.useFakeTimers({ toFake: ['Date'] })

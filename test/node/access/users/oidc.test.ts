@@ -5,8 +5,8 @@ import { TokenCipher } from '../../../../src/node/access/token-cipher.ts'
 import { OidcProvider } from '../../../../src/node/access/users/oidc.ts'
 import { whyOpenToAnyone } from '../../../../src/node/access/users/open-issuers.ts'
 import { SignInSection } from '../../../../src/node/access/users/settings.ts'
-import { startStandIn } from '../../../access/provider-stand-in.ts'
 import { hostReplicated } from '../../../cluster/control/replicated-host.ts'
+import { startStandIn } from '../provider-stand-in.ts'
 
 const ALICE = { preferred_username: 'alice', email: 'alice@acme.test', groups: ['acme'] }
 

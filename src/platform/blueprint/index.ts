@@ -1,0 +1,19 @@
+export { parseSliceArtifact, sliceNameOf } from './artifact.ts'
+export type { Autoscaling } from './autoscaling.ts'
+export * from './blueprint.ts'
+export type { Fault } from './fault.ts'
+export type * from './instance.ts'
+export {
+  examineBlueprint,
+  type FaultAt,
+  inOrder,
+  parseBlueprint,
+  readBlueprintTable,
+  type Written,
+} from './parse.ts'
+export { type RegisteredRoute, registeredRoutes } from './registered-route.ts'
+export type { Route, RoutedCall } from './route.ts'
+export { type RoutePattern, routeKey, routeText } from './route-pattern.ts'
+export { secretOf, secretsBelow } from './secret.ts'
+export type { SliceSpec } from './slice-spec.ts'
+export { tablesOf } from './understood.ts'

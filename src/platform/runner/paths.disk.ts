@@ -1,0 +1,43 @@
+import { openSync } from 'node:fs'
+import { join } from 'node:path'
+import { makeDirectory } from '../../base/directory.disk.ts'
+import { AetherError } from '../../base/fault.ts'
+
+/** Where a runner keeps what is its own, below the data directory of its node. */
+export function runnerDirectory(data: string): string {
+  return join(data, 'runner')
+}
+
+/** Where the output of an instance is, for `readLog`; also for a while after it is gone. */
+export function logDirectory(data: string, id: string): string {
+  return join(data, 'instances', id, 'log')
+}
+
+/**
+ * The address of the runner's socket. The system takes 107 bytes at most; where a path is longer,
+ * Linux finds the directory by a descriptor, which stays open as long as this process.
+ */
+export function socketPath(data: string): string {
+  const directory = runnerDirectory(data)
+  const path = join(directory, SOCKET)
+  if (Buffer.byteLength(path) <= PATH_BYTES_MAX) return path
+  if (process.platform !== 'linux') {
+    throw new AetherError(
+      'listen-refused',
+      `the path of the socket ${path} is longer than the system allows`,
+      `choose a data directory whose path is at least ${Buffer.byteLength(path) - PATH_BYTES_MAX} bytes shorter`,
+    )
+  }
+  const known = descriptors.get(directory)
+  if (known !== undefined) return `/proc/self/fd/${known}/${SOCKET}`
+  makeDirectory(directory)
+  descriptors.set(directory, openSync(directory, 'r'))
+  return socketPath(data)
+}
+
+const SOCKET = 'socket'
+
+/** Of `sun_path`, without its last zero: macOS has 104 bytes, Linux 108. */
+const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
+
+const descriptors = new Map<string, number>()

@@ -1,0 +1,53 @@
+import { spawn } from 'node:child_process'
+import { closeSync, openSync, readFileSync } from 'node:fs'
+import { extname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { makeDirectory } from '../../base/directory.disk.ts'
+import { endFamily } from './instance.process.ts'
+import { runnerDirectory } from './paths.disk.ts'
+import { readRecord } from './record.disk.ts'
+
+/**
+ * Starts a runner in a session of its own and with nothing of this process: neither its terminal
+ * nor its end is the runner's. Calls `ended` when it is gone, with what it said if it failed; it
+ * ends at once when there is another one. Throws when it cannot.
+ */
+export function startRunner(data: string, ended: (failure: string | undefined) => void): void {
+  const directory = runnerDirectory(data)
+  makeDirectory(directory)
+  const path = join(directory, 'stderr')
+  const complaints = openSync(path, 'w', 0o600)
+  const child = spawn(process.execPath, [PROGRAM, resolve(data)], {
+    cwd: '/',
+    env: {},
+    detached: true,
+    stdio: ['ignore', 'ignore', complaints],
+  })
+  closeSync(complaints)
+  child.unref()
+  child.on('error', ({ message }) => ended(message))
+  child.on('exit', (code, signal) => {
+    if (code === 0) return ended(undefined)
+    ended(errorIn(path) ?? `ended with ${signal ?? `code ${code}`}`)
+  })
+}
+
+/** Undefined too when the file has gone with its directory. */
+function errorIn(stderrPath: string): string | undefined {
+  try {
+    return readFileSync(stderrPath, 'utf8').match(/^\w*Error.*$/m)?.[0]
+  } catch {
+    return undefined
+  }
+}
+
+/** Kills the runner of this data directory with all that it runs; resolves when they are gone. */
+export async function killRunner(data: string): Promise<void> {
+  const { runner, instances } = readRecord(data)
+  await endFamily(runner === undefined ? instances : [runner, ...instances])
+}
+
+/** Beside this file as source, and in a folder of its own when built. */
+const PROGRAM = fileURLToPath(
+  new URL(`../runner/main.driver${extname(import.meta.url)}`, import.meta.url),
+)

@@ -1,0 +1,195 @@
+import type { Instance, InstanceHealth, Wanted } from '../blueprint/index.ts'
+import type { Placer } from './placer.ts'
+
+/** The state on which the next step of a slice is decided. */
+export type Situation = {
+  /** Undefined when its node has not reported it yet. */
+  readonly healthOf: (id: string) => InstanceHealth | undefined
+  /** Whether the node of a leaving instance has confirmed that it has stopped. */
+  readonly hasEnded: (instance: Instance) => boolean
+  /** Whether its node has been down for so long that others take over. */
+  readonly isLost: (instance: Instance) => boolean
+  /** Whether its node is about to leave the cluster. */
+  readonly isDraining: (instance: Instance) => boolean
+  readonly placer: Placer
+  /**
+   * Whether it could start again. Nothing is left of versions that were replaced before all their
+   * instances were.
+   */
+  readonly hasVersion: (instance: Instance) => boolean
+  readonly newId: () => string
+}
+
+/**
+ * The next instances of a slice: one step towards `wanted`. Call it again after each change. Pure.
+ *
+ * New instances start beside the old ones, which leave when the new ones have stayed healthy, so
+ * that never fewer serve than before.
+ * Singletons and instances with data are replaced in place instead, one after the other.
+ * An instance on a draining node is replaced like an old one, unless it has data.
+ */
+export function nextInstances(
+  wanted: Wanted,
+  current: readonly Instance[],
+  situation: Situation,
+): readonly Instance[] {
+  const kept = current.filter((instance) => !isGone(instance, wanted, situation))
+  if (wanted.isSingleton || wanted.hasData) return replaceInPlace(wanted, kept, situation)
+  return replaceBeside(wanted, kept, situation)
+}
+
+/** An instance with data waits for its node, since a replacement would start with empty data. */
+function isGone(instance: Instance, { hasData }: Wanted, situation: Situation): boolean {
+  if (instance.isLeaving) return situation.hasEnded(instance) || situation.isLost(instance)
+  return situation.isLost(instance) && !hasData
+}
+
+function replaceInPlace(
+  wanted: Wanted,
+  kept: readonly Instance[],
+  situation: Situation,
+): readonly Instance[] {
+  const staying = kept.filter(({ isLeaving }) => !isLeaving)
+  const surplus = leavers(staying, staying.length - wanted.instances, situation)
+  const remaining = kept.map((instance) => leaving(instance, surplus.has(instance)))
+  if (staying.length < wanted.instances) {
+    // A leaving instance may still run, and there must not be two singletons.
+    if (wanted.isSingleton && kept.length > 0) return remaining
+    return [...remaining, ...start(wanted, wanted.instances - staying.length, situation)]
+  }
+  const isMovable = !wanted.hasData && situation.placer.hasRoom(wanted)
+  if (isMovable && staying.some(situation.isDraining)) {
+    return remaining.map((instance) => leaving(instance, situation.isDraining(instance)))
+  }
+  const isServing = (instance: Instance) => isHealthy(instance, situation)
+  const old = staying.filter(({ build }) => build !== wanted.build)
+  const renewed = staying.filter(({ build }) => build === wanted.build)
+  const next = old.find((instance) => !isServing(instance)) ?? old[0]
+  const isDone = (instance: Instance) => isStable(instance, wanted, situation)
+  if (next === undefined || !renewed.every(isDone)) return remaining
+  return remaining.map((instance) =>
+    instance.id === next.id ? { ...instance, build: wanted.build } : instance,
+  )
+}
+
+function replaceBeside(
+  wanted: Wanted,
+  kept: readonly Instance[],
+  situation: Situation,
+): readonly Instance[] {
+  const staying = kept.filter(({ isLeaving }) => !isLeaving)
+  const renewed = staying.filter((it) => it.build === wanted.build && !situation.isDraining(it))
+  const old = staying.filter((instance) => !renewed.includes(instance))
+  // Ending an instance on a draining node makes no room for another.
+  const occupying = old.filter((instance) => !situation.isDraining(instance))
+  const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
+  const missing = wanted.instances - renewed.length
+  const atOnce = Math.ceil(wanted.instances / STEPS) - (renewed.length - healthy)
+  const started = start(wanted, old.length === 0 ? missing : Math.min(missing, atOnce), situation)
+  // Without room beside the old ones, one of several old instances leaves first, and the next one
+  // after that.
+  const isStuck = started.length === 0 && missing > 0 && atOnce > 0
+  const isMissed = old.length + healthy === 1
+  const makesRoom = isStuck && occupying.length > 0 && !isMissed && kept.length === staying.length
+  const needed = Math.max(0, wanted.instances - healthy)
+  const oldKept = makesRoom ? Math.min(needed, old.length - 1) : needed
+  const surplus = new Set([
+    ...leavers(makesRoom ? occupying : old, old.length - oldKept, situation),
+    ...leavers(renewed, -missing, situation),
+  ])
+  return [...kept.map((instance) => leaving(instance, surplus.has(instance))), ...started]
+}
+
+/** A rolling change takes this many steps, so that it needs only a part of the memory twice. */
+const STEPS = 3
+
+/** Starts up to `count` instances, as far as there is room. */
+function start(wanted: Wanted, count: number, { placer, newId }: Situation): Instance[] {
+  const started: Instance[] = []
+  while (started.length < count) {
+    const node = placer.take(wanted)
+    if (node === undefined) break
+    const { slice, build } = wanted
+    started.push({ id: newId(), slice, build, node, isLeaving: false })
+  }
+  return started
+}
+
+/**
+ * The `count` least useful instances: first those that do not serve, then those that could not
+ * start again, those on draining nodes, and those that share their node with most others.
+ */
+function leavers(
+  among: readonly Instance[],
+  count: number,
+  situation: Situation,
+): ReadonlySet<Instance> {
+  const neighbours = ({ node }: Instance) => among.filter((other) => other.node === node).length
+  const worth = (instance: Instance) =>
+    (isHealthy(instance, situation) ? 10_000 : 0) +
+    (situation.hasVersion(instance) ? 1_000 : 0) -
+    (situation.isDraining(instance) ? 500 : 0) -
+    neighbours(instance)
+  return new Set([...among].sort((a, b) => worth(a) - worth(b)).slice(0, Math.max(0, count)))
+}
+
+function leaving(instance: Instance, isLeaving: boolean): Instance {
+  return isLeaving && !instance.isLeaving ? { ...instance, isLeaving } : instance
+}
+
+/** Whether it takes requests, and as the build that it is to be. */
+export function isHealthy(
+  { id, build }: Instance,
+  { healthOf }: Pick<Situation, 'healthOf'>,
+): boolean {
+  const health = healthOf(id)
+  return health?.state === 'healthy' && health.build === build
+}
+
+function isStable(instance: Instance, { minHealthyMs = 0 }: Wanted, situation: Situation): boolean {
+  const health = situation.healthOf(instance.id)
+  return health?.build === instance.build && hasStayedHealthy(health, minHealthyMs)
+}
+
+/** On an older node, which reports no time, being healthy is enough. */
+export function hasStayedHealthy(
+  { state, healthyMs }: Pick<InstanceHealth, 'state' | 'healthyMs'>,
+  minHealthyMs: number,
+): boolean {
+  return state === 'healthy' && (healthyMs ?? minHealthyMs) >= minHealthyMs
+}
+
+/** The progress of a change. */
+export type Progress =
+  | { readonly kind: 'done' }
+  | { readonly kind: 'under-way' }
+  | { readonly kind: 'failed'; readonly instance: string | undefined; readonly reason: string }
+
+/**
+ * Whether the slice has reached the `wanted` state, or why it cannot. `current` is what
+ * `nextInstances` gave.
+ */
+export function progressOf(
+  wanted: Wanted,
+  current: readonly Instance[],
+  situation: Situation,
+): Progress {
+  const renewed = current.filter(({ build, isLeaving }) => build === wanted.build && !isLeaving)
+  for (const { id, build } of renewed) {
+    const health = situation.healthOf(id)
+    if (health?.build !== build || health.state === 'healthy') continue
+    // A build that was healthy before may be waiting for the very change that is under way.
+    const hasRelapsed = health.state === 'unhealthy' && wanted.isNew
+    const isHopeless = health.state === 'failed' || health.restarts >= CRASHES_MAX || hasRelapsed
+    if (isHopeless)
+      return { kind: 'failed', instance: id, reason: health.reason ?? 'it has crashed' }
+  }
+  const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
+  if (healthy === wanted.instances && current.length === healthy) return { kind: 'done' }
+  const isWaiting = current.length > renewed.length || healthy < renewed.length
+  if (renewed.length >= wanted.instances || isWaiting) return { kind: 'under-way' }
+  return { kind: 'failed', instance: undefined, reason: situation.placer.explain(wanted) }
+}
+
+/** A single crash may have a passing cause, such as a database that is starting too. */
+const CRASHES_MAX = 2

@@ -1,0 +1,93 @@
+import type { CallErrorKind } from 'aether/slice'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { Problem } from '../index.ts'
+
+/** Why a call has no result. `detail` is for people, without the name of the method in front. */
+export type CallFailure = { readonly kind: CallErrorKind; readonly detail: string }
+
+/**
+ * The largest input or result: as for other systems of this kind. What is larger belongs into a
+ * repository.
+ */
+export const CALL_BYTES_MAX = 4 * 1_024 * 1_024
+
+/** How long a caller waits that says nothing of it. */
+export const CALL_MS = 10_000
+
+/** Longer deadlines count as this one, 24 days: Node's timers take no more. */
+export const CALL_MS_MAX = 2 ** 31 - 1
+
+/**
+ * What a connection is upgraded to for many calls. A new version gets a new number, and both are
+ * offered.
+ */
+export const FRAME_PROTOCOL = 'aether-call/1'
+
+/** The headers of a call over HTTP. */
+export const CALL_HEADER = 'Aether-Call'
+export const DEADLINE_HEADER = 'Aether-Deadline-Ms'
+
+/** How long the caller waits, from its deadline header. */
+export function waitMsOf(header: unknown = CALL_MS): Result<number, CallFailure> {
+  const waitMs = Number(header)
+  if (!Number.isNaN(waitMs)) return ok(Math.min(waitMs, CALL_MS_MAX))
+  const detail = `${DEADLINE_HEADER} is a number of milliseconds, not '${header}'`
+  return err({ kind: 'refused-input', detail })
+}
+
+/**
+ * Rounds the time that is left up. The difference of two times has a tiny error, which must not add
+ * a millisecond to a deadline.
+ */
+export function wholeMs(leftMs: number): number {
+  return Math.max(0, Math.ceil(leftMs - 0.001))
+}
+
+const STATUS: Readonly<Record<CallErrorKind, readonly [number, string]>> = {
+  'refused-input': [400, 'Input refused'],
+  forbidden: [403, 'Forbidden'],
+  unknown: [404, 'Unknown service or method'],
+  failed: [500, 'The method has failed'],
+  'outcome-unknown': [502, 'Outcome unknown'],
+  overloaded: [503, 'Overloaded'],
+  'no-instance': [503, 'No instance'],
+  timeout: [504, 'No answer in time'],
+}
+
+export function problemOf({ kind, detail }: CallFailure): Problem {
+  const [status, title] = STATUS[kind]
+  return { status, title, detail, kind }
+}
+
+/**
+ * What an answer over HTTP means that is no result. Programs in other languages may send a problem
+ * with a `kind`, or any text with a status.
+ */
+export function failureOf(status: number, body: string): CallFailure {
+  const { kind, detail = body } = problemIn(body) ?? {}
+  if (typeof kind === 'string' && Object.hasOwn(STATUS, kind))
+    return { kind: kind as CallErrorKind, detail }
+  return { kind: KIND_OF_STATUS[status] ?? 'failed', detail: detail || `it answers with ${status}` }
+}
+
+const KIND_OF_STATUS: Readonly<Record<number, CallErrorKind>> = {
+  400: 'refused-input',
+  403: 'forbidden',
+  404: 'unknown',
+  405: 'unknown',
+  413: 'refused-input',
+  415: 'refused-input',
+  422: 'refused-input',
+  504: 'timeout',
+}
+
+function problemIn(
+  body: string,
+): { readonly kind: unknown; readonly detail: string | undefined } | undefined {
+  try {
+    const { kind, detail, message } = JSON.parse(body)
+    return { kind, detail: [detail, message].find((text) => typeof text === 'string') }
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,249 @@
+import type { Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Log } from 'aether/slice'
+import type { OutcomeUnknown, Unavailable } from '../../../base/port.ts'
+import { err, type Result } from '../../../base/result.ts'
+import { requestUpgrade } from '../../calls/upgrade.http.ts'
+import { Channel, type Encoded, encode, type Incoming, type Outgoing } from '../channel.tcp.ts'
+import {
+  CONTEXT_MOUNT,
+  CONTEXT_PROTOCOL,
+  costOf,
+  METHODS,
+  type Method,
+  type MethodTraits,
+  WINDOW_BYTES,
+} from '../protocol.ts'
+import type { Replies } from '../replies.ts'
+import type { Request, RequestName } from '../requests.ts'
+
+export type ConnectionOptions = {
+  readonly url: string
+  readonly token: string
+  readonly log: Log
+  /** How long a call waits for the node; `WAIT_MS` if absent. */
+  readonly waitMs?: number
+}
+
+export type CallOptions = {
+  readonly bytes?: readonly Uint8Array[]
+  /** Asked after the connection was lost, for a call that may be repeated only up to some point. */
+  readonly mayRepeat?: () => boolean
+}
+
+/** Only writes have an unknown outcome. */
+type Failure<M extends Method> = (typeof METHODS)[M] extends { isWrite: true }
+  ? Unavailable | OutcomeUnknown
+  : Unavailable
+
+type Reply = Incoming<Result<unknown, unknown>>
+
+type Call = CallOptions & {
+  readonly method: Method
+  readonly traits: MethodTraits
+  readonly message: Encoded
+  readonly resolve: (reply: Reply) => void
+  readonly reject: (cause: unknown) => void
+  timer: NodeJS.Timeout | undefined
+  wasSent: boolean
+  isSettled: boolean
+}
+
+/** Covers the restart of a node, and a failover after it. */
+const WAIT_MS = 30_000
+const RECONNECT_MS = 100
+
+/** What waits for the window or for the node. A caller with more does not wait for its replies. */
+const QUEUE_CALLS_MAX = 16_384
+const QUEUE_BYTES_MAX = 64 * 1_024 ** 2
+
+const NO_BYTES = new Uint8Array(0)
+
+/**
+ * The connection of a service to its node. Calls leave in their order, as far as the window allows,
+ * and wait while the node restarts.
+ */
+export class NodeConnection {
+  readonly #options: ConnectionOptions
+  readonly #handlers = new Map<string, (json: never) => Promise<Outgoing | undefined>>()
+  /** What is sent first on each new connection, by method. */
+  readonly #announced = new Map<RequestName, Encoded>()
+  readonly #onDisconnect: (() => void)[] = []
+  readonly #queue = new Set<Call>()
+  #queueBytes = 0
+  #inFlight = 0
+  #inFlightBytes = 0
+  #channel: Channel | undefined
+  #connecting: Promise<void> | undefined
+  #isEnding = false
+  #isClosed = false
+
+  constructor(options: ConnectionOptions) {
+    this.#options = options
+  }
+
+  /** The node's result, or why there is none. Rejects when the node finds a mistake in the call. */
+  call<M extends Method>(
+    method: M,
+    json: Request<M>,
+    options: CallOptions = {},
+  ): Promise<Incoming<Replies[M] | Result<never, Failure<M>>>> {
+    this.#connecting ??= this.#connect()
+    return new Promise((resolve, reject) => {
+      const message = encode({ json, bytes: options.bytes })
+      const call: Call = {
+        ...options,
+        method,
+        traits: METHODS[method],
+        message,
+        resolve: resolve as Call['resolve'],
+        reject,
+        timer: undefined,
+        wasSent: false,
+        isSettled: false,
+      }
+      const isFull = this.#queue.size >= QUEUE_CALLS_MAX || this.#queueBytes >= QUEUE_BYTES_MAX
+      if (isFull) this.#fail(call, 'too many requests of this service wait for its node')
+      else this.#enqueue(call)
+      this.#sendQueued()
+    })
+  }
+
+  /** Sends a message without a reply; it is dropped while the node is away. */
+  notify<Name extends RequestName>(method: Name, json: Request<Name>): void {
+    this.#channel?.notify(method, encode({ json }))
+  }
+
+  /** As `notify`, and the latest message of this method is sent again on each new connection. */
+  announce<Name extends RequestName>(method: Name, json: Request<Name>): void {
+    this.#connecting ??= this.#connect()
+    const message = encode({ json })
+    this.#announced.set(method, message)
+    this.#channel?.notify(method, message)
+  }
+
+  /** Answers the node's calls of a method. */
+  handle<Json>(method: string, handler: (json: Json) => Promise<Outgoing | undefined>): void {
+    this.#handlers.set(method, handler)
+  }
+
+  onDisconnect(listener: () => void): void {
+    this.#onDisconnect.push(listener)
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#channel?.close()
+    this.#sendQueued()
+  }
+
+  async #connect(): Promise<void> {
+    const { url, token, log } = this.#options
+    const headers = { Authorization: `Bearer ${token}` }
+    const target = { url, method: 'GET', path: CONTEXT_MOUNT, headers }
+    let loggedStatus = 503
+    while (!this.#isClosed) {
+      const upgraded = await requestUpgrade(target, CONTEXT_PROTOCOL)
+      if ('socket' in upgraded) {
+        loggedStatus = 503
+        await this.#use(upgraded.socket, upgraded.first)
+      } else if ('status' in upgraded && upgraded.status !== loggedStatus) {
+        loggedStatus = upgraded.status
+        log.warn({ status: upgraded.status }, 'the node refuses the connection of this service')
+      }
+      await sleep(RECONNECT_MS)
+    }
+  }
+
+  /** Resolves when the connection is lost. */
+  async #use(socket: Socket, first: Buffer): Promise<void> {
+    const closed = Promise.withResolvers<void>()
+    const channel = new Channel(socket, first, {
+      serve: async (method, { json }) => {
+        const handler = this.#handlers.get(method)
+        if (handler === undefined) throw new Error(`this service has no handler for ${method}`)
+        return handler(json as never)
+      },
+      ending: () => {
+        this.#isEnding = true
+        this.#sendQueued()
+      },
+      closed: () => {
+        this.#channel = undefined
+        for (const listener of this.#onDisconnect) listener()
+        closed.resolve()
+      },
+    })
+    this.#channel = channel
+    this.#isEnding = false
+    if (this.#isClosed) channel.close()
+    for (const [method, message] of this.#announced) channel.notify(method, message)
+    this.#sendQueued()
+    await closed.promise
+  }
+
+  #enqueue(call: Call): void {
+    const { waitMs = WAIT_MS } = this.#options
+    call.timer ??= setTimeout(() => this.#fail(call, 'the node does not answer'), waitMs)
+    this.#queue.add(call)
+    this.#queueBytes += call.message.sizeBytes
+  }
+
+  #dequeue(call: Call): void {
+    if (this.#queue.delete(call)) this.#queueBytes -= call.message.sizeBytes
+  }
+
+  #sendQueued(): void {
+    if (this.#isClosed) for (const call of this.#queue) this.#fail(call, 'the service is stopping')
+    const channel = this.#channel
+    if (channel === undefined) return
+    if (this.#isEnding) {
+      if (this.#inFlight === 0) channel.close()
+      return
+    }
+    for (const call of this.#queue) {
+      const costBytes = costOf(call.traits, call.message.sizeBytes)
+      if (this.#inFlightBytes + costBytes > WINDOW_BYTES) return
+      this.#dequeue(call)
+      void this.#send(channel, call, costBytes)
+    }
+  }
+
+  async #send(channel: Channel, call: Call, costBytes: number): Promise<void> {
+    call.wasSent = true
+    this.#inFlight++
+    this.#inFlightBytes += costBytes
+    if (call.traits.isLongLived) {
+      clearTimeout(call.timer)
+      call.timer = undefined
+    }
+    try {
+      const reply = await channel.call<Reply['json']>(call.method, call.message)
+      if (reply !== undefined) this.#settle(call).resolve(reply)
+      else if (call.traits.isSentOnce || call.mayRepeat?.() === false) {
+        this.#fail(call, 'the connection to the node was lost')
+      } else if (!call.isSettled) this.#enqueue(call)
+    } catch (cause) {
+      this.#settle(call).reject(cause)
+    }
+    this.#inFlight--
+    this.#inFlightBytes -= costBytes
+    this.#sendQueued()
+  }
+
+  #fail(call: Call, reason: string): void {
+    const kind = call.wasSent && call.traits.isWrite ? 'outcome-unknown' : 'unavailable'
+    this.#dequeue(call)
+    this.#settle(call).resolve({ json: err({ kind, reason }), bytes: NO_BYTES })
+  }
+
+  #settle(call: Call): Call {
+    call.isSettled = true
+    clearTimeout(call.timer)
+    return call
+  }
+}

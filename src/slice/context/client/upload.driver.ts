@@ -1,0 +1,114 @@
+import type { Blob, BlobExpectation, BlobStore, PartialBlob } from '../../../base/port.ts'
+import { err } from '../../../base/result.ts'
+import type { Outgoing } from '../channel.tcp.ts'
+import { PARTIAL_BYTES_MAX, PIECE_BYTES } from '../protocol.ts'
+import type { NodeConnection } from './connection.tcp.ts'
+
+/** Most blobs are smaller, and need no buffer of a whole piece. */
+const SMALL_BYTES = 64 * 1_024
+
+/**
+ * One `put`. Its request carries the first piece; the node pulls each further one when it has room,
+ * so the source is read no faster than the disks write.
+ */
+export class Upload implements PartialBlob {
+  sizeBytes = 0
+  readonly #whole = Promise.withResolvers<Blob | undefined>()
+  readonly whole = this.#whole.promise
+  readonly #connection: NodeConnection
+  readonly #id: number
+  readonly #source: AsyncIterator<Uint8Array>
+  /** Reused, since the node has received a piece before it pulls the next. */
+  #piece = Buffer.allocUnsafe(SMALL_BYTES)
+  /** What the source has given beyond the last piece. */
+  #rest: Uint8Array = new Uint8Array(0)
+  #isAtEnd = false
+  #isReading = false
+  #isEnded = false
+  #wasPulled = false
+
+  constructor(connection: NodeConnection, id: number, bytes: AsyncIterable<Uint8Array>) {
+    this.#connection = connection
+    this.#id = id
+    this.#source = bytes[Symbol.asyncIterator]()
+  }
+
+  async run(expected: BlobExpectation, nonce: string): ReturnType<BlobStore['put']> {
+    try {
+      const stored = await this.#put(expected, nonce)
+      if (stored.ok) {
+        const { digest, sha1, sizeBytes } = stored.value
+        this.sizeBytes = sizeBytes
+        this.#whole.resolve({ digest, sha1, sizeBytes })
+      }
+      return stored
+    } finally {
+      this.#isEnded = true
+      this.#whole.resolve(undefined)
+      const stopped = this.#isAtEnd ? undefined : this.#source.return?.().catch(() => {})
+      // A generator that waits for its input returns only after that has come.
+      if (!this.#isReading) await stopped
+    }
+  }
+
+  /** The reply to `blob.pull`. An error of the source reaches the node as its reason. */
+  async pull(storedBytes: number): Promise<Outgoing> {
+    this.#wasPulled = true
+    this.sizeBytes = storedBytes
+    const piece = await this.#nextPiece()
+    return { json: { isLast: this.#isAtEnd }, bytes: [piece] }
+  }
+
+  async read(position: number, into: Uint8Array): Promise<number> {
+    if (this.#isEnded || !this.#wasPulled) return 0
+    const sizeBytes = Math.min(into.length, PARTIAL_BYTES_MAX)
+    const request = { upload: this.#id, position, sizeBytes }
+    const { bytes } = await this.#connection.call('blob.partial', request)
+    into.set(bytes)
+    return bytes.length
+  }
+
+  async #put(expected: BlobExpectation, nonce: string): ReturnType<BlobStore['put']> {
+    let first: Uint8Array
+    try {
+      first = await this.#nextPiece()
+    } catch (cause) {
+      return err({ kind: 'interrupted', reason: cause instanceof Error ? cause.message : 'cut' })
+    }
+    const { json } = await this.#connection.call(
+      'blob.put',
+      { upload: this.#id, nonce, expected, isLast: this.#isAtEnd },
+      { bytes: [first], mayRepeat: () => !this.#wasPulled },
+    )
+    // Without its last piece the node cannot have stored it.
+    if (!json.ok && json.error.kind === 'outcome-unknown' && !this.#isAtEnd) {
+      return err({ kind: 'unavailable', reason: json.error.reason })
+    }
+    return json
+  }
+
+  async #nextPiece(): Promise<Uint8Array> {
+    let filled = 0
+    while (filled < PIECE_BYTES && !this.#isEnded) {
+      if (this.#rest.length === 0) {
+        this.#isReading = true
+        const step = await this.#source.next().finally(() => {
+          this.#isReading = false
+        })
+        this.#isAtEnd = step.done === true
+        if (step.done) break
+        this.#rest = step.value
+      }
+      const part = this.#rest.subarray(0, PIECE_BYTES - filled)
+      if (filled + part.length > this.#piece.length) {
+        const small = this.#piece
+        this.#piece = Buffer.allocUnsafe(PIECE_BYTES)
+        small.copy(this.#piece, 0, 0, filled)
+      }
+      this.#piece.set(part, filled)
+      this.#rest = this.#rest.subarray(part.length)
+      filled += part.length
+    }
+    return this.#piece.subarray(0, filled)
+  }
+}

@@ -1,0 +1,192 @@
+import type { Socket } from 'node:net'
+import type { DeletionClock, LoadFigure } from 'aether/slice'
+import { AssertionError, assert } from '../../../base/assert.ts'
+import type { BlobStore, DistributedMap } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { AdminCall, AdminRefusal, Log, Principal, Problem } from '../../index.ts'
+import { Channel, encode, type Incoming, type Outgoing } from '../channel.tcp.ts'
+import { costOf, METHODS, type Method, type MethodTraits, WINDOW_BYTES } from '../protocol.ts'
+import type { AdminRequest, Replies } from '../replies.ts'
+import { REQUESTS, type RequestName } from '../requests.ts'
+import { BlobHandlers, type BlobReferences } from './blobs.driver.ts'
+import { ControlHandlers, type ControlHistory } from './control.driver.ts'
+import { FeedSender, type FeedSource } from './feed.driver.ts'
+import { type Handlers, unavailable } from './handlers.driver.ts'
+import { mapHandlers } from './map.driver.ts'
+import { Namespace } from './namespace.ts'
+
+/** What the node offers to services. */
+export type ContextParts = {
+  readonly map: DistributedMap
+  readonly blobs: BlobStore
+  readonly references: BlobReferences
+  readonly control: ControlHistory
+  readonly feed: FeedSource
+  readonly deletionClock: DeletionClock
+  readonly verifyToken: (token: string) => Promise<Result<Verified | undefined, Problem>>
+  readonly isKnownByAll: (feature: 'service-data') => boolean
+  readonly log: Log
+}
+
+type Verified = { readonly principal: Principal; readonly validUntilMs: number }
+
+/** A service learns of a revoked token within this time. */
+const VERIFIED_MS = 60_000
+
+/** Twice the window: the replies to long-lived calls and the feed are outside of it. */
+const UNSENT_BYTES_MAX = 2 * WINDOW_BYTES
+
+/** The node's end of the connection with one process of a service. */
+export class ServiceConnection {
+  readonly service: string
+  readonly #closed = Promise.withResolvers<void>()
+  readonly closed = this.#closed.promise
+  /** The process has started, and takes calls of its admin methods. */
+  isAdminReady = false
+  /** The latest report, and when it came by `performance.now()`. */
+  load: { readonly figures: readonly LoadFigure[]; readonly atMs: number } = {
+    figures: [],
+    atMs: 0,
+  }
+  readonly #parts: ContextParts
+  readonly #channel: Channel
+  readonly #blobs: BlobHandlers
+  readonly #control: ControlHandlers
+  readonly #handlers: Handlers
+  readonly #adminCalls = new Map<number, AdminCall>()
+  #lastAdminCall = 0
+  #feed: FeedSender | undefined
+  #inFlightBytes = 0
+
+  constructor(socket: Socket, service: string, parts: ContextParts) {
+    const { map, blobs, references, control } = parts
+    const namespace = new Namespace(service)
+    const channel = new Channel(socket, new Uint8Array(0), {
+      serve: (method, message, sizeBytes) => this.#serve(method, message, sizeBytes),
+      closed: () => this.#release(),
+    })
+    this.service = service
+    this.#parts = parts
+    this.#channel = channel
+    this.#blobs = new BlobHandlers({ blobs, references, namespace, channel })
+    this.#control = new ControlHandlers(control, namespace.controlPrefix)
+    this.#handlers = {
+      ...mapHandlers(map, namespace),
+      ...this.#blobs.handlers,
+      ...this.#control.handlers,
+      ...this.#ownHandlers(),
+    }
+  }
+
+  async callAdmin(
+    method: string,
+    input: unknown,
+    call: AdminCall,
+  ): Promise<Result<unknown, AdminRefusal>> {
+    const id = ++this.#lastAdminCall
+    const json: AdminRequest = { call: id, method, input, principal: call.principal }
+    const cancel = () => this.#channel.notify('admin.cancel', encode({ json: { call: id } }))
+    this.#adminCalls.set(id, call)
+    call.signal.addEventListener('abort', cancel)
+    try {
+      const reply = await this.#channel.call<Result<unknown, AdminRefusal>>(
+        'admin.call',
+        encode({ json }),
+      )
+      const detail = `The connection to the service ${this.service} was lost during the call.`
+      return reply?.json ?? err({ kind: 'outcome-unknown', detail })
+    } finally {
+      call.signal.removeEventListener('abort', cancel)
+      this.#adminCalls.delete(id)
+    }
+  }
+
+  /** The process closes the connection when its calls are answered, and holds further ones back. */
+  end(): void {
+    this.#channel.end()
+    this.#control.end()
+  }
+
+  close(): void {
+    this.#channel.close()
+  }
+
+  #ownHandlers(): Handlers<'feed.' | 'token.' | 'load.' | 'admin.'> {
+    const { feed, deletionClock } = this.#parts
+    return {
+      'feed.subscribe': async () => {
+        this.#feed ??= new FeedSender(this.#channel, feed, this.service, deletionClock)
+      },
+      'feed.report': async (report) => void feed.report(this.service, report),
+      'token.verify': async ({ token }) => ({ json: await this.#verify(token) }),
+      'load.report': async ({ figures }) => {
+        this.load = { figures, atMs: performance.now() }
+      },
+      'admin.ready': async () => {
+        this.isAdminReady = true
+      },
+      'admin.progress': async ({ call, event }) => void this.#adminCalls.get(call)?.progress(event),
+      'admin.audit': async ({ call, subject, action }) => {
+        await this.#adminCalls.get(call)?.audit(subject, action === undefined ? {} : { action })
+        return { json: ok(undefined) }
+      },
+    }
+  }
+
+  async #verify(token: string): Promise<Replies['token.verify']> {
+    const verified = await this.#parts.verifyToken(token)
+    if (!verified.ok) {
+      const { status, detail } = verified.error
+      return status >= 500 ? unavailable(detail) : ok(undefined)
+    }
+    if (verified.value === undefined) return ok(undefined)
+    const { principal, validUntilMs } = verified.value
+    return ok({ principal, validUntilMs: Math.min(validUntilMs, Date.now() + VERIFIED_MS) })
+  }
+
+  async #serve(method: string, message: Incoming, sizeBytes: number) {
+    const hasReply = Object.hasOwn(METHODS, method)
+    const traits: MethodTraits = hasReply ? METHODS[method as Method] : {}
+    const costBytes = hasReply ? costOf(traits, sizeBytes) : 0
+    const isBeyondWindow = this.#inFlightBytes + costBytes > WINDOW_BYTES
+    if (isBeyondWindow || this.#channel.unsentBytes > UNSENT_BYTES_MAX) {
+      this.#parts.log.warn({ service: this.service }, IGNORES_WINDOW)
+      this.close()
+      return undefined
+    }
+    if (traits.isWrite && !this.#parts.isKnownByAll('service-data')) return { json: OLDER_NODES }
+    this.#inFlightBytes += costBytes
+    try {
+      return await this.#dispatch(method, message)
+    } catch (cause) {
+      // The caller learns of its own mistakes from the reply, if there is one.
+      if (!hasReply || !(cause instanceof AssertionError)) {
+        const fields = { service: this.service, method, reason: (cause as Error).message }
+        this.#parts.log.warn(fields, 'a request of a service has failed')
+      }
+      throw cause
+    } finally {
+      this.#inFlightBytes -= costBytes
+    }
+  }
+
+  #dispatch(method: string, { json, bytes }: Incoming): Promise<Outgoing | undefined> {
+    assert(Object.hasOwn(REQUESTS, method), `this node has no method ${method}`)
+    const { data, error } = REQUESTS[method as RequestName].safeParse(json)
+    const [issue] = error?.issues ?? []
+    assert(issue === undefined, `${method}: ${issue?.path.join('.')}: ${issue?.message}`)
+    return this.#handlers[method as RequestName](data as never, bytes)
+  }
+
+  #release(): void {
+    this.#feed?.close()
+    this.#blobs.close()
+    this.#control.end()
+    this.#closed.resolve()
+  }
+}
+
+const IGNORES_WINDOW =
+  'a service sends more requests than its window allows: closing its connection'
+
+const OLDER_NODES = unavailable('services can store data once all nodes run this version of Aether')

@@ -1,0 +1,131 @@
+import type { ControlChange, ControlStore, Revision } from '../../../base/port.ts'
+import { err, ok } from '../../../base/result.ts'
+import { CONTROL_BYTES_MAX } from '../protocol.ts'
+import type { Replies } from '../replies.ts'
+import type { Request } from '../requests.ts'
+import { type Handlers, unavailable } from './handlers.driver.ts'
+
+/** The control state with its recent history, from which a watch is resumed. */
+export type ControlHistory = ControlStore & {
+  readonly revision: Revision
+  writesAfter(
+    revision: Revision,
+  ):
+    | readonly { readonly revision: Revision; readonly changes: readonly ControlChange[] }[]
+    | undefined
+}
+
+/** A watch that its consumer has left is forgotten after this time. */
+const POLL_MS = 25_000
+
+/** Each is woken by every write of the cluster. */
+const WATCHES_MAX = 256
+
+/** About what the node keeps for an entry beside its key and value. */
+const ENTRY_BYTES = 100
+
+/** The control state for one connection, confined to the keys that begin with `prefix`. */
+export class ControlHandlers {
+  readonly #control: ControlHistory
+  readonly #prefix: string
+  /** Each ends a waiting `control.changes`. */
+  readonly #waiting = new Set<() => void>()
+  /** What the writes in flight put. */
+  #writingBytes = 0
+  #isEnding = false
+
+  constructor(control: ControlHistory, prefix: string) {
+    this.#control = control
+    this.#prefix = prefix
+  }
+
+  readonly handlers: Handlers<'control.'> = {
+    'control.get': async ({ key }) => ({ json: await this.#control.get(this.#prefix + key) }),
+    'control.list': async ({ prefix }) => {
+      const listed = await this.#control.list(this.#prefix + prefix)
+      return { json: listed.ok ? ok(listed.value.map((it) => this.#outside(it))) : listed }
+    },
+    'control.write': async (request) => ({ json: await this.#write(request) }),
+    'control.revision': async () => ({ json: ok(this.#control.revision) }),
+    'control.changes': async (request) => ({ json: await this.#changes(request) }),
+  }
+
+  /** Answers the waiting watches, and lets no further one wait. */
+  end(): void {
+    this.#isEnding = true
+    for (const wake of this.#waiting) wake()
+  }
+
+  async #write(request: Request<'control.write'>): Promise<Replies['control.write']> {
+    const operations = request.operations.map((it) => this.#inside(it))
+    const preconditions = request.preconditions.map((it) => this.#inside(it))
+    const putBytes = sizeOf(operations.filter((it) => it.kind === 'put'))
+    // Counted before the list, which may lack writes that end while it is read.
+    const othersBytes = this.#writingBytes
+    this.#writingBytes += putBytes
+    try {
+      const present = putBytes === 0 ? ok([]) : await this.#control.list(this.#prefix)
+      if (!present.ok) return present
+      const changed = new Set(operations.map(({ key }) => key))
+      const keptBytes = sizeOf(present.value.filter(({ key }) => !changed.has(key)))
+      if (putBytes > 0 && keptBytes + othersBytes + putBytes > CONTROL_BYTES_MAX) return FULL
+      const { requestId } = request
+      const written = await this.#control.write(operations, { preconditions, requestId })
+      if (written.ok || written.error.kind !== 'conflict') return written
+      return err(this.#outside(written.error))
+    } finally {
+      this.#writingBytes -= putBytes
+    }
+  }
+
+  async #changes(request: Request<'control.changes'>): Promise<Replies['control.changes']> {
+    if (this.#waiting.size >= WATCHES_MAX) return unavailable(`${WATCHES_MAX} watches are open`)
+    const prefix = this.#prefix + request.prefix
+    let revision = request.after
+    // Of all keys: a burst of other writes could push a quiet watch's revision out of the history.
+    const watch = this.#control.watch('', revision)[Symbol.asyncIterator]()
+    const wake = () => void watch.return?.()
+    const timer = setTimeout(wake, this.#isEnding ? 0 : POLL_MS)
+    this.#waiting.add(wake)
+    try {
+      await watch.next()
+    } finally {
+      wake()
+      clearTimeout(timer)
+      this.#waiting.delete(wake)
+    }
+    const writes = this.#control.writesAfter(revision)
+    if (writes === undefined) {
+      throw new Error(
+        `changes after revision ${revision} are no longer kept: list, then watch again`,
+      )
+    }
+    const changes: ControlChange[] = []
+    let sizeBytes = 0
+    for (const write of writes) {
+      if (sizeBytes >= CONTROL_BYTES_MAX) break
+      const own = write.changes.filter(({ key }) => key.startsWith(prefix))
+      changes.push(...own.map((it) => this.#outside(it)))
+      sizeBytes += sizeOf(own)
+      revision = write.revision
+    }
+    return ok({ changes, revision })
+  }
+
+  #inside<T extends { readonly key: string }>(keyed: T): T {
+    return { ...keyed, key: this.#prefix + keyed.key }
+  }
+
+  #outside<T extends { readonly key: string }>(keyed: T): T {
+    return { ...keyed, key: keyed.key.slice(this.#prefix.length) }
+  }
+}
+
+const FULL = unavailable(
+  `a service has at most ${CONTROL_BYTES_MAX} bytes of control state: delete keys, or use the map`,
+)
+
+function sizeOf(entries: readonly { key: string; value?: string | undefined }[]): number {
+  const sizes = entries.map(({ key, value = '' }) => Buffer.byteLength(key + value) + ENTRY_BYTES)
+  return sizes.reduce((sum, size) => sum + size, 0)
+}

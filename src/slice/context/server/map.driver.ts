@@ -1,0 +1,59 @@
+import { assert } from '../../../base/assert.ts'
+import type { DistributedMap, MapOperation, MapSpace } from '../../../base/port.ts'
+import { ok } from '../../../base/result.ts'
+import { valueReader } from '../protocol.ts'
+import type { Request } from '../requests.ts'
+import type { Handlers } from './handlers.driver.ts'
+import type { Namespace } from './namespace.ts'
+
+/** The node keeps an object for each space. Topics and buckets are partition keys, not spaces. */
+const SPACES_MAX = 64
+
+/** The map for one connection, confined to the spaces of its service. */
+export function mapHandlers(map: DistributedMap, namespace: Namespace): Handlers<'map.'> {
+  const used = new Set<string>()
+
+  function spaceOf({ space, isEventual }: Request<'map.version'>): MapSpace {
+    const name = namespace.space(space, isEventual)
+    assert(used.has(name) || used.size < SPACES_MAX, `more than ${SPACES_MAX} spaces`)
+    const opened = map.space(name, { consistency: isEventual ? 'eventual' : 'strong' })
+    used.add(name)
+    return opened
+  }
+
+  return {
+    async 'map.get'(request) {
+      const found = await spaceOf(request).get(request.partitionKey, request.sortKey)
+      if (!found.ok) return { json: found }
+      if (found.value === undefined) return { json: ok(undefined) }
+      const { value, version } = found.value
+      return { json: ok({ version, sizeBytes: value.length }), bytes: [value] }
+    },
+
+    async 'map.scan'(request) {
+      const { partitionKey, prefix, options } = request
+      const page = await spaceOf(request).scan(partitionKey, prefix, options)
+      if (!page.ok) return { json: page }
+      const { entries, next, version } = page.value
+      const sent = entries.map(({ sortKey, version, value }) => {
+        return { sortKey, version, sizeBytes: value.length }
+      })
+      return { json: ok({ entries: sent, next, version }), bytes: entries.map((it) => it.value) }
+    },
+
+    async 'map.version'(request) {
+      return { json: await spaceOf(request).version(request.partitionKey) }
+    },
+
+    async 'map.write'(request, bytes) {
+      const { partitionKey, requestId } = request
+      const nextValue = valueReader(bytes)
+      const operations = request.operations.map((operation): MapOperation => {
+        if (operation.kind !== 'put') return operation
+        const { sizeBytes, ...put } = operation
+        return { ...put, value: nextValue(sizeBytes) }
+      })
+      return { json: await spaceOf(request).write(partitionKey, operations, { requestId }) }
+    },
+  }
+}

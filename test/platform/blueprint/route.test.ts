@@ -1,0 +1,63 @@
+import { expect, test } from 'vitest'
+import { utf8 } from '../../../src/base/bytes.ts'
+import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
+import { tablesOf } from '../../../src/platform/blueprint/understood.ts'
+import { routeFeaturesOf } from '../../../src/platform/routes/owned-routes.ts'
+
+function parse(routing: string, settings = '') {
+  const head = `[blueprint]\nname = "shop"\n[slices."com.acme:web:1"]\n${settings}\n`
+  return parseBlueprint(utf8(`${head}[routing]\n${routing}\n`))
+}
+
+function blueprintOf(routing: string, settings?: string) {
+  const parsed = parse(routing, settings)
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.error))
+  return parsed.value.blueprint
+}
+
+test.each([
+  '"/shop/*" = { slice = "web", keep_prefix = true }',
+  '"/shop/*" = { slice = "web", keep-prefix = true }',
+  '[routing."/shop/*"]\nslice = "web"\nkeepPrefix = true',
+])('a route keeps its prefix with %j', (line) => {
+  const blueprint = blueprintOf(line)
+  expect(blueprint.routes).toEqual([{ path: '/shop/*', slice: 'web', keepsPrefix: true }])
+  expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
+})
+
+test.each([
+  '"/shop/*" = "web"',
+  '"/shop/*" = { slice = "web", keep_prefix = false }',
+  '"/*" = { slice = "web", keep_prefix = true }',
+  '"/about" = { slice = "web", keep_prefix = true }',
+])('%s is stored as older nodes know it', (line) => {
+  const blueprint = blueprintOf(line, 'sticky = false')
+  expect(JSON.stringify(blueprint)).not.toMatch(/keepsPrefix|isSticky/)
+  expect(routeFeaturesOf(blueprint)).toEqual([])
+})
+
+test('rewriting can be switched off', () => {
+  const blueprint = blueprintOf('"/shop/*" = { slice = "web", rewrite = false }')
+  expect(blueprint.routes).toEqual([{ path: '/shop/*', slice: 'web', skipsRewrite: true }])
+  expect(tablesOf(blueprint).routing).toEqual({ '/shop/*': { slice: 'web', rewrite: false } })
+  expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
+})
+
+test('sticky sessions need nodes that know them', () => {
+  const blueprint = blueprintOf('', 'sticky = true')
+  expect(blueprint.slices[0]?.isSticky).toBe(true)
+  expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
+})
+
+test.each([
+  ['"/shop/*" = 3', 'must be the name of a slice, not 3'],
+  ['"/shop/*" = { keep_prefix = true }', 'must be the name of a slice, and is missing'],
+  ['"/shop/*" = { slice = "web", keep_prefix = "yes" }', 'must be true or false'],
+  ['"/shop/*" = { slice = "web", strip = false }', 'there are slice, keep_prefix'],
+  ['"/shop/*" = { slice = "wbe" }', 'there is no slice "wbe"'],
+])('%s is refused with its line', (line, detail) => {
+  expect(parse(line)).toEqual({
+    ok: false,
+    error: [{ line: 6, detail: expect.stringContaining(detail) }],
+  })
+})

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest'
+import { lackedMethods } from '../../../src/platform/launch/module-methods.disk.ts'
+import { writeJar } from '../../cli/fixture.ts'
+import { temporaryDirectory } from '../../fixture/server.ts'
+
+const directory = temporaryDirectory()
+
+async function lacked(
+  main: string,
+  attribute = 'Slice-Main: main.mjs',
+): Promise<readonly string[]> {
+  const manifest = `Manifest-Version: 1.0\nSlice-Artifact: g:orders:1\n${attribute}\n\n`
+  const files = { 'META-INF/MANIFEST.MF': manifest, 'main.mjs': main }
+  return lackedMethods(await writeJar(directory, 'orders.jar', files), ['place', 'get-order'])
+}
+
+test('names the methods that a module mentions nowhere', async () => {
+  expect(await lacked('export const slice = { methods: { placeOrder() {} } }')).toEqual([
+    'place',
+    'get-order',
+  ])
+  expect(
+    await lacked('export const slice = { methods: { place() {}, "get-order"() {} } }'),
+  ).toEqual([])
+})
+
+test('says nothing of what it cannot know', async () => {
+  expect(await lacked("import { methods } from './methods.mjs'")).toEqual([])
+  expect(await lacked('', 'Main-Class: Orders')).toEqual([])
+})
