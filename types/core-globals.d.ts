@@ -15,6 +15,10 @@ declare class TextDecoder {
 interface AbortSignal {
   readonly aborted: boolean
 }
+declare class AbortController {
+  readonly signal: AbortSignal
+  abort(): void
+}
 declare class URLSearchParams {
   constructor(query: string)
   get(name: string): string | null

@@ -1,4 +1,5 @@
 import type { MonotonicClock, Timer } from './clock.ts'
+import { Jobs, type JobsOptions } from './jobs.ts'
 
 /** The monotonic clock and the timers of this process. */
 export const systemClock: MonotonicClock = {
@@ -10,4 +11,14 @@ export const systemClock: MonotonicClock = {
 function toTimer(timeout: NodeJS.Timeout): Timer {
   timeout.unref()
   return { cancel: () => clearTimeout(timeout) }
+}
+
+/** Resolves after `delayMs`. It does not keep the process alive. */
+export function sleep(delayMs: number): Promise<void> {
+  return new Promise((resolve) => systemClock.after(delayMs, resolve))
+}
+
+/** Background jobs on the clocks of this process. */
+export function systemJobs(warn: JobsOptions['warn']): Jobs {
+  return new Jobs({ clock: systemClock, wallClock: { nowMs: () => Date.now() }, warn })
 }

@@ -4,8 +4,9 @@ import { closeInOrder } from '../base/closing.ts'
 import type { DeletionClock } from '../base/deletion-clock.ts'
 import { AetherError } from '../base/fault.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
+import type { Jobs } from '../base/jobs.ts'
 import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
-import { systemClock } from '../base/system-clock.driver.ts'
+import { systemClock, systemJobs } from '../base/system-clock.driver.ts'
 import { ChunkCache } from '../storage/chunk-cache.disk.ts'
 import { localDisk } from '../storage/disk.ts'
 import { DiskWatch } from '../storage/disk-watch.disk.ts'
@@ -107,6 +108,8 @@ export type Cluster = {
   readonly control: ControlStore &
     Pick<ClusterMember['control'], 'applied' | 'revision' | 'writesAfter'>
   readonly members: ClusterAdmin
+  /** The background jobs of this node. Whoever adds one closes it. */
+  readonly jobs: Jobs
   /** The time that decides deletions by age. */
   readonly deletionClock: DeletionClock
   readonly clockStatus: () => ClockStatus
@@ -203,6 +206,7 @@ async function openOn(
   const member = await openMember(storage, disk, self, options)
   try {
     const isAlone = peering === undefined
+    const jobs = systemJobs((fields, message) => report('warn', message, fields))
     const clock = await NodeClock.open({ self, directory, member, report })
     const map = await openMap(member, storage, { self, isAlone }, report)
     const isCurrent = () =>
@@ -220,9 +224,10 @@ async function openOn(
       cache,
       outside,
       clock: clock.deletionClock,
+      jobs,
       report,
     })
-    const checks = new NodeChecks({ directory, isAlone, member, map, blobs, report })
+    const checks = new NodeChecks({ directory, isAlone, member, map, blobs, jobs, report })
     const vitals = new LastVitals(member)
     member.roles.onCaughtUp = () => {
       blobs.caughtUp()
@@ -237,6 +242,7 @@ async function openOn(
       verifier: checks.verifier,
       control: member.control,
       members: member,
+      jobs,
       deletionClock: clock.deletionClock,
       clockStatus: () => clock.status(),
       isKnownByAll: (feature) => member.control.isKnownByAll(feature),

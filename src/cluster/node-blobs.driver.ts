@@ -1,5 +1,6 @@
 import type { DeletionClock } from '../base/deletion-clock.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
+import type { Jobs } from '../base/jobs.ts'
 import type { BlobStore } from '../base/port.ts'
 import type { BlobCache, ChunkStore } from '../storage/index.ts'
 import { type BlobTransfer, createBlobStore } from './blob/blob-store.driver.ts'
@@ -24,6 +25,7 @@ export type NodeBlobsOptions = {
   readonly cache: BlobCache
   readonly outside: OutsideStore | undefined
   readonly clock: DeletionClock
+  readonly jobs: Jobs
   readonly report: Report
 }
 
@@ -57,6 +59,7 @@ export class NodeBlobs {
       isCoordinator: () => isAlone || firstUp() === self,
       members: () => (isAlone ? new Map([[self, this.#ownChunks()]]) : membersOf(member)),
       busyMembers: () => busyMembersOf(member),
+      jobs: options.jobs,
       report,
     })
     map.replicas.onStored((partition, entries) => upkeep.stored(partition, entries))

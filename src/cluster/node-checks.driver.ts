@@ -1,4 +1,4 @@
-import { PeriodicTask } from './blob/periodic-task.driver.ts'
+import type { Job, Jobs } from '../base/jobs.ts'
 import type { ReplicatedMap } from './map/map.driver.ts'
 import type { ClusterMember } from './membership/member.driver.ts'
 import type { NodeBlobs } from './node-blobs.driver.ts'
@@ -12,19 +12,23 @@ export type NodeChecksOptions = {
   readonly member: ClusterMember
   readonly map: ReplicatedMap
   readonly blobs: NodeBlobs
+  readonly jobs: Jobs
   readonly report: Report
 }
 
 /** A node that was off for a week catches up within twenty minutes, if it has little to read. */
 const SCRUB_POLL_MS = 1_000
 
+/** What makes the scrub fail, such as a damaged record, seldom passes sooner. */
+const SCRUB_BACK_OFF = { firstMs: 60_000, maxMs: 60_000 }
+
 /** The checks of this node's stored data: on request, and by the weekly scrub. */
 export class NodeChecks {
   readonly verifier: ClusterVerifier
   readonly #scrub: WeeklyScrub
-  readonly #task: PeriodicTask
+  readonly #job: Job
 
-  constructor({ directory, isAlone, member, map, blobs, report }: NodeChecksOptions) {
+  constructor({ directory, isAlone, member, map, blobs, jobs, report }: NodeChecksOptions) {
     const { upkeep, placement } = blobs
     this.verifier = new ClusterVerifier({
       upkeep,
@@ -48,12 +52,13 @@ export class NodeChecks {
         if (isAlone) await map.repair.verify({ signal, afterPage })
       },
     })
-    this.#task = new PeriodicTask({
+    this.#job = jobs.add({
+      name: 'weekly-scrub',
       intervalMs: SCRUB_POLL_MS,
       run: async (signal) => {
         if (upkeep.isIndexed) await this.#scrub.advance(signal)
       },
-      report,
+      backOff: SCRUB_BACK_OFF,
       failure: 'the weekly scrub could not read a partition',
     })
   }
@@ -64,10 +69,10 @@ export class NodeChecks {
   }
 
   start(): void {
-    this.#task.start()
+    this.#job.start()
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#task.close(), this.verifier.close()])
+    await Promise.all([this.#job.close(), this.verifier.close()])
   }
 }

@@ -1,8 +1,9 @@
-import { setTimeout } from 'node:timers/promises'
 import * as z from 'zod/mini'
 import { listPublicProxies } from '../api-types/repositories.ts'
 import { assert } from '../base/assert.ts'
+import type { Jobs } from '../base/jobs.ts'
 import { ok } from '../base/result.ts'
+import { sleep, systemJobs } from '../base/system-clock.driver.ts'
 import {
   type AuditRecorder,
   type ClassPathQuery,
@@ -46,6 +47,7 @@ const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
 
 const admin = new RepositoryAdmin()
 
+let jobs: Jobs | undefined
 let service: ArtifactService | undefined
 let jsonService: JsonService | undefined
 let proxies: ProxyCache | undefined
@@ -126,7 +128,8 @@ export const slice = defineSlice({
     const tree = new Tree(store)
     const facts = new FactSource(store)
     const { remotes, log, audit = NO_AUDIT } = context
-    const sleep = (ms: number) => setTimeout(ms, undefined, { ref: false })
+    jobs = systemJobs((fields, message) => log.warn(fields, message))
+    context.metrics.jobs?.(() => active(jobs).statuses())
     const count = context.metrics.counter(
       'aether_remote_requests_total',
       'Requests to the servers of proxy repositories, by what became of them.',
@@ -138,7 +141,17 @@ export const slice = defineSlice({
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (home: string) => proxies?.forget(home)
     const anyIn = (repository: string) => active(sources).anyIn(repository)
-    lifecycle = new Lifecycle({ context, audit, store, tree, facts, repositories, storage, sleep })
+    lifecycle = new Lifecycle({
+      context,
+      audit,
+      store,
+      tree,
+      facts,
+      repositories,
+      storage,
+      jobs,
+      sleep,
+    })
     const { hooks, blocks, quotas, remover, counter: downloads } = lifecycle
     registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn, hooks })
     await Promise.all([registry.open(), lifecycle.open()])
@@ -176,7 +189,7 @@ export const slice = defineSlice({
   async stop(): Promise<void> {
     service = undefined
     admin.close()
-    await catalog?.index.close()
+    await Promise.all([jobs?.close(), catalog?.index.close()])
     await lifecycle?.close()
     lifecycle = undefined
     await proxies?.close()

@@ -1,5 +1,7 @@
 /** Connects what decides which artifacts stay: trash, clean-up, quotas, blocks, download counts. */
+
 import { bytesToFree } from '../base/disk-shortage.ts'
+import type { Jobs } from '../base/jobs.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { AdminMethod, AuditRecorder, InlineContext, WriteAudit } from '../slice/index.ts'
 import { blockMethods } from './blocks/block-admin.ts'
@@ -45,6 +47,7 @@ export type LifecycleParts = {
   readonly facts: FactSource
   readonly repositories: Repositories
   readonly storage: Pick<RemoteStorage, 'add'>
+  readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -74,8 +77,6 @@ export class Lifecycle {
   readonly gaps: CountGaps
   readonly counter: DownloadCounter
   readonly #parts: LifecycleParts
-  readonly #running = new Set<Promise<unknown>>()
-  #isClosed = false
 
   constructor(parts: LifecycleParts) {
     const { context, store, tree, facts, repositories, sleep } = parts
@@ -110,15 +111,14 @@ export class Lifecycle {
     this.counter = new DownloadCounter(this.downloads, store, this.gaps)
   }
 
-  /** Resolves when the blocks are in force. Periodic work goes on until `close`. */
+  /** Resolves when the blocks are in force. Its jobs run until their owner closes them. */
   async open(): Promise<void> {
-    const { context, store, repositories } = this.#parts
+    const { context, store, repositories, jobs } = this.#parts
     const { log, hosting } = context
     await this.blockStore.open()
     for (const [repository, settings] of Object.entries(repositories.settings)) {
       for (const warning of warningsOn(settings)) log.warn({ repository }, warning)
     }
-    const isStopping = () => this.#isClosed
     const expiry = new TrashExpiry({
       trash: this.trash,
       clock: store,
@@ -129,16 +129,30 @@ export class Lifecycle {
     const run = (repository: HostedRepository, isCancelled: () => boolean) =>
       this.#cleanUp(repository, isCancelled)
     const schedule = new CleanupSchedule({ store, repositories, run, log })
-    void this.#repeat(FLUSH_INTERVAL_MS, this.flushDownloads)
-    void this.#repeat(TRASH_INTERVAL_MS, () => expiry.poll(isStopping))
-    void this.#repeat(CLEANUP_INTERVAL_MS, () => schedule.poll(isStopping))
+    jobs.start({
+      name: 'download-counts',
+      intervalMs: FLUSH_INTERVAL_MS,
+      run: async () => void (await this.flushDownloads()),
+      failure: 'the counts of downloads could not be written',
+    })
+    jobs.start({
+      name: 'trash-expiry',
+      intervalMs: TRASH_INTERVAL_MS,
+      run: (signal) => expiry.poll(() => signal.aborted),
+      failure: 'the trash could not be purged',
+    })
+    jobs.start({
+      name: 'clean-up',
+      intervalMs: CLEANUP_INTERVAL_MS,
+      run: (signal) => schedule.poll(() => signal.aborted),
+      failure: 'the scheduled clean-up has failed',
+    })
   }
 
   /** Writes the last counts. When this resolves nothing more is written. */
   async close(): Promise<void> {
-    this.#isClosed = true
     this.blockStore.close()
-    await Promise.all([...this.#running, this.quotas.close(), this.counter.flush()])
+    await Promise.all([this.quotas.close(), this.counter.flush()])
   }
 
   readonly flushDownloads = (): Promise<boolean> => this.counter.flush()
@@ -209,18 +223,6 @@ export class Lifecycle {
   /** For what the server does by itself. */
   #auditAs(action: string): WriteAudit {
     return (subject, more) => this.#parts.audit.record({ by: SERVER, action, subject, ...more })
-  }
-
-  async #repeat(intervalMs: number, work: () => Promise<unknown>): Promise<void> {
-    const { sleep, context } = this.#parts
-    for (await sleep(intervalMs); !this.#isClosed; await sleep(intervalMs)) {
-      const running = work().catch((cause) => {
-        context.log.error({ err: cause }, 'periodic work of the repository has failed')
-      })
-      this.#running.add(running)
-      await running
-      this.#running.delete(running)
-    }
   }
 }
 

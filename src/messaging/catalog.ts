@@ -1,10 +1,10 @@
 import type { MapOperation } from 'aether/slice'
+import { Mutex } from '../base/mutex.ts'
 import { ok } from '../base/result.ts'
 import type { Outcome } from './broker.ts'
 import { decodeJson, encodeJson } from './log/entry.ts'
 import { deletion, FencedKey, HEAD, OPERATIONS_MAX } from './log/fenced-key.ts'
 import type { Stores, Term } from './log/stores.ts'
-import { Mutex } from './mutex.ts'
 
 /** With one more value of 256 KiB, still below the map's limit for a write. */
 const WRITE_BYTES = 3 * 1_024 ** 2

@@ -48,7 +48,7 @@ export class BringUp {
     this.#parts = parts
     this.backups = parts.backups
     const { cluster, http, newRequestId, boot } = parts
-    const worthAsking = () => this.#untilAnswering()
+    const waitUntilAvailable = () => this.#untilAnswering()
     const survivor = new Survivor(cluster)
     this.#survivor = survivor
     this.access = new AccessControl({
@@ -57,7 +57,8 @@ export class BringUp {
       control: {
         control: survivor.control,
         newRequestId,
-        worthAsking: () => this.#until(() => survivor.isReadingLocally || this.#isAnswering()),
+        waitUntilAvailable: () =>
+          this.#until(() => survivor.isReadingLocally || this.#isAnswering()),
       },
       map: cluster.map,
       reachedMs: () => cluster.deletionClock.reachedMs(),
@@ -70,7 +71,7 @@ export class BringUp {
       self: cluster.members.status().self,
       boot,
       newRequestId,
-      worthAsking,
+      waitUntilAvailable,
     })
     this.#versions = new SliceVersions({
       ...parts,

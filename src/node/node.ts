@@ -134,6 +134,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
       dropped: cluster.dropped,
       partitions: cluster.partitions,
     })
+    metrics.showJobs('node', () => cluster.jobs.statuses())
     showClocks(metrics.registry, cluster.clockStatus)
     showReplication(metrics.registry, () => cluster.health())
     showCopies(metrics.registry, () => cluster.members.status())

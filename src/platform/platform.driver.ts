@@ -233,11 +233,11 @@ export class Platform {
   }
 
   /**
-   * Resolves when this node knows its instances. `worthAsking` resolves when the control state may
+   * Resolves when this node knows its instances. `waitUntilAvailable` resolves when the control state may
    * answer.
    */
-  async open(worthAsking: () => Promise<void>): Promise<void> {
-    await this.state.open(worthAsking)
+  async open(waitUntilAvailable: () => Promise<void>): Promise<void> {
+    await this.state.open(waitUntilAvailable)
     // Instances from before a restart of this node keep running, and have to be known before
     // anything is decided.
     await this.#connection.resume()

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { BlobStore, DistributedMap, SliceContext } from 'aether/slice'
 import type { JavaLibrary } from '../base/java-library.ts'
+import type { JobStatus } from '../base/jobs.ts'
 import type { AuditRecorder } from './audit.ts'
 import type { Hosting } from './hosting.ts'
 import type { Principal } from './principal.ts'
@@ -55,6 +56,8 @@ export type Metrics = {
     labels: readonly Label[],
     collect: () => Promise<readonly { labels: Record<Label, string>; value: number }[]>,
   ): void
+  /** Shows the slice's background jobs. Absent on nodes up to 0.3.0. */
+  jobs?(statuses: () => readonly JobStatus[]): void
 }
 
 export type HttpMounts = {

@@ -1,4 +1,5 @@
 import type { Digest, PartitionId } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlStore } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
 import type { ChunkStore } from '../../storage/index.ts'
@@ -12,7 +13,6 @@ import { Manifests } from './manifests.driver.ts'
 import { MissingStore } from './offload/missing-store.driver.ts'
 import { ObjectScrubber } from './offload/object-scrubber.driver.ts'
 import { Offload, type OutsideStore } from './offload/offload.driver.ts'
-import { PeriodicTask } from './periodic-task.driver.ts'
 import { ChunkIndex } from './references/chunk-index.driver.ts'
 import { ChunkSweeper } from './references/chunk-sweeper.driver.ts'
 import { INDEXED_KEY, IndexBackfill } from './references/index-backfill.driver.ts'
@@ -39,6 +39,7 @@ export type ChunkUpkeepOptions = {
   readonly isCoordinator: () => boolean
   readonly members: ChunkCensusOptions['members']
   readonly busyMembers: MoveThrottleOptions['busyMembers']
+  readonly jobs: Jobs
   readonly report: Report
   /** Shorter times, for tests. */
   readonly timing?: {
@@ -62,6 +63,9 @@ type ChangedEntry = {
 /** A move waits for a tick at each step; an idle one costs some microseconds. */
 const TICK_MS = 250
 
+/** What makes this work fail, such as a damaged record, seldom passes sooner. */
+const BACK_OFF = { firstMs: 60_000, maxMs: 60_000 }
+
 /** A chunk is sent together with its reference, so it is overdue after this time. */
 const ARRIVAL_MS = 2_000
 
@@ -81,7 +85,7 @@ export class ChunkUpkeep {
   readonly missingStore: MissingStore | undefined
   readonly objectScrubber: ObjectScrubber
   readonly #options: ChunkUpkeepOptions
-  readonly #tasks: readonly PeriodicTask[]
+  readonly #jobs: readonly Job[]
   #followed = new Set<PartitionId>()
   #kept = new Set<PartitionId>()
   #connected = 0
@@ -141,7 +145,7 @@ export class ChunkUpkeep {
       backfill,
       repair,
     })
-    this.#tasks = this.#createTasks()
+    this.#jobs = this.#createJobs()
   }
 
   /** Whether all blobs have their chunk references. Nothing is swept or moved before. */
@@ -159,10 +163,7 @@ export class ChunkUpkeep {
   start(): void {
     this.tableChanged()
     this.offload?.start()
-    for (const task of this.#tasks) {
-      task.start()
-      task.runNow()
-    }
+    for (const job of this.#jobs) job.start(0)
   }
 
   /** Entries were stored in this node's replica. Cheap. */
@@ -222,7 +223,7 @@ export class ChunkUpkeep {
   /** Resolves when the work under way has ended, which may wait for calls to other nodes. */
   async close(): Promise<void> {
     this.index.close()
-    const closing = this.#tasks.map((task) => task.close())
+    const closing = this.#jobs.map((job) => job.close())
     await Promise.all([
       ...closing,
       this.repair.close(),
@@ -240,6 +241,7 @@ export class ChunkUpkeep {
       placement,
       control,
       isCoordinator,
+      jobs: this.#options.jobs,
       report,
       catalog: this.catalog,
       index: this.index,
@@ -249,29 +251,33 @@ export class ChunkUpkeep {
     })
   }
 
-  #createTasks(): readonly PeriodicTask[] {
-    const { report, timing } = this.#options
-    const task = (failure: string, run: (signal: AbortSignal) => Promise<void>) =>
-      new PeriodicTask({ intervalMs: timing?.tickMs ?? TICK_MS, run, report, failure })
+  #createJobs(): readonly Job[] {
+    const { jobs, timing } = this.#options
+    const job = (name: string, failure: string, run: (signal: AbortSignal) => Promise<void>) =>
+      jobs.add({ name, intervalMs: timing?.tickMs ?? TICK_MS, backOff: BACK_OFF, run, failure })
     return [
-      task('the references of chunks could not be recorded', async (signal) => {
+      job('chunk-references', 'the references of chunks could not be recorded', async (signal) => {
         await this.backfill.advance(signal)
         if (this.isIndexed && this.#hasLostReferences) await this.#restoreReferences(signal)
       }),
-      task('the copies of chunks could not be counted', async (signal) => {
+      job('chunk-replica-count', 'the copies of chunks could not be counted', async (signal) => {
         if (this.isIndexed) await this.census.advance(signal)
       }),
-      task('the chunks of this node could not be checked', async (signal) => {
+      job('chunk-check', 'the chunks of this node could not be checked', async (signal) => {
         if (this.backfill.state !== 'unknown') await this.repair.count(signal)
       }),
-      task('missing chunks could not be fetched', (signal) => {
+      job('chunk-repair', 'missing chunks could not be fetched', (signal) => {
         this.#retryIfNodeReturned()
         return this.repair.fetch(signal)
       }),
-      task('the content in an object store could not be counted', async (signal) => {
-        if (this.backfill.state !== 'unknown') await this.missingStore?.advance(signal)
-      }),
-      task('chunks that nothing refers to stay for now', async (signal) => {
+      job(
+        'object-store-count',
+        'the content in an object store could not be counted',
+        async (signal) => {
+          if (this.backfill.state !== 'unknown') await this.missingStore?.advance(signal)
+        },
+      ),
+      job('chunk-sweep', 'chunks that nothing refers to stay for now', async (signal) => {
         if (this.isIndexed && !this.#hasLostReferences) await this.sweeper.advance(signal)
       }),
     ]

@@ -5,7 +5,7 @@
 import { createHmac, hash, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import { hmacSha256, sha256Hex } from '../../base/hash.ts'
-import { remembered } from '../../base/remembered.ts'
+import { memoize } from '../../base/memoize.ts'
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 import type { FormFields } from './form.ts'
@@ -275,7 +275,7 @@ function canonicalRequest(
 }
 
 /** A key lasts for a day. Its argument is the scope, a space, and the secret. */
-const signingKeyOf = remembered(1_024, (scopeAndSecret) => {
+const signingKeyOf = memoize(1_024, (scopeAndSecret) => {
   const [scope, secret] = splitOnce(scopeAndSecret, ' ')
   return scope.split('/').reduce((key, part) => hmacSha256(key, utf8(part)), utf8(`AWS4${secret}`))
 })

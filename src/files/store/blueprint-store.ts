@@ -1,4 +1,5 @@
 import { ok } from '../../base/result.ts'
+import { scanAll } from '../../base/scan.ts'
 import { type Outcome, storeFailure } from '../refusal.ts'
 import { Buckets } from './buckets.ts'
 import { abortAbandoned, collectGarbage } from './collector.ts'
@@ -8,7 +9,6 @@ import { Objects } from './objects.ts'
 import { allDone, type MayDelete, Partition } from './partition.ts'
 import { Quota } from './quota.ts'
 import { BUCKETS, OBJECTS } from './records.ts'
-import { scanAll } from './scan-all.ts'
 import type { Transfers } from './transfers.ts'
 import { Uploads } from './uploads.ts'
 
@@ -92,6 +92,6 @@ export class BlueprintStore {
 
 /** The blueprints that may have buckets, also those that no longer require the service. */
 export async function readOwners(host: Host): Promise<Outcome<readonly string[]>> {
-  const entries = await scanAll(host, OWNERS)
-  return entries.ok ? ok(entries.value.map(({ sortKey }) => sortKey)) : entries
+  const entries = await scanAll(host.map.space(OWNERS), OWNERS)
+  return entries.ok ? ok(entries.value.map(({ sortKey }) => sortKey)) : storeFailure(entries.error)
 }

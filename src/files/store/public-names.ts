@@ -1,11 +1,11 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import type { MapOperation, Versioned } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
+import { scanAll } from '../../base/scan.ts'
 import { type Outcome, refuse, storeFailure } from '../refusal.ts'
 import type { BlueprintStore } from './blueprint-store.ts'
 import type { Host } from './host.ts'
 import { BUCKETS } from './records.ts'
-import { scanAll } from './scan-all.ts'
 
 /** A space with one entry for each public name, in one partition key. It is in backups. */
 const NAMES = 'public-names'
@@ -34,8 +34,8 @@ export class PublicNames {
 
   /** Ascending. */
   async list(): Promise<Outcome<readonly PublicName[]>> {
-    const entries = await scanAll(this.#host, NAMES)
-    if (!entries.ok) return entries
+    const entries = await scanAll(this.#host.map.space(NAMES), NAMES)
+    if (!entries.ok) return storeFailure(entries.error)
     const names: PublicName[] = []
     for (const entry of entries.value) {
       const owned = await this.#bucketOf(entry)

@@ -1,9 +1,9 @@
+import { ControlFollower } from '../../base/control-follower.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { ControlWatch } from '../store/control-watch.ts'
 import { type Block, type Blocks, parseBlockTarget } from './blocks.ts'
 
 export type BlockStoreParts = {
@@ -22,21 +22,21 @@ const BLOCKS_MAX = 10_000
 /** Keeps the blocks in the control state, and those of this node up to date. */
 export class BlockStore {
   readonly #parts: BlockStoreParts
-  readonly #watch: ControlWatch
+  readonly #follower: ControlFollower
 
   constructor(parts: BlockStoreParts) {
     const { control, sleep } = parts
     this.#parts = parts
-    this.#watch = new ControlWatch({ control, sleep, prefix: PREFIX, reload: () => this.list() })
+    this.#follower = new ControlFollower({ control, sleep })
   }
 
   /** Resolves when all blocks are in force. */
   open(): Promise<void> {
-    return this.#watch.open()
+    return this.#follower.follow(PREFIX, () => this.#follower.answer(() => this.list()))
   }
 
   close(): void {
-    this.#watch.close()
+    this.#follower.close()
   }
 
   /** The committed blocks, oldest first. They are in force on this node when this resolves. */

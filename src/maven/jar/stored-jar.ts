@@ -2,9 +2,6 @@
 import type { BlobStore, ByteRange } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { Semaphore } from '../../base/semaphore.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
-import { bytesOf, type Source } from '../store/content.ts'
-import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 import {
   LOCAL_HEADER,
   localHeaderLength,
@@ -12,7 +9,10 @@ import {
   parseDirectory,
   TAIL_BYTES,
   type ZipEntry,
-} from './zip-directory.ts'
+} from '../../base/zip-directory.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { bytesOf, type Source } from '../store/content.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 
 export type StoredJar = {
   readonly source: Source

@@ -4,7 +4,7 @@
  * result decides what is derived from a file, never where it is stored. Law: `artifactPath` of the
  * result is the same path, so no two paths are one artifact; every other path is `other`.
  */
-import { remembered } from '../../base/remembered.ts'
+import { memoize } from '../../base/memoize.ts'
 import { type ChecksumAlgorithm, checksumExtension } from './checksum.ts'
 import type { Coordinates } from './coordinates.ts'
 import { baseVersionOf, isSnapshot } from './version.ts'
@@ -22,7 +22,7 @@ export function isStoredAsNamed(layout: LayoutPath): boolean {
  * Reads a path that has passed `checkPath`. Every request asks several times for the same few
  * paths.
  */
-export const parseLayout = remembered(2_048, readLayout)
+export const parseLayout = memoize(2_048, readLayout)
 
 function readLayout(path: string): LayoutPath {
   const checksum = checksumExtension(path)

@@ -5,7 +5,7 @@
  * CVE-2026-42018).
  */
 import { utf8 } from '../../base/bytes.ts'
-import { remembered } from '../../base/remembered.ts'
+import { memoize } from '../../base/memoize.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 
 /**
@@ -16,7 +16,7 @@ export function parseRequestUrl(rawUrl: string): Result<RequestPath, PathRefusal
 }
 
 /** Builds ask for the same files again and again. */
-const parseShortUrl = remembered(2_048, (rawUrl): Result<RequestPath, PathRefusal> => {
+const parseShortUrl = memoize(2_048, (rawUrl): Result<RequestPath, PathRefusal> => {
   const plain = PLAIN_TARGET.exec(rawUrl)
   if (plain === null) return parseUncommonUrl(rawUrl)
   const [, repository, slashAndPath, slash] = plain as unknown as [string, string, string, string]

@@ -1,8 +1,8 @@
+import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { ControlWatch } from '../store/control-watch.ts'
 import type { HostedRepository, Repositories, RepositorySettings } from './repository.ts'
 import { checkAdded, complete, type GivenRepository } from './settings.ts'
 import { warningsOn } from './warnings.ts'
@@ -78,30 +78,24 @@ const WATCHED = 'repository'
  */
 export class RepositoryRegistry {
   readonly #parts: RepositoryRegistryParts
-  readonly #watch: ControlWatch
+  readonly #follower: ControlFollower
 
   constructor(parts: RepositoryRegistryParts) {
-    const { control, sleep, refresh } = parts
+    const { control, sleep } = parts
     this.#parts = parts
-    this.#watch = new ControlWatch({
-      control,
-      sleep,
-      prefix: WATCHED,
-      reload: () => this.#read(),
-      handle: ({ key, value }) => {
-        if (key === REFRESH && value !== undefined) refresh(value)
-        return key === REFRESH
-      },
-    })
+    this.#follower = new ControlFollower({ control, sleep })
   }
 
   /** Resolves when the repositories are complete. They follow the control state until `close`. */
   open(): Promise<void> {
-    return this.#watch.open()
+    return this.#follower.follow(WATCHED, async (change) => {
+      if (change?.key !== REFRESH) await this.#follower.answer(() => this.#read())
+      else if (change.value !== undefined) this.#parts.refresh(change.value)
+    })
   }
 
   close(): void {
-    this.#watch.close()
+    this.#follower.close()
   }
 
   /** All repositories, those of the settings too, ascending by name. */

@@ -1,11 +1,13 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactStore } from './store.ts'
 
-/** Each round means that another node was first. */
-const ATTEMPTS_MAX = 64
+const CONTENDED = err(
+  refusal('unavailable', 'Many requests are changing this repository. Try again.'),
+)
 
 /** One entry of the map that holds JSON, and that several nodes change. */
 export class JsonEntry<T> {
@@ -29,11 +31,9 @@ export class JsonEntry<T> {
    * Writes what `change` makes of the value, unless that is undefined, and resolves with the value
    * afterwards. `change` is called again when another write came first.
    */
-  async update(
-    change: (value: T | undefined) => T | undefined,
-  ): Promise<Result<T | undefined, Refusal>> {
+  update(change: (value: T | undefined) => T | undefined): Promise<Result<T | undefined, Refusal>> {
     const sortKey = this.#sortKey
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict<Result<T | undefined, Refusal>>(CONTENDED, async () => {
       const found = await this.#space.get(this.#partitionKey, sortKey)
       if (!found.ok) return err(storeRefusal(found.error))
       const before = found.value && (JSON.parse(text(found.value.value)) as T)
@@ -44,8 +44,7 @@ export class JsonEntry<T> {
         { kind: 'put', sortKey, value: utf8(JSON.stringify(after)), condition },
       ])
       if (written.ok) return ok(after)
-      if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
-    }
-    return err(refusal('unavailable', 'Many requests are changing this repository. Try again.'))
+      return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
+    })
   }
 }

@@ -1,4 +1,5 @@
 import { showBytes } from '../../base/quantity.ts'
+import { showCount } from '../../base/text.ts'
 import type { ArtifactChange, WriteAudit } from '../../slice/index.ts'
 import { groupIdOfHome } from '../model/selector.ts'
 import { artifactChange } from './artifact-change.ts'
@@ -33,5 +34,5 @@ export function auditFiles(
 }
 
 export function describeAmount({ files, bytes }: Amount): string {
-  return `${files} ${files === 1 ? 'file' : 'files'}, ${showBytes(bytes)}`
+  return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }

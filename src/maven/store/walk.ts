@@ -1,6 +1,8 @@
 /** Reads repositories piece by piece, so that memory does not grow with their size. */
+
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { scanPages } from '../../base/scan.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { isFileKey } from './record.ts'
 import type { ArtifactStore, Entry } from './store.ts'
@@ -21,13 +23,9 @@ export async function* pagesIn(
   partitionKey: string,
   prefix: string,
 ): Stream<readonly Entry[]> {
-  let after: string | undefined
-  do {
-    const page = await space.scan(partitionKey, prefix, after === undefined ? {} : { after })
-    if (!page.ok) return yield err(storeRefusal(page.error))
-    yield ok(page.value.entries)
-    after = page.value.next
-  } while (after !== undefined)
+  for await (const page of scanPages(space, partitionKey, prefix)) {
+    yield page.ok ? page : err(storeRefusal(page.error))
+  }
 }
 
 /** A directory (`''` is the root) and all below it that have ever held a file. */

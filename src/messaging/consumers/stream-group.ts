@@ -3,11 +3,11 @@
  * `receive`, so the order within a partition holds, and nothing is ever rebalanced.
  */
 import type { MonotonicClock } from '../../base/clock.ts'
+import { Mutex } from '../../base/mutex.ts'
 import { ok } from '../../base/result.ts'
 import type { Outcome, Partition, Topic } from '../broker.ts'
 import { Listeners } from '../listeners.ts'
 import type { Stores } from '../log/stores.ts'
-import { Mutex } from '../mutex.ts'
 import type { Offsets } from '../offsets.ts'
 import {
   backoffMsAfter,

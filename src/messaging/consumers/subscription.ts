@@ -4,11 +4,11 @@
  * read, and which messages before that are unacknowledged.
  */
 import type { MonotonicClock } from '../../base/clock.ts'
+import { Mutex } from '../../base/mutex.ts'
 import { ok } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import type { Outcome, Partition } from '../broker.ts'
 import { Listeners } from '../listeners.ts'
-import { Mutex } from '../mutex.ts'
 import { encodeBatch, type StoredRecord } from '../records/index.ts'
 import { NOT_OWNER } from '../refusal.ts'
 import {

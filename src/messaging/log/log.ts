@@ -3,10 +3,10 @@
  * is kept in memory too. A full tail is sealed into a segment, which is a blob.
  */
 import type { MapOperation } from 'aether/slice'
+import { Mutex } from '../../base/mutex.ts'
 import { ok } from '../../base/result.ts'
 import type { Outcome, Partition } from '../broker.ts'
 import { Listeners } from '../listeners.ts'
-import { Mutex } from '../mutex.ts'
 import { type BatchHeader, batchHeader } from '../records/index.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
 import { newChunk, SLOT_PREFIX } from './chunk.ts'

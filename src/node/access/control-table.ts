@@ -1,3 +1,4 @@
+import { ControlFollower, type FollowerOptions } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type {
   ControlConflict,
@@ -8,9 +9,11 @@ import type {
   Unavailable,
 } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
-import { ControlFollower, type FollowerOptions } from '../../cluster/control/follower.driver.ts'
+import { sleep } from '../../base/system-clock.driver.ts'
 
-export type ControlAccess = FollowerOptions & { readonly newRequestId: () => RequestId }
+export type ControlAccess = Omit<FollowerOptions, 'sleep'> & {
+  readonly newRequestId: () => RequestId
+}
 
 export type ControlTableOptions<T> = {
   readonly access: ControlAccess
@@ -36,7 +39,7 @@ export class ControlTable<T> {
 
   constructor(options: ControlTableOptions<T>) {
     this.#options = options
-    this.#follower = new ControlFollower(options.access)
+    this.#follower = new ControlFollower({ ...options.access, sleep })
   }
 
   /** As they were read last, ascending by key. */

@@ -1,7 +1,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { DistributedMap, MapOperation, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
-import { scanAll } from './scan-all.ts'
+import { scanAll } from '../../base/scan.ts'
 
 export type LastUseOptions = {
   readonly map: DistributedMap
@@ -47,9 +47,9 @@ export class LastUse {
 
   async all(): Promise<Result<ReadonlyMap<string, number>, Unavailable>> {
     const times = new Map(this.#writtenMs)
-    for await (const entry of scanAll(this.#options.map.space(LAST_USE_SPACE), PARTITION_KEY)) {
-      if (!entry.ok) return entry
-      const { sortKey, value } = entry.value
+    const entries = await scanAll(this.#options.map.space(LAST_USE_SPACE), PARTITION_KEY)
+    if (!entries.ok) return entries
+    for (const { sortKey, value } of entries.value) {
       times.set(sortKey, Math.max(times.get(sortKey) ?? 0, Number(Buffer.from(value).toString())))
     }
     return ok(times)

@@ -1,8 +1,9 @@
 import * as z from 'zod'
+import { ControlFollower, type FollowerOptions } from '../../base/control-follower.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
 import type { ControlEntry, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { ControlFollower, type FollowerOptions } from '../../cluster/control/follower.driver.ts'
+import { sleep } from '../../base/system-clock.driver.ts'
 
 /**
  * Requests to restart a node, as control state: any node writes one, and the node concerned reads
@@ -20,7 +21,7 @@ export class RestartRequests {
   constructor(options: RestartOptions) {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#options = options
-    this.#follower = new ControlFollower(options)
+    this.#follower = new ControlFollower({ ...options, sleep })
     this.granted = promise
     this.#grant = resolve
   }
@@ -97,7 +98,7 @@ export class RestartRequests {
   }
 }
 
-export type RestartOptions = FollowerOptions & {
+export type RestartOptions = Omit<FollowerOptions, 'sleep'> & {
   readonly self: NodeId
   /** The random name of this process. */
   readonly boot: string

@@ -1,9 +1,10 @@
 import { assert } from '../../base/assert.ts'
+import { ControlFollower } from '../../base/control-follower.ts'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore, DistributedMap, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { ControlFollower } from '../../cluster/control/follower.driver.ts'
+import { sleep } from '../../base/system-clock.driver.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import type { BatchWriter } from './batch-writer.ts'
@@ -54,7 +55,7 @@ export class Webhooks {
 
   constructor(options: WebhooksOptions) {
     this.#options = options
-    this.#follower = new ControlFollower({ control: options.control, worthAsking: async () => {} })
+    this.#follower = new ControlFollower({ control: options.control, sleep })
   }
 
   /** Keeps a queue and a sender for each webhook, until `close`. */

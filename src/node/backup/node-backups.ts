@@ -1,7 +1,8 @@
 import type { Logger } from 'pino'
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { ScheduleStatus } from '../../api-types/backup-status.ts'
-import { ControlFollower } from '../../cluster/control/follower.driver.ts'
+import { ControlFollower } from '../../base/control-follower.ts'
+import { sleep } from '../../base/system-clock.driver.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
 import { LAST_BACKUP } from './control-keys.ts'
@@ -28,7 +29,7 @@ export class NodeBackups {
   constructor(options: NodeBackupsOptions) {
     this.#options = options
     const { control } = options.parts
-    this.#follower = new ControlFollower({ control, worthAsking: async () => {} })
+    this.#follower = new ControlFollower({ control, sleep })
   }
 
   /** Call it when the node is ready. */

@@ -1,5 +1,7 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
+import type { JobStatus } from '../../base/jobs.ts'
 import type { Metrics } from '../../slice/index.ts'
+import { showJobs } from './job-metrics.ts'
 import { RequestHistory } from './request-history.ts'
 
 /**
@@ -17,6 +19,8 @@ export class NodeMetrics {
   readonly #recent = new Map<string, number[]>()
   #recentCount = 0
   readonly #others: { text(): string }[] = []
+  /** By who runs them. */
+  readonly #jobs = new Map<string, () => readonly JobStatus[]>()
   /** By the slice's name and the counter's. */
   readonly #sliceCounters = new Map<string, Counter<string>>()
 
@@ -32,6 +36,7 @@ export class NodeMetrics {
       labelNames: ['version'],
       registers,
     }).set({ version }, 1)
+    showJobs(this.#registry, () => this.jobs())
     this.#requests = new Counter({
       name: 'aether_http_requests_total',
       help: 'HTTP requests answered, by method and status; status 0: the client left first.',
@@ -73,6 +78,16 @@ export class NodeMetrics {
     return this.#registry
   }
 
+  /** The background jobs on this node. */
+  jobs(): JobStatus[] {
+    return [...this.#jobs.values()].flatMap((statuses) => statuses())
+  }
+
+  /** Shows the jobs of `owner`, instead of those that it had before. */
+  showJobs(owner: string, statuses: () => readonly JobStatus[]): void {
+    this.#jobs.set(owner, statuses)
+  }
+
   /** The metrics for a slice. A restarted slice continues with the same counters. */
   forSlice(slice: string): Metrics {
     return {
@@ -83,6 +98,7 @@ export class NodeMetrics {
         this.#sliceCounters.set(`${slice} ${name}`, counter)
         return (labels, by = 1) => counter.inc({ ...labels }, by)
       },
+      jobs: (statuses) => this.showJobs(slice, statuses),
       gauge: (name, help, labelNames, collect) => {
         this.#registry.removeSingleMetric(name)
         new Gauge<string>({

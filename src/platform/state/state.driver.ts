@@ -1,7 +1,8 @@
 import type { MonotonicClock } from '../../base/clock.ts'
+import { ControlFollower } from '../../base/control-follower.ts'
 import type { ControlStore, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
-import { ControlFollower } from '../../cluster/control/follower.driver.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 import { fromReleasedPlacement } from '../../compat/index.ts'
 import type { Placement } from '../../slice/service/index.ts'
 import type { Read } from './records.ts'
@@ -37,7 +38,7 @@ const NONE: Records = {
 /** The platform's part of the control state on this node: read once, then updated by a watch. */
 export class PlatformState {
   readonly #control: ControlStore
-  readonly #clock: MonotonicClock | undefined
+  readonly #clock: MonotonicClock
   #follower: ControlFollower | undefined
   readonly #listeners: (() => void)[] = []
   #records = NONE
@@ -45,7 +46,7 @@ export class PlatformState {
   /** The latest read of which the records are. */
   #latest = 0
 
-  constructor(control: ControlStore, clock?: MonotonicClock) {
+  constructor(control: ControlStore, clock = systemClock) {
     this.#clock = clock
     this.#control = control
   }
@@ -60,11 +61,11 @@ export class PlatformState {
   }
 
   /** Resolves when the records are known. */
-  open(worthAsking: () => Promise<void>): Promise<void> {
+  open(waitUntilAvailable: () => Promise<void>): Promise<void> {
     const follower = new ControlFollower({
       control: this.#control,
-      worthAsking,
-      clock: this.#clock,
+      waitUntilAvailable,
+      sleep: (ms) => new Promise((resolve) => this.#clock.after(ms, resolve)),
     })
     this.#follower = follower
     return follower.follow(PLATFORM, async () => {

@@ -1,4 +1,5 @@
 import { err, ok } from '../../../src/base/result.ts'
+import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { createBlobStore } from '../../../src/cluster/blob/blob-store.driver.ts'
 import { ChunkPlacement } from '../../../src/cluster/blob/chunk-placement.ts'
 import { ChunkUpkeep } from '../../../src/cluster/blob/chunk-upkeep.driver.ts'
@@ -99,6 +100,7 @@ export class BlobWorld {
       isCoordinator: () => [...this.nodes.keys()][0] === id,
       members: () => this.#standings(),
       report: (level, message) => this.logged.push(`${id} ${level} ${message}`),
+      jobs: systemJobs((_, message) => this.logged.push(`${id} warn ${message}`)),
       timing: { tickMs: 10, pauseMs: 1, arrivalMs: 100, graceMs },
     })
     const store = createBlobStore({

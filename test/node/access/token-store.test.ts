@@ -22,7 +22,7 @@ function open(control: ControlStore) {
     {
       control,
       newRequestId: () => `token ${++requests}` as RequestId,
-      worthAsking: async () => {},
+      waitUntilAvailable: async () => {},
     },
     (tokens) => {
       authenticator.use({ tokens })

@@ -27,7 +27,7 @@ function open(self: NodeId, boot: string) {
     self,
     boot,
     newRequestId: requestId,
-    worthAsking: async () => {},
+    waitUntilAvailable: async () => {},
   })
   let isGranted = false
   void requests.granted.then(() => {

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Digest, PartitionId } from '../../../base/ids.ts'
+import type { Job, Jobs } from '../../../base/jobs.ts'
 import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
 import { parseReferenceKey } from '../chunk-reference.ts'
-import { PeriodicTask } from '../periodic-task.driver.ts'
 import { ChunkObjects, type Control, describeFailure } from './chunk-objects.driver.ts'
 import { DeletionLease } from './deletion-lease.driver.ts'
 import { ObjectCollector } from './object-collector.driver.ts'
@@ -28,6 +28,7 @@ export type OffloadOptions = OutsideStore &
   Pick<OffloaderOptions, 'chunks' | 'catalog' | 'placement' | 'index' | 'fetcher' | 'suspect'> & {
     readonly control: Control
     readonly isCoordinator: () => boolean
+    readonly jobs: Jobs
     readonly report: Report
     /** For tests: the time between all steps. */
     readonly tickMs?: number | undefined
@@ -67,7 +68,7 @@ export class Offload {
   readonly #collector: ObjectCollector
   readonly #lease: DeletionLease
   readonly #probe: ReadProbe
-  readonly #tasks: readonly PeriodicTask[]
+  readonly #jobs: readonly Job[]
   #moveFailure: string | undefined
   #collectFailure: string | undefined
   #isUrlReleased = false
@@ -98,18 +99,23 @@ export class Offload {
       mayDelete,
       delayMs: tickMs,
     })
-    const task = (failure: string, run: (signal: AbortSignal) => Promise<void>) =>
-      new PeriodicTask({
+    const pauseMs = tickMs ?? FAILURE_PAUSE_MS
+    const job = (name: string, failure: string, run: (signal: AbortSignal) => Promise<void>) =>
+      options.jobs.add({
+        name,
         intervalMs: tickMs ?? TICK_MS,
-        failurePauseMs: tickMs ?? FAILURE_PAUSE_MS,
+        backOff: { firstMs: pauseMs, maxMs: pauseMs },
         run: async (signal) => (catalog.isIndexed ? run(signal) : undefined),
-        report,
         failure,
       })
-    this.#tasks = [
-      task('chunks cannot move to or from the object store', (signal) => this.#move(signal)),
-      task('unused objects stay in the object store for now', (signal) => this.#collect(signal)),
-      task('the object store could not be checked', async () => {
+    this.#jobs = [
+      job('object-store-move', 'chunks cannot move to or from the object store', (signal) =>
+        this.#move(signal),
+      ),
+      job('object-store-collect', 'unused objects stay in the object store for now', (signal) =>
+        this.#collect(signal),
+      ),
+      job('object-store-probe', 'the object store could not be checked', async () => {
         if (this.#offloader.totals.isCounted) await this.#probe.advance()
       }),
     ]
@@ -140,7 +146,7 @@ export class Offload {
   }
 
   start(): void {
-    for (const task of this.#tasks) task.start()
+    for (const job of this.#jobs) job.start()
   }
 
   /** A reference was written or deleted in this node's replica. */
@@ -160,7 +166,7 @@ export class Offload {
   }
 
   async close(): Promise<void> {
-    const closing = this.#tasks.map((task) => task.close())
+    const closing = this.#jobs.map((job) => job.close())
     this.#options.store.close()
     await Promise.all(closing)
     this.#options.cache.close()

@@ -13,7 +13,7 @@ import {
   VALUE_BYTES_MAX,
 } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { scanAll } from '../scan-all.ts'
+import { scanAll } from '../../../base/scan.ts'
 
 const Tokens = z.array(z.strictObject({ ...Token.shape, sha256: z.string() }))
 
@@ -75,12 +75,9 @@ export class UserStore {
 
   /** Ascending by name. */
   async list(): Promise<Result<readonly UserRecord[], Unavailable>> {
-    const users: UserRecord[] = []
-    for await (const entry of scanAll(this.#space, PARTITION_KEY)) {
-      if (!entry.ok) return entry
-      const user = decode(entry.value.value)
-      if (user !== undefined) users.push(user)
-    }
+    const entries = await scanAll(this.#space, PARTITION_KEY)
+    if (!entries.ok) return entries
+    const users = entries.value.flatMap(({ value }) => decode(value) ?? [])
     return ok(users.sort((a, b) => (a.name < b.name ? -1 : 1)))
   }
 

@@ -2,11 +2,7 @@ import { buffer } from 'node:stream/consumers'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ZipFile } from 'yazl'
-import {
-  localHeaderLength,
-  locateDirectory,
-  parseDirectory,
-} from '../../../src/maven/jar/zip-directory.ts'
+import { localHeaderLength, locateDirectory, parseDirectory } from '../../src/base/zip-directory.ts'
 
 const FILES = { 'a.txt': 'first', 'é/b.class': 'second', empty: '' }
 

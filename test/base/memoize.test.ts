@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { remembered } from '../../src/base/remembered.ts'
+import { memoize } from '../../src/base/memoize.ts'
 
 test('computes a result once as long as it is used', () => {
   const computed: string[] = []
-  const echo = remembered(2, (key) => {
+  const echo = memoize(2, (key) => {
     computed.push(key)
     return { key }
   })
@@ -13,7 +13,7 @@ test('computes a result once as long as it is used', () => {
 
 test('forgets what was not asked for lately', () => {
   let count = 0
-  const numbered = remembered(2, () => ({ number: ++count }))
+  const numbered = memoize(2, () => ({ number: ++count }))
   for (const key of ['a', 'b', 'c', 'd', 'e']) numbered(key)
   expect(numbered('a').number).toBe(6)
 })

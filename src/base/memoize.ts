@@ -1,0 +1,16 @@
+import { LRUCache } from 'lru-cache'
+
+/** Caches the `max` latest results of the pure function `compute`. Callers must not use long keys. */
+export function memoize<T extends object>(
+  max: number,
+  compute: (key: string) => T,
+): (key: string) => T {
+  const results = new LRUCache<string, T>({ max })
+  return (key) => {
+    const known = results.get(key)
+    if (known !== undefined) return known
+    const result = compute(key)
+    results.set(key, result)
+    return result
+  }
+}

@@ -1,0 +1,34 @@
+/** Paging through a scan of the map. */
+import type { MapSpace, Page, ScanOptions, Unavailable } from './port.ts'
+import { ok, type Result } from './result.ts'
+
+type Entries = Page['entries']
+
+/** The entries whose sort key begins with `prefix`, a page at a time. A failure is the last page. */
+export async function* scanPages(
+  space: Pick<MapSpace, 'scan'>,
+  partitionKey: string,
+  prefix = '',
+  options: ScanOptions = {},
+): AsyncGenerator<Result<Entries, Unavailable>, void, void> {
+  let page = await space.scan(partitionKey, prefix, options)
+  while (page.ok) {
+    const { entries, next } = page.value
+    yield ok(entries)
+    if (next === undefined) return
+    page = await space.scan(partitionKey, prefix, { ...options, after: next })
+  }
+  yield page
+}
+
+/** All pages of `scanPages` together, for entries that are known to fit into memory. */
+export async function scanAll(
+  ...scan: Parameters<typeof scanPages>
+): Promise<Result<Entries, Unavailable>> {
+  const entries: Entries[number][] = []
+  for await (const page of scanPages(...scan)) {
+    if (!page.ok) return page
+    entries.push(...page.value)
+  }
+  return ok(entries)
+}
