@@ -2,7 +2,7 @@ import { Command, CommanderError } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { keptLogin, keptToken } from './client/kept-tokens.ts'
-import type { Outcome, Report, Session, StartFlags, Surroundings } from './client/session.ts'
+import type { CliEnvironment, Outcome, Report, Session, StartFlags } from './client/session.ts'
 import { defineAccess } from './commands/access/command.ts'
 import { defineAdmin } from './commands/admin/command.ts'
 import { defineAudit } from './commands/audit/command.ts'
@@ -34,9 +34,12 @@ import { warn } from './output/warn.ts'
  * Runs one command line and returns its exit code. With `--json` stdout gets one JSON document with
  * the result or the error. Errors for people go to stderr in either case.
  */
-export async function runCli(args: readonly string[], surroundings: Surroundings): Promise<number> {
+export async function runCli(
+  args: readonly string[],
+  environment: CliEnvironment,
+): Promise<number> {
   let exitCode = 0
-  const program = defineProgram(surroundings, (code) => {
+  const program = defineProgram(environment, (code) => {
     exitCode = code
   })
   try {
@@ -44,13 +47,13 @@ export async function runCli(args: readonly string[], surroundings: Surroundings
       from: 'user',
     })
   } catch (error) {
-    if (!(error instanceof CommanderError)) return reportBug(error, surroundings)
+    if (!(error instanceof CommanderError)) return reportBug(error, environment)
     if (error.exitCode === 0) return 0
     // Without a command the help was shown instead of an error.
     if (error.code === 'commander.help') return 2
     const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
     const failure = badUsage(message, `See ${commandIn(program, args)} --help.`)
-    return print(err(failure), args.includes('--json'), surroundings)
+    return print(err(failure), args.includes('--json'), environment)
   }
   return exitCode
 }
@@ -73,7 +76,7 @@ type GlobalFlags = { server?: string; token?: string; repository?: string[]; jso
 type Work = (session: Session) => Outcome
 
 /** Each command is loaded on demand, so that a node does not hold the client in memory. */
-export function defineProgram(surroundings: Surroundings, exit: (code: number) => void): Command {
+export function defineProgram(environment: CliEnvironment, exit: (code: number) => void): Command {
   const program = new Command('aether')
     .description('A Maven repository that runs what you deploy to it.')
     .option('--server <url>', `URL of the server (AETHER_SERVER, ${DEFAULT_SERVER})`)
@@ -82,20 +85,20 @@ export function defineProgram(surroundings: Surroundings, exit: (code: number) =
     .option('--json', 'print one JSON document')
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => surroundings.stdout.write(text),
-      writeErr: (text) => surroundings.stderr.write(text),
+      writeOut: (text) => environment.stdout.write(text),
+      writeErr: (text) => environment.stderr.write(text),
       outputError: () => {},
     })
   const isJson = () => program.opts<GlobalFlags>().json === true
-  const finish = (result: Result<Report, Failure>) => exit(print(result, isJson(), surroundings))
+  const finish = (result: Result<Report, Failure>) => exit(print(result, isJson(), environment))
   const run = async (work: Work) => {
-    const session = await openSession(program.opts<GlobalFlags>(), surroundings)
+    const session = await openSession(program.opts<GlobalFlags>(), environment)
     finish(session.ok ? await work(session.value) : session)
   }
-  defineStartAndStop(program, surroundings, { exit, finish })
+  defineStartAndStop(program, environment, { exit, finish })
   defineCluster(program, run, async (flags) => {
     const { clusterStart } = await import('./commands/cluster/start.ts')
-    const run = await clusterStart(flags, isJson(), surroundings)
+    const run = await clusterStart(flags, isJson(), environment)
     if (run.ok) exit(run.value)
     else finish(run)
   })
@@ -116,7 +119,7 @@ export function defineProgram(surroundings: Surroundings, exit: (code: number) =
   defineRoute(program, run)
   defineAdmin(program, run)
   defineSliceCommands(program, run, async (work) => {
-    finish(await work({ surroundings, json: isJson() }))
+    finish(await work({ environment, json: isJson() }))
   })
   defineArtifacts(program, run)
   defineSearch(program, run)
@@ -128,7 +131,7 @@ export function defineProgram(surroundings: Surroundings, exit: (code: number) =
       const { version } = await import('./version.ts')
       finish(ok(version()))
     })
-  warnOfUnusedOptions(program, (text) => warn({ surroundings }, text))
+  warnOfUnusedOptions(program, (text) => warn({ environment }, text))
   return program
 }
 
@@ -139,7 +142,7 @@ type Ending = {
 
 function defineStartAndStop(
   program: Command,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
   { exit, finish }: Ending,
 ): void {
   program
@@ -155,7 +158,7 @@ function defineStartAndStop(
     )
     .action(async (flags: StartFlags) => {
       const { start } = await import('./commands/node/start.ts')
-      exit(await start(flags, program.opts<GlobalFlags>().json === true, surroundings))
+      exit(await start(flags, program.opts<GlobalFlags>().json === true, environment))
     })
   program
     .command('stop')
@@ -166,7 +169,7 @@ function defineStartAndStop(
       const { stop } = await import('./commands/node/stop.ts')
       const global = program.opts<GlobalFlags>()
       const named = { ...flags, server: global.server, token: global.token }
-      finish(await stop(named, surroundings, () => openSession(global, surroundings)))
+      finish(await stop(named, environment, () => openSession(global, environment)))
     })
 }
 
@@ -233,9 +236,9 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
 
 async function openSession(
   flags: GlobalFlags,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<Session, Failure>> {
-  const { env, stderr } = surroundings
+  const { env, stderr } = environment
   const url = parseServer(flags.server ?? (env['AETHER_SERVER'] || DEFAULT_SERVER))
   if (!url.ok) return url
   // Secrets that were written with an editor or echo end with a line break.
@@ -262,7 +265,7 @@ async function openSession(
     if (isStale) server = new Server(url.value, undefined, notice)
   }
   const repository = repositories.at(-1)
-  return ok({ server, repository, repositories, surroundings, json: flags.json === true })
+  return ok({ server, repository, repositories, environment, json: flags.json === true })
 }
 
 function parseServer(text: string): Result<string, Failure> {
@@ -302,7 +305,7 @@ function refuseRepository({ href, origin, pathname }: URL): Result<never, Failur
 function print(
   result: Result<Report, Failure>,
   json: boolean,
-  { stdout, stderr }: Surroundings,
+  { stdout, stderr }: CliEnvironment,
 ): number {
   if (result.ok) {
     const { data, text, exitCode = 0 } = result.value
@@ -319,7 +322,7 @@ function print(
 }
 
 /** A bug is shown as one line; its stack only with AETHER_DEBUG=1. */
-function reportBug(error: unknown, { env, stderr }: Surroundings): number {
+function reportBug(error: unknown, { env, stderr }: CliEnvironment): number {
   const { message, stack } = error instanceof Error ? error : new Error(String(error))
   const isWanted = env['AETHER_DEBUG'] === '1'
   const more = isWanted ? stack : '  Please report it with what AETHER_DEBUG=1 adds to this.'

@@ -23,7 +23,6 @@ import {
 import { browse } from './details/browse.ts'
 import { listDependents } from './details/dependents.ts'
 import { describePom } from './details/pom-details.ts'
-import { type Scope, scopeOf } from './details/scope.ts'
 import { sendBadge } from './http/badge.http.ts'
 import type { NexusSearchParts } from './http/component-search.http.ts'
 import { JarContentsHttp } from './http/jar-contents.http.ts'
@@ -40,6 +39,7 @@ import { SearchIndex } from './search/search-index.ts'
 import { JsonEntry } from './store/json-entry.ts'
 import type { ArtifactStore } from './store/store.ts'
 import type { Tree } from './store/tree.ts'
+import { type Scope, scopeOf } from './stored/scope.ts'
 
 export type CatalogParts = {
   readonly context: InlineContext

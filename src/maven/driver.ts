@@ -18,24 +18,30 @@ import {
 import { RepositoryAdmin } from './admin/admin.driver.ts'
 import { createBackend, methodsForOlderNodes } from './admin/backend.ts'
 import { Mirror } from './bundles/index.ts'
-import { recorded } from './bundles/recorder.http.ts'
 import { ArtifactCatalog, catalogMethods } from './catalog.driver.ts'
 import { BundledLibrary } from './deploy/bundled-library.ts'
 import { Deployer } from './deploy/deployer.ts'
 import { ComponentHttp } from './http/component.http.ts'
 import { MavenHttp } from './http/http.ts'
+import { recorded } from './http/mirror-recorder.http.ts'
 import { JsonService } from './json-service.ts'
 import { Lifecycle, lifecycleMethods } from './lifecycle.ts'
 import { FactSource } from './metadata/facts.ts'
 import { decompress } from './proxy/decompress.driver.ts'
-import { Adoption, ArtifactSources, Ownership, ProxyCache, RemoteStorage } from './proxy/index.ts'
-import type { FoundFile } from './read/found-file.ts'
+import {
+  ArtifactSources,
+  CacheImport,
+  Ownership,
+  ProxyCache,
+  RemoteStorage,
+} from './proxy/index.ts'
 import { Reader } from './read/reader.ts'
 import { publicProxies } from './repositories/public-proxies.ts'
 import { Repositories } from './repositories/repository.ts'
 import { RepositoryRegistry } from './repositories/repository-registry.ts'
 import { type ArtifactSettings, settings } from './repositories/settings.ts'
 import { ArtifactService } from './service.ts'
+import type { FoundFile } from './store/found-file.ts'
 import { ArtifactStore } from './store/store.ts'
 import { Tree } from './store/tree.ts'
 
@@ -139,7 +145,7 @@ export const slice = defineSlice({
     const outside = { serverId, remotes, log, sleep, count, uploadBytesMax, privateGroups }
     storage = new RemoteStorage({ store, tree, repositories, audit, sleep })
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
-    const refresh = (home: string) => proxies?.forget(home)
+    const refresh = (artifactDirectory: string) => proxies?.forget(artifactDirectory)
     const anyIn = (repository: string) => active(sources).anyIn(repository)
     lifecycle = new Lifecycle({
       context,
@@ -174,9 +180,9 @@ export const slice = defineSlice({
     const reader = new Reader({ store, tree, facts, proxies, blocks, bundled })
     service = new ArtifactService({ repositories, reader, deployer, store, tree })
     jsonService = new JsonService(service, repositories)
-    const adoption = new Adoption({ repositories, store, storage, tree, uploadBytesMax })
+    const cacheImport = new CacheImport({ repositories, store, storage, tree, uploadBytesMax })
     const served = (found: FoundFile) => proxies?.served(found)
-    const carried = { repositories, reader, deployer, adoption, store, tree, blocks }
+    const carried = { repositories, reader, deployer, cacheImport, store, tree, blocks }
     const http = new MavenHttp({ serverId, served, audit, remover, downloads, ...carried })
     const mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
     catalog = new ArtifactCatalog({ context, serverId, sleep, ...carried })

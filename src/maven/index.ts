@@ -6,10 +6,10 @@
 export { groupIdOfDirectory, groupIdOfFile } from './access/group-id.ts'
 export type { Backend } from './admin/backend.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
+export { parseArtifactList } from './dependencies/lists/list.ts'
+export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'
 export { isUnknown } from './dependencies/needs.ts'
 export { formatGav, type Gav, isValidGav } from './dependencies/pom-source.ts'
-export { parseArtifactList } from './lists/list.ts'
-export { ofType, type Project, type Wanted } from './lists/wanted.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { renderMetadata } from './metadata/metadata-xml.ts'
 export {

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ZipFile } from 'yazl'
-import type { Surroundings } from '../../src/cli/client/session.ts'
+import type { CliEnvironment } from '../../src/cli/client/session.ts'
 import { runCli } from '../../src/cli/program.ts'
-import { renderListing } from '../../src/maven/read/listing.ts'
+import { renderListing } from '../../src/maven/listing/listing.ts'
 import { afterEveryTest } from '../fixture/cleanup.ts'
 
 /** One request as it arrived. `bodyBytes` counts what came over the wire, refused or not. */
@@ -136,7 +136,7 @@ export type RunOptions = {
   readonly stdin?: string
   /** Whether `stdin` is typed on a terminal. */
   readonly isTyped?: boolean
-  readonly startNode?: Surroundings['startNode']
+  readonly startNode?: CliEnvironment['startNode']
 }
 
 /** Runs a command line in this process. */

@@ -36,7 +36,7 @@ describe('.ci/run', () => {
     ])
   })
 
-  test('uses the fixed seed, whatever its surroundings say', async () => {
+  test('uses the fixed seed, whatever its environment says', async () => {
     const { calls } = await run(['.ci/run'], { env: { SEED: '9', AETHER_TEST_ALL: '1' } })
     expect(calls).toContain('SEED= ALL= test')
   })

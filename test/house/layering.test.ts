@@ -71,10 +71,34 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * The order inside the two large folders: which of its folders each may import. Files beside these folders put them together
+ * The order inside the large folders: which of its folders each may import. Files beside these folders put them together
  * and may import all; only those of `OPEN_FILES` are open to everybody.
  */
 const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+  maven: inOrder([
+    'model',
+    'store',
+    'metadata',
+    'repositories',
+    'access',
+    'blocks',
+    'listing',
+    'usage',
+    'trash',
+    'jar',
+    'deploy',
+    'proxy',
+    'read',
+    'dependencies',
+    'stored',
+    'search',
+    'details',
+    'cleanup',
+    'promotion',
+    'bundles',
+    'admin',
+    'http',
+  ]),
   cluster: {
     time: ['rabia', 'membership'],
     rabia: [],
@@ -98,6 +122,11 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     services: ['access', 'config', 'http', 'api'],
     ui: ['access', 'metrics', 'http', 'api'],
   },
+}
+
+/** Each folder may import those before it. */
+function inOrder(folders: readonly string[]): Record<string, readonly string[]> {
+  return Object.fromEntries(folders.map((folder, at) => [folder, folders.slice(0, at)]))
 }
 
 /** Their files are independent of each other, and imported by name. */
@@ -202,7 +231,7 @@ function refuseFile(from: string, to: string): string | undefined {
   if (fromFolder !== toFolder && !allowed.includes(toFolder)) {
     return `${fromFolder} may import only ${allowed.join(', ') || 'nothing'}`
   }
-  const room = refuseRoom(from, to)
+  const room = fromFolder === toFolder ? refuseRoom(from, to) : undefined
   if (room !== undefined) return room
   // Inside `cluster` a file sees its own folder and those around it; elsewhere its whole top folder.
   const isWithin =
@@ -267,6 +296,7 @@ test.each([
   ['src/cluster/map/replica/a.ts', '../../rabia/index.ts', 'may import only partition, wire'],
   ['src/cluster/rabia/a.ts', '../cluster.driver.ts', 'may import only nothing of cluster'],
   ['src/cluster/misc/a.ts', '../rabia/index.ts', 'not in the table of rooms'],
+  ['src/maven/store/a.ts', '../proxy/index.ts', 'may import only model of maven'],
   ['src/node/http/a.ts', '../api/api.ts', 'may import only access, metrics of node'],
   ['src/platform/runner/a.ts', '../index.ts', 'platform/runner may import only base'],
   ['src/slice/a.ts', './calls/index.ts', 'slice may import only base'],

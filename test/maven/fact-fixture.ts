@@ -1,6 +1,6 @@
 import fc from 'fast-check'
-import type { FileFact } from '../../src/maven/metadata/metadata.ts'
 import { artifactPath } from '../../src/maven/model/coordinates.ts'
+import type { FileFact } from '../../src/maven/model/file-fact.ts'
 import { parseLayout } from '../../src/maven/model/layout.ts'
 import { baseVersionOf } from '../../src/maven/model/version.ts'
 

@@ -35,12 +35,12 @@ export async function openLifecycle(settings = {}) {
 
   /** Deploys `g:a:v` as Maven does: the jar, the POM, further files, and the metadata last. */
   async function deploy(name, { to = 'r', jar = `jar of ${name}`, pom = '', more = [] } = {}) {
-    const { home, stem, version } = pathsOf(name)
+    const { artifactDirectory, stem, version } = pathsOf(name)
     const files = [
       [`${stem}.jar`, jar],
       [`${stem}.pom`, `<project>${pom}</project>`],
       ...more.map((ending) => [stem + ending, `${ending} of ${name}`]),
-      [`${home}/maven-metadata.xml`, metadataNaming(version)],
+      [`${artifactDirectory}/maven-metadata.xml`, metadataNaming(version)],
     ]
     for (const [path, body] of files) {
       const outcome = await put(path, body, to)
@@ -117,7 +117,7 @@ export async function openLifecycle(settings = {}) {
     runCleanup,
     download(name, user = 'bob', ending = '.jar') {
       const layout = parseLayout(pathsOf(name).stem + ending)
-      lifecycle.counter.count(`r/${layout.home}`, layout, user, true)
+      lifecycle.counter.count(`r/${layout.artifactDirectory}`, layout, user, true)
     },
     block(...targets) {
       lifecycle.blocks.use(
@@ -135,9 +135,9 @@ export function large(letter) {
 
 export function pathsOf(name) {
   const [groupId, artifactId, version] = name.split(':')
-  const home = `${groupId.replaceAll('.', '/')}/${artifactId}`
-  const directory = `${home}/${version}`
-  return { home, directory, stem: `${directory}/${artifactId}-${version}`, version }
+  const artifactDirectory = `${groupId.replaceAll('.', '/')}/${artifactId}`
+  const directory = `${artifactDirectory}/${version}`
+  return { artifactDirectory, directory, stem: `${directory}/${artifactId}-${version}`, version }
 }
 
 export function unwrap(result) {

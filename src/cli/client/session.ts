@@ -10,7 +10,7 @@ export type Session = {
   readonly repository: string | undefined
   /** Each `--repository`, for the commands that take several. */
   readonly repositories: readonly string[]
-  readonly surroundings: Surroundings
+  readonly environment: CliEnvironment
   /** `--json` was given: stdout is for one document. */
   readonly json: boolean
 }
@@ -19,7 +19,7 @@ export type Session = {
  * The process's own streams and settings, handed in so that a command can run inside another
  * process.
  */
-export type Surroundings = {
+export type CliEnvironment = {
   readonly stdin: Readable & { readonly isTTY?: boolean }
   readonly stdout: Writable
   readonly stderr: Writable & { readonly isTTY?: boolean }

@@ -1,11 +1,11 @@
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
-import type { Surroundings } from '../client/session.ts'
+import type { CliEnvironment } from '../client/session.ts'
 
 /** Asks a question whose answer is no by default, and without a terminal. */
-export async function askYesNo(question: string, surroundings: Surroundings): Promise<boolean> {
-  if (surroundings.stdin.isTTY !== true) return false
-  return /^y(es)?$/i.test((await askLine(`${question} [y/N] `, surroundings)).trim())
+export async function askYesNo(question: string, environment: CliEnvironment): Promise<boolean> {
+  if (environment.stdin.isTTY !== true) return false
+  return /^y(es)?$/i.test((await askLine(`${question} [y/N] `, environment)).trim())
 }
 
 /**
@@ -14,7 +14,7 @@ export async function askYesNo(question: string, surroundings: Surroundings): Pr
  */
 export async function askLine(
   question: string,
-  { stdin, stderr }: Surroundings,
+  { stdin, stderr }: CliEnvironment,
   { isSecret = false } = {},
 ): Promise<string> {
   const isTerminal = stdin.isTTY === true

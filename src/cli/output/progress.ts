@@ -17,7 +17,7 @@ export class Progress {
   }
 
   show(doneBytes: number, name = this.#name): void {
-    const { stderr } = this.#session.surroundings
+    const { stderr } = this.#session.environment
     const nowMs = performance.now()
     if (stderr.isTTY !== true || this.#session.json || nowMs - this.#shownMs < INTERVAL_MS) return
     this.#shownMs = nowMs
@@ -27,7 +27,7 @@ export class Progress {
 
   /** Removes the line. */
   end(): void {
-    if (this.#shownMs > 0) this.#session.surroundings.stderr.write('\r\x1b[K')
+    if (this.#shownMs > 0) this.#session.environment.stderr.write('\r\x1b[K')
   }
 }
 

@@ -18,7 +18,7 @@ export class TaskProgress implements Disposable {
 
   show({ message, done, total }: AdminProgress): void {
     if (this.#session.json) return
-    const { stderr } = this.#session.surroundings
+    const { stderr } = this.#session.environment
     const nowMs = performance.now()
     const isRecent = this.#shownMs !== undefined && nowMs - this.#shownMs < LOG_INTERVAL_MS
     if (isRecent && !stderr.isTTY) return
@@ -29,7 +29,7 @@ export class TaskProgress implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    const { stderr } = this.#session.surroundings
+    const { stderr } = this.#session.environment
     if (this.#shownMs !== undefined && stderr.isTTY) stderr.write(CLEAR_LINE)
   }
 }

@@ -41,7 +41,7 @@ export function groupIdOfFile(layout: LayoutPath): string | undefined {
       if (layout.level.kind === 'version') return layout.level.groupId
       return layout.level.groupId ?? layout.level.artifact?.groupId
     case 'other':
-      return groupIdOfDirectory(layout.home)
+      return groupIdOfDirectory(layout.artifactDirectory)
   }
 }
 
@@ -60,10 +60,10 @@ export function groupIdOfDirectory(directory: string): string | undefined {
 }
 
 /** The artifact whose directory this is, if it is one's. */
-export function artifactAt(home: string): Target {
-  const slash = home.lastIndexOf('/')
-  const parent = home.slice(0, Math.max(0, slash))
+export function artifactAt(artifactDirectory: string): Target {
+  const slash = artifactDirectory.lastIndexOf('/')
+  const parent = artifactDirectory.slice(0, Math.max(0, slash))
   // Below a directory with a dot there is no artifact, and only the group decides.
-  const artifactId = parent.includes('.') ? undefined : home.slice(slash + 1)
+  const artifactId = parent.includes('.') ? undefined : artifactDirectory.slice(slash + 1)
   return { groupId: groupIdOfDirectory(parent), artifactId }
 }

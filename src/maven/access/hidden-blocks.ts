@@ -1,4 +1,6 @@
-/** A block names an artifact, and its reason may say more. Neither shows if the artifact is hidden. */
+/**
+ * A block names an artifact, and its reason may say more. Neither shows if the artifact is hidden.
+ */
 import { ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
@@ -10,14 +12,14 @@ import { artifactAt, mayUseFile } from './group-id.ts'
 
 type Parts = { readonly repositories: Repositories; readonly tree: Tree }
 
-/** Whether the principal may know of a block on the artifact in the directory `home`. */
+/** Whether the principal may know of a block on the artifact in `artifactDirectory`. */
 export function maySeeBlockOn(
   parts: Parts,
   principal: Principal,
-  home: string,
+  artifactDirectory: string,
 ): Promise<Result<boolean, Refusal>> {
-  const artifact = artifactAt(home)
-  return isVisible(parts, home, ({ name }) =>
+  const artifact = artifactAt(artifactDirectory)
+  return isVisible(parts, artifactDirectory, ({ name }) =>
     principal.may('read', { repository: name, ...artifact }),
   )
 }
@@ -32,8 +34,11 @@ export async function withoutHiddenBlock(
   if (why.kind !== 'blocked' || principal.may('read')) return why
   const file = layout.kind === 'checksum' ? layout.target : layout
   // A file outside the layout is blocked with the version in whose directory it lies.
-  const home = file.kind === 'other' ? parentOf(file.home) : file.home
-  const visible = await isVisible(parts, home, (it) => mayUseFile(principal, 'read', it.name, file))
+  const artifactDirectory =
+    file.kind === 'other' ? parentOf(file.artifactDirectory) : file.artifactDirectory
+  const visible = await isVisible(parts, artifactDirectory, (it) =>
+    mayUseFile(principal, 'read', it.name, file),
+  )
   if (!visible.ok) return visible.error
   return visible.value ? why : refusal('not-found', `'${name}' has no ${file.path}.`)
 }
@@ -44,14 +49,14 @@ export async function withoutHiddenBlock(
  */
 async function isVisible(
   { repositories, tree }: Parts,
-  home: string,
+  artifactDirectory: string,
   mayRead: (member: Member) => boolean,
 ): Promise<Result<boolean, Refusal>> {
   const members = [...repositories.hosted(), ...repositories.proxies()]
   if (!members.some(mayRead)) return ok(false)
   const holders: Member[] = []
   for (const member of members) {
-    const has = await tree.has(member.name, home)
+    const has = await tree.has(member.name, artifactDirectory)
     if (!has.ok) return has
     if (has.value) holders.push(member)
   }

@@ -59,13 +59,13 @@ export async function withoutHiddenMetadata(
 ): Promise<Result<Repository, Refusal>> {
   const file = layout.kind === 'checksum' ? layout.target : layout
   if (file.kind !== 'metadata' || file.level.kind === 'version') return ok(repository)
-  const { groupId, artifactId } = artifactAt(file.home)
+  const { groupId, artifactId } = artifactAt(file.artifactDirectory)
   const all = membersOf(repository)
   const members: Member[] = []
   for (const member of all) {
     const isHidden = principal.may('read', { repository: member.name, groupId, artifactId })
       ? ok(false)
-      : await hasArtifactFiles(store, member, file.home, file.home)
+      : await hasArtifactFiles(store, member, file.artifactDirectory, file.artifactDirectory)
     if (!isHidden.ok) return isHidden
     if (!isHidden.value) members.push(member)
   }
@@ -76,15 +76,15 @@ export async function withoutHiddenMetadata(
   return ok({ type: 'group', name: repository.name, members, hidesPlugins })
 }
 
-/** Whether files of the artifact whose directory is `home` lie below `directory`. */
+/** Whether files of the artifact in `artifactDirectory` lie below `directory`. */
 export async function hasArtifactFiles(
   store: ArtifactStore,
   { name }: Member,
-  home: string,
+  artifactDirectory: string,
   directory: string,
 ): Promise<Result<boolean, Refusal>> {
-  const scanned = await store.scan(`${name}/${home}`, `${directory}/`, ({ sortKey }) =>
-    sortKey.includes('/', home.length + 1),
+  const scanned = await store.scan(`${name}/${artifactDirectory}`, `${directory}/`, ({ sortKey }) =>
+    sortKey.includes('/', artifactDirectory.length + 1),
   )
   return scanned.ok ? ok(scanned.value.entries.includes(true)) : scanned
 }

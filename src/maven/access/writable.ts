@@ -55,7 +55,8 @@ export function metadataLimitOf(
 ): 'group' | 'artifact' | undefined {
   const layout = parseLayout(path)
   if (layout.kind !== 'metadata') return undefined
-  if (!principal.may('deploy', { repository, ...artifactAt(layout.home) })) return 'group'
+  if (!principal.may('deploy', { repository, ...artifactAt(layout.artifactDirectory) }))
+    return 'group'
   return principal.may('deploy', { repository, groupId: groupIdOfFile(layout) })
     ? undefined
     : 'artifact'
@@ -79,10 +80,10 @@ export async function checkDelete(
   const own = check(layout.kind === 'artifact' ? layout.coordinates : { groupId })
   if (!own.ok) return own
   // The directory of a group can also be that of an artifact or a version of a group above it.
-  for (const home of [path, path.slice(0, Math.max(0, path.lastIndexOf('/')))]) {
-    const above = check(artifactAt(home))
+  for (const artifactDirectory of [path, path.slice(0, Math.max(0, path.lastIndexOf('/')))]) {
+    const above = check(artifactAt(artifactDirectory))
     if (above.ok) continue
-    const isAffected = await hasArtifactFiles(store, repository, home, path)
+    const isAffected = await hasArtifactFiles(store, repository, artifactDirectory, path)
     if (!isAffected.ok) return isAffected
     if (isAffected.value) return above
   }

@@ -48,8 +48,8 @@ export function createBackend({ registry, sources, catalog, proxies, mirror }: B
         ? sources.explain(repository, artifact)
         : sources.explainTo(caller, repository, artifact),
     async refresh({ artifact }: { artifact: string }) {
-      const home = await sources.outdate(artifact)
-      return home.ok ? registry.refresh(home.value) : home
+      const artifactDirectory = await sources.outdate(artifact)
+      return artifactDirectory.ok ? registry.refresh(artifactDirectory.value) : artifactDirectory
     },
     mirrorSites: () => mirror.list(),
     mirrorOpen: ({ site }: ForSite) => mirror.sites.open(site),

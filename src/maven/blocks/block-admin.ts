@@ -40,7 +40,7 @@ export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
         const target = parseBlockTarget(block.target)
         // Nothing tells which artifact a checksum belongs to, so it may be a hidden one.
         if (!target.ok || target.value.kind === 'checksum') continue
-        const isVisible = await maySeeBlockOn(parts(), principal, target.value.home)
+        const isVisible = await maySeeBlockOn(parts(), principal, target.value.artifactDirectory)
         if (!isVisible.ok) return isVisible
         if (isVisible.value) blocks.push(block)
       }

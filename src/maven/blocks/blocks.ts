@@ -21,7 +21,11 @@ type Algorithm = 'sha1' | 'sha256'
 
 /** `text` is the one spelling under which a block is stored. */
 export type BlockTarget = { readonly text: string } & (
-  | { readonly kind: 'versions'; readonly home: string; readonly includes: VersionRange }
+  | {
+      readonly kind: 'versions'
+      readonly artifactDirectory: string
+      readonly includes: VersionRange
+    }
   | { readonly kind: 'checksum'; readonly algorithm: Algorithm; readonly hex: string }
 )
 
@@ -43,7 +47,12 @@ export function parseBlockTarget(given: string): Result<BlockTarget, Refusal> {
   const includes = version === undefined ? () => true : parseVersions(version)
   if (includes === undefined) return invalid(`"${version}" is no version and no range. ${FORMS}`)
   const text = given.replaceAll(' ', '')
-  return ok({ kind: 'versions', home: artifact.value.home, includes, text })
+  return ok({
+    kind: 'versions',
+    artifactDirectory: artifact.value.artifactDirectory,
+    includes,
+    text,
+  })
 }
 
 /** Whatever only looks like a range is refused: it would block nothing. */
@@ -63,7 +72,7 @@ function invalid(detail: string): Result<never, Refusal> {
 /** The blocks in force. A check takes one or two hash lookups, however many there are. */
 export class Blocks {
   #all: readonly Block[] = []
-  #byHome = new Map<string, { block: Block; includes: VersionRange }[]>()
+  #byArtifact = new Map<string, { block: Block; includes: VersionRange }[]>()
   #byChecksum = new Map<string, Block>()
   #algorithms: readonly Algorithm[] = []
 
@@ -71,7 +80,7 @@ export class Blocks {
   use(blocks: readonly Block[]): void {
     const algorithms = new Set<Algorithm>()
     this.#all = blocks
-    this.#byHome = new Map()
+    this.#byArtifact = new Map()
     this.#byChecksum = new Map()
     for (const block of blocks) {
       const parsed = parseBlockTarget(block.target)
@@ -81,8 +90,11 @@ export class Blocks {
         algorithms.add(target.algorithm)
         this.#byChecksum.set(target.hex, block)
       } else {
-        const others = this.#byHome.get(target.home) ?? []
-        this.#byHome.set(target.home, [...others, { block, includes: target.includes }])
+        const others = this.#byArtifact.get(target.artifactDirectory) ?? []
+        this.#byArtifact.set(target.artifactDirectory, [
+          ...others,
+          { block, includes: target.includes },
+        ])
       }
     }
     this.#algorithms = [...algorithms]
@@ -97,9 +109,9 @@ export class Blocks {
     return this.#algorithms.length > 0
   }
 
-  /** The block on a version of the artifact in the directory `home`. */
-  onVersion(home: string, version: string): Block | undefined {
-    return this.#byHome.get(home)?.find(({ includes }) => includes(version))?.block
+  /** The block on a version of the artifact in `artifactDirectory`. */
+  onVersion(artifactDirectory: string, version: string): Block | undefined {
+    return this.#byArtifact.get(artifactDirectory)?.find(({ includes }) => includes(version))?.block
   }
 
   onChecksum({ sha1, sha256 }: Partial<Sums>): Block | undefined {
@@ -122,25 +134,32 @@ export class Blocks {
   }
 
   /** An artifact's metadata without its blocked versions, and without `others`. */
-  filter(home: string, metadata: Metadata, others: ReadonlySet<string>): Metadata {
-    if (others.size === 0 && !this.#byHome.has(home)) return metadata
-    const isBlocked = (it: string) => others.has(it) || this.onVersion(home, it) !== undefined
+  filter(artifactDirectory: string, metadata: Metadata, others: ReadonlySet<string>): Metadata {
+    if (others.size === 0 && !this.#byArtifact.has(artifactDirectory)) return metadata
+    const isBlocked = (it: string) =>
+      others.has(it) || this.onVersion(artifactDirectory, it) !== undefined
     return withoutVersions(metadata, isBlocked)
   }
 
   #onPath(layout: LayoutPath): Block | undefined {
-    const { home } = layout
+    const { artifactDirectory } = layout
     switch (layout.kind) {
       case 'artifact':
-        return this.onVersion(home, layout.baseVersion) ?? this.onVersion(home, layout.fileVersion)
+        return (
+          this.onVersion(artifactDirectory, layout.baseVersion) ??
+          this.onVersion(artifactDirectory, layout.fileVersion)
+        )
       case 'checksum':
         return this.#onPath(layout.target)
       case 'metadata':
         // An artifact's list of versions stays readable: the deploy of a fixed version needs it.
         if (layout.level.kind !== 'version') return undefined
-        return this.onVersion(home, layout.level.baseVersion)
+        return this.onVersion(artifactDirectory, layout.level.baseVersion)
       case 'other':
-        return this.onVersion(parentOf(home), home.slice(home.lastIndexOf('/') + 1))
+        return this.onVersion(
+          parentOf(artifactDirectory),
+          artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1),
+        )
     }
   }
 }

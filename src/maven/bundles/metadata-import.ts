@@ -6,7 +6,7 @@ import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { renderMetadata } from '../metadata/metadata-xml.ts'
 import { METADATA_FILE } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { Adoption } from '../proxy/index.ts'
+import type { CacheImport } from '../proxy/index.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -15,7 +15,7 @@ type MetadataImportParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
   readonly deployer: Deployer
-  readonly adoption: Adoption
+  readonly cacheImport: CacheImport
 }
 
 type Addition = {
@@ -63,7 +63,7 @@ export class MetadataImport {
   /** The copy of the upstream's metadata is all that an offline repository knows of it. */
   async #mergeIntoCopy(addition: Addition): Promise<Result<void, Refusal>> {
     const { repository, directory, metadata } = addition
-    const { store, adoption } = this.#parts
+    const { store, cacheImport } = this.#parts
     const path = `${directory}/${METADATA_FILE}`
     const place = { partitionKey: `${repository}/${directory}`, path }
     const copy = await store.file(place)
@@ -75,8 +75,9 @@ export class MetadataImport {
     const merged = mergeMetadata([known?.ok ? known.value : EMPTY, metadata]) ?? metadata
     // Just new enough to replace the copy: a repository that is online still refreshes it.
     const checkedMs = (copy.value?.record.origin?.checkedMs ?? 0) + 1
-    const taken = await adoption.take({ repository, path, sums: {}, origin: { checkedMs } }, () =>
-      once(renderMetadata(merged)),
+    const taken = await cacheImport.take(
+      { repository, path, sums: {}, origin: { checkedMs } },
+      () => once(renderMetadata(merged)),
     )
     return taken.ok ? ok(undefined) : taken
   }

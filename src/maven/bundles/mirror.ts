@@ -6,10 +6,10 @@ import type { Deployer } from '../deploy/deployer.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { type MetadataPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { Adoption } from '../proxy/index.ts'
+import type { CacheImport } from '../proxy/index.ts'
 import type { Reader } from '../read/reader.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { ArrivalStore } from './arrival-store.ts'
+import { ImportedBundles } from './imported-bundles.ts'
 import { MetadataImport } from './metadata-import.ts'
 import { PartExport } from './part-export.ts'
 import { PartImport } from './part-import.ts'
@@ -22,7 +22,7 @@ type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
     readonly reader: Reader
     readonly blocks: Blocks
     readonly deployer: Deployer
-    readonly adoption: Adoption
+    readonly cacheImport: CacheImport
     readonly store: ArtifactStore
   }
 
@@ -51,18 +51,18 @@ export class Mirror {
   readonly answers: SiteAnswers
   readonly export: PartExport
   readonly import: PartImport
-  readonly #arrivals: ArrivalStore
+  readonly #importedBundles: ImportedBundles
   readonly #parts: MirrorParts
 
   constructor(parts: MirrorParts) {
     this.#parts = parts
-    this.#arrivals = new ArrivalStore(parts)
+    this.#importedBundles = new ImportedBundles(parts)
     this.sites = new SiteStore(parts)
     this.answers = new SiteAnswers(parts.store)
     this.export = new PartExport({ ...parts, sites: this.sites, answers: this.answers })
     this.import = new PartImport({
       ...parts,
-      arrivals: this.#arrivals,
+      importedBundles: this.#importedBundles,
       metadata: new MetadataImport(parts),
     })
   }
@@ -100,8 +100,8 @@ export class Mirror {
   }
 
   async missing(): Promise<Result<readonly Missing[], Refusal>> {
-    const sets = await this.#arrivals.sets()
-    const withdrawals = await this.#arrivals.withdrawals()
+    const sets = await this.#importedBundles.sets()
+    const withdrawals = await this.#importedBundles.withdrawals()
     if (!sets.ok) return sets
     if (!withdrawals.ok) return withdrawals
     const { store } = this.#parts
@@ -110,7 +110,7 @@ export class Mirror {
       const missing: Listed[] = []
       for (const file of files) {
         const { repository, path, sha256 } = file
-        const place = { partitionKey: `${repository}/${parseLayout(path).home}`, path }
+        const place = { partitionKey: `${repository}/${parseLayout(path).artifactDirectory}`, path }
         const stored = store.known(place) ?? (await store.file(place))
         if ('ok' in stored && !stored.ok) return stored
         const known = 'ok' in stored ? stored.value : stored

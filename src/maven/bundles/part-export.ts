@@ -14,15 +14,15 @@ import {
   renderSet,
   type Withdrawn,
 } from '../bundle-format/index.ts'
-import { isMainFile } from '../metadata/metadata.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { artifactPath } from '../model/coordinates.ts'
+import { isMainFile } from '../model/file-fact.ts'
 import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { FoundFile } from '../read/found-file.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories, Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'
+import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { PomAbout } from './pom-about.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
@@ -270,7 +270,10 @@ export class PartExport {
   ): Promise<Result<boolean, Refusal>> {
     const { repositories, store, blocks } = this.#parts
     const layout = parseLayout(path)
-    const found = await store.file({ partitionKey: `${repository}/${layout.home}`, path })
+    const found = await store.file({
+      partitionKey: `${repository}/${layout.artifactDirectory}`,
+      path,
+    })
     if (!found.ok) return found
     const sums = found.value?.record.sums
     if (blocks.check(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
@@ -373,11 +376,14 @@ function pluginsAmong(
   prefixes: readonly PluginName[],
 ): readonly PluginName[] {
   const repositories = new Map(
-    present.map(({ file, found }) => [parseLayout(found.place.path).home, file.repository]),
+    present.map(({ file, found }) => [
+      parseLayout(found.place.path).artifactDirectory,
+      file.repository,
+    ]),
   )
   return prefixes.flatMap((plugin) => {
-    const home = `${plugin.groupId.replaceAll('.', '/')}/${plugin.artifactId}`
-    const repository = repositories.get(home)
+    const artifactDirectory = `${plugin.groupId.replaceAll('.', '/')}/${plugin.artifactId}`
+    const repository = repositories.get(artifactDirectory)
     return repository === undefined ? [] : [{ ...plugin, repository }]
   })
 }

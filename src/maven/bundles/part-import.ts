@@ -8,16 +8,16 @@ import {
   type Withdrawn,
 } from '../bundle-format/index.ts'
 import type { Deployer } from '../deploy/deployer.ts'
-import { interrupted } from '../deploy/intake.ts'
+import { interrupted } from '../deploy/request-body.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { type Adoption, declareAbsent } from '../proxy/index.ts'
+import { type CacheImport, declareAbsent } from '../proxy/index.ts'
 import { checkVersionPolicy, type Repositories } from '../repositories/repository.ts'
 import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
 import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
-import type { ArrivalStore } from './arrival-store.ts'
+import type { ImportedBundles } from './imported-bundles.ts'
 import type { MetadataImport } from './metadata-import.ts'
 import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
 
@@ -27,8 +27,8 @@ type PartImportParts = {
   readonly blocks: Blocks
   readonly metadata: MetadataImport
   readonly deployer: Deployer
-  readonly adoption: Adoption
-  readonly arrivals: ArrivalStore
+  readonly cacheImport: CacheImport
+  readonly importedBundles: ImportedBundles
 }
 
 /** What a part would change here. Files are named by their place in its manifest. */
@@ -64,17 +64,17 @@ export class PartImport {
   }
 
   async examine(manifest: Manifest): Promise<Result<Examined, Refusal>> {
-    const { arrivals } = this.#parts
-    const newestMs = await arrivals.newestMs(manifest.site)
+    const { importedBundles } = this.#parts
+    const newestMs = await importedBundles.newestMs(manifest.site)
     if (!newestMs.ok) return newestMs
     const wantsSet = newestMs.value === undefined || newestMs.value < manifest.createdMs
     const isOld = (newestMs.value ?? 0) > manifest.createdMs
-    const sets = isOld ? await arrivals.sets() : undefined
+    const sets = isOld ? await importedBundles.sets() : undefined
     if (sets?.ok === false) return sets
     const newest = new Map(sets?.value.get(manifest.site)?.map((each) => [nameOf(each), each]))
     const isOutdated = (file: PartFile) =>
       (newest.get(nameOf(file))?.sha256 ?? file.sha256) !== file.sha256
-    const withdrawals = await arrivals.withdrawals()
+    const withdrawals = await importedBundles.withdrawals()
     if (!withdrawals.ok) return withdrawals
     const lacking: number[] = []
     const refused: { name: string; why: string }[] = []
@@ -123,7 +123,7 @@ export class PartImport {
     let failure: Refusal | undefined
     if (sent.hasSet) {
       const list = frame.file(manifest.set.sizeBytes)
-      const kept = await this.#parts.arrivals.keepSet(manifest, list)
+      const kept = await this.#parts.importedBundles.keepSet(manifest, list)
       if (!kept.ok) return kept
     }
     for (const index of sent.files) {
@@ -149,7 +149,7 @@ export class PartImport {
     const declared = await declareAbsent(this.#parts.store, manifest.absent ?? [])
     if (!declared.ok) return declared
     if (manifest.withdrawn.length === 0) return ok(undefined)
-    const sets = await this.#parts.arrivals.sets()
+    const sets = await this.#parts.importedBundles.sets()
     if (!sets.ok) return sets
     const keyOf = (file: Withdrawn) => `${file.sha256} ${nameOf(file)}`
     // A later part may have brought a file back.
@@ -205,17 +205,17 @@ export class PartImport {
     file: PartFile,
     body: AsyncIterableIterator<Uint8Array, undefined>,
   ): Promise<Result<unknown, Refusal>> {
-    const { repositories, deployer, adoption, store } = this.#parts
+    const { repositories, deployer, cacheImport, store } = this.#parts
     const { repository, path, sha256, origin } = file
     if (origin !== undefined) {
       // A file keeps the date that it has where the bundle comes from.
       const { lastModified = new Date(file.timeMs).toUTCString() } = origin
-      const adoptee = { repository, path, sums: { sha256 }, origin: { ...origin, lastModified } }
-      return adoption.take(adoptee, () => body)
+      const imported = { repository, path, sums: { sha256 }, origin: { ...origin, lastModified } }
+      return cacheImport.take(imported, () => body)
     }
     const hosted = repositories.findHosted(repository)
     if (!hosted.ok) return hosted
-    const content = await deployer.takeIn(body)
+    const content = await deployer.receiveBody(body)
     if (!content.ok) return content
     const isIntact = content.value.sums.sha256 === sha256
     const publisher = BUNDLE_PUBLISHER + site
@@ -231,8 +231,8 @@ export class PartImport {
    * place.
    */
   async #withdraw(file: Withdrawn, createdMs: number): Promise<Result<void, Refusal>> {
-    const { arrivals, store } = this.#parts
-    const noted = await arrivals.withdraw(file, createdMs)
+    const { importedBundles, store } = this.#parts
+    const noted = await importedBundles.withdraw(file, createdMs)
     if (!noted.ok) return noted
     const place = placeOf(file)
     const found = await store.file(place)
@@ -266,7 +266,7 @@ function refuse(
 }
 
 function placeOf({ repository, path }: Pick<PartFile, 'repository' | 'path'>): RecordKey {
-  return { partitionKey: `${repository}/${parseLayout(path).home}`, path }
+  return { partitionKey: `${repository}/${parseLayout(path).artifactDirectory}`, path }
 }
 
 type Body = {

@@ -134,12 +134,17 @@ function versionLists(
 ): readonly VersionList[] {
   const ofListed = files.flatMap((file): ArtifactFile[] => {
     const layout = parseLayout(file.path)
-    return layout.kind === 'artifact' && listed.has(layout.home) ? [{ ...file, layout }] : []
+    return layout.kind === 'artifact' && listed.has(layout.artifactDirectory)
+      ? [{ ...file, layout }]
+      : []
   })
-  const artifacts = Map.groupBy(ofListed, (file) => `${file.repository}/${file.layout.home}`)
+  const artifacts = Map.groupBy(
+    ofListed,
+    (file) => `${file.repository}/${file.layout.artifactDirectory}`,
+  )
   return [...artifacts.values()].map((own) => {
     const [{ repository, record, layout }] = own as [ArtifactFile]
-    const shown = listed.get(layout.home) ?? []
+    const shown = listed.get(layout.artifactDirectory) ?? []
     const facts = own.map(({ layout: { coordinates, baseVersion }, record: { packaging } }) => {
       return { ...coordinates, baseVersion, packaging }
     })
@@ -148,6 +153,6 @@ function versionLists(
     const versions = record.origin
       ? shown.filter((version) => here.has(version))
       : resolvableVersions(facts, shown)
-    return { repository, path: layout.home, versions }
+    return { repository, path: layout.artifactDirectory, versions }
   })
 }

@@ -3,10 +3,10 @@ import { cleanUp } from '../../api-types/lifecycle.ts'
 import { err, ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { refusal } from '../model/refusal.ts'
+import { hasRules } from '../repositories/cleanup-rules.ts'
 import type { RepositoryRegistry } from '../repositories/repository-registry.ts'
 import { newDeletion } from '../trash/trash-index.ts'
 import { Cleanup, type CleanupParts } from './cleanup.ts'
-import { hasRules } from './rules.ts'
 
 export function cleanupMethod(
   parts: () => CleanupParts,

@@ -1,10 +1,10 @@
 import type { Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { hasRules } from '../repositories/cleanup-rules.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { hasRules } from './rules.ts'
 
 type CleanupScheduleParts = {
   readonly store: ArtifactStore

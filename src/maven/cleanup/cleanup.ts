@@ -4,11 +4,13 @@ import type { Blocks } from '../blocks/blocks.ts'
 import { isRecent } from '../deploy/replacement.ts'
 import type { Needed } from '../details/stored-needs.ts'
 import { factsIn } from '../metadata/facts.ts'
-import { type FileFact, isComplete, isNamed, newestTimeMs } from '../metadata/metadata.ts'
+import { isComplete, isNamed, newestTimeMs } from '../metadata/metadata.ts'
 import { parseCoordinates } from '../model/coordinates.ts'
+import type { FileFact } from '../model/file-fact.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import { baseVersionOf } from '../model/version.ts'
+import { type Candidate, isRemovable } from '../repositories/cleanup-rules.ts'
 import { parsePeriod } from '../repositories/period.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import { warningsOn } from '../repositories/warnings.ts'
@@ -31,7 +33,6 @@ import { dayOf } from '../usage/downloads.ts'
 import { Ranking } from './ranking.ts'
 import { Removals } from './removals.ts'
 import { RuleLimits } from './rule-limits.ts'
-import { type Candidate, isRemovable } from './rules.ts'
 
 export type CleanupParts = {
   readonly store: ArtifactStore
@@ -131,14 +132,16 @@ export class Cleanup {
     const { repository } = this.#options
     const counted = await this.#readCountedTimes()
     if (!counted.ok) return counted
-    for await (const home of directoriesIn(this.#parts.tree, repository.name, '')) {
-      const examined = home.ok ? await this.#applyRules(home.value) : home
+    for await (const artifactDirectory of directoriesIn(this.#parts.tree, repository.name, '')) {
+      const examined = artifactDirectory.ok
+        ? await this.#applyRules(artifactDirectory.value)
+        : artifactDirectory
       if (!examined.ok) return examined
     }
     const kept = await this.#keepNeeded()
     if (!kept.ok) return kept
-    for (const home of this.#removals.homes) {
-      const taken = await this.#take(home)
+    for (const artifactDirectory of this.#removals.artifactDirectories) {
+      const taken = await this.#take(artifactDirectory)
       if (!taken.ok) return taken
     }
     return ok({
@@ -176,19 +179,21 @@ export class Cleanup {
     return [`${what} Until it has, keep-used counts every version as used on that day.`]
   }
 
-  async #applyRules(home: string): Promise<Result<void, Refusal>> {
-    const ranking = await this.#rank(home)
+  async #applyRules(artifactDirectory: string): Promise<Result<void, Refusal>> {
+    const ranking = await this.#rank(artifactDirectory)
     if (!ranking.ok) return ranking
     if (ranking.value.isEmpty) return ok(undefined)
-    this.#limits.note(home)
-    const isCovered = this.#limits.covers(home)
-    for await (const found of this.#versionsIn(home)) {
+    this.#limits.note(artifactDirectory)
+    const isCovered = this.#limits.covers(artifactDirectory)
+    for await (const found of this.#versionsIn(artifactDirectory)) {
       if (!found.ok) return found
       this.#allVersions += 1
       this.#options.onProgress?.({ message: 'examining versions', done: this.#allVersions })
-      const goes = isCovered ? await this.#isRemovable(home, found.value, ranking.value) : ok(false)
+      const goes = isCovered
+        ? await this.#isRemovable(artifactDirectory, found.value, ranking.value)
+        : ok(false)
       if (!goes.ok) return goes
-      if (goes.value) this.#removals.add(home, found.value.version)
+      if (goes.value) this.#removals.add(artifactDirectory, found.value.version)
     }
     return ok(undefined)
   }
@@ -206,15 +211,15 @@ export class Cleanup {
     return ok(undefined)
   }
 
-  async #take(home: string): Promise<Result<unknown, Refusal>> {
+  async #take(artifactDirectory: string): Promise<Result<unknown, Refusal>> {
     const { repository, deletion, audit } = this.#options
-    const ranking = await this.#rank(home)
+    const ranking = await this.#rank(artifactDirectory)
     if (!ranking.ok) return ranking
-    const removable = this.#removable(home, ranking.value)
+    const removable = this.#removable(artifactDirectory, ranking.value)
     if (deletion !== undefined) {
       const event = { change: 'deleted', note: `deletion ${deletion.id}` } as const
       const onRemoved = (files: ChangedFiles) => auditFiles(audit, files, event)
-      return this.#parts.remover.removeVersions(repository, home, removable, {
+      return this.#parts.remover.removeVersions(repository, artifactDirectory, removable, {
         deletion,
         onRemoved,
       })
@@ -224,28 +229,32 @@ export class Cleanup {
   }
 
   /** Applies the rules again, since a version may have come into use during a long run. */
-  async *#removable(home: string, ranking: Ranking): Stream<VersionFiles> {
+  async *#removable(artifactDirectory: string, ranking: Ranking): Stream<VersionFiles> {
     const { repository, onProgress } = this.#options
-    for await (const found of this.#versionsIn(home)) {
+    for await (const found of this.#versionsIn(artifactDirectory)) {
       if (!found.ok) return yield found
       const { version, files } = found.value
-      if (!this.#removals.has(home, version)) continue
-      const goes = await this.#isRemovable(home, found.value, ranking)
+      if (!this.#removals.has(artifactDirectory, version)) continue
+      const goes = await this.#isRemovable(artifactDirectory, found.value, ranking)
       if (!goes.ok) return yield goes
       if (goes.value) {
-        this.#count(versionName(home, version), amountIn(files))
+        this.#count(versionName(artifactDirectory, version), amountIn(files))
         onProgress?.({ message: 'taking versions', done: this.#versions })
         yield found
         continue
       }
-      const kept = await this.#removals.keepNeedsOf({ repository: repository.name, home, version })
+      const kept = await this.#removals.keepNeedsOf({
+        repository: repository.name,
+        artifactDirectory,
+        version,
+      })
       if (!kept.ok) return yield kept
     }
   }
 
-  async #rank(home: string): Promise<Result<Ranking, Refusal>> {
+  async #rank(artifactDirectory: string): Promise<Result<Ranking, Refusal>> {
     const ranking = new Ranking(this.#options.repository.keepVersions ?? 1)
-    for await (const found of this.#versionsIn(home)) {
+    for await (const found of this.#versionsIn(artifactDirectory)) {
       if (!found.ok) return found
       ranking.add(found.value.version, found.value.isUsable)
     }
@@ -253,11 +262,11 @@ export class Cleanup {
   }
 
   async #isRemovable(
-    home: string,
+    artifactDirectory: string,
     examined: Examined,
     ranking: Ranking,
   ): Promise<Result<boolean, Refusal>> {
-    const candidate = await this.#candidate(home, examined, ranking)
+    const candidate = await this.#candidate(artifactDirectory, examined, ranking)
     if (!candidate.ok) return candidate
     return ok(isRemovable(this.#options.repository, candidate.value, this.#parts.store.reachedMs()))
   }
@@ -268,10 +277,10 @@ export class Cleanup {
     if (this.#listed.length < LISTED_MAX) this.#listed.push({ artifact, bytes: amount.bytes })
   }
 
-  async *#versionsIn(home: string): Stream<Examined & VersionFiles> {
+  async *#versionsIn(artifactDirectory: string): Stream<Examined & VersionFiles> {
     const { store, blocks } = this.#parts
     const { repository, isCancelled } = this.#options
-    for await (const found of versionsIn(store, repository.name, home)) {
+    for await (const found of versionsIn(store, repository.name, artifactDirectory)) {
       if (!found.ok) return yield found
       if (isCancelled()) return yield err(INTERRUPTED)
       const { version, files } = found.value
@@ -280,26 +289,27 @@ export class Cleanup {
       const readable = facts.filter(({ quarantined }) => !quarantined)
       const isListed = isComplete(readable)
         ? ok(true)
-        : await this.#isNamed(home, version, readable)
+        : await this.#isNamed(artifactDirectory, version, readable)
       if (!isListed.ok) return yield isListed
-      const block = blocks.onVersion(home, version) ?? facts.find((it) => blocks.onChecksum(it))
+      const block =
+        blocks.onVersion(artifactDirectory, version) ?? facts.find((it) => blocks.onChecksum(it))
       yield ok({ version, files, facts, isUsable: isListed.value && block === undefined })
     }
   }
 
   async #candidate(
-    home: string,
+    artifactDirectory: string,
     examined: Examined,
     ranking: Ranking,
   ): Promise<Result<Candidate, Refusal>> {
     const { version, facts } = examined
     const { name, keepVersions = 1, keepUsed, dropReleasedSnapshots } = this.#options.repository
-    const key = { repository: name, home, version }
+    const key = { repository: name, artifactDirectory, version }
     const [isInUse, isDeploying, downloads, isReleased] = await Promise.all([
-      this.#isInUse(versionName(home, version)),
-      this.#isDeploying(home, examined, ranking),
+      this.#isInUse(versionName(artifactDirectory, version)),
+      this.#isDeploying(artifactDirectory, examined, ranking),
       keepUsed === undefined ? ok(undefined) : this.#parts.downloads.of(key),
-      dropReleasedSnapshots ? this.#isReleased(home, version) : ok(false),
+      dropReleasedSnapshots ? this.#isReleased(artifactDirectory, version) : ok(false),
     ])
     if (!isInUse.ok) return isInUse
     if (!isDeploying.ok) return isDeploying
@@ -318,7 +328,7 @@ export class Cleanup {
 
   /** Whether more files may follow the version's last one. */
   async #isDeploying(
-    home: string,
+    artifactDirectory: string,
     { version, facts }: Examined,
     ranking: Ranking,
   ): Promise<Result<boolean, Refusal>> {
@@ -329,26 +339,29 @@ export class Cleanup {
     // An artifact of which no version is complete is published without POMs.
     const looksFinished = isComplete(files) || !ranking.hasUsable(version)
     if (looksFinished && !this.#options.isScheduled) return ok(false)
-    const isNamed = await this.#isNamed(home, build, files)
+    const isNamed = await this.#isNamed(artifactDirectory, build, files)
     return isNamed.ok ? ok(!isNamed.value) : isNamed
   }
 
   async #isNamed(
-    home: string,
+    artifactDirectory: string,
     version: string,
     files: readonly FileFact[],
   ): Promise<Result<boolean, Refusal>> {
-    const key = { partitionKey: `${this.#options.repository.name}/${home}`, path: home }
+    const key = {
+      partitionKey: `${this.#options.repository.name}/${artifactDirectory}`,
+      path: artifactDirectory,
+    }
     const found = await this.#parts.store.mark(key, version)
     return found.ok ? ok(isNamed(files, found.value.mark)) : found
   }
 
-  async #isReleased(home: string, version: string): Promise<Result<boolean, Refusal>> {
+  async #isReleased(artifactDirectory: string, version: string): Promise<Result<boolean, Refusal>> {
     const { store, repositories } = this.#parts
     if (!version.endsWith('-SNAPSHOT')) return ok(false)
     const release = version.slice(0, -'-SNAPSHOT'.length)
     for (const { name } of repositories.hosted()) {
-      const found = await firstOf(versionsIn(store, name, home, release))
+      const found = await firstOf(versionsIn(store, name, artifactDirectory, release))
       if (!found.ok) return found
       if (found.value !== undefined && isComplete(factsIn(found.value.files))) return ok(true)
     }

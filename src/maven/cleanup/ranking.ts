@@ -1,5 +1,5 @@
 import { isPreRelease, isSnapshot } from '../model/version.ts'
-import { NewestVersions } from './rules.ts'
+import { NewestVersions } from '../repositories/cleanup-rules.ts'
 
 type Lists = { readonly usable: NewestVersions; readonly all: NewestVersions }
 

@@ -1,7 +1,6 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import { chosenIn, isUnknown, type Need, rangeOf } from '../dependencies/needs.ts'
-import { homeOf } from '../details/scope.ts'
 import { type Needed, reasonOf, StoredNeeds, type StoredVersion } from '../details/stored-needs.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
@@ -9,6 +8,7 @@ import type { Repositories } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn, type Stream, versionsIn } from '../store/walk.ts'
+import { artifactDirectoryOf } from '../stored/scope.ts'
 
 type RemovalsParts = {
   readonly store: ArtifactStore
@@ -29,7 +29,7 @@ export class Removals {
   readonly #repository: string
   readonly #onNeeded: (needed: Needed) => void
   readonly #stored: StoredNeeds
-  readonly #byHome = new Map<string, Set<string>>()
+  readonly #byArtifact = new Map<string, Set<string>>()
   readonly #followed = new Set<string>()
   #count = 0
   #isFull = false
@@ -44,19 +44,22 @@ export class Removals {
   }
 
   /** Adds a version that no rule keeps. */
-  add(home: string, version: string): void {
+  add(artifactDirectory: string, version: string): void {
     this.#isFull ||= this.#count >= VERSIONS_MAX
     if (this.#isFull) return
-    this.#byHome.set(home, (this.#byHome.get(home) ?? new Set<string>()).add(version))
+    this.#byArtifact.set(
+      artifactDirectory,
+      (this.#byArtifact.get(artifactDirectory) ?? new Set<string>()).add(version),
+    )
     this.#count += 1
   }
 
-  has(home: string, version: string): boolean {
-    return this.#byHome.get(home)?.has(version) === true
+  has(artifactDirectory: string, version: string): boolean {
+    return this.#byArtifact.get(artifactDirectory)?.has(version) === true
   }
 
-  get homes(): readonly string[] {
-    return [...this.#byHome.keys()]
+  get artifactDirectories(): readonly string[] {
+    return [...this.#byArtifact.keys()]
   }
 
   get warnings(): readonly string[] {
@@ -71,14 +74,14 @@ export class Removals {
     for (const { name: repository } of repositories.hosted()) {
       for await (const directory of directoriesIn(tree, repository, '')) {
         if (!directory.ok) return yield directory
-        const home = directory.value
-        for await (const found of versionsIn(store, repository, home)) {
+        const artifactDirectory = directory.value
+        for await (const found of versionsIn(store, repository, artifactDirectory)) {
           if (!found.ok) return yield found
           if (this.#count === 0) return
           const { version } = found.value
           if (version === undefined) continue
-          const goes = repository === this.#repository && this.has(home, version)
-          if (!goes) yield ok({ repository, home, version })
+          const goes = repository === this.#repository && this.has(artifactDirectory, version)
+          if (!goes) yield ok({ repository, artifactDirectory, version })
         }
       }
     }
@@ -94,7 +97,8 @@ export class Removals {
       if (!found.ok) return found
       const { needs, fault } = found.value
       const isHosted = !proxies.includes(user.repository)
-      if (fault && isHosted) this.#fault ??= `For ${versionName(user.home, user.version)}, ${fault}`
+      if (fault && isHosted)
+        this.#fault ??= `For ${versionName(user.artifactDirectory, user.version)}, ${fault}`
       for (const need of isHosted ? needs : needs.filter(({ isTransitive }) => isTransitive)) {
         const kept = await this.#keep(need, user, fault !== undefined)
         if (!kept.ok) return kept
@@ -112,34 +116,41 @@ export class Removals {
     user: StoredVersion,
     hasFault: boolean,
   ): Promise<Result<readonly StoredVersion[], Refusal>> {
-    const home = homeOf(need)
-    const versions = this.#byHome.get(home)
+    const artifactDirectory = artifactDirectoryOf(need)
+    const versions = this.#byArtifact.get(artifactDirectory)
     if (versions === undefined || versions.size === 0) return ok([])
     // The POM that could not be read may name any version.
     const isAny = hasFault && isUnknown(need.version)
-    const meant = isAny ? ok([...versions]) : await this.#versionsMeant(home, need.version)
+    const meant = isAny
+      ? ok([...versions])
+      : await this.#versionsMeant(artifactDirectory, need.version)
     if (!meant.ok) return meant
     const kept: StoredVersion[] = []
     for (const version of meant.value.filter((each) => versions.has(each))) {
       // A release that was promoted with its parent does not hold the parent's copy in staging.
       const isElsewhere = user.repository !== this.#repository
-      const own = isElsewhere ? await this.#stored.has({ ...user, home, version }) : ok(false)
+      const own = isElsewhere
+        ? await this.#stored.has({ ...user, artifactDirectory, version })
+        : ok(false)
       if (!own.ok) return own
       if (own.value) continue
       versions.delete(version)
       this.#count -= 1
       const whose = `${reasonOf(need, user)} in ${user.repository}`
       const reason = isAny ? `${whose}, in an unknown version` : whose
-      this.#onNeeded({ artifact: versionName(home, version), reason })
-      kept.push({ repository: this.#repository, home, version })
+      this.#onNeeded({ artifact: versionName(artifactDirectory, version), reason })
+      kept.push({ repository: this.#repository, artifactDirectory, version })
     }
     return ok(kept)
   }
 
-  async #versionsMeant(home: string, version: string): Promise<Result<readonly string[], Refusal>> {
+  async #versionsMeant(
+    artifactDirectory: string,
+    version: string,
+  ): Promise<Result<readonly string[], Refusal>> {
     const range = rangeOf(version)
     if (range === undefined) return ok([version])
-    const usable = await this.#stored.usable({ repository: this.#repository, home })
+    const usable = await this.#stored.usable({ repository: this.#repository, artifactDirectory })
     return usable.ok ? ok(chosenIn(range, usable.value)) : usable
   }
 
@@ -149,12 +160,12 @@ export class Removals {
     proxies: readonly string[],
   ): Promise<Result<readonly StoredVersion[], Refusal>> {
     if (!['dependency', 'relocation', 'variant'].includes(need.role)) return ok([])
-    const home = homeOf(need)
-    const name = `${home}:${need.version}`
+    const artifactDirectory = artifactDirectoryOf(need)
+    const name = `${artifactDirectory}:${need.version}`
     if (this.#followed.has(name)) return ok([])
     this.#followed.add(name)
     for (const repository of proxies) {
-      const copy = { repository, home, version: need.version }
+      const copy = { repository, artifactDirectory, version: need.version }
       const isThere = await this.#stored.has(copy)
       if (!isThere.ok) return isThere
       if (isThere.value) return ok([copy])

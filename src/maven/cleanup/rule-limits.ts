@@ -1,10 +1,10 @@
 import { nearest } from '../../base/nearest.ts'
-import { idsOf } from '../details/scope.ts'
 import { matchesArtifact } from '../model/artifact-pattern.ts'
 import type { CleanupRules, HostedRepository } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn, firstOf, versionsIn } from '../store/walk.ts'
+import { idsOf } from '../stored/scope.ts'
 
 /** The artifacts to which a repository's rules apply, and the patterns that name none. */
 export class RuleLimits {
@@ -19,18 +19,18 @@ export class RuleLimits {
     this.#unmatched = new Map([...cleanupInclude, ...cleanupExclude].map((it) => [it, undefined]))
   }
 
-  covers(home: string): boolean {
-    const matches = (pattern: string) => matchesArtifact(pattern, home)
+  covers(artifactDirectory: string): boolean {
+    const matches = (pattern: string) => matchesArtifact(pattern, artifactDirectory)
     if (this.#exclude.some(matches)) return false
     return this.#include.length === 0 || this.#include.some(matches)
   }
 
   /** Call it for each artifact of the repository. */
-  note(home: string): void {
-    const { groupId, artifactId } = idsOf(home)
+  note(artifactDirectory: string): void {
+    const { groupId, artifactId } = idsOf(artifactDirectory)
     for (const [pattern, near] of this.#unmatched) {
       const name = pattern.includes(':') ? `${groupId}:${artifactId}` : groupId
-      if (matchesArtifact(pattern, home)) this.#unmatched.delete(pattern)
+      if (matchesArtifact(pattern, artifactDirectory)) this.#unmatched.delete(pattern)
       else this.#unmatched.set(pattern, nearest(pattern, near ? [near, name] : [name]))
     }
   }
@@ -56,10 +56,12 @@ export async function checkLimits(
 ): Promise<readonly string[]> {
   const limits = new RuleLimits(repository)
   if (limits.areAllMatched) return []
-  for await (const home of directoriesIn(tree, repository.name, '')) {
-    const first = home.ok ? await firstOf(versionsIn(store, repository.name, home.value)) : home
-    if (!home.ok || !first.ok) return [UNCHECKED]
-    if (first.value?.version !== undefined) limits.note(home.value)
+  for await (const artifactDirectory of directoriesIn(tree, repository.name, '')) {
+    const first = artifactDirectory.ok
+      ? await firstOf(versionsIn(store, repository.name, artifactDirectory.value))
+      : artifactDirectory
+    if (!artifactDirectory.ok || !first.ok) return [UNCHECKED]
+    if (first.value?.version !== undefined) limits.note(artifactDirectory.value)
     if (limits.areAllMatched) break
   }
   return limits.warnings

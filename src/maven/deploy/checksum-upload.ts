@@ -2,16 +2,16 @@ import { text } from '../../base/bytes.ts'
 import type { Condition, MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { isNamed } from '../metadata/metadata.ts'
+import { literalUploads } from '../metadata/snapshot-builds.ts'
 import { CHECKSUM_FILE_BYTES_MAX, parseChecksumFile } from '../model/checksum.ts'
 import type { ArtifactPath, ChecksumPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { literalUploads } from '../model/snapshot.ts'
 import { checksumOf } from '../store/content.ts'
 import { claimsKey, encodeClaims, encodeRecord, type FileRecord } from '../store/record.ts'
 import type { RecordKey, StoredFile } from '../store/store.ts'
-import { readBody } from './intake.ts'
 import { isRecent } from './replacement.ts'
+import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 const ATTEMPTS_MAX = 20
@@ -141,7 +141,10 @@ export class ChecksumUpload implements Upload {
     const nowMs = this.#parts.store.nowMs()
     if (target.kind !== 'artifact') return ok(isImmutable(target) && !isRecent(record, [], nowMs))
     if (target.snapshot !== undefined) return ok(false)
-    const facts = await this.#parts.facts.of(this.#request.repository.name, target.home)
+    const facts = await this.#parts.facts.of(
+      this.#request.repository.name,
+      target.artifactDirectory,
+    )
     if (!facts.ok) return facts
     const mark = facts.value.marks.find(({ version }) => version === target.baseVersion)
     const files = facts.value.files.filter((file) => file.baseVersion === target.baseVersion)
@@ -190,11 +193,14 @@ export class ChecksumUpload implements Upload {
     target: ArtifactPath | OtherPath,
   ): Promise<Result<readonly [RecordKey, ...RecordKey[]], Refusal>> {
     const { name } = this.#request.repository
-    const placeOf = (path: string): RecordKey => ({ partitionKey: `${name}/${target.home}`, path })
+    const placeOf = (path: string): RecordKey => ({
+      partitionKey: `${name}/${target.artifactDirectory}`,
+      path,
+    })
     if (target.kind !== 'artifact' || target.snapshot?.kind !== 'literal') {
       return ok([placeOf(target.path)])
     }
-    const facts = await this.#parts.facts.of(name, target.home)
+    const facts = await this.#parts.facts.of(name, target.artifactDirectory)
     if (!facts.ok) return facts
     const [newest, ...earlier] = literalUploads(facts.value.files, target).slice(0, BUILDS_MAX)
     return ok([

@@ -16,7 +16,7 @@ import { checkVersionPolicy, type HostedRepository } from '../repositories/repos
 import { bytesOf, sumsOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Deployer } from './deployer.ts'
-import type { Content } from './intake.ts'
+import type { Content } from './request-body.ts'
 import type { Stored, UploadRequest } from './upload.ts'
 
 export type ComponentParts = { readonly deployer: Deployer; readonly store: ArtifactStore }
@@ -63,7 +63,7 @@ export class ComponentUpload {
     if (this.#files.has(name)) return invalid(`There are two files '${name}'. Number them.`)
     const allowed = this.#checkVersion()
     if (!allowed.ok) return allowed
-    const content = await this.#parts.deployer.takeIn(body)
+    const content = await this.#parts.deployer.receiveBody(body)
     if (!content.ok) return err(about(name, content.error))
     this.#files.set(name, content.value)
     this.#waiting.add(content.value)

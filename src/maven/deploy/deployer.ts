@@ -1,14 +1,14 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import { checkFileName } from '../model/file-name.ts'
 import { isStoredAsNamed, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { checkVersionPolicy } from '../repositories/repository.ts'
 import { pieces } from '../store/content.ts'
+import { notConditional } from '../store/precondition.ts'
 import { ChecksumUpload } from './checksum-upload.ts'
+import { checkFileName } from './file-name.ts'
 import { FileUpload } from './file-upload.ts'
-import { type Content, takeIn } from './intake.ts'
 import { MetadataUpload } from './metadata-upload.ts'
-import { notConditional } from './precondition.ts'
+import { type Content, receiveBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadRequest } from './upload.ts'
 
 /** Puts artifacts into hosted repositories, one upload at a time. */
@@ -44,9 +44,9 @@ export class Deployer {
   /**
    * Takes in a body whose path is not known yet. It is invisible until `beginTaken` has stored it.
    */
-  takeIn(body: AsyncIterable<Uint8Array>): Promise<Result<Content, Refusal>> {
+  receiveBody(body: AsyncIterable<Uint8Array>): Promise<Result<Content, Refusal>> {
     const { store, uploadBytesMax } = this.#parts
-    return takeIn(body, store.blobs, { maxBytes: uploadBytesMax })
+    return receiveBody(body, store.blobs, { maxBytes: uploadBytesMax })
   }
 
   /**

@@ -2,17 +2,18 @@ import type { Digest } from '../../base/ids.ts'
 import type { Condition, MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { isSameVersion } from '../../base/write-version.ts'
+import { isAmbiguous } from '../metadata/file-kind.ts'
 import { newestTimeMs } from '../metadata/metadata.ts'
+import { nextSnapshotBuild, timestampedVersion } from '../metadata/snapshot-builds.ts'
 import { CHECKSUM_ALGORITHMS, type ChecksumAlgorithm } from '../model/checksum.ts'
 import { artifactPath } from '../model/coordinates.ts'
-import { isAmbiguous } from '../model/file-kind.ts'
 import type { ArtifactPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { nextSnapshotBuild, timestampedVersion } from '../model/snapshot.ts'
 import { artifactChange } from '../store/artifact-change.ts'
 import { bytesOf, checksumOf, type Source } from '../store/content.ts'
+import { checkPrecondition } from '../store/precondition.ts'
 import {
   bodyKey,
   type Claims,
@@ -22,10 +23,9 @@ import {
   isQuarantined,
 } from '../store/record.ts'
 import type { ArtifactStore, HeldClaims, RecordKey, StoredFile } from '../store/store.ts'
-import { type Content, takeIn, tooLarge } from './intake.ts'
-import { checkPrecondition } from './precondition.ts'
 import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
+import { type Content, receiveBody, tooLarge } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 /**
@@ -108,7 +108,7 @@ export class FileUpload implements Upload {
     const { sizeBytes, path } = this.#request
     const before = this.#before
     const wasLost = before !== undefined && (await isBlobLost(store, before))
-    const content = await takeIn(body, store.blobs, {
+    const content = await receiveBody(body, store.blobs, {
       maxBytes: (this.#refusal && before?.record.sizeBytes) ?? uploadBytesMax,
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
     })
@@ -142,8 +142,8 @@ export class FileUpload implements Upload {
     const { layout, repository } = this.#request
     const isBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
     if (stored.ok && isBuild) {
-      const { home, baseVersion, coordinates } = layout
-      await remover.prune(repository, home, { ...coordinates, baseVersion })
+      const { artifactDirectory, baseVersion, coordinates } = layout
+      await remover.prune(repository, artifactDirectory, { ...coordinates, baseVersion })
     }
     return stored
   }
@@ -248,7 +248,7 @@ export class FileUpload implements Upload {
       ...(content.reference === undefined ? {} : { reference: content.reference }),
     }
     if (existing === undefined) {
-      const added = await tree.add(repository.name, layout.home)
+      const added = await tree.add(repository.name, layout.artifactDirectory)
       if (!added.ok) return added
     }
     const addedBytes = record.sizeBytes - (existing?.record.sizeBytes ?? 0)
@@ -301,7 +301,7 @@ export class FileUpload implements Upload {
     if (layout.kind !== 'artifact' || layout.snapshot?.kind !== 'literal') {
       return ok({ path, timeMs: nowMs })
     }
-    const known = await facts.of(repository.name, layout.home)
+    const known = await facts.of(repository.name, layout.artifactDirectory)
     if (!known.ok) return known
     const { baseVersion, coordinates } = layout
     const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
@@ -368,7 +368,7 @@ async function fileAt(
 }
 
 function placeOf(request: UploadOf<ArtifactPath | OtherPath>, path: string): RecordKey {
-  return { partitionKey: `${request.repository.name}/${request.layout.home}`, path }
+  return { partitionKey: `${request.repository.name}/${request.layout.artifactDirectory}`, path }
 }
 
 function isOfSnapshot(layout: ArtifactPath | OtherPath): boolean {

@@ -2,7 +2,7 @@ import { concat, text, utf8 } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { METADATA_BYTES_MAX } from '../metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { interrupted, tooLarge } from './intake.ts'
+import { interrupted, tooLarge } from './request-body.ts'
 
 /**
  * A version in a list, with the space after it. One that is written in another way stays where it

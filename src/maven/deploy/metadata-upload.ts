@@ -3,19 +3,14 @@ import type { MapOperation } from '../../base/port.ts'
 import { OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ArtifactFacts } from '../metadata/facts.ts'
-import {
-  type FileFact,
-  isNamed,
-  marksByVersion,
-  newestTimeMs,
-  type PluginPrefix,
-} from '../metadata/metadata.ts'
+import { FileKinds } from '../metadata/file-kind.ts'
+import { isNamed, marksByVersion, newestTimeMs } from '../metadata/metadata.ts'
 import { type MetadataHint, parseMetadataHint } from '../metadata/metadata-hint.ts'
+import { isFinished, timestampedVersion } from '../metadata/snapshot-builds.ts'
 import { endingOf } from '../model/coordinates.ts'
-import { FileKinds } from '../model/file-kind.ts'
+import type { FileFact, PluginPrefix } from '../model/file-fact.ts'
 import type { MetadataPath } from '../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { isFinished, timestampedVersion } from '../model/snapshot.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
 import type { XmlRefusal } from '../model/xml.ts'
 import { completeKey, encodeMark } from '../store/record.ts'
@@ -48,8 +43,8 @@ export class MetadataUpload implements Upload {
 
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
     const { repository, layout, path } = this.#request
-    const { level, home } = layout
-    const facts = await this.#parts.facts.of(repository.name, home)
+    const { level, artifactDirectory } = layout
+    const facts = await this.#parts.facts.of(repository.name, artifactDirectory)
     if (!facts.ok) return facts
     const unnamed = level.kind === 'version' ? undefined : unnamedVersions(facts.value)
     const isNews = (version: string) => unnamed?.has(version) ?? true
@@ -65,13 +60,14 @@ export class MetadataUpload implements Upload {
     const done = await this.#take(hint.value)
     if (!done.ok) return done
     // The metadata is the last file of a build that a client sends.
-    if (level.kind === 'version') await this.#parts.remover.prune(repository, home, level)
+    if (level.kind === 'version')
+      await this.#parts.remover.prune(repository, artifactDirectory, level)
     return ok({ outcome: 'replaced', path })
   }
 
   async #take(hint: MetadataHint): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
-    const facts = await this.#parts.facts.of(repository.name, layout.home)
+    const facts = await this.#parts.facts.of(repository.name, layout.artifactDirectory)
     if (!facts.ok) return facts
     if (layout.level.kind === 'version') {
       return this.#finish(facts.value, layout.level.baseVersion, hint)
@@ -122,7 +118,10 @@ export class MetadataUpload implements Upload {
       const file = byName.get(value + endingOf(kind))
       if (file === undefined || file.kind !== undefined) continue
       if (kinds.of(file).extension === extension) continue
-      const place = { partitionKey: `${repository.name}/${layout.home}`, path: file.path }
+      const place = {
+        partitionKey: `${repository.name}/${layout.artifactDirectory}`,
+        path: file.path,
+      }
       const called = await this.#parts.store.changeFile(place, (record) => ({ ...record, kind }))
       if (!called.ok) return called
     }
@@ -147,12 +146,14 @@ export class MetadataUpload implements Upload {
   ): Promise<Result<void, Refusal>> {
     const { store } = this.#parts
     const value = encodeMark({ timeMs: Math.max(store.nowMs(), newestTimeMs(files)) })
-    const { home } = this.#request.layout
-    const partitionKey = `${this.#request.repository.name}/${home}`
+    const { artifactDirectory } = this.#request.layout
+    const partitionKey = `${this.#request.repository.name}/${artifactDirectory}`
     for (let at = 0; at < versions.length; at += OPERATIONS_MAX) {
-      const operations: MapOperation[] = versions
-        .slice(at, at + OPERATIONS_MAX)
-        .map((version) => ({ kind: 'put', sortKey: completeKey(home, version), value }))
+      const operations: MapOperation[] = versions.slice(at, at + OPERATIONS_MAX).map((version) => ({
+        kind: 'put',
+        sortKey: completeKey(artifactDirectory, version),
+        value,
+      }))
       const written = await store.write(store.artifacts, partitionKey, operations)
       if (!written.ok) return err(storeRefusal(written.error))
     }

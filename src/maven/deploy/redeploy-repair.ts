@@ -3,7 +3,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { bodyKey, encodeRecord } from '../store/record.ts'
 import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
-import type { Content } from './intake.ts'
+import type { Content } from './request-body.ts'
 
 /** Whether the file's whole blob is gone. Ask before the upload, which creates it again. */
 export async function isBlobLost({ blobs }: ArtifactStore, file: StoredFile): Promise<boolean> {

@@ -5,7 +5,8 @@
  */
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { type FileFact, isNamed, newestTimeMs, type VersionMark } from '../metadata/metadata.ts'
+import { isNamed, newestTimeMs } from '../metadata/metadata.ts'
+import type { FileFact, VersionMark } from '../model/file-fact.ts'
 import type { ArtifactPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -55,17 +56,20 @@ export async function checkReplacement(
     return isOwn ? ok([]) : refuse(request, OF_ANOTHER)
   }
   if (layout.snapshot !== undefined) return refuse(request, BUILD)
-  const { home, baseVersion, path } = layout
-  const marked = await store.mark({ partitionKey: `${repository.name}/${home}`, path }, baseVersion)
+  const { artifactDirectory, baseVersion, path } = layout
+  const marked = await store.mark(
+    { partitionKey: `${repository.name}/${artifactDirectory}`, path },
+    baseVersion,
+  )
   if (!marked.ok) return marked
-  const known = await facts.of(repository.name, home)
+  const known = await facts.of(repository.name, artifactDirectory)
   if (!known.ok) return known
   const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
   const { mark, condition } = marked.value
   const isUnderWay = isRecent(existing, files, store.nowMs()) && !isNamed(files, mark)
   if (!isUnderWay) return refuse(request, COMPLETE)
   if (!isOwn) return refuse(request, OF_ANOTHER)
-  return ok([{ kind: 'check', sortKey: completeKey(home, baseVersion), condition }])
+  return ok([{ kind: 'check', sortKey: completeKey(artifactDirectory, baseVersion), condition }])
 }
 
 /** Whether the file's deploy may still be under way. `files` are all files of its version. */

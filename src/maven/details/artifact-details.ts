@@ -4,15 +4,13 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { Hosting } from '../../slice/index.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import { contentsPath, type JarName, type Tickets } from '../jar/tickets.ts'
-import { isMainFile } from '../metadata/metadata.ts'
+import { isMainFile } from '../model/file-fact.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { type ArtifactSelector, parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
 import type { Reader } from '../read/reader.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { badgeVersion } from './badge-version.ts'
-import { type Paging, pageOf } from './paging.ts'
-import type { Scope } from './scope.ts'
+import type { Scope } from '../stored/scope.ts'
 import {
   blockOnFile,
   blockOnVersion,
@@ -22,7 +20,9 @@ import {
   readVersions,
   summaryOf,
   type VersionFile,
-} from './stored-versions.ts'
+} from '../stored/stored-versions.ts'
+import { badgeVersion } from './badge-version.ts'
+import { type Paging, pageOf } from './paging.ts'
 
 export type DetailsParts = {
   readonly store: ArtifactStore
@@ -55,8 +55,8 @@ export async function describeArtifact(
   const { store, blocks } = parts
   const artifact = parseArtifact(request.artifact)
   if (!artifact.ok) return artifact
-  const { groupId, artifactId, home } = artifact.value
-  const found = await readVersions(store, scope.placesOf(home))
+  const { groupId, artifactId, artifactDirectory } = artifact.value
+  const found = await readVersions(store, scope.placesOf(artifactDirectory))
   if (!found.ok) return found
   const latest = latestUsable(blocks, found.value)
   if (latest === undefined) return err(notHere(request.artifact))
@@ -96,7 +96,7 @@ export async function findVersion(
   const name = `${request.artifact}:${version}`
   const selector = parseArtifactSelector(name)
   if (!selector.ok) return selector
-  const found = await readVersions(store, scope.placesOf(selector.value.home), version)
+  const found = await readVersions(store, scope.placesOf(selector.value.artifactDirectory), version)
   if (!found.ok) return found
   const files = found.value.get(version)
   return files === undefined ? err(notHere(name)) : ok({ ...selector.value, version, files })

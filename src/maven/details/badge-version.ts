@@ -2,16 +2,20 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ArtifactSelector } from '../model/selector.ts'
 import type { Reader } from '../read/reader.ts'
-import type { Scope } from './scope.ts'
-import { latestOf } from './stored-versions.ts'
+import type { Scope } from '../stored/scope.ts'
+import { latestOf } from '../stored/stored-versions.ts'
 
-/** The latest version that builds can resolve from a hosted repository. Blocked ones do not count. */
+/**
+ * The latest version that builds can resolve from a hosted repository. Blocked ones do not count.
+ */
 export async function badgeVersion(
   reader: Reader,
   scope: Scope,
   artifact: ArtifactSelector,
 ): Promise<Result<string | undefined, Refusal>> {
-  const members = scope.membersFor(artifact.home).filter(({ type }) => type === 'hosted')
+  const members = scope
+    .membersFor(artifact.artifactDirectory)
+    .filter(({ type }) => type === 'hosted')
   const versions = await reader.versions({ type: 'group', name: 'hosted', members }, artifact)
   return versions.ok ? ok(latestOf(versions.value)) : versions
 }

@@ -6,19 +6,19 @@ import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { sortVersions } from '../model/version.ts'
-import type { Listed } from '../search/catalog.ts'
+import type { StoredCatalogEntry } from '../search/catalog.ts'
 import { compareTexts, type SearchParts } from '../search/search.ts'
 import { decodeRecord, type FileRecord, isQuarantined } from '../store/record.ts'
 import { versionsIn } from '../store/walk.ts'
-import { type Paging, pageOf } from './paging.ts'
-import { idsOf, type Scope } from './scope.ts'
+import { idsOf, type Scope } from '../stored/scope.ts'
 import {
   blockOnFile,
   blockOnVersion,
   latestOf,
   readVersions,
   summaryOf,
-} from './stored-versions.ts'
+} from '../stored/stored-versions.ts'
+import { type Paging, pageOf } from './paging.ts'
 
 /** Directories come from the catalog, versions and files from the records. */
 export async function browse(
@@ -33,17 +33,19 @@ export async function browse(
   const base = path === '' ? '' : `${path}/`
   const lines = await parts.catalog.select(
     (line) =>
-      (line.home.startsWith(base) || line.home === path) &&
+      (line.artifactDirectory.startsWith(base) || line.artifactDirectory === path) &&
       (line.versions > 0 ? scope.sees(line) : scope.seesLooseFiles(line)),
   )
   if (!lines.ok) return lines
-  const withLooseFiles = lines.value.filter((it) => it.home === path && it.versions === 0)
+  const withLooseFiles = lines.value.filter(
+    (it) => it.artifactDirectory === path && it.versions === 0,
+  )
   const read = await Promise.all([
     versionsOf(parts, scope, path),
     filesOfVersion(parts, scope, path),
     ...withLooseFiles.map((line) => looseFilesOf(parts, line)),
   ])
-  const below = lines.value.filter(({ home }) => home !== path)
+  const below = lines.value.filter(({ artifactDirectory }) => artifactDirectory !== path)
   const groups = [directoriesOf(below, base)]
   for (const entries of read) {
     if (!entries.ok) return entries
@@ -59,15 +61,15 @@ export async function browse(
   return ok({ path, entries, total, next, isIndexing })
 }
 
-function directoriesOf(lines: readonly Listed[], base: string): BrowseEntry[] {
-  const byName = Map.groupBy(lines, ({ home }) => {
-    const slash = home.indexOf('/', base.length)
-    return home.slice(base.length, slash < 0 ? undefined : slash)
+function directoriesOf(lines: readonly StoredCatalogEntry[], base: string): BrowseEntry[] {
+  const byName = Map.groupBy(lines, ({ artifactDirectory }) => {
+    const slash = artifactDirectory.indexOf('/', base.length)
+    return artifactDirectory.slice(base.length, slash < 0 ? undefined : slash)
   })
   const entries = Array.from(byName, ([name, below]): BrowseEntry => {
     const path = base + name
     const artifacts = below.filter(({ versions }) => versions > 0)
-    const own = artifacts.filter(({ home }) => home === path)
+    const own = artifacts.filter(({ artifactDirectory }) => artifactDirectory === path)
     const amounts = {
       name,
       path,
@@ -78,7 +80,7 @@ function directoriesOf(lines: readonly Listed[], base: string): BrowseEntry[] {
     }
     // A directory that is both, as com/acme/shop with com.acme.shop:cart, must be entered.
     if (own.length < below.length) {
-      const count = new Set(artifacts.map(({ home }) => home)).size
+      const count = new Set(artifacts.map(({ artifactDirectory }) => artifactDirectory)).size
       return { ...amounts, kind: 'directory', artifacts: count }
     }
     const version = own.length === 1 ? own[0]?.latest : latestOf(own.map(({ latest }) => latest))
@@ -90,18 +92,18 @@ function directoriesOf(lines: readonly Listed[], base: string): BrowseEntry[] {
 async function versionsOf(
   { store, blocks }: SearchParts,
   scope: Scope,
-  home: string,
+  artifactDirectory: string,
 ): Promise<Result<BrowseEntry[], Refusal>> {
-  const versions = await readVersions(store, scope.placesOf(home))
+  const versions = await readVersions(store, scope.placesOf(artifactDirectory))
   if (!versions.ok) return versions
   const entries = sortVersions(versions.value.keys()).map((name): BrowseEntry => {
     const files = versions.value.get(name) ?? []
     return {
       name,
       kind: 'version',
-      path: `${home}/${name}`,
+      path: `${artifactDirectory}/${name}`,
       ...summaryOf(files),
-      artifact: nameOf(home),
+      artifact: nameOf(artifactDirectory),
       blocked: blockOnVersion(blocks, files),
     }
   })
@@ -113,10 +115,10 @@ async function filesOfVersion(
   scope: Scope,
   directory: string,
 ): Promise<Result<BrowseEntry[], Refusal>> {
-  const home = parentOf(directory)
-  if (home === '') return ok([])
-  const version = directory.slice(home.length + 1)
-  const versions = await readVersions(store, scope.placesOf(home), version)
+  const artifactDirectory = parentOf(directory)
+  if (artifactDirectory === '') return ok([])
+  const version = directory.slice(artifactDirectory.length + 1)
+  const versions = await readVersions(store, scope.placesOf(artifactDirectory), version)
   if (!versions.ok) return versions
   const entries = (versions.value.get(version) ?? []).map((file) => ({
     ...fileEntry(file.repository, file.place.path, file.stored.record),
@@ -127,10 +129,10 @@ async function filesOfVersion(
 
 async function looseFilesOf(
   { store, blocks }: SearchParts,
-  { repository, home }: Listed,
+  { repository, artifactDirectory }: StoredCatalogEntry,
 ): Promise<Result<BrowseEntry[], Refusal>> {
   const entries: BrowseEntry[] = []
-  for await (const found of versionsIn(store, repository, home)) {
+  for await (const found of versionsIn(store, repository, artifactDirectory)) {
     if (!found.ok) return found
     for (const { sortKey, value } of found.value.version === undefined ? found.value.files : []) {
       const record = decodeRecord(value)
@@ -153,7 +155,7 @@ function fileEntry(repository: string, path: string, record: FileRecord): Browse
   }
 }
 
-function nameOf(home: string): string {
-  const { groupId, artifactId } = idsOf(home)
+function nameOf(artifactDirectory: string): string {
+  const { groupId, artifactId } = idsOf(artifactDirectory)
   return `${groupId}:${artifactId}`
 }

@@ -9,10 +9,10 @@ import { compareVersions } from '../model/version.ts'
 import { dependencyTerm, type Posting, postingsOf } from '../search/index-store.ts'
 import type { SearchParts } from '../search/search.ts'
 import { placesIn } from '../search/version-terms.ts'
+import { idsOf, type Scope } from '../stored/scope.ts'
+import { blockOnVersion, readVersion } from '../stored/stored-versions.ts'
 import { parseArtifact } from './artifact-details.ts'
 import { FOREIGN_CURSOR, type Paging } from './paging.ts'
-import { idsOf, type Scope } from './scope.ts'
-import { blockOnVersion, readVersion } from './stored-versions.ts'
 
 /** Follows the colon, so that a scan goes on behind all postings of an artifact. */
 const BEHIND = ';'
@@ -43,11 +43,11 @@ export async function listDependents(
   for await (const posting of postingsOf(parts.space, prefix, after && prefix + after + BEHIND)) {
     if (!posting.ok) return posting
     if (!scope.sees(posting.value)) continue
-    const { home, repository, detail, value } = posting.value
+    const { artifactDirectory, repository, detail, value } = posting.value
     // What it inherits from its own group is not among the places.
-    const places = [{ repository, groupId: idsOf(home).groupId }, ...placesIn(value)]
+    const places = [{ repository, groupId: idsOf(artifactDirectory).groupId }, ...placesIn(value)]
     if (!places.every((place) => scope.principal.may('read', place))) continue
-    const key = `${home}:${repository}`
+    const key = `${artifactDirectory}:${repository}`
     const known = highest.get(key)
     if (known === undefined && highest.size === limit) {
       next = [...highest.keys()].at(-1)
@@ -70,14 +70,14 @@ async function dependentOf(
   posting: Posting,
   wanted: string | undefined,
 ): Promise<Result<Dependent | undefined, Refusal>> {
-  const { home, repository, detail, value } = posting
+  const { artifactDirectory, repository, detail, value } = posting
   const [, scope = '', version = detail, requires = wanted] = value.split(':')
   const files = await readVersion(store, posting, version)
   if (!files.ok) return files
   if (files.value.length === 0) return ok(undefined)
   const blocked = blockOnVersion(blocks, files.value)
   return ok({
-    ...idsOf(home),
+    ...idsOf(artifactDirectory),
     repository,
     version,
     requires: requires || undefined,

@@ -5,10 +5,10 @@ import type { EffectivePom } from '../dependencies/effective-poms.ts'
 import { formatGav, isValidGav } from '../dependencies/pom-source.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'
+import { artifactDirectoryOf, type Scope } from '../stored/scope.ts'
+import { StoredPoms } from '../stored/stored-poms.ts'
+import { blockOnVersion, readVersions } from '../stored/stored-versions.ts'
 import type { DetailsParts, FoundVersion } from './artifact-details.ts'
-import { homeOf, type Scope } from './scope.ts'
-import { StoredPoms } from './stored-poms.ts'
-import { blockOnVersion, readVersions } from './stored-versions.ts'
 
 /** More than any real POM has. Each is looked up. */
 const DEPENDENCIES_MAX = 1_000
@@ -25,10 +25,10 @@ const PROSE_LENGTH_MAX = 2_000
 export async function describePom(
   parts: DetailsParts,
   scope: Scope,
-  { home, version }: FoundVersion,
+  { artifactDirectory, version }: FoundVersion,
 ): Promise<Result<PomDetails, Refusal>> {
   const poms = new StoredPoms(parts.store, (each) => scope.placesOf(each).repositories)
-  const found = await poms.effective(home, version)
+  const found = await poms.effective(artifactDirectory, version)
   if (!found.ok) return found
   const pom = found.value
   if (pom === undefined) {
@@ -66,7 +66,7 @@ async function lookUp(
   const { groupId, artifactId, version, classifier, type, isOptional } = declared
   const base = baseVersionOf(version)
   const found = isValidGav(declared)
-    ? await readVersions(store, scope.placesOf(homeOf(declared)), base)
+    ? await readVersions(store, scope.placesOf(artifactDirectoryOf(declared)), base)
     : ok(undefined)
   if (!found.ok) return found
   const files = found.value?.get(base) ?? []

@@ -8,11 +8,11 @@ import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import type { ArtifactKey } from '../search/index-store.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { firstOf, versionsIn } from '../store/walk.ts'
-import { readDescriptor, StoredPoms } from './stored-poms.ts'
-import { fileOfKind, readVersion } from './stored-versions.ts'
+import type { ArtifactKey } from '../stored/scope.ts'
+import { readDescriptor, StoredPoms } from '../stored/stored-poms.ts'
+import { fileOfKind, readVersion } from '../stored/stored-versions.ts'
 
 type StoredNeedsParts = {
   readonly store: ArtifactStore
@@ -28,8 +28,8 @@ export type Needs = { readonly needs: readonly Need[]; readonly fault: string | 
 /** A version that another needs. `reason` is such as `parent of g:a:1.0`. */
 export type Needed = { readonly artifact: string; readonly reason: string }
 
-export function reasonOf({ role }: Need, { home, version }: StoredVersion): string {
-  return `${role} of ${versionName(home, version)}`
+export function reasonOf({ role }: Need, { artifactDirectory, version }: StoredVersion): string {
+  return `${role} of ${versionName(artifactDirectory, version)}`
 }
 
 /** Versions whose POMs stay in memory with their parents and BOMs: some megabytes. */
@@ -49,12 +49,12 @@ export class StoredNeeds {
   }
 
   async of(stored: StoredVersion): Promise<Result<Needs, Refusal>> {
-    const { repository, home, version } = stored
+    const { repository, artifactDirectory, version } = stored
     if (++this.#reads % REMEMBERED_MAX === 0) this.#poms.clear()
     const { store } = this.#parts
     const files = await readVersion(store, stored, version)
     if (!files.ok) return files
-    const variants = await this.#pomsOf(repository).variants(home, version)
+    const variants = await this.#pomsOf(repository).variants(artifactDirectory, version)
     if (!variants.ok) return variants
     const module = fileOfKind(files.value, 'module')
     const bytes = module ? await readDescriptor(store, module) : ok(undefined)
@@ -67,22 +67,34 @@ export class StoredNeeds {
   }
 
   /** Whether the repository has the version with its POM. */
-  async has({ repository, home, version }: StoredVersion): Promise<Result<boolean, Refusal>> {
-    if (!checkPath(`${home}/${version}`).ok) return ok(false)
-    const found = await firstOf(versionsIn(this.#parts.store, repository, home, version))
+  async has({
+    repository,
+    artifactDirectory,
+    version,
+  }: StoredVersion): Promise<Result<boolean, Refusal>> {
+    if (!checkPath(`${artifactDirectory}/${version}`).ok) return ok(false)
+    const found = await firstOf(
+      versionsIn(this.#parts.store, repository, artifactDirectory, version),
+    )
     if (!found.ok) return found
     const facts = factsIn(found.value?.files ?? [])
     return ok(facts.some(({ extension, quarantined }) => extension === 'pom' && !quarantined))
   }
 
   /** The versions of an artifact among which a range chooses. */
-  async usable({ repository, home }: ArtifactKey): Promise<Result<readonly string[], Refusal>> {
+  async usable({
+    repository,
+    artifactDirectory,
+  }: ArtifactKey): Promise<Result<readonly string[], Refusal>> {
     const { store, blocks } = this.#parts
     const versions: string[] = []
-    for await (const found of checkPath(home).ok ? versionsIn(store, repository, home) : []) {
+    for await (const found of checkPath(artifactDirectory).ok
+      ? versionsIn(store, repository, artifactDirectory)
+      : []) {
       if (!found.ok) return found
       const { version, files } = found.value
-      if (version === undefined || blocks.onVersion(home, version) !== undefined) continue
+      if (version === undefined || blocks.onVersion(artifactDirectory, version) !== undefined)
+        continue
       const facts = factsIn(files).filter(({ quarantined }) => !quarantined)
       if (isComplete(facts) && !facts.some((it) => blocks.onChecksum(it))) versions.push(version)
     }

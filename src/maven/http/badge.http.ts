@@ -2,11 +2,11 @@
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { renderBadge } from '../details/badge.ts'
 import { badgeVersion } from '../details/badge-version.ts'
-import { scopeOf } from '../details/scope.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import { scopeOf } from '../stored/scope.ts'
 import { generatedHead } from './head.http.ts'
 import { sendBytes } from './response.http.ts'
 
@@ -30,7 +30,7 @@ export async function sendBadge(
   const parameters = new URLSearchParams(query)
   const scope = scopeOf(repositories, principal, parameters.get('repository') ?? undefined)
   if (!scope.ok) return scope.error
-  const readable = scope.value.membersFor(artifact.value.home)
+  const readable = scope.value.membersFor(artifact.value.artifactDirectory)
   if (readable.length === 0) return forbidden({ action: 'read', groupId })
   const latest = await badgeVersion(reader, scope.value, artifact.value)
   if (!latest.ok) return latest.error

@@ -1,8 +1,6 @@
 /** `/service/rest/v1/search` of Nexus, with `/assets` and `/assets/download`. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
-import { type Scope, scopeOf } from '../details/scope.ts'
-import type { VersionFile } from '../details/stored-versions.ts'
 import { mediaTypeOf } from '../model/media-type.ts'
 import { encodePath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
@@ -11,6 +9,8 @@ import { type NexusQuery, parseNexusQuery } from '../search/nexus-query.ts'
 import { type Component, findComponents, type Position } from '../search/nexus-search.ts'
 import type { SearchParts } from '../search/search.ts'
 import { publishedMs, timesOf } from '../store/published.ts'
+import { type Scope, scopeOf } from '../stored/scope.ts'
+import type { VersionFile } from '../stored/stored-versions.ts'
 import { generatedHead } from './head.http.ts'
 import { sendBytes } from './response.http.ts'
 

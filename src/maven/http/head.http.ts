@@ -1,10 +1,10 @@
+import type { Validators } from '../model/conditional-request.ts'
 import type { LayoutPath } from '../model/layout.ts'
 import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
 import type { ArrivingFile } from '../proxy/index.ts'
 import { sumsOf } from '../store/content.ts'
 import { publishedMs, timesOf } from '../store/published.ts'
 import type { FileRecord, Sums } from '../store/record.ts'
-import type { Validators } from './conditional.ts'
 
 /**
  * The head of an answer, prepared once for each state of a file: flat name-value pairs, as Node

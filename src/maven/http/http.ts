@@ -15,26 +15,26 @@ import type { Blocks } from '../blocks/blocks.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { knownBody, SEND_THE_FILE } from '../deploy/checksum-deploy.ts'
 import type { Deployer } from '../deploy/deployer.ts'
-import { preconditionOf } from '../deploy/precondition.ts'
 import type { Stored, UploadRequest } from '../deploy/upload.ts'
+import { isVisibleDirectory } from '../listing/listing.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl, type RequestPath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
-import { adopt, isAdoption } from '../proxy/adoption.http.ts'
-import type { Adoption } from '../proxy/index.ts'
+import type { CacheImport } from '../proxy/index.ts'
 import { hasPassed, seenVia, viaOf } from '../proxy/index.ts'
-import type { FoundFile } from '../read/found-file.ts'
-import { isVisibleDirectory } from '../read/listing.ts'
 import type { Generated } from '../read/metadata-reader.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
+import type { FoundFile } from '../store/found-file.ts'
+import { preconditionOf } from '../store/precondition.ts'
 import type { StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { countRequest } from '../usage/count.http.ts'
 import type { DownloadCounter } from '../usage/download-counter.ts'
 import { bodyOf } from './body.http.ts'
+import { importCopy, isCacheImport } from './cache-import.http.ts'
 import { answerDelete, type DeleteRequestParts } from './delete.http.ts'
 import { DirectoryHttp, redirectToListing } from './directory.http.ts'
+import { countRequest } from './download-count.http.ts'
 import { arrivingHead, fileHead, generatedHead, type Head } from './head.http.ts'
 import { refuse } from './problem.http.ts'
 import { isConditional, pinWhileSent, sendArriving, sendBytes, sendFile } from './response.http.ts'
@@ -42,7 +42,7 @@ import { isConditional, pinWhileSent, sendArriving, sendBytes, sendFile } from '
 export type MavenHttpParts = DeleteRequestParts & {
   readonly reader: Reader
   readonly deployer: Deployer
-  readonly adoption: Adoption
+  readonly cacheImport: CacheImport
   readonly tree: Tree
   readonly blocks: Blocks
   readonly downloads: DownloadCounter
@@ -205,7 +205,7 @@ export class MavenHttp {
     }
     const partitionKey =
       'body' in file.value
-        ? `${file.value.repository}/${layout.home}`
+        ? `${file.value.repository}/${layout.artifactDirectory}`
         : file.value.place.partitionKey
     countRequest(this.#parts.downloads, exchange, partitionKey, layout)
     if (!('body' in file.value)) return this.#sendFound(exchange, file.value, target.path)
@@ -245,7 +245,7 @@ export class MavenHttp {
   async #write(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
     const { request, principal } = exchange
     const { repositories } = this.#parts
-    if (isAdoption(exchange)) return adopt(this.#parts, exchange, target)
+    if (isCacheImport(exchange)) return importCopy(this.#parts, exchange, target)
     const hosted = findWritable(repositories, principal, target.repository, 'deploy')
     if (!hosted.ok) return hosted.error
     const denied = checkDeploy(principal, hosted.value, target.path)

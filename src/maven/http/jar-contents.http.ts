@@ -3,8 +3,6 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { withoutHiddenBlock } from '../access/hidden-blocks.ts'
 import { needsCredentials } from '../access/readable.ts'
-import { homeOf, scopeOf } from '../details/scope.ts'
-import { latestOf } from '../details/stored-versions.ts'
 import { OpenJars } from '../jar/open-jars.ts'
 import type { JarReader } from '../jar/stored-jar.ts'
 import { contentsPath, type JarName, TICKET, type Tickets } from '../jar/tickets.ts'
@@ -12,11 +10,13 @@ import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
 import { encodePath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
-import type { FoundFile } from '../read/found-file.ts'
 import type { Reader } from '../read/reader.ts'
 import { hostedOf, type Repositories, type Repository } from '../repositories/repository.ts'
+import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { artifactDirectoryOf, scopeOf } from '../stored/scope.ts'
+import { latestOf } from '../stored/stored-versions.ts'
 import { sendEntry } from './jar-entry.http.ts'
 
 export type JarContentsParts = {
@@ -51,7 +51,9 @@ export class JarContentsHttp {
     this.#jars = new OpenJars(parts.jars, parts.sleep)
   }
 
-  /** Answers, or returns why not. The jar is read like any file: blocks apply, and proxies fetch. */
+  /**
+   * Answers, or returns why not. The jar is read like any file: blocks apply, and proxies fetch.
+   */
   async answer(exchange: Exchange): Promise<Refusal | undefined> {
     const { principal, request } = exchange
     const { tickets, repositories, store } = this.#parts
@@ -95,7 +97,7 @@ export class JarContentsHttp {
   #readable({ principal }: Exchange, jar: JarName): Result<Repository, Refusal> {
     const scope = scopeOf(this.#parts.repositories, principal, undefined)
     if (!scope.ok) return scope
-    const members = scope.value.membersFor(homeOf(jar))
+    const members = scope.value.membersFor(artifactDirectoryOf(jar))
     if (members.length === 0) return err(forbidden({ action: 'read', groupId: jar.groupId }))
     return ok({ type: 'group', name: 'public', members })
   }

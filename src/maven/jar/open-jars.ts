@@ -1,7 +1,9 @@
-/** The directories of the jars that people are reading: a page of Javadoc makes a dozen requests. */
+/**
+ * The directories of the jars that people are reading: a page of Javadoc makes a dozen requests.
+ */
 import type { Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { FoundFile } from '../read/found-file.ts'
+import type { FoundFile } from '../store/found-file.ts'
 import type { JarReader, StoredJar } from './stored-jar.ts'
 
 /** A directory takes some megabytes at most, and mostly some hundred kilobytes. */

@@ -1,6 +1,7 @@
 import type { MapOperation, Version, Written } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { isSameVersion } from '../../base/write-version.ts'
+import type { FileFact, VersionMark } from '../model/file-fact.ts'
 import { parseLayout } from '../model/layout.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import {
@@ -11,7 +12,6 @@ import {
   isQuarantined,
 } from '../store/record.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
-import type { FileFact, VersionMark } from './metadata.ts'
 
 /**
  * Everything needed to derive an artifact's metadata. Never modified, so the object identifies the
@@ -41,24 +41,30 @@ export class FactSource {
       this.#follow(partitionKey, operations, written)
   }
 
-  /** `home` is the artifact's directory. The same object is returned while nothing has changed. */
-  async of(repository: string, home: string): Promise<Result<ArtifactFacts, Refusal>> {
-    const partitionKey = `${repository}/${home}`
+  /** The same object is returned while nothing has changed. */
+  async of(repository: string, artifactDirectory: string): Promise<Result<ArtifactFacts, Refusal>> {
+    const partitionKey = `${repository}/${artifactDirectory}`
     const known = this.#remembered.get(partitionKey)
     if (known !== undefined) {
       const version = await this.#store.artifacts.version(partitionKey)
       if (!version.ok) return { ok: false, error: storeRefusal(version.error) }
       if (isSameVersion(version.value, known.version)) return ok(factsOf(known))
     }
-    const scanned = await this.#store.scan(partitionKey, `${home}/`, (entry) => {
+    const scanned = await this.#store.scan(partitionKey, `${artifactDirectory}/`, (entry) => {
       // Unchanged facts are reused, since few files of a large artifact change at a time.
       const file = known?.files.get(entry.sortKey)
       const isSame = file !== undefined && isSameVersion(file.version, entry.version)
-      return isSame ? { sortKey: entry.sortKey, file } : interpret(home, entry)
+      return isSame ? { sortKey: entry.sortKey, file } : interpret(artifactDirectory, entry)
     })
     if (!scanned.ok) return scanned
     const { entries, version } = scanned.value
-    const read: Remembered = { home, version, files: new Map(), marks: new Map(), facts: undefined }
+    const read: Remembered = {
+      artifactDirectory,
+      version,
+      files: new Map(),
+      marks: new Map(),
+      facts: undefined,
+    }
     for (const entry of entries) take(read, entry)
     this.#forget(partitionKey)
     this.#remember(partitionKey, read)
@@ -75,8 +81,13 @@ export class FactSource {
     this.#forget(partitionKey)
     if (!isSameVersion(known.version, previous)) return
     for (const operation of operations) {
-      if (operation.kind === 'check' || !operation.sortKey.startsWith(`${known.home}/`)) continue
-      if (operation.kind === 'put') take(known, interpret(known.home, { ...operation, version }))
+      if (
+        operation.kind === 'check' ||
+        !operation.sortKey.startsWith(`${known.artifactDirectory}/`)
+      )
+        continue
+      if (operation.kind === 'put')
+        take(known, interpret(known.artifactDirectory, { ...operation, version }))
       else drop(known, operation.sortKey)
     }
     this.#remember(partitionKey, { ...known, version, facts: undefined })
@@ -101,7 +112,7 @@ export class FactSource {
 
 /** An artifact's entries by sort key and by version, and its facts once they were needed. */
 type Remembered = {
-  readonly home: string
+  readonly artifactDirectory: string
   readonly version: Version
   readonly files: Map<string, KnownFact>
   readonly marks: Map<string, VersionMark>
@@ -126,8 +137,8 @@ type Interpreted = {
   readonly mark?: VersionMark
 }
 
-function interpret(home: string, { sortKey, value, version }: Entry): Interpreted {
-  const completed = completeVersion(home, sortKey)
+function interpret(artifactDirectory: string, { sortKey, value, version }: Entry): Interpreted {
+  const completed = completeVersion(artifactDirectory, sortKey)
   if (completed !== undefined) {
     return { sortKey, mark: decodeMark(completed, value) }
   }
@@ -141,7 +152,7 @@ function take(into: Remembered, { sortKey, file, mark }: Interpreted): void {
 }
 
 function drop(from: Remembered, sortKey: string): void {
-  const completed = completeVersion(from.home, sortKey)
+  const completed = completeVersion(from.artifactDirectory, sortKey)
   if (completed === undefined) from.files.delete(sortKey)
   else from.marks.delete(completed)
 }

@@ -1,4 +1,5 @@
 import { ok, type Result } from '../../base/result.ts'
+import type { PluginPrefix } from '../model/file-fact.ts'
 import {
   childrenOf,
   parseXml,
@@ -7,7 +8,7 @@ import {
   type XmlElement,
   type XmlRefusal,
 } from '../model/xml.ts'
-import type { Metadata, PluginPrefix, SnapshotBuild, SnapshotVersion } from './metadata.ts'
+import type { Metadata, SnapshotBuild, SnapshotVersion } from './metadata.ts'
 
 /** Reads a `maven-metadata.xml` from outside: a client's upload, or another repository's. */
 export function parseMetadataHint(bytes: Uint8Array): Result<MetadataHint, XmlRefusal> {

@@ -1,5 +1,5 @@
+import { type FileFact, isMainFile } from '../model/file-fact.ts'
 import { sortVersions } from '../model/version.ts'
-import { type FileFact, isMainFile } from './metadata.ts'
 
 /** A file of an artifact. `packaging` is `pom` for a POM that needs no main file. */
 export type VersionFile = Pick<FileFact, 'baseVersion' | 'classifier' | 'extension' | 'packaging'>

@@ -30,7 +30,13 @@ function readLayout(path: string): LayoutPath {
   // Some publishers upload checksums of checksums. They mean nothing, and are kept as they are.
   if (checksumExtension(checksum.target) !== undefined) return other(path)
   const target = parseFile(checksum.target)
-  return { kind: 'checksum', path, home: target.home, algorithm: checksum.algorithm, target }
+  return {
+    kind: 'checksum',
+    path,
+    artifactDirectory: target.artifactDirectory,
+    algorithm: checksum.algorithm,
+    target,
+  }
 }
 
 /**
@@ -38,7 +44,7 @@ function readLayout(path: string): LayoutPath {
  * same key.
  */
 export function partitionKeyOf(repository: string, path: string): string {
-  return `${repository}/${parseLayout(path).home}`
+  return `${repository}/${parseLayout(path).artifactDirectory}`
 }
 
 export type LayoutPath = ArtifactPath | MetadataPath | ChecksumPath | OtherPath
@@ -58,7 +64,7 @@ type Located = {
   /**
    * The directory in the partition key: the artifact's for all its files, otherwise the file's own.
    */
-  readonly home: string
+  readonly artifactDirectory: string
 }
 
 export type ArtifactPath = Located & {
@@ -146,11 +152,11 @@ function parseFile(path: string): Exclude<LayoutPath, ChecksumPath> {
 }
 
 function other(path: string): OtherPath {
-  const home = path.slice(0, Math.max(0, path.lastIndexOf('/')))
-  const [, name, version = ''] = SBT_PLUGIN.exec(home) ?? []
-  const stem = `${home}/${name}-${version}`
+  const artifactDirectory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
+  const [, name, version = ''] = SBT_PLUGIN.exec(artifactDirectory) ?? []
+  const stem = `${artifactDirectory}/${name}-${version}`
   const isOfVersion = path.startsWith(stem) && /^[.-]/.test(path.slice(stem.length))
-  return { kind: 'other', path, home, version: isOfVersion ? version : undefined }
+  return { kind: 'other', path, artifactDirectory, version: isOfVersion ? version : undefined }
 }
 
 function parseArtifactPath(
@@ -173,7 +179,7 @@ function parseArtifactPath(
   return {
     kind: 'artifact',
     path,
-    home: directory.slice(0, -baseVersion.length - 1),
+    artifactDirectory: directory.slice(0, -baseVersion.length - 1),
     coordinates: { groupId, artifactId, version: version.fileVersion, ...ending },
     directory,
     baseVersion,
@@ -247,7 +253,7 @@ function parseMetadataPath(path: string, directories: readonly string[]): Metada
     return {
       kind: 'metadata',
       path,
-      home: directory.slice(0, -name.length - 1),
+      artifactDirectory: directory.slice(0, -name.length - 1),
       directory,
       level: { kind: 'version', groupId: parentGroup, artifactId: parent, baseVersion: name },
     }
@@ -259,7 +265,7 @@ function parseMetadataPath(path: string, directories: readonly string[]): Metada
   return {
     kind: 'metadata',
     path,
-    home: directory,
+    artifactDirectory: directory,
     directory,
     level: { kind: 'group-or-artifact', groupId, artifact },
   }

@@ -14,7 +14,7 @@ export type ArtifactSelector = {
   readonly groupId: string
   readonly artifactId: string
   /** The artifact's directory. */
-  readonly home: string
+  readonly artifactDirectory: string
   /** Undefined selects all versions. */
   readonly version: string | undefined
 }
@@ -46,19 +46,19 @@ export function parseArtifactSelector(text: string): Result<ArtifactSelector, Re
     const detail = `${version} is one build. Name its version, ${baseVersionOf(version)}.`
     return err(refusal('invalid', detail))
   }
-  const home = `${groupId.replaceAll('.', '/')}/${artifactId}`
-  const path = version === undefined ? home : `${home}/${version}`
-  return ok({ kind: 'artifact', path, groupId, artifactId, home, version })
+  const artifactDirectory = `${groupId.replaceAll('.', '/')}/${artifactId}`
+  const path = version === undefined ? artifactDirectory : `${artifactDirectory}/${version}`
+  return ok({ kind: 'artifact', path, groupId, artifactId, artifactDirectory, version })
 }
 
 /** The groupId of the artifact in this directory. */
-export function groupIdOfHome(home: string): string {
-  return parentOf(home).replaceAll('/', '.')
+export function groupIdOfArtifact(artifactDirectory: string): string {
+  return parentOf(artifactDirectory).replaceAll('/', '.')
 }
 
 /** `g:a:v` of a version of the artifact in this directory. */
-export function versionName(home: string, version: string): string {
-  return `${groupIdOfHome(home)}:${home.slice(home.lastIndexOf('/') + 1)}:${version}`
+export function versionName(artifactDirectory: string, version: string): string {
+  return `${groupIdOfArtifact(artifactDirectory)}:${artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)}:${version}`
 }
 
 /** The directory that holds `path`; empty for the root. */

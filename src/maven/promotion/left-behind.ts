@@ -1,17 +1,17 @@
 import { ok, type Result } from '../../base/result.ts'
 import { isMissingPom } from '../dependencies/effective-poms.ts'
 import { chosenIn, type Need, rangeOf } from '../dependencies/needs.ts'
-import { homeOf } from '../details/scope.ts'
 import { type Needed, reasonOf, type StoredNeeds } from '../details/stored-needs.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
+import { artifactDirectoryOf } from '../stored/scope.ts'
 import type { Build } from './modules.ts'
 
 type Move = Build & {
   readonly from: string
   readonly to: string
   /** Whether the caller may know that the source has this artifact. */
-  readonly isVisible: (home: string) => boolean
+  readonly isVisible: (artifactDirectory: string) => boolean
 }
 
 /** `warnings` name the versions whose needs are not all known. */
@@ -25,8 +25,14 @@ export async function leftBehind(
   stored: StoredNeeds,
   move: Move,
 ): Promise<Result<LeftBehind, Refusal>> {
-  const users = move.homes.map((home) => ({ repository: move.from, home, version: move.version }))
-  const seen = new Set(users.map(({ home, version }) => versionName(home, version)))
+  const users = move.artifactDirectories.map((artifactDirectory) => ({
+    repository: move.from,
+    artifactDirectory,
+    version: move.version,
+  }))
+  const seen = new Set(
+    users.map(({ artifactDirectory, version }) => versionName(artifactDirectory, version)),
+  )
   const needed: Needed[] = []
   const warnings: string[] = []
   // The loop also visits what it adds.
@@ -37,20 +43,20 @@ export async function leftBehind(
     // It is usual that nobody has fetched a parent of another server.
     if (fault !== undefined && !isMissingPom(fault)) {
       warnings.push(
-        `${versionName(user.home, user.version)} may need more than is named: ${fault}.`,
+        `${versionName(user.artifactDirectory, user.version)} may need more than is named: ${fault}.`,
       )
     }
     for (const need of found.value.needs) {
-      const home = homeOf(need)
-      const asked = versionName(home, need.version)
-      if (seen.has(asked) || !move.isVisible(home)) continue
+      const artifactDirectory = artifactDirectoryOf(need)
+      const asked = versionName(artifactDirectory, need.version)
+      if (seen.has(asked) || !move.isVisible(artifactDirectory)) continue
       const version = await versionLeft(stored, move, need)
       if (!version.ok) return version
-      const artifact = version.value && versionName(home, version.value)
+      const artifact = version.value && versionName(artifactDirectory, version.value)
       if (version.value && artifact && !seen.has(artifact)) {
         if (needed.push({ artifact, reason: reasonOf(need, user) }) === LISTED_MAX)
           return ok({ needed, warnings })
-        users.push({ repository: move.from, home, version: version.value })
+        users.push({ repository: move.from, artifactDirectory, version: version.value })
         seen.add(artifact)
       }
       seen.add(asked)
@@ -65,13 +71,14 @@ async function versionLeft(
   move: Move,
   need: Need,
 ): Promise<Result<string | undefined, Refusal>> {
-  const home = homeOf(need)
+  const artifactDirectory = artifactDirectoryOf(need)
   const range = rangeOf(need.version) ?? ((version: string) => version === need.version)
-  if (move.homes.includes(home) && range(move.version)) return ok(undefined)
-  const here = await stored.usable({ repository: move.from, home })
+  if (move.artifactDirectories.includes(artifactDirectory) && range(move.version))
+    return ok(undefined)
+  const here = await stored.usable({ repository: move.from, artifactDirectory })
   if (!here.ok) return here
   const chosen = chosenIn(range, here.value).at(-1)
   if (chosen === undefined) return ok(undefined)
-  const there = await stored.usable({ repository: move.to, home })
+  const there = await stored.usable({ repository: move.to, artifactDirectory })
   return there.ok ? ok(there.value.some(range) ? undefined : chosen) : there
 }

@@ -2,7 +2,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { parseDeclaredPom } from '../dependencies/declared-pom.ts'
 import { isUnknown } from '../dependencies/needs.ts'
-import { homeOf } from '../details/scope.ts'
 import { POM_BYTES_MAX } from '../model/pom.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf, parseArtifactSelector } from '../model/selector.ts'
@@ -10,6 +9,7 @@ import { bytesOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn, firstOf, versionsIn } from '../store/walk.ts'
+import { artifactDirectoryOf } from '../stored/scope.ts'
 import { type Project, reactorOf, type UnknownModules } from './reactor.ts'
 
 type ModulesParts = { readonly store: ArtifactStore; readonly tree: Tree }
@@ -17,7 +17,7 @@ type ModulesParts = { readonly store: ArtifactStore; readonly tree: Tree }
 export type Build = {
   readonly version: string
   /** The directories of its artifacts. */
-  readonly homes: readonly string[]
+  readonly artifactDirectories: readonly string[]
   readonly unknownModules?: readonly UnknownModules[]
 }
 
@@ -34,53 +34,53 @@ export async function findBuild(
   const isPattern = /^[^:]*:[^:*]*\*:/.test(text)
   const selector = parseArtifactSelector(isPattern ? text.replace('*', '_') : text)
   if (!selector.ok) return selector
-  const { home, version, artifactId } = selector.value
+  const { artifactDirectory, version, artifactId } = selector.value
   if (version === undefined) return err(refusal('invalid', `Name a version: ${text}:1.0`))
-  if (!isPattern && !withModules) return ok({ version, homes: [home] })
-  const all = await homesWith(parts, repository, parentOf(home), version)
+  if (!isPattern && !withModules) return ok({ version, artifactDirectories: [artifactDirectory] })
+  const all = await artifactsWith(parts, repository, parentOf(artifactDirectory), version)
   if (!all.ok) return all
   const isNamed = (each: string) =>
     isPattern
       ? each.slice(each.lastIndexOf('/') + 1).startsWith(artifactId.slice(0, -1))
-      : each === home
+      : each === artifactDirectory
   const named = all.value.filter(isNamed)
-  if (!withModules) return ok({ version, homes: named })
+  if (!withModules) return ok({ version, artifactDirectories: named })
   const projects: Project[] = []
   for (const each of all.value) {
     const project = await readProject(parts.store, repository, each, version)
     if (!project.ok) return project
     projects.push(project.value)
   }
-  const { homes, unknown } = reactorOf(named, projects)
-  return ok({ version, homes, unknownModules: unknown })
+  const { artifactDirectories, unknown } = reactorOf(named, projects)
+  return ok({ version, artifactDirectories, unknownModules: unknown })
 }
 
-async function homesWith(
+async function artifactsWith(
   { store, tree }: ModulesParts,
   repository: string,
   group: string,
   version: string,
 ): Promise<Result<readonly string[], Refusal>> {
-  const homes: string[] = []
-  for await (const home of directoriesIn(tree, repository, group)) {
-    if (!home.ok) return home
-    if (home.value === group) continue
-    const found = await firstOf(versionsIn(store, repository, home.value, version))
+  const artifactDirectories: string[] = []
+  for await (const artifactDirectory of directoriesIn(tree, repository, group)) {
+    if (!artifactDirectory.ok) return artifactDirectory
+    if (artifactDirectory.value === group) continue
+    const found = await firstOf(versionsIn(store, repository, artifactDirectory.value, version))
     if (!found.ok) return found
-    if (found.value !== undefined) homes.push(home.value)
+    if (found.value !== undefined) artifactDirectories.push(artifactDirectory.value)
   }
-  return ok(homes)
+  return ok(artifactDirectories)
 }
 
 async function readProject(
   store: ArtifactStore,
   repository: string,
-  home: string,
+  artifactDirectory: string,
   version: string,
 ): Promise<Result<Project, Refusal>> {
-  const alone = ok({ home, parent: undefined, modules: [] })
-  const path = `${home}/${version}/${home.slice(home.lastIndexOf('/') + 1)}-${version}.pom`
-  const key = { partitionKey: `${repository}/${home}`, path }
+  const alone = ok({ artifactDirectory, parent: undefined, modules: [] })
+  const path = `${artifactDirectory}/${version}/${artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)}-${version}.pom`
+  const key = { partitionKey: `${repository}/${artifactDirectory}`, path }
   const found = await store.file(key)
   if (!found.ok) return found
   if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return alone
@@ -93,5 +93,9 @@ async function readProject(
   // A version made of properties, such as `${revision}`, is that of the whole build.
   const isOfBuild = parent && (parent.version === version || isUnknown(parent.version))
   const modules = new Set([pom.value, ...profiles].flatMap((each) => each.modules))
-  return ok({ home, parent: isOfBuild ? homeOf(parent) : undefined, modules: [...modules] })
+  return ok({
+    artifactDirectory,
+    parent: isOfBuild ? artifactDirectoryOf(parent) : undefined,
+    modules: [...modules],
+  })
 }

@@ -53,13 +53,14 @@ async function run(
   if (input.from === input.to) return err(refusal('invalid', '--from and --to are the same.'))
   const build = await findBuild(parts, input.from, artifact, modules)
   if (!build.ok) return build
-  const total = build.value.homes.length
+  const total = build.value.artifactDirectories.length
   if (total === 0) return err(refusal('not-found', `'${input.from}' has no ${artifact}.`))
   const left = await leftBehind(new StoredNeeds(parts), {
     ...build.value,
     from: input.from,
     to: input.to,
-    isVisible: (home) => principal.may('read', { repository: input.from, ...artifactAt(home) }),
+    isVisible: (artifactDirectory) =>
+      principal.may('read', { repository: input.from, ...artifactAt(artifactDirectory) }),
   })
   if (!left.ok) return left
   let done = 0
@@ -68,14 +69,14 @@ async function run(
     from: from.value,
     to: to.value,
     isDryRun: dryRun,
-    onPromoted: async ({ files, bytes, isNew }, home) => {
+    onPromoted: async ({ files, bytes, isNew }, artifactDirectory) => {
       progress({ message: 'promoting', done: ++done, total })
       const { version } = build.value
       const added = {
         repository: input.to,
-        home,
+        artifactDirectory,
         version,
-        path: `${home}/${version}`,
+        path: `${artifactDirectory}/${version}`,
         files,
         bytes,
       }
@@ -94,8 +95,8 @@ async function run(
 }
 
 function warningsOn({ version, unknownModules = [] }: Build, from: string): readonly string[] {
-  return unknownModules.map(({ home, modules }) => {
-    const which = `Not all modules of ${versionName(home, version)} were found in '${from}'`
+  return unknownModules.map(({ artifactDirectory, modules }) => {
+    const which = `Not all modules of ${versionName(artifactDirectory, version)} were found in '${from}'`
     return `${which}: ${modules.join(', ')}. Promote those of another name, group or version by their coordinates.`
   })
 }

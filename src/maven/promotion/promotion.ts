@@ -1,13 +1,13 @@
 import { concurrently } from '../../base/concurrently.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Blocks } from '../blocks/blocks.ts'
-import type { Quotas } from '../cleanup/quotas.ts'
 import { factsIn } from '../metadata/facts.ts'
 import { listedVersions } from '../metadata/metadata.ts'
 import { parseLayout } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf, versionName } from '../model/selector.ts'
 import { isSnapshot } from '../model/version.ts'
+import type { Quotas } from '../repositories/quotas.ts'
 import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
 import { type Amount, essentialsFirst } from '../store/entry-move.ts'
 import { isQuarantined } from '../store/record.ts'
@@ -29,7 +29,7 @@ export type PromotionRequest = Build & {
   readonly to: HostedRepository
   readonly isDryRun: boolean
   /** Called when a version has appeared at the destination. */
-  readonly onPromoted?: (promoted: Promoted, home: string) => Promise<void>
+  readonly onPromoted?: (promoted: Promoted, artifactDirectory: string) => Promise<void>
 }
 
 /** `isNew` is false when the destination had all its files already. */
@@ -37,7 +37,7 @@ export type Promoted = Amount & { readonly artifact: string; readonly isNew: boo
 
 /** A version that has passed all checks. */
 type Plan = {
-  readonly home: string
+  readonly artifactDirectory: string
   readonly files: readonly PromotedFile[]
   /**
    * The files in the version's directory that are outside Maven's layout, and have another
@@ -64,11 +64,13 @@ export class Promotion {
 
   /** Checks all artifacts before it writes any. Repeating it completes an interrupted one. */
   async promote(request: PromotionRequest): Promise<Result<readonly Promoted[], Refusal>> {
-    const { version, homes, to, isDryRun, onPromoted } = request
+    const { version, artifactDirectories, to, isDryRun, onPromoted } = request
     if (isSnapshot(version)) {
       return err(refusal('policy', `Only releases are promoted, and ${version} is a SNAPSHOT.`))
     }
-    const planned = await mapModules(homes, (home) => this.#plan(request, home))
+    const planned = await mapModules(artifactDirectories, (artifactDirectory) =>
+      this.#plan(request, artifactDirectory),
+    )
     if (!planned.ok) return planned
     const parents = planned.value.filter(({ isParent }) => isParent)
     const others = planned.value.filter(({ isParent }) => !isParent)
@@ -78,7 +80,7 @@ export class Promotion {
     for (const plans of isDryRun ? [] : [parents, others]) {
       const done = await mapModules(plans, async (plan) => {
         const committed = await this.#commit(request, plan)
-        if (committed.ok) await onPromoted?.(summarize(plan, version), plan.home)
+        if (committed.ok) await onPromoted?.(summarize(plan, version), plan.artifactDirectory)
         return committed
       })
       if (!done.ok) return done
@@ -86,17 +88,23 @@ export class Promotion {
     return ok([...parents, ...others].map((plan) => summarize(plan, version)))
   }
 
-  async #plan(request: PromotionRequest, home: string): Promise<Result<Plan, Refusal>> {
+  async #plan(
+    request: PromotionRequest,
+    artifactDirectory: string,
+  ): Promise<Result<Plan, Refusal>> {
     const { store } = this.#parts
     const { from, version } = request
-    const name = versionName(home, version)
-    const found = await firstOf(versionsIn(store, from.name, home, version))
+    const name = versionName(artifactDirectory, version)
+    const found = await firstOf(versionsIn(store, from.name, artifactDirectory, version))
     if (!found.ok) return found
     if (found.value === undefined) {
       const see = `aether versions ${name.slice(0, -version.length - 1)} --repository ${from.name}`
       return err(refusal('not-found', `'${from.name}' has no ${name}. See what it has: ${see}`))
     }
-    const marked = await store.mark({ partitionKey: `${from.name}/${home}`, path: home }, version)
+    const marked = await store.mark(
+      { partitionKey: `${from.name}/${artifactDirectory}`, path: artifactDirectory },
+      version,
+    )
     if (!marked.ok) return marked
     const facts = factsIn(found.value.files)
     const marks = marked.value.mark === undefined ? [] : [marked.value.mark]
@@ -104,12 +112,12 @@ export class Promotion {
       const why = 'a POM or main file is missing, or a checksum did not match'
       return err(refusal('policy', `${name} is not complete in '${from.name}': ${why}.`))
     }
-    const files = await this.#compare(request, home, found.value.files)
+    const files = await this.#compare(request, artifactDirectory, found.value.files)
     if (!files.ok) return files
-    const otherFiles = await this.#otherFilesIn(request, `${home}/${version}`)
+    const otherFiles = await this.#otherFilesIn(request, `${artifactDirectory}/${version}`)
     if (!otherFiles.ok) return otherFiles
     const isParent = facts.some(({ packaging }) => packaging === 'pom')
-    return ok({ home, files: files.value, otherFiles: otherFiles.value, isParent })
+    return ok({ artifactDirectory, files: files.value, otherFiles: otherFiles.value, isParent })
   }
 
   async #otherFilesIn(
@@ -127,7 +135,7 @@ export class Promotion {
   /** Refuses unless each file may be at the destination, and is missing or the same there. */
   async #compare(
     request: PromotionRequest,
-    home: string,
+    artifactDirectory: string,
     entries: readonly Entry[],
   ): Promise<Result<readonly PromotedFile[], Refusal>> {
     const { store, blocks } = this.#parts
@@ -139,7 +147,7 @@ export class Promotion {
       if (!allowed.ok) return allowed
       const blocked = blocks.check(parseLayout(path), stored.record.sums)
       if (blocked !== undefined) return err(blocked)
-      const to = { partitionKey: `${request.to.name}/${home}`, path }
+      const to = { partitionKey: `${request.to.name}/${artifactDirectory}`, path }
       const existing = await store.file(to)
       if (!existing.ok) return existing
       const there = existing.value?.record
@@ -147,7 +155,7 @@ export class Promotion {
         const detail = `'${request.to.name}' has ${path} with other bytes. Releases never change.`
         return err(refusal('exists', detail))
       }
-      const from = { partitionKey: `${request.from.name}/${home}`, path }
+      const from = { partitionKey: `${request.from.name}/${artifactDirectory}`, path }
       files.push({ from, to, stored, existing: existing.value })
     }
     return ok(files)
@@ -156,17 +164,20 @@ export class Promotion {
   async #commit(request: PromotionRequest, first: Plan): Promise<Result<void, Refusal>> {
     const { tree } = this.#parts
     const { from, to, version } = request
-    const { home, otherFiles } = first
-    const listed = await tree.add(to.name, otherFiles.length > 0 ? `${home}/${version}` : home)
+    const { artifactDirectory, otherFiles } = first
+    const listed = await tree.add(
+      to.name,
+      otherFiles.length > 0 ? `${artifactDirectory}/${version}` : artifactDirectory,
+    )
     if (!listed.ok) return listed
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const plan = attempt === 0 ? ok(first) : await this.#plan(request, home)
+      const plan = attempt === 0 ? ok(first) : await this.#plan(request, artifactDirectory)
       const written = plan.ok ? await this.#write(request, plan.value) : plan
       if (!written.ok) return written
       if (!written.value) continue
-      const plugin = await tree.plugin(from.name, home)
+      const plugin = await tree.plugin(from.name, artifactDirectory)
       if (!plugin.ok || plugin.value === undefined) return plugin.ok ? ok(undefined) : plugin
-      return tree.addPlugin(to.name, parentOf(home), plugin.value)
+      return tree.addPlugin(to.name, parentOf(artifactDirectory), plugin.value)
     }
     return err(refusal('unavailable', 'Other requests are writing this version. Try again.'))
   }
@@ -174,7 +185,7 @@ export class Promotion {
   /** The last write has the POM, the main file and the mark. False after a conflict. */
   async #write(
     { to, version }: PromotionRequest,
-    { home, files, otherFiles }: Plan,
+    { artifactDirectory, files, otherFiles }: Plan,
   ): Promise<Result<boolean, Refusal>> {
     const { store, quotas } = this.#parts
     const batchesOf = (some: readonly PromotedFile[]) =>
@@ -183,7 +194,7 @@ export class Promotion {
     for (const batch of batches) {
       const charged = await quotas.charge(to, newBytesIn(batch))
       if (!charged.ok) return charged
-      const mark = batch === batches.at(-1) ? { home, version } : undefined
+      const mark = batch === batches.at(-1) ? { artifactDirectory, version } : undefined
       const copied = await copyFiles(store, batch, mark)
       if (copied.ok && copied.value) continue
       if (copied.ok || copied.error.kind !== 'outcome-unknown') {
@@ -219,8 +230,13 @@ function bytesIn(files: readonly PromotedFile[]): number {
   return files.reduce((sum, { stored }) => sum + stored.record.sizeBytes, 0)
 }
 
-function summarize({ home, files, otherFiles }: Plan, version: string): Promoted {
+function summarize({ artifactDirectory, files, otherFiles }: Plan, version: string): Promoted {
   const all = [...files, ...otherFiles]
   const isNew = all.some(({ existing }) => existing === undefined)
-  return { artifact: versionName(home, version), files: all.length, bytes: bytesIn(all), isNew }
+  return {
+    artifact: versionName(artifactDirectory, version),
+    files: all.length,
+    bytes: bytesIn(all),
+    isNew,
+  }
 }

@@ -25,7 +25,7 @@ export const FILES_PER_WRITE = Math.floor((OPERATIONS_MAX - 1) / 2)
 export async function copyFiles(
   store: ArtifactStore,
   files: readonly PromotedFile[],
-  mark?: { readonly home: string; readonly version: string },
+  mark?: { readonly artifactDirectory: string; readonly version: string },
 ): Promise<Result<boolean, Refusal>> {
   const [first] = files
   if (first === undefined) return ok(true)
@@ -40,7 +40,7 @@ export async function copyFiles(
   }
   const operations = prepared.flatMap((copy) => copy.operations)
   if (mark !== undefined) {
-    const sortKey = completeKey(mark.home, mark.version)
+    const sortKey = completeKey(mark.artifactDirectory, mark.version)
     operations.push({ kind: 'put', sortKey, value: encodeMark({ timeMs }) })
   }
   const written = await store.write(store.artifacts, first.to.partitionKey, operations)

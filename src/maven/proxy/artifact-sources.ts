@@ -85,7 +85,7 @@ export class ArtifactSources {
     const repository = findReadable(repositories, caller, through, layout.value.coordinates)
     const source = repository.ok ? await this.#sourceOf(repository.value, layout.value) : repository
     if (!source.ok) return source
-    const maySeeBlock = await maySeeBlockOn(this.#parts, caller, layout.value.home)
+    const maySeeBlock = await maySeeBlockOn(this.#parts, caller, layout.value.artifactDirectory)
     if (!maySeeBlock.ok) return maySeeBlock
     const { found, blocked, asked, spared } = source.value
     // A reason with a remedy names other repositories, and reveals that the artifact is there.
@@ -118,16 +118,16 @@ export class ArtifactSources {
     const source = {
       artifact: `${groupId}:${artifactId}:${version}`,
       through: repository.name,
-      blocked: describeBlock(this.#parts.blocks.onVersion(layout.home, version)),
+      blocked: describeBlock(this.#parts.blocks.onVersion(layout.artifactDirectory, version)),
       asked: verdict.value.asked.filter((proxy) => !proxy.offline).map(({ name }) => name),
       spared: [...spared, ...resting],
     }
     for (const member of membersOf(repository)) {
-      const known = await facts.of(member.name, layout.home)
+      const known = await facts.of(member.name, layout.artifactDirectory)
       if (!known.ok) return known
       const path = pathIn(known.value, version)
       if (path === undefined) continue
-      const place = { partitionKey: `${member.name}/${layout.home}`, path }
+      const place = { partitionKey: `${member.name}/${layout.artifactDirectory}`, path }
       const stored = await this.#parts.store.file(place)
       if (!stored.ok) return stored
       if (stored.value === undefined) continue
@@ -180,13 +180,18 @@ export class ArtifactSources {
     repository: string,
   ): AsyncGenerator<Result<string | undefined, Refusal>, void, void> {
     const left = ['']
-    for (let home = left.pop(); home !== undefined; home = left.pop()) {
-      const known = await this.#parts.facts.of(repository, home)
+    for (
+      let artifactDirectory = left.pop();
+      artifactDirectory !== undefined;
+      artifactDirectory = left.pop()
+    ) {
+      const known = await this.#parts.facts.of(repository, artifactDirectory)
       if (!known.ok) return yield known
-      yield ok(known.value.files.length > 0 ? nameOf(home) : undefined)
-      const below = await this.#parts.tree.directories(repository, home)
+      yield ok(known.value.files.length > 0 ? nameOf(artifactDirectory) : undefined)
+      const below = await this.#parts.tree.directories(repository, artifactDirectory)
       if (!below.ok) return yield below
-      for (const child of below.value) left.push(home === '' ? child : `${home}/${child}`)
+      for (const child of below.value)
+        left.push(artifactDirectory === '' ? child : `${artifactDirectory}/${child}`)
     }
   }
 
@@ -197,11 +202,15 @@ export class ArtifactSources {
   async outdate(artifact: string): Promise<Result<string, Refusal>> {
     const layout = layoutOf(`${artifact}:1`)
     if (!layout.ok) return layout
-    const { home } = layout.value
+    const { artifactDirectory } = layout.value
     const { repositories, store } = this.#parts
     for (const { name } of repositories.proxies()) {
-      const partitionKey = `${name}/${home}`
-      const scanned = await store.scan(partitionKey, `${home}/`, ({ sortKey }) => sortKey)
+      const partitionKey = `${name}/${artifactDirectory}`
+      const scanned = await store.scan(
+        partitionKey,
+        `${artifactDirectory}/`,
+        ({ sortKey }) => sortKey,
+      )
       if (!scanned.ok) return scanned
       const isMetadata = (path: string) => path.endsWith(`/${METADATA_FILE}`) && !path.includes(':')
       for (const path of scanned.value.entries.filter(isMetadata)) {
@@ -212,7 +221,7 @@ export class ArtifactSources {
         if (!changed.ok) return changed
       }
     }
-    return ok(home)
+    return ok(artifactDirectory)
   }
 }
 
@@ -234,7 +243,7 @@ function pathIn({ files }: ArtifactFacts, version: string): string | undefined {
   return (own.find(({ extension }) => extension === 'pom') ?? own[0])?.path
 }
 
-function nameOf(home: string): string {
-  const slash = home.lastIndexOf('/')
-  return `${home.slice(0, slash).replaceAll('/', '.')}:${home.slice(slash + 1)}`
+function nameOf(artifactDirectory: string): string {
+  const slash = artifactDirectory.lastIndexOf('/')
+  return `${artifactDirectory.slice(0, slash).replaceAll('/', '.')}:${artifactDirectory.slice(slash + 1)}`
 }

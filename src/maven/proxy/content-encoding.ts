@@ -4,11 +4,11 @@
  * that the uploader gave. The checksum decides, and without one the file's name.
  */
 import { err, ok, type Result } from '../../base/result.ts'
-import { type Content, takeIn } from '../deploy/intake.ts'
+import { type Content, receiveBody } from '../deploy/request-body.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { algorithmsOf, type ExpectedSums, flawBySums } from './arrival.ts'
+import { algorithmsOf, checksumMismatch, type ExpectedSums } from './download-validation.ts'
 import { isErrorPage, START_BYTES } from './error-page.ts'
 import { startOf } from './upstream-probe.ts'
 
@@ -51,7 +51,8 @@ async function choose(
   { path, encoding, body, expected, maxBytes }: Labelled,
 ): Promise<Result<Content, Refusal>> {
   const hasChecksum = algorithmsOf(expected).length > 0
-  const matches = ({ sums }: Content) => hasChecksum && flawBySums(sums, expected) === undefined
+  const matches = ({ sums }: Content) =>
+    hasChecksum && checksumMismatch(sums, expected) === undefined
   if (matches(body)) return ok(body)
   const magic = await bytesOf(store.blobs, body.source, {
     start: 0,
@@ -63,7 +64,7 @@ async function choose(
   const start = await startOf(decompressed(), START_BYTES).catch(() => undefined)
   const isArchive = encoding === 'gzip' && start !== undefined && isGzipArchive(path, start)
   if (isArchive && !hasChecksum) return ok(body)
-  const file = await takeIn(decompressed(), store.blobs, { maxBytes })
+  const file = await receiveBody(decompressed(), store.blobs, { maxBytes })
   if (!file.ok) return isArchive ? ok(body) : err(file.error)
   if (!isArchive || matches(file.value)) return file
   await store.release(file.value)

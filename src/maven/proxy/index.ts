@@ -2,9 +2,10 @@
  * Repositories of other servers: who is asked, what their answers mean, and the copies that are
  * kept.
  */
-export { Adoption } from './adoption.ts'
+
 export type { ArrivingFile } from './arriving-file.ts'
 export { ArtifactSources } from './artifact-sources.ts'
+export { CacheImport } from './cache-import.ts'
 export { declareAbsent } from './offline-answers.ts'
 export { Ownership } from './ownership.ts'
 export { ProxyCache } from './proxy-cache.ts'

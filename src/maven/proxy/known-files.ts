@@ -56,11 +56,11 @@ export class KnownFiles {
     const { name, url } = this.#proxy
     const directories = ['']
     for (let searched = 0; searched < DIRECTORIES_MAX; searched++) {
-      const home = directories.pop()
-      if (home === undefined) return
-      const prefix = home === '' ? '' : `${home}/`
-      const page = await store.artifacts.scan(`${name}/${home}`, prefix, {})
-      const below = await tree.directories(name, home, DIRECTORIES_MAX)
+      const artifactDirectory = directories.pop()
+      if (artifactDirectory === undefined) return
+      const prefix = artifactDirectory === '' ? '' : `${artifactDirectory}/`
+      const page = await store.artifacts.scan(`${name}/${artifactDirectory}`, prefix, {})
+      const below = await tree.directories(name, artifactDirectory, DIRECTORIES_MAX)
       if (!page.ok || !below.ok) return
       for (const entry of page.value.entries.filter(({ sortKey }) => isFileKey(sortKey))) {
         if (store.decode(entry).record.origin?.url === url) yield encodePath(entry.sortKey)

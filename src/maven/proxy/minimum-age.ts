@@ -43,15 +43,18 @@ export class MinimumAge {
     layout: ArtifactPath,
     file: FileTimes,
   ): Promise<Refusal | undefined> {
-    const { home, baseVersion } = layout
+    const { artifactDirectory, baseVersion } = layout
     const ownMs = publishedMs(file)
     if (layout.snapshot !== undefined || !this.#isFresh(proxy, ownMs)) return undefined
-    if (isExempt(proxy, home, baseVersion)) return undefined
-    const sinceMs = Math.min(ownMs, (await this.#publishedMs(proxy, home, baseVersion)) ?? ownMs)
+    if (isExempt(proxy, artifactDirectory, baseVersion)) return undefined
+    const sinceMs = Math.min(
+      ownMs,
+      (await this.#publishedMs(proxy, artifactDirectory, baseVersion)) ?? ownMs,
+    )
     if (!this.#isFresh(proxy, sinceMs)) return undefined
     const from = new Date(sinceMs + minAgeMs(proxy)).toISOString().slice(0, 16).replace('T', ' ')
     const rule = `'${proxy.name}' serves only versions that are ${proxy.minAge} old`
-    const name = versionName(home, baseVersion)
+    const name = versionName(artifactDirectory, baseVersion)
     const next = `For an urgent fix: aether repo set ${proxy.name} --min-age-exempt ${name}`
     const detail = `Too new: ${rule}. ${name} is served from ${from} UTC. ${next}`
     return { kind: 'blocked', detail, summary: `too new, served from ${from} UTC` }
@@ -61,7 +64,11 @@ export class MinimumAge {
    * An artifact's metadata without fresh versions. It has no time for each version, so the POMs at
    * the top of each release line are fetched, down to the first that is old enough.
    */
-  async filter(proxy: ProxyRepository, { home }: MetadataPath, all: Metadata): Promise<Metadata> {
+  async filter(
+    proxy: ProxyRepository,
+    { artifactDirectory }: MetadataPath,
+    all: Metadata,
+  ): Promise<Metadata> {
     const updatedMs = parseTime(all.lastUpdated) ?? this.#parts.store.nowMs()
     if (!this.#isFresh(proxy, updatedMs)) return all
     const descending = sortVersions(all.versions.filter((it) => !isSnapshot(it))).reverse()
@@ -69,10 +76,10 @@ export class MinimumAge {
     const fresh = new Set<string>()
     await concurrently([...lines.values()].slice(0, LINES_MAX), FETCHES_AT_ONCE, async (line) => {
       for (const version of line.slice(0, FRESH_MAX)) {
-        const sinceMs = await this.#publishedMs(proxy, home, version)
+        const sinceMs = await this.#publishedMs(proxy, artifactDirectory, version)
         // A version of unknown age stays listed: its files are checked when a build wants them.
         if (sinceMs === undefined || !this.#isFresh(proxy, sinceMs)) return
-        if (!isExempt(proxy, home, version)) fresh.add(version)
+        if (!isExempt(proxy, artifactDirectory, version)) fresh.add(version)
       }
     })
     return withoutVersions(all, (version) => fresh.has(version))
@@ -85,23 +92,30 @@ export class MinimumAge {
   /** Of the version's POM; undefined when that cannot be had. */
   async #publishedMs(
     proxy: ProxyRepository,
-    home: string,
+    artifactDirectory: string,
     version: string,
   ): Promise<number | undefined> {
     const { store, fetch } = this.#parts
-    const path = `${home}/${version}/${home.slice(home.lastIndexOf('/') + 1)}-${version}.pom`
+    const path = `${artifactDirectory}/${version}/${artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)}-${version}.pom`
     // The version is the upstream's text.
     const layout = checkPath(path).ok ? parseLayout(path) : undefined
-    if (layout?.kind !== 'artifact' || layout.home !== home) return undefined
+    if (layout?.kind !== 'artifact' || layout.artifactDirectory !== artifactDirectory)
+      return undefined
     if (!proxy.offline) await fetch(proxy, layout)
-    const found = await store.file({ partitionKey: `${proxy.name}/${home}`, path })
+    const found = await store.file({ partitionKey: `${proxy.name}/${artifactDirectory}`, path })
     const record = found.ok ? found.value?.record : undefined
     return record && publishedMs(timesOf(record))
   }
 }
 
-function isExempt({ minAgeExempt = [] }: ProxyRepository, home: string, version: string): boolean {
-  return minAgeExempt.some((each) => each.endsWith(`:${version}`) && matchesArtifact(each, home))
+function isExempt(
+  { minAgeExempt = [] }: ProxyRepository,
+  artifactDirectory: string,
+  version: string,
+): boolean {
+  return minAgeExempt.some(
+    (each) => each.endsWith(`:${version}`) && matchesArtifact(each, artifactDirectory),
+  )
 }
 
 function minAgeMs({ minAge = '' }: ProxyRepository): number {

@@ -1,12 +1,13 @@
 import { OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
-import { type FileFact, isMainFile, type Metadata, mergeMetadata } from '../metadata/metadata.ts'
+import { type Metadata, mergeMetadata } from '../metadata/metadata.ts'
 import { isPom, resolvableVersions } from '../metadata/resolvable-versions.ts'
+import { SnapshotBuilds } from '../metadata/snapshot-builds.ts'
+import { type FileFact, isMainFile } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import { SnapshotBuilds } from '../model/snapshot.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
 import type { ArtifactStore, RecordKey } from '../store/store.ts'
@@ -35,7 +36,7 @@ export class OfflineAnswers {
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<boolean, Refusal>> {
     if (layout.kind === 'other') return ok(false)
-    const known = await this.#parts.facts.of(name, layout.home)
+    const known = await this.#parts.facts.of(name, layout.artifactDirectory)
     if (!known.ok) return known
     const files = known.value.files.filter(({ baseVersion }) => baseVersion === layout.baseVersion)
     if (files.length > 0) return ok(files.some(({ path }) => path === layout.path))
@@ -50,15 +51,15 @@ export class OfflineAnswers {
   /** Lists what is here, so that builds resolve ranges to versions that they can get. */
   async metadata(
     { name }: ProxyRepository,
-    { level, home }: MetadataPath,
+    { level, artifactDirectory }: MetadataPath,
     copy: Metadata | undefined,
   ): Promise<Result<Metadata | undefined, Refusal>> {
-    const facts = await this.#parts.facts.of(name, home)
+    const facts = await this.#parts.facts.of(name, artifactDirectory)
     if (!facts.ok) return facts
     if (level.kind === 'version') {
       return ok(new SnapshotBuilds({ files: facts.value.files, marks: [] }, level).metadata ?? copy)
     }
-    const files = await this.#withPackagings(`${name}/${home}`, facts.value)
+    const files = await this.#withPackagings(`${name}/${artifactDirectory}`, facts.value)
     if (!files.ok) return files
     const versions = resolvableVersions(files.value, copy?.versions ?? [])
     const listed = { versions, snapshotVersions: [], plugins: copy?.plugins ?? [] }

@@ -150,12 +150,12 @@ export class Ownership {
   /** The upstreams from which files of the artifact came before. */
   async #sourcesOf(
     proxies: readonly ProxyRepository[],
-    { kind, home }: RemotePath,
+    { kind, artifactDirectory }: RemotePath,
   ): Promise<Result<readonly ProxyRepository[], Refusal>> {
     if (proxies.length < 2 || kind === 'other') return ok([])
     const sources: ProxyRepository[] = []
     for (const proxy of proxies) {
-      const known = await this.#parts.facts.of(proxy.name, home)
+      const known = await this.#parts.facts.of(proxy.name, artifactDirectory)
       if (!known.ok) return known
       if (known.value.files.length > 0) sources.push(proxy)
     }
@@ -164,23 +164,26 @@ export class Ownership {
 
   /** Whether the path belongs to an artifact of this hosted repository. */
   async #has(repository: string, layout: RemotePath): Promise<Result<boolean, Refusal>> {
-    const { home } = layout
-    if (layout.kind !== 'other') return this.#hasArtifact(repository, home)
+    const { artifactDirectory } = layout
+    if (layout.kind !== 'other') return this.#hasArtifact(repository, artifactDirectory)
     // The file may lie beside an artifact's versions, or in one of them.
-    for (const directory of lastDirectoriesOf(home, 2)) {
+    for (const directory of lastDirectoriesOf(artifactDirectory, 2)) {
       const has = await this.#hasArtifact(repository, directory)
       if (!has.ok || has.value) return has
     }
-    const module = IVY_MODULE.exec(home)?.[1]
+    const module = IVY_MODULE.exec(artifactDirectory)?.[1]
     if (module === undefined) return ok(false)
     const children = await this.#parts.tree.directories(repository, module, LOOKUPS_MAX)
     return children.ok ? ok(children.value.some((name) => /^\d/.test(name))) : children
   }
 
-  async #hasArtifact(repository: string, home: string): Promise<Result<boolean, Refusal>> {
-    const isThere = await this.#parts.tree.has(repository, home)
+  async #hasArtifact(
+    repository: string,
+    artifactDirectory: string,
+  ): Promise<Result<boolean, Refusal>> {
+    const isThere = await this.#parts.tree.has(repository, artifactDirectory)
     if (!isThere.ok || !isThere.value) return isThere
-    const known = await this.#parts.facts.of(repository, home)
+    const known = await this.#parts.facts.of(repository, artifactDirectory)
     return known.ok ? ok(known.value.files.length > 0) : known
   }
 }
@@ -189,9 +192,11 @@ export class Ownership {
 const IVY_MODULE = /^(.+\/.+)\/\d[^/]*(?:\/[^/]+)?$/
 
 /** The directories that may be the group of the path's artifact. */
-function groupDirectoriesOf({ kind, home }: RemotePath): readonly string[] {
+function groupDirectoriesOf({ kind, artifactDirectory }: RemotePath): readonly string[] {
   // Outside Maven's layout a file may lie in a group, in an artifact or in a version.
-  return kind === 'other' ? lastDirectoriesOf(home, 3) : lastDirectoriesOf(home, 2).slice(1)
+  return kind === 'other'
+    ? lastDirectoriesOf(artifactDirectory, 3)
+    : lastDirectoriesOf(artifactDirectory, 2).slice(1)
 }
 
 /** The directory and those above it, `count` at most and never the root. */

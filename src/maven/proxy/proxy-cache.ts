@@ -1,15 +1,14 @@
 import { concat } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { isDirectory } from '../listing/listing.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
 import type { Metadata } from '../metadata/metadata.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
+import type { SnapshotDirectory } from '../metadata/snapshot-builds.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import type { SnapshotDirectory } from '../model/snapshot.ts'
-import type { FoundFile } from '../read/found-file.ts'
-import { isDirectory } from '../read/listing.ts'
 import {
   type ProxyRepository,
   proxiesOf,
@@ -17,6 +16,7 @@ import {
   type Repository,
 } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
+import type { FoundFile } from '../store/found-file.ts'
 import type { FileTimes } from '../store/published.ts'
 import type { Sums } from '../store/record.ts'
 import type { ArrivingFile } from './arriving-file.ts'
@@ -152,8 +152,8 @@ export class ProxyCache {
    * The next requests ask for files of the artifact in this directory that were missing a moment
    * ago.
    */
-  forget(home: string): void {
-    this.#copies.forget(home)
+  forget(artifactDirectory: string): void {
+    this.#copies.forget(artifactDirectory)
   }
 
   /** What the remotes list of an artifact or a group; nothing for our own artifacts. */
@@ -302,7 +302,7 @@ export class ProxyCache {
     if (!parsed.ok) return parsed
     const before = new Set(known?.metadata.versions)
     const fresh = parsed.value.versions.filter((version) => !before.has(version))
-    this.#copies.expect(proxy, layout.home, fresh)
+    this.#copies.expect(proxy, layout.artifactDirectory, fresh)
     this.#parsed.delete(key)
     this.#parsed.set(key, { sha256, metadata: parsed.value })
     const [oldest] = this.#parsed.keys()

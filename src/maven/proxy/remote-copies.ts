@@ -7,12 +7,12 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { Sums } from '../store/record.ts'
 import type { RecordKey, StoredFile } from '../store/store.ts'
-import { Absences } from './absences.ts'
 import { type ArrivingFile, Fetch } from './arriving-file.ts'
 import type { Decompress } from './content-encoding.ts'
+import { DownloadReceiver } from './download-receiver.ts'
 import { FetchLeases } from './fetch-lease.ts'
 import { Interruptible } from './interruptible.ts'
-import { RemoteIntake } from './remote-intake.ts'
+import { NegativeCache } from './negative-cache.ts'
 import type { RemoteStorage } from './remote-storage.ts'
 import { type Fetched, Upstream, type UpstreamParts, type UpstreamState } from './upstream.ts'
 import { viaHeader } from './via.ts'
@@ -46,11 +46,11 @@ export class RemoteCopies {
   readonly #clock: Clock
   /** By the settings of their repositories. */
   readonly #upstreams = new Map<string, Upstream>()
-  readonly #intake: RemoteIntake
+  readonly #receiver: DownloadReceiver
   readonly #leases: FetchLeases
   readonly #bodies = new Set<Interruptible>()
   #isClosed = false
-  readonly #absences = new Absences()
+  readonly #negativeCache = new NegativeCache()
   /** Fetches in progress, shared by all requests for the same file. */
   readonly #underWay = new Map<string, SharedFetch>()
   /** Checksums of files that reached clients while the disk was full. */
@@ -59,7 +59,7 @@ export class RemoteCopies {
   constructor(parts: RemoteCopiesParts) {
     this.#parts = parts
     this.#clock = { nowMs: () => parts.store.nowMs() }
-    this.#intake = new RemoteIntake(parts)
+    this.#receiver = new DownloadReceiver(parts)
     this.#leases = new FetchLeases(parts)
   }
 
@@ -114,15 +114,15 @@ export class RemoteCopies {
    * These versions exist, so their files are requested again, although they were missing a moment
    * ago.
    */
-  expect(proxy: ProxyRepository, home: string, versions: readonly string[]): void {
-    this.#absences.forgetBelow(
-      new Set(versions.map((version) => `${serverOf(proxy)}/${home}/${version}`)),
+  expect(proxy: ProxyRepository, artifactDirectory: string, versions: readonly string[]): void {
+    this.#negativeCache.forgetBelow(
+      new Set(versions.map((version) => `${serverOf(proxy)}/${artifactDirectory}/${version}`)),
     )
   }
 
   /** Requests the files of an artifact again that were missing. */
-  forget(home: string): void {
-    this.#absences.forgetArtifact(home)
+  forget(artifactDirectory: string): void {
+    this.#negativeCache.forgetArtifact(artifactDirectory)
   }
 
   /**
@@ -169,7 +169,7 @@ export class RemoteCopies {
     const key = keyOf(proxy, path)
     // When there was a file before, one missing answer is not enough.
     const isGone = (misses: number) => misses >= (copy === undefined ? 1 : 2)
-    const known = this.#absences.countMiss(key, this.#clock.nowMs())
+    const known = this.#negativeCache.countMiss(key, this.#clock.nowMs())
     if (known > 0) return ok(!isGone(known))
     const ask = () => this.#ask(proxy, path, copy, fetch)
     const isShared = copy === undefined && proxy.via === undefined && !hasWaited
@@ -184,9 +184,9 @@ export class RemoteCopies {
       return proxy.via === undefined || copy !== undefined ? ok(copy !== undefined) : err(LOOPED)
     }
     if (fetched.value === 'absent') {
-      return ok(!isGone(this.#absences.add(key, this.#clock.nowMs())))
+      return ok(!isGone(this.#negativeCache.add(key, this.#clock.nowMs())))
     }
-    this.#absences.forget(key)
+    this.#negativeCache.forget(key)
     return fetched.value === 'unchanged' ? this.#confirm(placeOf(proxy, path)) : ok(true)
   }
 
@@ -233,7 +233,7 @@ export class RemoteCopies {
       if (this.#isClosed) body.interrupt(STOPPING)
       this.#bodies.add(body)
       try {
-        return await this.#intake.take(arriving, { ...answer, body })
+        return await this.#receiver.take(arriving, { ...answer, body })
       } finally {
         this.#bodies.delete(body)
       }
@@ -263,8 +263,11 @@ const STOPPING = new Error('the node stops')
 const LOOPED = refusal('looped', 'This server was asked by the one that it would have to ask.')
 
 /** Where the copy of a remote file is. */
-export function placeOf({ name }: ProxyRepository, { home, path }: RemotePath): RecordKey {
-  return { partitionKey: `${name}/${home}`, path }
+export function placeOf(
+  { name }: ProxyRepository,
+  { artifactDirectory, path }: RemotePath,
+): RecordKey {
+  return { partitionKey: `${name}/${artifactDirectory}`, path }
 }
 
 /**

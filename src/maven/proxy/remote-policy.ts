@@ -33,6 +33,11 @@ function versionKindOf(
  * Whether the path is below one of the groupIds, by whole segments: `com.acme` is not above
  * `com.acmeevil`.
  */
-export function isBelow(groupIds: readonly string[], { home }: { readonly home: string }): boolean {
-  return groupIds.some((each) => `${home}/`.startsWith(`${each.replaceAll('.', '/')}/`))
+export function isBelow(
+  groupIds: readonly string[],
+  { artifactDirectory }: { readonly artifactDirectory: string },
+): boolean {
+  return groupIds.some((each) =>
+    `${artifactDirectory}/`.startsWith(`${each.replaceAll('.', '/')}/`),
+  )
 }

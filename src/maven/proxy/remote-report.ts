@@ -1,7 +1,7 @@
 import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { FoundFile } from '../read/found-file.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import type { FoundFile } from '../store/found-file.ts'
 import type { RemoteCopies } from './remote-copies.ts'
 import type { RemoteStorage, Usage } from './remote-storage.ts'
 import type { UpstreamState } from './upstream.ts'

@@ -10,7 +10,7 @@ import { evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
 import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { describeAmount } from '../store/version-audit.ts'
-import type { ExpectedSums } from './arrival.ts'
+import type { ExpectedSums } from './download-validation.ts'
 
 export type RemoteStorageParts = {
   readonly store: ArtifactStore
@@ -199,21 +199,30 @@ export class RemoteStorage {
     let [files, bytes] = [0, 0]
     let found: Cached[] = []
     const directories = ['']
-    for (let home = directories.pop(); home !== undefined; home = directories.pop()) {
+    for (
+      let artifactDirectory = directories.pop();
+      artifactDirectory !== undefined;
+      artifactDirectory = directories.pop()
+    ) {
       if (this.#isClosed) return err(refusal('unavailable', 'The node stops.'))
-      const partitionKey = `${name}/${home}`
-      const scanned = await store.scan(partitionKey, home === '' ? '' : `${home}/`, (entry) => {
-        if (!isFileKey(entry.sortKey)) return
-        const stored = store.decode(entry)
-        files += 1
-        bytes += stored.record.sizeBytes
-        found.push({ place: { partitionKey, path: entry.sortKey }, stored })
-      })
+      const partitionKey = `${name}/${artifactDirectory}`
+      const scanned = await store.scan(
+        partitionKey,
+        artifactDirectory === '' ? '' : `${artifactDirectory}/`,
+        (entry) => {
+          if (!isFileKey(entry.sortKey)) return
+          const stored = store.decode(entry)
+          files += 1
+          bytes += stored.record.sizeBytes
+          found.push({ place: { partitionKey, path: entry.sortKey }, stored })
+        },
+      )
       if (!scanned.ok) return scanned
       if (found.length > 2 * CANDIDATES_MAX) found = oldestOf(found)
-      const below = await tree.directories(name, home)
+      const below = await tree.directories(name, artifactDirectory)
       if (!below.ok) return below
-      for (const each of below.value) directories.push(home === '' ? each : `${home}/${each}`)
+      for (const each of below.value)
+        directories.push(artifactDirectory === '' ? each : `${artifactDirectory}/${each}`)
     }
     return ok({ files, bytes, oldest: oldestOf(found) })
   }

@@ -2,7 +2,7 @@
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
-import type { Content } from '../deploy/intake.ts'
+import type { Content } from '../deploy/request-body.ts'
 import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { CHECKSUM_FILE_BYTES_MAX } from '../model/checksum.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
@@ -12,13 +12,13 @@ import { bytesOf } from '../store/content.ts'
 import {
   algorithmsOf,
   announcedSums,
+  checksumMismatch,
   END_BYTES,
   type ExpectedSums,
-  flawByForm,
-  flawBySums,
+  formatError,
   hasKnownFormat,
   sumInFile,
-} from './arrival.ts'
+} from './download-validation.ts'
 import { isErrorPage, isHtmlName, START_BYTES, textOf } from './error-page.ts'
 import type { Fault, Taken, Upstream, UpstreamRequest } from './upstream.ts'
 
@@ -92,17 +92,17 @@ export async function verify(
   received: Received,
 ): Promise<Taken> {
   const { proxy, layout } = requested
-  const flaw = await flawOf(blobs, requested, received)
-  if (!flaw.ok) return err({ by: 'us', refusal: flaw.error })
-  if (flaw.value === undefined) return ok(undefined)
-  if (layout.kind === 'metadata') return err({ by: 'file', reason: flaw.value })
+  const invalid = await validate(blobs, requested, received)
+  if (!invalid.ok) return err({ by: 'us', refusal: invalid.error })
+  if (invalid.value === undefined) return ok(undefined)
+  if (layout.kind === 'metadata') return err({ by: 'file', reason: invalid.value })
   const override = shellWord(`${layout.path}=${received.content.sums.sha256}`)
   const command = `aether repo set ${proxy.name} --checksum-overrides ${override}`
   const remedy = `If you have checked that the file is right: ${command}`
-  return err({ by: 'file', reason: flaw.value, remedy })
+  return err({ by: 'file', reason: invalid.value, remedy })
 }
 
-async function flawOf(
+async function validate(
   blobs: BlobStore,
   requested: Requested,
   received: Received,
@@ -110,7 +110,7 @@ async function flawOf(
   const { kind, path } = requested.layout
   const { source, sizeBytes, sums } = received.content
   const expected = received.expectation.sums
-  const mismatch = flawBySums(sums, expected)
+  const mismatch = checksumMismatch(sums, expected)
   if (kind === 'metadata') {
     if (mismatch !== undefined) return ok(mismatch)
     const bytes = await bytesOf(blobs, source)
@@ -130,7 +130,7 @@ async function flawOf(
   const end = await bytesOf(blobs, source, last)
   if (!end.ok) return end
   if (isAnsweredAsPage(path, start.value, received)) return ok(ERROR_PAGE)
-  return ok(flawByForm(path, start.value, end.value))
+  return ok(formatError(path, start.value, end.value))
 }
 
 /** Larger files with the right checksum are not read again. */

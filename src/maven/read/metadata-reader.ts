@@ -12,9 +12,9 @@ import {
   storedMetadata,
 } from '../metadata/metadata.ts'
 import { renderMetadata } from '../metadata/metadata-xml.ts'
+import { SnapshotBuilds, type SnapshotDirectory } from '../metadata/snapshot-builds.ts'
 import { type LayoutPath, METADATA_FILE, type MetadataPath } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
 import type { ProxyCache } from '../proxy/index.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -50,7 +50,7 @@ export class MetadataReader {
 
   /** A `maven-metadata.xml`, derived from the records: the same bytes for the same records. */
   async read(repository: Repository, layout: MetadataPath): Promise<Result<Generated, Refusal>> {
-    const { level, home } = layout
+    const { level, artifactDirectory } = layout
     const blocked = this.#parts.blocks.check(layout)
     if (blocked !== undefined) return err(blocked)
     // What is there is listed, also when this fails.
@@ -58,11 +58,13 @@ export class MetadataReader {
     if (level.kind === 'version') {
       const others = (await this.#parts.proxies?.builds(repository, layout, level)) ?? ok([])
       if (!others.ok) return others
-      const builds = await this.buildsOf(repository, home, level, others.value)
+      const builds = await this.buildsOf(repository, artifactDirectory, level, others.value)
       return builds.ok ? this.#render(repository, layout, builds.value.metadata) : builds
     }
     const merged = await this.#metadataOfMembers(repository, layout, level)
-    const allowed = merged.ok ? await this.#unblocked(repository, home, merged.value) : merged
+    const allowed = merged.ok
+      ? await this.#unblocked(repository, artifactDirectory, merged.value)
+      : merged
     return allowed.ok ? this.#render(repository, layout, allowed.value) : allowed
   }
 
@@ -91,20 +93,20 @@ export class MetadataReader {
   /** A release is also left out if a file of it that is stored here has a blocked checksum. */
   async #unblocked(
     repository: Repository,
-    home: string,
+    artifactDirectory: string,
     metadata: Metadata | undefined,
   ): Promise<Result<Metadata | undefined, Refusal>> {
     const { blocks, facts } = this.#parts
     if (metadata === undefined || blocks.all.length === 0) return ok(metadata)
     const withBlockedFile = new Set<string>()
     for (const { name } of blocks.hasChecksums ? membersOf(repository) : []) {
-      const known = await facts.of(name, home)
+      const known = await facts.of(name, artifactDirectory)
       if (!known.ok) return known
       for (const file of known.value.files) {
         if (!file.snapshot && blocks.onChecksum(file)) withBlockedFile.add(file.baseVersion)
       }
     }
-    return ok(blocks.filter(home, metadata, withBlockedFile))
+    return ok(blocks.filter(artifactDirectory, metadata, withBlockedFile))
   }
 
   #render(
@@ -127,13 +129,13 @@ export class MetadataReader {
    */
   async buildsOf(
     repository: Repository,
-    home: string,
+    artifactDirectory: string,
     version: SnapshotDirectory,
     others: readonly ArtifactFacts[],
   ): Promise<Result<SnapshotBuilds, Refusal>> {
     const parts = [...others]
     for (const member of hostedOf(repository)) {
-      const facts = await this.#parts.facts.of(member.name, home)
+      const facts = await this.#parts.facts.of(member.name, artifactDirectory)
       if (!facts.ok) return facts
       const hasFiles = facts.value.files.some((file) => file.baseVersion === version.baseVersion)
       if (hasFiles) parts.push(facts.value)
@@ -153,10 +155,10 @@ export class MetadataReader {
     layout: MetadataPath,
     { artifact }: Extract<MetadataPath['level'], { kind: 'group-or-artifact' }>,
   ): Promise<Result<Metadata | undefined, Refusal>> {
-    const { home, directory } = layout
+    const { artifactDirectory, directory } = layout
     const parts: (Metadata | undefined)[] = []
     for (const member of hostedOf(repository)) {
-      const facts = await this.#parts.facts.of(member.name, home)
+      const facts = await this.#parts.facts.of(member.name, artifactDirectory)
       if (!facts.ok) return facts
       const { files, marks } = facts.value
       if (artifact !== undefined && files.length > 0) {

@@ -15,9 +15,9 @@ import type { Refusal } from '../model/refusal.ts'
 import type { ArrivingFile, ProxyCache } from '../proxy/index.ts'
 import { type Member, membersOf, proxiesOf, type Repository } from '../repositories/repository.ts'
 import { checksumOf, type Source } from '../store/content.ts'
+import type { FoundFile } from '../store/found-file.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { RecordKey, StoredFile } from '../store/store.ts'
-import type { FoundFile } from './found-file.ts'
 import { type Generated, MetadataReader, notFound, type ReaderParts } from './metadata-reader.ts'
 
 /**
@@ -234,7 +234,7 @@ export class Reader {
     member: Member,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FoundFile | undefined, Refusal>> {
-    const place = { partitionKey: `${member.name}/${layout.home}`, path: layout.path }
+    const place = { partitionKey: `${member.name}/${layout.artifactDirectory}`, path: layout.path }
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
     const stored = found.value
@@ -259,7 +259,7 @@ export class Reader {
    */
   #known(member: Member, layout: ArtifactPath | OtherPath): FoundFile | undefined {
     if (!isRelease(layout)) return undefined
-    const place = { partitionKey: `${member.name}/${layout.home}`, path: layout.path }
+    const place = { partitionKey: `${member.name}/${layout.artifactDirectory}`, path: layout.path }
     const stored = this.#parts.store.known(place)
     if (stored === undefined || isQuarantined(stored.record)) return undefined
     return this.#isFinal(place, layout, stored) ? { place, stored, isFinal: true } : undefined
@@ -272,7 +272,7 @@ export class Reader {
     repository: Repository,
     layout: ArtifactPath,
   ): Promise<Result<FoundFile | { readonly lacking: ArtifactPath }, Refusal>> {
-    const { home, directory, baseVersion, fileVersion, snapshot, coordinates } = layout
+    const { artifactDirectory, directory, baseVersion, fileVersion, snapshot, coordinates } = layout
     const version = { ...coordinates, baseVersion }
     const isLiteral = snapshot?.kind === 'literal'
     const metadata = parseLayout(`${directory}/${METADATA_FILE}`)
@@ -281,7 +281,12 @@ export class Reader {
         ? await this.#parts.proxies?.builds(repository, metadata, version)
         : undefined
     if (others?.ok === false) return others
-    const builds = await this.#metadata.buildsOf(repository, home, version, others?.value ?? [])
+    const builds = await this.#metadata.buildsOf(
+      repository,
+      artifactDirectory,
+      version,
+      others?.value ?? [],
+    )
     if (!builds.ok) return builds
     const file = isLiteral
       ? builds.value.newest(coordinates)

@@ -15,7 +15,7 @@ export type RepositoryRegistryParts = {
   /** Any artifact in a repository. */
   readonly anyIn: (repository: string) => Promise<Result<string | undefined, Refusal>>
   /** Called on each node when an artifact is to be refreshed. */
-  readonly refresh: (home: string) => void
+  readonly refresh: (artifactDirectory: string) => void
   readonly hooks: SettingsHooks
 }
 
@@ -200,11 +200,11 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Has all nodes forget what other servers did not have of the artifact in the directory `home`.
+   * Has all nodes forget what other servers did not have of the artifact in `artifactDirectory`.
    */
-  async refresh(home: string): Promise<Result<void, Refusal>> {
-    this.#parts.refresh(home)
-    return this.#write({ kind: 'put', key: REFRESH, value: home })
+  async refresh(artifactDirectory: string): Promise<Result<void, Refusal>> {
+    this.#parts.refresh(artifactDirectory)
+    return this.#write({ kind: 'put', key: REFRESH, value: artifactDirectory })
   }
 
   #changed(

@@ -1,8 +1,8 @@
 import { parseDuration } from '../../base/quantity.ts'
 import { err, type Result } from '../../base/result.ts'
 import type { Hosting } from '../../slice/index.ts'
-import { hasRules } from '../cleanup/rules.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { hasRules } from './cleanup-rules.ts'
 import type { RepositorySettings } from './repository.ts'
 
 type VersionGuardParts = {
@@ -12,7 +12,9 @@ type VersionGuardParts = {
   readonly neededVersion: () => Promise<Result<MinVersion, Refusal>>
 }
 
-/** The first `artifact-repo` that enforces blocks, quotas and minimum ages, and counts downloads. */
+/**
+ * The first `artifact-repo` that enforces blocks, quotas and minimum ages, and counts downloads.
+ */
 export const WITH_BLOCKS = '0.3.0'
 
 /** The first that knows the limits of clean-up rules, exemptions, and weeks and years. */

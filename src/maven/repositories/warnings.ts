@@ -1,4 +1,4 @@
-import { hasRules } from '../cleanup/rules.ts'
+import { hasRules } from './cleanup-rules.ts'
 import { warnOfMinutes } from './period.ts'
 import type { RepositorySettings } from './repository.ts'
 

@@ -1,23 +1,17 @@
 /** Makes the index of one artifact agree with its records. */
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { PlacedPom, StoredPoms } from '../details/stored-poms.ts'
-import { filesOf, latestOf } from '../details/stored-versions.ts'
 import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { decodeRecord, isQuarantined } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
 import { pagesIn, versionsIn } from '../store/walk.ts'
-import type { CatalogLine } from './catalog.ts'
+import type { ArtifactKey } from '../stored/scope.ts'
+import type { PlacedPom, StoredPoms } from '../stored/stored-poms.ts'
+import { filesOf, latestOf } from '../stored/stored-versions.ts'
+import type { CatalogEntry } from './catalog.ts'
 import { ClassUpdate } from './class-update.ts'
-import {
-  type ArtifactKey,
-  bucketOf,
-  decodeJson,
-  encodeJson,
-  type Term,
-  versionKey,
-} from './index-store.ts'
+import { bucketOf, decodeJson, encodeJson, type Term, versionKey } from './index-store.ts'
 import { IndexWriter, type WriterParts } from './index-writer.ts'
 import {
   checksumTerms,
@@ -77,7 +71,7 @@ class ArtifactUpdate {
 
   constructor(parts: UpdateParts, request: UpdateRequest, writer: IndexWriter) {
     this.#parts = parts
-    this.#key = { repository: request.repository, home: request.home }
+    this.#key = { repository: request.repository, artifactDirectory: request.artifactDirectory }
     this.#writer = writer
     this.#isRebuilt = request.isRebuilt === true || writer.wasInterrupted
     this.#only = this.#isRebuilt || writer.isNew ? undefined : request.versions
@@ -93,7 +87,11 @@ class ArtifactUpdate {
 
   async #readSummaries(): Promise<Result<void, Refusal>> {
     const prefix = versionKey(this.#key, '')
-    for await (const page of pagesIn(this.#parts.space, bucketOf(this.#key.home), prefix)) {
+    for await (const page of pagesIn(
+      this.#parts.space,
+      bucketOf(this.#key.artifactDirectory),
+      prefix,
+    )) {
       if (!page.ok) return page
       for (const { sortKey, value } of page.value) {
         const { terms: _, ...summary } = decodeJson<VersionEntry>(value)
@@ -104,10 +102,15 @@ class ArtifactUpdate {
   }
 
   async #compareVersions(): Promise<Result<void, Refusal>> {
-    const { repository, home } = this.#key
+    const { repository, artifactDirectory } = this.#key
     const gone = new Set(this.#only ?? this.#summaries.keys())
     for (const only of this.#only ?? [undefined]) {
-      for await (const found of versionsIn(this.#parts.store, repository, home, only)) {
+      for await (const found of versionsIn(
+        this.#parts.store,
+        repository,
+        artifactDirectory,
+        only,
+      )) {
         if (!found.ok) return found
         const { version = LOOSE, files } = found.value
         gone.delete(version)
@@ -153,7 +156,9 @@ class ArtifactUpdate {
 
   async #pomOf(version: string): Promise<Result<PlacedPom | undefined, Refusal>> {
     const { isHosted, poms } = this.#parts
-    return isHosted && version !== LOOSE ? poms.effective(this.#key.home, version) : ok(undefined)
+    return isHosted && version !== LOOSE
+      ? poms.effective(this.#key.artifactDirectory, version)
+      : ok(undefined)
   }
 
   /** The entry follows its postings, so that it never names one that is missing. */
@@ -164,7 +169,7 @@ class ArtifactUpdate {
   ): Promise<Result<void, Refusal>> {
     const sortKey = versionKey(this.#key, version)
     const stored = this.#summaries.has(version)
-      ? await this.#parts.space.get(bucketOf(this.#key.home), sortKey)
+      ? await this.#parts.space.get(bucketOf(this.#key.artifactDirectory), sortKey)
       : ok(undefined)
     if (!stored.ok) return err(storeRefusal(stored.error))
     const classes = await this.#changeClasses(version, files)
@@ -219,7 +224,7 @@ class ArtifactUpdate {
     )
   }
 
-  #lineOf(versions: readonly string[]): CatalogLine {
+  #lineOf(versions: readonly string[]): CatalogEntry {
     const summaries = versions.flatMap((version) => this.#summaries.get(version) ?? [])
     return {
       ...this.#key,

@@ -6,10 +6,11 @@ import { SingleFlight } from '../../base/single-flight.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { pagesIn } from '../store/walk.ts'
-import { type ArtifactKey, BUCKETS, CATALOG } from './index-store.ts'
+import type { ArtifactKey } from '../stored/scope.ts'
+import { BUCKETS, CATALOG } from './index-store.ts'
 
 /** An artifact in one repository. Without `versions`: a directory's files outside the layout. */
-export type CatalogLine = ArtifactKey & {
+export type CatalogEntry = ArtifactKey & {
   /** The highest release, or else the highest version. */
   readonly latest: string
   readonly versions: number
@@ -21,13 +22,13 @@ export type CatalogLine = ArtifactKey & {
 }
 
 /** With its texts in lower case, as they are compared. */
-export type Listed = CatalogLine & {
+export type StoredCatalogEntry = CatalogEntry & {
   readonly groupText: string
   readonly artifactText: string
   readonly proseText: string
 }
 
-type Shard = { readonly version: Version; readonly lines: readonly Listed[] }
+type Shard = { readonly version: Version; readonly lines: readonly StoredCatalogEntry[] }
 type Bucket = { readonly version: Version; readonly shards: ReadonlyMap<string, Shard> }
 
 /** Longer than a pause in typing. An idle node holds no part of the index in memory. */
@@ -47,10 +48,12 @@ export class Catalog {
   }
 
   /** The current lines that `matches` accepts, in no order. */
-  async select(matches: (line: Listed) => boolean): Promise<Result<Listed[], Refusal>> {
+  async select(
+    matches: (line: StoredCatalogEntry) => boolean,
+  ): Promise<Result<StoredCatalogEntry[], Refusal>> {
     if (this.#uses++ === 0) void this.#forgetWhenIdle()
     const reads = BUCKETS.map((bucket) => this.#reads.of(bucket, () => this.#read(bucket)))
-    const selected: Listed[] = []
+    const selected: StoredCatalogEntry[] = []
     for (const bucket of await Promise.all(reads)) {
       if (!bucket.ok) return bucket
       for (const { lines } of bucket.value.shards.values()) {
@@ -97,10 +100,10 @@ export class Catalog {
  */
 export function withLines(
   shard: Uint8Array | undefined,
-  { home, repository }: ArtifactKey,
-  lines: readonly CatalogLine[],
+  { artifactDirectory, repository }: ArtifactKey,
+  lines: readonly CatalogEntry[],
 ): Uint8Array | undefined {
-  const own = `${home}\t${repository}\t`
+  const own = `${artifactDirectory}\t${repository}\t`
   const others = shard === undefined ? [] : rowsOf(shard).filter((row) => !row.startsWith(own))
   const rows = [...others, ...lines.map(formatLine)]
   const whole = utf8(rows.join('\n'))
@@ -116,11 +119,21 @@ const NAME_LENGTH_MAX = 80
 const DESCRIPTION_LENGTH_MAX = 200
 
 /** Paths have no control characters, so tabs and line ends can separate. */
-function formatLine(line: CatalogLine): string {
-  const { home, repository, latest, versions, files, bytes, updatedMs } = line
+function formatLine(line: CatalogEntry): string {
+  const { artifactDirectory, repository, latest, versions, files, bytes, updatedMs } = line
   const name = clip(line.name, NAME_LENGTH_MAX)
   const description = clip(line.description, DESCRIPTION_LENGTH_MAX)
-  return [home, repository, latest, versions, files, bytes, updatedMs, name, description].join('\t')
+  return [
+    artifactDirectory,
+    repository,
+    latest,
+    versions,
+    files,
+    bytes,
+    updatedMs,
+    name,
+    description,
+  ].join('\t')
 }
 
 function clip(prose: string, lengthMax: number): string {
@@ -132,13 +145,14 @@ function rowsOf(shard: Uint8Array): string[] {
   return shard.length === 0 ? [] : text(shard).split('\n')
 }
 
-function parseLine(row: string): Listed {
+function parseLine(row: string): StoredCatalogEntry {
   const fields = row.split('\t')
-  const [home = '', repository = '', latest = '', versions, files, bytes, updatedMs] = fields
+  const [artifactDirectory = '', repository = '', latest = '', versions, files, bytes, updatedMs] =
+    fields
   const [name = '', description = ''] = fields.slice(FIELDS_WITHOUT_PROSE)
-  const slash = home.lastIndexOf('/')
+  const slash = artifactDirectory.lastIndexOf('/')
   return {
-    home,
+    artifactDirectory,
     repository,
     latest,
     versions: Number(versions),
@@ -147,8 +161,8 @@ function parseLine(row: string): Listed {
     updatedMs: Number(updatedMs),
     name,
     description,
-    groupText: home.slice(0, Math.max(0, slash)).replaceAll('/', '.').toLowerCase(),
-    artifactText: home.slice(slash + 1).toLowerCase(),
+    groupText: artifactDirectory.slice(0, Math.max(0, slash)).replaceAll('/', '.').toLowerCase(),
+    artifactText: artifactDirectory.slice(slash + 1).toLowerCase(),
     proseText: row.slice(row.length - name.length - description.length - 1).toLowerCase(),
   }
 }

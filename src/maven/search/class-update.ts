@@ -1,11 +1,12 @@
 /** Keeps the classes of a hosted artifact up to date while its versions come and go. */
 import type { MapOperation, MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { newestBuild, readVersion, type VersionFile } from '../details/stored-versions.ts'
 import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { ArtifactKey } from '../stored/scope.ts'
+import { newestBuild, readVersion, type VersionFile } from '../stored/stored-versions.ts'
 import {
   addClasses,
   type ClassList,
@@ -14,7 +15,7 @@ import {
   simpleNameOf,
   unpackClasses,
 } from './class-list.ts'
-import { type ArtifactKey, bucketOf, classTerm, entryKey, postingKey } from './index-store.ts'
+import { bucketOf, classTerm, entryKey, postingKey } from './index-store.ts'
 
 /** Jars with classifiers, as for each platform, mostly repeat the classes of the first. */
 const JARS_PER_VERSION_MAX = 8
@@ -39,7 +40,7 @@ export class ClassUpdate {
   readonly #read = new Set<string>()
 
   static async open(parts: ClassParts, key: ArtifactKey): Promise<Result<ClassUpdate, Refusal>> {
-    const packed = await parts.space.get(bucketOf(key.home), entryKey('classes', key))
+    const packed = await parts.space.get(bucketOf(key.artifactDirectory), entryKey('classes', key))
     if (!packed.ok) return err(storeRefusal(packed.error))
     return ok(new ClassUpdate(parts, key, unpackClasses(packed.value?.value)))
   }

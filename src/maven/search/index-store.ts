@@ -3,11 +3,11 @@
  * All entries about one artifact share a partition key, its *bucket*, so that they are written
  * together; a lookup reads all buckets.
  *
- *     head:<home>:<repository>                  who writes, and the terms of the latest version
- *     version:<home>:<repository>:<version>     what was indexed of a version
- *     classes:<home>:<repository>               its classes, each with its highest version
+ *     head:<artifact>:<repository>                  who writes, and the terms of the latest version
+ *     version:<artifact>:<repository>:<version>     what was indexed of a version
+ *     classes:<artifact>:<repository>               its classes, each with its highest version
  *     catalog:<shard>                           one line for each artifact of the shard
- *     <term>:<home>:<repository>:<detail>       a posting; the detail is a version or a class
+ *     <term>:<artifact>:<repository>:<detail>       a posting; the detail is a version or a class
  *
  * No path and no name of a repository contains a colon. A posting may outlive its file, so readers
  * check what they find against the records.
@@ -22,17 +22,13 @@ import type { Stream } from '../store/walk.ts'
 
 export const SEARCH_SPACE = 'search'
 
-/** The repository of the platform's own services, which no build resolves. */
-export const UNINDEXED = 'infra'
+import type { ArtifactKey } from '../stored/scope.ts'
 
 /** Enough to spread the index over the nodes of a cluster, and few to read for a lookup. */
 export const BUCKETS = Array.from({ length: 16 }, (_, bucket) => String(bucket))
 
 /** A shard is one value, with room for a thousand artifacts. */
 const SHARDS_PER_BUCKET = 32
-
-/** The files that one repository stores with the directory `home`. */
-export type ArtifactKey = { readonly repository: string; readonly home: string }
 
 export type Posting = ArtifactKey & {
   readonly detail: string
@@ -42,26 +38,36 @@ export type Posting = ArtifactKey & {
 /** What an artifact is found by, and the value of that posting. */
 export type Term = readonly [term: string, value: string]
 
-export function bucketOf(home: string): string {
-  return String(crc32(utf8(home)) % BUCKETS.length)
+export function bucketOf(artifactDirectory: string): string {
+  return String(crc32(utf8(artifactDirectory)) % BUCKETS.length)
 }
 
-export function shardKey(home: string): string {
-  return `${CATALOG}${Math.floor(crc32(utf8(home)) / BUCKETS.length) % SHARDS_PER_BUCKET}`
+export function shardKey(artifactDirectory: string): string {
+  return `${CATALOG}${Math.floor(crc32(utf8(artifactDirectory)) / BUCKETS.length) % SHARDS_PER_BUCKET}`
 }
 
 export const CATALOG = 'catalog:'
 
-export function entryKey(kind: 'head' | 'classes', { home, repository }: ArtifactKey): string {
-  return `${kind}:${home}:${repository}`
+export function entryKey(
+  kind: 'head' | 'classes',
+  { artifactDirectory, repository }: ArtifactKey,
+): string {
+  return `${kind}:${artifactDirectory}:${repository}`
 }
 
-export function versionKey({ home, repository }: ArtifactKey, version: string): string {
-  return `version:${home}:${repository}:${version}`
+export function versionKey(
+  { artifactDirectory, repository }: ArtifactKey,
+  version: string,
+): string {
+  return `version:${artifactDirectory}:${repository}:${version}`
 }
 
-export function postingKey(term: string, { home, repository }: ArtifactKey, detail = ''): string {
-  return `${term}:${home}:${repository}:${detail}`
+export function postingKey(
+  term: string,
+  { artifactDirectory, repository }: ArtifactKey,
+  detail = '',
+): string {
+  return `${term}:${artifactDirectory}:${repository}:${detail}`
 }
 
 /** 48 bits of a SHA-1 or SHA-256 leave a reader few files to rule out. */
@@ -98,8 +104,10 @@ export async function* postingsOf(
     }
     const entry = takeLowest(cursors)
     if (entry === undefined) return
-    const [home = '', repository = '', detail = ''] = entry.sortKey.split(':').slice(-3)
-    yield ok({ home, repository, detail, value: text(entry.value) })
+    const [artifactDirectory = '', repository = '', detail = ''] = entry.sortKey
+      .split(':')
+      .slice(-3)
+    yield ok({ artifactDirectory, repository, detail, value: text(entry.value) })
   }
 }
 

@@ -9,16 +9,9 @@ import {
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { type CatalogLine, withLines } from './catalog.ts'
-import {
-  type ArtifactKey,
-  bucketOf,
-  decodeJson,
-  encodeJson,
-  entryKey,
-  shardKey,
-  type Term,
-} from './index-store.ts'
+import type { ArtifactKey } from '../stored/scope.ts'
+import { type CatalogEntry, withLines } from './catalog.ts'
+import { bucketOf, decodeJson, encodeJson, entryKey, shardKey, type Term } from './index-store.ts'
 
 export type WriterParts = {
   readonly store: ArtifactStore
@@ -60,7 +53,7 @@ export class IndexWriter {
   #batchBytes = 0
 
   static async open(parts: WriterParts, key: ArtifactKey): Promise<Result<IndexWriter, Refusal>> {
-    const found = await parts.space.get(bucketOf(key.home), entryKey('head', key))
+    const found = await parts.space.get(bucketOf(key.artifactDirectory), entryKey('head', key))
     if (!found.ok) return err(storeRefusal(found.error))
     const head = found.value ? decodeJson<Head>(found.value.value) : { terms: [] }
     const { serverId = parts.serverId, timeMs = 0 } = head.writer ?? {}
@@ -95,11 +88,11 @@ export class IndexWriter {
   /** Writes the rest, with the artifact's lines in the catalog. Without lines it is gone. */
   async finish(
     terms: readonly Term[],
-    lines: readonly CatalogLine[],
+    lines: readonly CatalogEntry[],
   ): Promise<Result<void, Refusal>> {
-    const sortKey = shardKey(this.#key.home)
+    const sortKey = shardKey(this.#key.artifactDirectory)
     for (let attempt = 0; attempt < SHARD_ATTEMPTS_MAX; attempt++) {
-      const shard = await this.#parts.space.get(bucketOf(this.#key.home), sortKey)
+      const shard = await this.#parts.space.get(bucketOf(this.#key.artifactDirectory), sortKey)
       if (!shard.ok) return err(storeRefusal(shard.error))
       const value = withLines(shard.value?.value, this.#key, lines)
       if (value === undefined) return err(refusal('too-large', 'The search index is full.'))
@@ -117,7 +110,7 @@ export class IndexWriter {
     const { store, space } = this.#parts
     const sortKey = entryKey('head', this.#key)
     const condition = this.#condition
-    const written = await store.write(space, bucketOf(this.#key.home), [
+    const written = await store.write(space, bucketOf(this.#key.artifactDirectory), [
       head === undefined
         ? { kind: 'delete', sortKey, condition }
         : { kind: 'put', sortKey, value: encodeJson(head), condition },

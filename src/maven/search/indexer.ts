@@ -2,10 +2,10 @@
 import type { MapOperation } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
-import { StoredPoms } from '../details/stored-poms.ts'
 import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import { StoredPoms } from '../stored/stored-poms.ts'
 import { type UpdateRequest, updateArtifact } from './artifact-update.ts'
 import { BUSY, type WriterParts } from './index-writer.ts'
 import { PendingChanges } from './pending-changes.ts'
@@ -86,7 +86,7 @@ export class Indexer {
 
   /** Resolves with whether the directory has files. Never rejects. */
   update(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
-    const key = `${request.repository}/${request.home}`
+    const key = `${request.repository}/${request.artifactDirectory}`
     const updated = Promise.resolve(this.#running.get(key))
       .then(() => this.#attempt(request))
       .catch((cause) => {
@@ -160,7 +160,8 @@ export class Indexer {
       // They remember their failures.
       this.#poms.clear()
       const { kind, detail } = updated.error
-      if (!PASSING.has(kind)) log.warn({ artifact: request.home, reason: detail }, FAILED)
+      if (!PASSING.has(kind))
+        log.warn({ artifact: request.artifactDirectory, reason: detail }, FAILED)
       if (updated.error !== BUSY || attempt === BUSY_ATTEMPTS_MAX) return updated
       await sleep(BUSY_WAIT_MS)
     }

@@ -1,17 +1,17 @@
 /** Finds components as Nexus has them: the files of one version, or of one build of a SNAPSHOT. */
 import { err, ok, type Result } from '../../base/result.ts'
-import { homeOf, idsOf, type Scope } from '../details/scope.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { parseArtifactSelector } from '../model/selector.ts'
+import { baseVersionOf, sortVersions } from '../model/version.ts'
+import type { ArtifactKey } from '../stored/scope.ts'
+import { artifactDirectoryOf, idsOf, type Scope } from '../stored/scope.ts'
 import {
   blockOnFile,
   blockOnVersion,
   newestFirst,
   readVersions,
   type VersionFile,
-} from '../details/stored-versions.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
-import { parseArtifactSelector } from '../model/selector.ts'
-import { baseVersionOf, sortVersions } from '../model/version.ts'
-import type { ArtifactKey } from './index-store.ts'
+} from '../stored/stored-versions.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
 import { rankByWords, withChecksum } from './ranking.ts'
 import { compareTexts, hasChecksum, type SearchParts } from './search.ts'
@@ -82,36 +82,53 @@ async function candidatesOf(
   const version = named && baseVersionOf(named)
   const isWhole = parseArtifactSelector(`${groupId}:${artifactId}`)
   if (isWhole.ok && isWhole.value.version === undefined && words.length === 0) {
-    const { home, repositories } = scope.placesOf(homeOf(query))
-    return ok(repositories.map((repository) => ({ repository, home, version })))
+    const { artifactDirectory, repositories } = scope.placesOf(artifactDirectoryOf(query))
+    return ok(repositories.map((repository) => ({ repository, artifactDirectory, version })))
   }
   await refresh()
   const [checksum] = checksums
   if (checksum !== undefined) {
     const postings = await withChecksum(space, scope, checksum)
     if (!postings.ok) return postings
-    const wanted = postings.value.filter(({ home }) => hasIds(query, home))
-    return ok(wanted.map(({ repository, home, detail }) => ({ repository, home, version: detail })))
+    const wanted = postings.value.filter(({ artifactDirectory }) =>
+      hasIds(query, artifactDirectory),
+    )
+    return ok(
+      wanted.map(({ repository, artifactDirectory, detail }) => ({
+        repository,
+        artifactDirectory,
+        version: detail,
+      })),
+    )
   }
   const lines = await catalog.select(
     (line) =>
       line.versions > 0 &&
       rankByWords(line, words) !== undefined &&
-      hasIds(query, line.home) &&
+      hasIds(query, line.artifactDirectory) &&
       scope.sees(line),
   )
   if (!lines.ok) return lines
-  return ok(lines.value.map(({ repository, home }) => ({ repository, home, version })))
+  return ok(
+    lines.value.map(({ repository, artifactDirectory }) => ({
+      repository,
+      artifactDirectory,
+      version,
+    })),
+  )
 }
 
-function hasIds(query: NexusQuery, home: string): boolean {
-  const { groupId, artifactId } = idsOf(home)
+function hasIds(query: NexusQuery, artifactDirectory: string): boolean {
+  const { groupId, artifactId } = idsOf(artifactDirectory)
   return fits(query.groupId, groupId) && fits(query.artifactId, artifactId)
 }
 
 /** Batches follow each other in the order of these names. */
-function batchOf({ repository, home }: Candidate, { sort = 'group' }: NexusQuery): string {
-  const { groupId, artifactId } = idsOf(home)
+function batchOf(
+  { repository, artifactDirectory }: Candidate,
+  { sort = 'group' }: NexusQuery,
+): string {
+  const { groupId, artifactId } = idsOf(artifactDirectory)
   const names = {
     group: [groupId, artifactId],
     name: [artifactId, groupId],
@@ -129,8 +146,12 @@ async function componentsOf(
 ): Promise<Result<Component[], Refusal>> {
   const showsBlocked = query.checksums.length > 0
   const found: VersionFile[][] = []
-  for (const { repository, home, version } of batch) {
-    const versions = await readVersions(store, { repositories: [repository], home }, version)
+  for (const { repository, artifactDirectory, version } of batch) {
+    const versions = await readVersions(
+      store,
+      { repositories: [repository], artifactDirectory },
+      version,
+    )
     if (!versions.ok) return versions
     for (const files of versions.value.values()) {
       if (showsBlocked) found.push(files)

@@ -1,8 +1,8 @@
 /** The artifacts that this node has changed and not yet indexed. Pure. */
 import type { MapOperation } from '../../base/port.ts'
 import { isFileKey } from '../store/record.ts'
+import { UNINDEXED } from '../stored/scope.ts'
 import type { UpdateRequest } from './artifact-update.ts'
-import { UNINDEXED } from './index-store.ts'
 
 /** Some 300 bytes each. Beyond that a sweep finds what was changed. */
 const ARTIFACTS_MAX = 20_000
@@ -34,8 +34,8 @@ export class PendingChanges {
   }
 
   /** Takes back a request that has failed. */
-  restore({ repository, home, versions }: UpdateRequest): void {
-    this.#add(`${repository}/${home}`, versions)
+  restore({ repository, artifactDirectory, versions }: UpdateRequest): void {
+    this.#add(`${repository}/${artifactDirectory}`, versions)
   }
 
   /** Removes and returns the artifacts that were changed first, or last. */
@@ -46,8 +46,8 @@ export class PendingChanges {
       const versions = this.#changed.get(key)
       this.#changed.delete(key)
       const slash = key.indexOf('/')
-      const [repository, home] = [key.slice(0, slash), key.slice(slash + 1)]
-      return { repository, home, versions: versions && [...versions] }
+      const [repository, artifactDirectory] = [key.slice(0, slash), key.slice(slash + 1)]
+      return { repository, artifactDirectory, versions: versions && [...versions] }
     })
   }
 

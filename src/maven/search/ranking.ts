@@ -1,16 +1,16 @@
 /** Which artifacts a query finds in the index, the best first. */
 import type { MapSpace } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
-import type { Scope } from '../details/scope.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { Listed } from './catalog.ts'
+import type { Scope } from '../stored/scope.ts'
+import type { StoredCatalogEntry } from './catalog.ts'
 import { simpleNameOf } from './class-list.ts'
 import { checksumTerm, classTerm, type Posting, postingsOf } from './index-store.ts'
 import type { WantedArtifact, WantedClass } from './query.ts'
 
 /** A lower rank is better. */
 export type Match = {
-  readonly home: string
+  readonly artifactDirectory: string
   readonly rank: number
   /** The version that was asked for, or that has the checksum. */
   readonly version?: string | undefined
@@ -19,7 +19,10 @@ export type Match = {
 }
 
 /** The last word is most likely the artifact's name. Undefined when a word is missing. */
-export function rankByWords(line: Listed, words: readonly string[]): number | undefined {
+export function rankByWords(
+  line: StoredCatalogEntry,
+  words: readonly string[],
+): number | undefined {
   const { groupText, artifactText, proseText } = line
   const isInIds = (word: string) =>
     artifactText.includes(word) ||
@@ -35,7 +38,7 @@ export function rankByWords(line: Listed, words: readonly string[]): number | un
 }
 
 /** The ids are in lower case. With a version the artifactId is whole, but for Scala's suffix. */
-export function rankByIds(line: Listed, wanted: WantedArtifact): number | undefined {
+export function rankByIds(line: StoredCatalogEntry, wanted: WantedArtifact): number | undefined {
   const { groupId, artifactId, version } = wanted
   const { groupText, artifactText } = line
   if (!groupText.includes(groupId) || !artifactText.includes(artifactId)) return undefined
@@ -68,16 +71,20 @@ export async function matchClasses(
   for await (const posting of postingsOf(space, classTerm(name))) {
     if (!posting.ok) return posting
     if (++count > POSTINGS_MAX || found.size > limit) break
-    const { home, repository, detail: className } = posting.value
+    const { artifactDirectory, repository, detail: className } = posting.value
     const simpleName = simpleNameOf(className)
     const packageName = className.slice(0, -simpleName.length).toLowerCase()
     if (!packageName.includes(inPackage) || !scope.sees(posting.value)) continue
     const rank = CLASS_RANKS[kind][simpleName.toLowerCase() === name ? 'whole' : 'beginning']
-    const known = found.get(home) ?? { home, rank, classes: { repository, names: [] } }
+    const known = found.get(artifactDirectory) ?? {
+      artifactDirectory,
+      rank,
+      classes: { repository, names: [] },
+    }
     if (known.classes.repository !== repository) continue
     if (rank < known.rank) known.classes.names.unshift(className)
     else known.classes.names.push(className)
-    found.set(home, { ...known, rank: Math.min(rank, known.rank) })
+    found.set(artifactDirectory, { ...known, rank: Math.min(rank, known.rank) })
   }
   return ok([...found.values()])
 }

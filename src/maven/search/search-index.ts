@@ -5,8 +5,8 @@ import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn } from '../store/walk.ts'
+import { UNINDEXED } from '../stored/scope.ts'
 import type { UpdateRequest } from './artifact-update.ts'
-import { UNINDEXED } from './index-store.ts'
 import { Indexer, type IndexerParts, UPDATES_AT_ONCE } from './indexer.ts'
 import { claimSweep, type SweepState } from './sweep-state.ts'
 
@@ -36,7 +36,9 @@ export class SearchIndex {
   readonly #indexer: Indexer
   readonly #state: JsonEntry<SweepState>
   #checking: Promise<void> | undefined
-  /** Searches that come together wait for the same check, and for a sweep only if it is the first. */
+  /**
+   * Searches that come together wait for the same check, and for a sweep only if it is the first.
+   */
   #searchCheck: Promise<void> | undefined
   #checkedMs = 0
   #sweeps = 0
@@ -116,9 +118,9 @@ export class SearchIndex {
     for (const { name: repository, type } of repositories.all()) {
       if (type === 'group' || repository === UNINDEXED) continue
       const batch: UpdateRequest[] = []
-      for await (const home of directoriesIn(tree, repository, '')) {
-        if (!home.ok) return yield home
-        batch.push({ repository, home: home.value, isRebuilt })
+      for await (const artifactDirectory of directoriesIn(tree, repository, '')) {
+        if (!artifactDirectory.ok) return yield artifactDirectory
+        batch.push({ repository, artifactDirectory: artifactDirectory.value, isRebuilt })
         if (batch.length === UPDATES_AT_ONCE) yield ok(batch.splice(0))
       }
       yield ok(batch)

@@ -3,7 +3,12 @@ import type { SearchAnswer, SearchHit } from '../../api-types/catalog.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Blocks } from '../blocks/blocks.ts'
-import { homeOf, idsOf, type Scope } from '../details/scope.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { parseArtifactSelector } from '../model/selector.ts'
+import { compareVersions } from '../model/version.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { pagesIn } from '../store/walk.ts'
+import { artifactDirectoryOf, idsOf, type Scope } from '../stored/scope.ts'
 import {
   blockOnFile,
   blockOnVersion,
@@ -11,13 +16,8 @@ import {
   latestUsable,
   readVersions,
   type VersionFile,
-} from '../details/stored-versions.ts'
-import { type Refusal, storeRefusal } from '../model/refusal.ts'
-import { parseArtifactSelector } from '../model/selector.ts'
-import { compareVersions } from '../model/version.ts'
-import type { ArtifactStore } from '../store/store.ts'
-import { pagesIn } from '../store/walk.ts'
-import type { Catalog, Listed } from './catalog.ts'
+} from '../stored/stored-versions.ts'
+import type { Catalog, StoredCatalogEntry } from './catalog.ts'
 import { versionOfClass } from './class-list.ts'
 import { bucketOf, entryKey, versionKey } from './index-store.ts'
 import { parseQuery, type Query } from './query.ts'
@@ -49,14 +49,20 @@ export async function search(
   const found = await matchesOf(parts, scope, query, limit)
   if (!found.ok) return found
   const left = found.value.slice(0, limit + SPARE_MATCHES)
-  const homes = new Set(left.map(({ home }) => home))
-  const lines = await parts.catalog.select((it) => homes.has(it.home) && isVisible(scope, it))
+  const artifactDirectories = new Set(left.map(({ artifactDirectory }) => artifactDirectory))
+  const lines = await parts.catalog.select(
+    (it) => artifactDirectories.has(it.artifactDirectory) && isVisible(scope, it),
+  )
   if (!lines.ok) return lines
-  const linesOf = Map.groupBy(lines.value, ({ home }) => home)
+  const linesOf = Map.groupBy(lines.value, ({ artifactDirectory }) => artifactDirectory)
   const hits: SearchHit[] = []
   while (hits.length < limit && left.length > 0) {
     const reads = left.splice(0, limit - hits.length).map((match) => {
-      return hitOf(parts, scope, { query, match, lines: linesOf.get(match.home) ?? [] })
+      return hitOf(parts, scope, {
+        query,
+        match,
+        lines: linesOf.get(match.artifactDirectory) ?? [],
+      })
     })
     for (const hit of await Promise.all(reads)) {
       if (!hit.ok) return hit
@@ -67,7 +73,7 @@ export async function search(
   return ok({ kind: query.kind, hits, hasMore, isIndexing })
 }
 
-function isVisible(scope: Scope, line: Listed): boolean {
+function isVisible(scope: Scope, line: StoredCatalogEntry): boolean {
   return line.versions > 0 && scope.sees(line)
 }
 
@@ -81,28 +87,38 @@ async function matchesOf(
   if (query.kind === 'checksum') {
     const postings = await withChecksum(space, scope, query.hex)
     if (!postings.ok) return postings
-    const byVersion = new Map(postings.value.map((it) => [`${it.home}/${it.detail}`, it]))
-    const matches = [...byVersion.values()].map(({ home, detail }) => ({ home, version: detail }))
-    matches.sort((a, b) => compareTexts(a.home, b.home) || compareVersions(b.version, a.version))
+    const byVersion = new Map(
+      postings.value.map((it) => [`${it.artifactDirectory}/${it.detail}`, it]),
+    )
+    const matches = [...byVersion.values()].map(({ artifactDirectory, detail }) => ({
+      artifactDirectory,
+      version: detail,
+    }))
+    matches.sort(
+      (a, b) =>
+        compareTexts(a.artifactDirectory, b.artifactDirectory) ||
+        compareVersions(b.version, a.version),
+    )
     return ok(matches.map((match) => ({ ...match, rank: 0 })))
   }
   const best = new Map<string, Match>()
   const offer = (match: Match) => {
-    const known = best.get(match.home)
-    if (known === undefined || match.rank < known.rank) best.set(match.home, match)
+    const known = best.get(match.artifactDirectory)
+    if (known === undefined || match.rank < known.rank) best.set(match.artifactDirectory, match)
   }
   const version = query.kind === 'coordinates' ? query.version : undefined
   const rankOf = rankerFor(query)
   const listed = await catalog.select((line) => {
     const rank = rankOf(line)
-    if (rank !== undefined && isVisible(scope, line)) offer({ home: line.home, rank, version })
+    if (rank !== undefined && isVisible(scope, line))
+      offer({ artifactDirectory: line.artifactDirectory, rank, version })
     return false
   })
   if (!listed.ok) return listed
   if (query.kind === 'coordinates') {
     // Whole coordinates need no index.
     const isWhole = parseArtifactSelector(`${query.groupId}:${query.artifactId}`).ok
-    if (isWhole) offer({ home: homeOf(query), rank: -1, version })
+    if (isWhole) offer({ artifactDirectory: artifactDirectoryOf(query), rank: -1, version })
   } else if (query.className !== undefined && (query.kind === 'class' || best.size < limit)) {
     const classes = await matchClasses(space, scope, query.className, { kind: query.kind, limit })
     if (!classes.ok) return classes
@@ -113,7 +129,7 @@ async function matchesOf(
 
 function rankerFor(
   query: Exclude<Query, { kind: 'checksum' }>,
-): (line: Listed) => number | undefined {
+): (line: StoredCatalogEntry) => number | undefined {
   if (query.kind === 'coordinates') {
     const [groupId, artifactId] = [query.groupId.toLowerCase(), query.artifactId.toLowerCase()]
     const wanted = { groupId, artifactId, version: query.version }
@@ -125,7 +141,8 @@ function rankerFor(
 
 /** The first `count` in order. One letter matches all artifacts, which would take long to sort. */
 function lowest(matches: readonly Match[], count: number): Match[] {
-  const compare = (a: Match, b: Match) => a.rank - b.rank || compareTexts(a.home, b.home)
+  const compare = (a: Match, b: Match) =>
+    a.rank - b.rank || compareTexts(a.artifactDirectory, b.artifactDirectory)
   let kept: Match[] = []
   let worst: Match | undefined
   for (const match of matches) {
@@ -141,7 +158,11 @@ export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : Number(a > b)
 }
 
-type Found = { readonly query: Query; readonly match: Match; readonly lines: readonly Listed[] }
+type Found = {
+  readonly query: Query
+  readonly match: Match
+  readonly lines: readonly StoredCatalogEntry[]
+}
 
 /** Undefined when the records have nothing of it. */
 async function hitOf(
@@ -150,8 +171,10 @@ async function hitOf(
   found: Found,
 ): Promise<Result<SearchHit | undefined, Refusal>> {
   const { query, match, lines } = found
-  const { home, classes } = match
-  const named = classes ? await versionWithClass(parts.space, home, classes) : ok(match.version)
+  const { artifactDirectory, classes } = match
+  const named = classes
+    ? await versionWithClass(parts.space, artifactDirectory, classes)
+    : ok(match.version)
   if (!named.ok) return named
   const chosen = await chooseVersion(parts, scope, found, named.value)
   if (!chosen.ok || chosen.value === undefined) return chosen.ok ? ok(undefined) : chosen
@@ -167,10 +190,12 @@ async function hitOf(
   const holders = new Set([...lines, ...files].map(({ repository }) => repository))
   const times = [...lines.map((it) => it.updatedMs), files[0]?.stored.record.timeMs ?? 0]
   return ok({
-    ...idsOf(home),
+    ...idsOf(artifactDirectory),
     version,
     versions: Math.max(1, count.value),
-    repositories: scope.placesOf(home).repositories.filter((name) => holders.has(name)),
+    repositories: scope
+      .placesOf(artifactDirectory)
+      .repositories.filter((name) => holders.has(name)),
     name: about?.name || undefined,
     description: about?.description || undefined,
     updatedMs: Math.max(...times),
@@ -189,11 +214,12 @@ export function hasChecksum({ stored }: VersionFile, hex: string): boolean {
 async function chooseVersion(
   { store, blocks }: SearchParts,
   scope: Scope,
-  { match: { home }, lines }: Found,
+  { match: { artifactDirectory }, lines }: Found,
   named: string | undefined,
 ): Promise<Result<{ version: string; files: readonly VersionFile[] } | undefined, Refusal>> {
-  const all = scope.placesOf(home)
-  const listed = lines.length === 0 ? all : { home, repositories: lines.map((it) => it.repository) }
+  const all = scope.placesOf(artifactDirectory)
+  const listed =
+    lines.length === 0 ? all : { artifactDirectory, repositories: lines.map((it) => it.repository) }
   for (const version of new Set([named, latestOf(lines.map(({ latest }) => latest))])) {
     if (version === undefined) continue
     const read = await readVersions(store, version === named ? all : listed, version)
@@ -214,10 +240,13 @@ async function chooseVersion(
 
 async function versionWithClass(
   space: MapSpace,
-  home: string,
+  artifactDirectory: string,
   { repository, names: [name = ''] }: NonNullable<Match['classes']>,
 ): Promise<Result<string | undefined, Refusal>> {
-  const packed = await space.get(bucketOf(home), entryKey('classes', { repository, home }))
+  const packed = await space.get(
+    bucketOf(artifactDirectory),
+    entryKey('classes', { repository, artifactDirectory }),
+  )
   return packed.ok ? ok(versionOfClass(packed.value?.value, name)) : err(storeRefusal(packed.error))
 }
 
@@ -225,17 +254,17 @@ async function versionWithClass(
 async function countVersions(
   space: MapSpace,
   scope: Scope,
-  lines: readonly Listed[],
+  lines: readonly StoredCatalogEntry[],
 ): Promise<Result<number, Refusal>> {
-  const policies = lines.map(({ home, repository }) => {
-    return scope.membersFor(home).find(({ name }) => name === repository)?.versions
+  const policies = lines.map(({ artifactDirectory, repository }) => {
+    return scope.membersFor(artifactDirectory).find(({ name }) => name === repository)?.versions
   })
   const isDisjoint = lines.length <= 1 || policies.sort().join() === 'release,snapshot'
   if (isDisjoint) return ok(lines.reduce((sum, { versions }) => sum + versions, 0))
   const versions = new Set<string>()
   for (const line of lines) {
     const prefix = versionKey(line, '')
-    for await (const page of pagesIn(space, bucketOf(line.home), prefix)) {
+    for await (const page of pagesIn(space, bucketOf(line.artifactDirectory), prefix)) {
       if (!page.ok) return page
       for (const { sortKey } of page.value) versions.add(sortKey.slice(prefix.length))
     }

@@ -4,16 +4,10 @@ import { utf8 } from '../../base/bytes.ts'
 import type { MapOperation } from '../../base/port.ts'
 import type { EffectivePom } from '../dependencies/effective-poms.ts'
 import type { Gav } from '../dependencies/pom-source.ts'
-import { idsOf } from '../details/scope.ts'
-import type { PlacedPom } from '../details/stored-poms.ts'
 import type { FileRecord } from '../store/record.ts'
-import {
-  type ArtifactKey,
-  checksumTerm,
-  dependencyTerm,
-  postingKey,
-  type Term,
-} from './index-store.ts'
+import { type ArtifactKey, idsOf } from '../stored/scope.ts'
+import type { PlacedPom } from '../stored/stored-poms.ts'
+import { checksumTerm, dependencyTerm, postingKey, type Term } from './index-store.ts'
 
 /** With these limits the terms of a version fit into one value. A SNAPSHOT's newest files count. */
 const FILES_MAX = 2_000
@@ -73,8 +67,11 @@ export function placesIn(value: string): { repository: string; groupId: string |
   })
 }
 
-function formatPlaces({ repository, home }: ArtifactKey, { places }: PlacedPom): string {
-  const { groupId } = idsOf(home)
+function formatPlaces(
+  { repository, artifactDirectory }: ArtifactKey,
+  { places }: PlacedPom,
+): string {
+  const { groupId } = idsOf(artifactDirectory)
   const others = places.filter((it) => it.repository !== repository || it.groupId !== groupId)
   const listOf = (names: string[]) => [...new Set(names)].sort().join()
   const groups = listOf(others.map((it) => `${it.repository}/${encodeURIComponent(it.groupId)}`))

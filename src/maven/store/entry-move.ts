@@ -1,7 +1,7 @@
 /** Renames and removes records and marks within one partition key, several in one write. */
 import { type MapOperation, OPERATIONS_MAX } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
-import { isMainFile } from '../metadata/metadata.ts'
+import { isMainFile } from '../model/file-fact.ts'
 import { parseLayout } from '../model/layout.ts'
 import { bodyKey, decodeRecord, type FileRecord, isFileKey, isMarkKey } from './record.ts'
 import type { ArtifactStore, Entry, WriteError } from './store.ts'

@@ -6,7 +6,7 @@
  *     body:<path>                  its bytes, when they are at most INLINE_BODY_BYTES_MAX
  *     claims:<path>                the checksums that were uploaded before their file
  *     evicted:<path>               those of a fetched file that was evicted
- *     <home>/complete:<version>    the mark: when a client's metadata last named this version
+ *     <artifact>/complete:<version>    the mark: when a client's metadata last named this version
  *     trash:<id>:<version>:<key>   a deleted record or mark; its body has `body:` before all that
  *
  * No path contains a colon, so the kinds cannot be mixed up.
@@ -14,9 +14,9 @@
 import { assert } from '../../base/assert.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
-import type { VersionMark } from '../metadata/metadata.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import type { FileKind } from '../model/coordinates.ts'
+import type { VersionMark } from '../model/file-fact.ts'
 
 /**
  * Small bodies live in the map: one durable write instead of a blob, its manifest and the record.
@@ -105,14 +105,17 @@ export function evictedKey(path: string): string {
   return `evicted:${path}`
 }
 
-/** Among the artifact's files, so that one scan reads both; `home` is the artifact's directory. */
-export function completeKey(home: string, version: string): string {
-  return `${home}/${COMPLETE_MARK}${version}`
+/** Among the artifact's files, so that one scan reads both. */
+export function completeKey(artifactDirectory: string, version: string): string {
+  return `${artifactDirectory}/${COMPLETE_MARK}${version}`
 }
 
-/** The version that a sort key below `home` marks as complete; undefined for a file's path. */
-export function completeVersion(home: string, sortKey: string): string | undefined {
-  const name = sortKey.slice(home.length + 1)
+/**
+ * The version that a sort key below `artifactDirectory` marks as complete; undefined for a file's
+ * path.
+ */
+export function completeVersion(artifactDirectory: string, sortKey: string): string | undefined {
+  const name = sortKey.slice(artifactDirectory.length + 1)
   return name.startsWith(COMPLETE_MARK) ? name.slice(COMPLETE_MARK.length) : undefined
 }
 

@@ -17,7 +17,7 @@ import type {
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareWriteVersions } from '../../base/write-version.ts'
-import type { VersionMark } from '../metadata/metadata.ts'
+import type { VersionMark } from '../model/file-fact.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Source } from './content.ts'
 import {

@@ -2,7 +2,7 @@ import { text, utf8 } from '../../base/bytes.ts'
 import type { Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareWriteVersions, isSameVersion } from '../../base/write-version.ts'
-import type { PluginPrefix } from '../metadata/metadata.ts'
+import type { PluginPrefix } from '../model/file-fact.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import type { ArtifactStore, Entry } from './store.ts'
@@ -120,20 +120,23 @@ export class Tree {
     return this.#put(`${repository}/${directory}`, sortKey, utf8(value))
   }
 
-  /** The prefix of the artifact in the directory `home`; undefined unless it is a plugin. */
+  /** The prefix of the artifact in `artifactDirectory`; undefined unless it is a plugin. */
   async plugin(
     repository: string,
-    home: string,
+    artifactDirectory: string,
   ): Promise<Result<PluginPrefix | undefined, Refusal>> {
-    const { partitionKey, sortKey } = pluginKeyOf(repository, home)
+    const { partitionKey, sortKey } = pluginKeyOf(repository, artifactDirectory)
     const found = await this.#store.tree.get(partitionKey, sortKey)
     if (!found.ok) return err(storeRefusal(found.error))
     return ok(found.value && (JSON.parse(text(found.value.value)) as PluginPrefix))
   }
 
-  /** Frees the prefix of an artifact, if it is a plugin. `home` is the artifact's directory. */
-  async removePlugin(repository: string, home: string): Promise<Result<void, Refusal>> {
-    const { partitionKey, sortKey } = pluginKeyOf(repository, home)
+  /** Frees the prefix of an artifact, if it is a plugin. */
+  async removePlugin(
+    repository: string,
+    artifactDirectory: string,
+  ): Promise<Result<void, Refusal>> {
+    const { partitionKey, sortKey } = pluginKeyOf(repository, artifactDirectory)
     const found = await this.#store.tree.get(partitionKey, sortKey)
     if (!found.ok) return err(storeRefusal(found.error))
     if (found.value === undefined) return ok(undefined)
@@ -182,7 +185,7 @@ export class Tree {
   }
 }
 
-function pluginKeyOf(repository: string, home: string) {
-  const sortKey = PLUGIN_PREFIX + home.slice(home.lastIndexOf('/') + 1)
-  return { partitionKey: `${repository}/${parentOf(home)}`, sortKey }
+function pluginKeyOf(repository: string, artifactDirectory: string) {
+  const sortKey = PLUGIN_PREFIX + artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
+  return { partitionKey: `${repository}/${parentOf(artifactDirectory)}`, sortKey }
 }

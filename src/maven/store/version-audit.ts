@@ -1,14 +1,14 @@
 import { showBytes } from '../../base/quantity.ts'
 import { showCount } from '../../base/text.ts'
 import type { ArtifactChange, WriteAudit } from '../../slice/index.ts'
-import { groupIdOfHome } from '../model/selector.ts'
+import { groupIdOfArtifact } from '../model/selector.ts'
 import { artifactChange } from './artifact-change.ts'
 import type { Amount } from './entry-move.ts'
 
 /** Files of one version, or outside Maven's layout. `path` is their directory, or the one file. */
 export type ChangedFiles = Amount & {
   readonly repository: string
-  readonly home: string
+  readonly artifactDirectory: string
   readonly version?: string | undefined
   readonly path: string
 }
@@ -22,12 +22,14 @@ type Event = {
 /** Records that files have appeared in a repository or have left it. Webhooks report it too. */
 export function auditFiles(
   audit: WriteAudit,
-  { repository, home, version, path, files, bytes }: ChangedFiles,
+  { repository, artifactDirectory, version, path, files, bytes }: ChangedFiles,
   { change, note }: Event,
 ): Promise<void> {
-  const artifactId = home.slice(home.lastIndexOf('/') + 1)
-  const isVersion = path === `${home}/${version}`
-  const coordinates = isVersion ? { groupId: groupIdOfHome(home), artifactId, version } : {}
+  const artifactId = artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
+  const isVersion = path === `${artifactDirectory}/${version}`
+  const coordinates = isVersion
+    ? { groupId: groupIdOfArtifact(artifactDirectory), artifactId, version }
+    : {}
   const { subject, artifact } = artifactChange({ change, repository, path, ...coordinates })
   const detail = [describeAmount({ files, bytes }), note].filter(Boolean).join(', ')
   return audit(subject, { detail, artifact })

@@ -35,26 +35,31 @@ export async function* directoriesIn(
   directory: string,
 ): Stream<string> {
   const left = [directory]
-  for (let home = left.pop(); home !== undefined; home = left.pop()) {
-    yield ok(home)
-    const below = await tree.directories(repository, home)
+  for (
+    let artifactDirectory = left.pop();
+    artifactDirectory !== undefined;
+    artifactDirectory = left.pop()
+  ) {
+    yield ok(artifactDirectory)
+    const below = await tree.directories(repository, artifactDirectory)
     if (!below.ok) return yield below
-    for (const name of below.value.reverse()) left.push(home === '' ? name : `${home}/${name}`)
+    for (const name of below.value.reverse())
+      left.push(artifactDirectory === '' ? name : `${artifactDirectory}/${name}`)
   }
 }
 
-/** The files that are stored with the directory `home`, by version; or those of `only` version. */
+/** The files that are stored with `artifactDirectory`, by version; or those of `only` version. */
 export async function* versionsIn(
   store: ArtifactStore,
   repository: string,
-  home: string,
+  artifactDirectory: string,
   only?: string,
 ): Stream<VersionFiles> {
-  const base = home === '' ? '' : `${home}/`
+  const base = artifactDirectory === '' ? '' : `${artifactDirectory}/`
   const prefix = only === undefined ? base : `${base}${only}/`
   const loose: Entry[] = []
   let current: { version: string; files: Entry[] } | undefined
-  for await (const page of pagesIn(store.artifacts, `${repository}/${home}`, prefix)) {
+  for await (const page of pagesIn(store.artifacts, `${repository}/${artifactDirectory}`, prefix)) {
     if (!page.ok) return yield page
     for (const entry of page.value.filter(({ sortKey }) => isFileKey(sortKey))) {
       const slash = entry.sortKey.indexOf('/', base.length)

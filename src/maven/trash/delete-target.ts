@@ -3,10 +3,10 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { maySomewhere, type Principal } from '../../slice/index.ts'
 import { checkDelete, findWritable } from '../access/writable.ts'
+import { isDirectory } from '../listing/listing.ts'
 import { parseLayout } from '../model/layout.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import type { Selector } from '../model/selector.ts'
-import { isDirectory } from '../read/listing.ts'
 import type { Member, Repositories } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -95,8 +95,11 @@ async function has(
 ): Promise<Result<boolean, Refusal>> {
   const { path } = selector
   const found = await (selector.kind === 'artifact'
-    ? firstOf(versionsIn(parts.store, member.name, selector.home, selector.version))
-    : parts.store.file({ partitionKey: `${member.name}/${parseLayout(path).home}`, path }))
+    ? firstOf(versionsIn(parts.store, member.name, selector.artifactDirectory, selector.version))
+    : parts.store.file({
+        partitionKey: `${member.name}/${parseLayout(path).artifactDirectory}`,
+        path,
+      }))
   if (!found.ok || found.value !== undefined) return found.ok ? ok(true) : found
   return selector.kind === 'path' ? isDirectory(parts, member, path) : ok(false)
 }

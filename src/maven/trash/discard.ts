@@ -1,6 +1,5 @@
 /** The writes that take the entries of one version out of a repository. */
 import { err, ok, type Result } from '../../base/result.ts'
-import { checkPrecondition, type Precondition } from '../deploy/precondition.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Member } from '../repositories/repository.ts'
 import {
@@ -13,6 +12,7 @@ import {
   NOTHING,
   recordIn,
 } from '../store/entry-move.ts'
+import { checkPrecondition, type Precondition } from '../store/precondition.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import { dropItem, putItem, type TrashItem, trashPrefix } from './trash-index.ts'
 
@@ -29,7 +29,7 @@ export type Removed = Amount & { readonly purgedFiles: number }
 
 type Discarded = {
   readonly repository: Member
-  readonly home: string
+  readonly artifactDirectory: string
   /** Records and marks as they were read. */
   readonly entries: readonly Entry[]
   /** Undefined deletes them for good. */
@@ -46,8 +46,13 @@ export async function discard(
   discarded: Discarded,
 ): Promise<Result<Removed, Refusal>> {
   const { store, account, isShortOfSpace } = parts
-  const { repository, home, entries, trashAs } = discarded
-  let item = trashAs && { ...trashAs, ...amountIn(entries), repository: repository.name, home }
+  const { repository, artifactDirectory, entries, trashAs } = discarded
+  let item = trashAs && {
+    ...trashAs,
+    ...amountIn(entries),
+    repository: repository.name,
+    artifactDirectory,
+  }
   const listed = item && (await putItem(store, item))
   if (listed?.ok === false) {
     const isFull = listed.error.kind === 'no-space' && (await isShortOfSpace())
@@ -80,11 +85,11 @@ export async function discard(
 
 async function discardBatch(
   { store, isShortOfSpace }: DiscardParts,
-  { repository, home, precondition, trashAs }: Discarded,
+  { repository, artifactDirectory, precondition, trashAs }: Discarded,
   batch: readonly Entry[],
   trashPrefix: string | undefined,
 ): Promise<Result<{ amount: Amount; isTrashed: boolean }, Refusal>> {
-  const partitionKey = `${repository.name}/${home}`
+  const partitionKey = `${repository.name}/${artifactDirectory}`
   let entries = batch
   let prefix = trashPrefix
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {

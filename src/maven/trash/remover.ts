@@ -1,15 +1,15 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { AuditEvent } from '../../slice/index.ts'
-import { checkPrecondition, notConditional, type Precondition } from '../deploy/precondition.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
-import { isMainFile } from '../metadata/metadata.ts'
+import { SnapshotBuilds, type SnapshotDirectory } from '../metadata/snapshot-builds.ts'
+import { isMainFile } from '../model/file-fact.ts'
 import { isStoredAsNamed, parseLayout } from '../model/layout.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { type ArtifactSelector, parentOf } from '../model/selector.ts'
-import { SnapshotBuilds, type SnapshotDirectory } from '../model/snapshot.ts'
 import type { HostedRepository, Member } from '../repositories/repository.ts'
 import { artifactChange } from '../store/artifact-change.ts'
 import { addAmounts, NOTHING } from '../store/entry-move.ts'
+import { checkPrecondition, notConditional, type Precondition } from '../store/precondition.ts'
 import { completeKey, decodeRecord } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -57,7 +57,7 @@ export class Remover {
       return err(refusal('read-only', made))
     }
     const { store } = this.#parts
-    const found = await readEntries(store, `${repository.name}/${layout.home}`, [path])
+    const found = await readEntries(store, `${repository.name}/${layout.artifactDirectory}`, [path])
     if (!found.ok) return found
     const [file] = found.value
     if (file !== undefined) {
@@ -65,7 +65,12 @@ export class Remover {
       const allowed = precondition && checkPrecondition(precondition, decodeRecord(file.value))
       if (allowed?.ok === false) return allowed
       const version = layout.kind === 'artifact' ? layout.baseVersion : undefined
-      return this.#removeSome(repository, layout.home, { version, files: [file] }, options)
+      return this.#removeSome(
+        repository,
+        layout.artifactDirectory,
+        { version, files: [file] },
+        options,
+      )
     }
     if (!isStoredAsNamed(layout)) {
       const detail = `${path} stands for the newest build. Delete that by its own name, or the directory with all builds.`
@@ -77,29 +82,38 @@ export class Remover {
   /** Removes one or all versions of an artifact, but no group whose directory lies below it. */
   async removeArtifact(
     repository: Member,
-    { home, version, path }: ArtifactSelector,
+    { artifactDirectory, version, path }: ArtifactSelector,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const versions = versionsIn(this.#parts.store, repository.name, home, version)
-    const removed = await this.removeVersions(repository, home, versions, options)
+    const versions = versionsIn(this.#parts.store, repository.name, artifactDirectory, version)
+    const removed = await this.removeVersions(repository, artifactDirectory, versions, options)
     return orNotFound(removed, repository, path)
   }
 
-  /** Removes these versions of the artifact in `home`, with other files in their directories. */
+  /**
+   * Removes these versions of the artifact in `artifactDirectory`, with other files in their
+   * directories.
+   */
   async removeVersions(
     repository: Member,
-    home: string,
+    artifactDirectory: string,
     versions: Stream<VersionFiles>,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
     const { store, tree } = this.#parts
-    const below = await tree.directories(repository.name, home)
+    const below = await tree.directories(repository.name, artifactDirectory)
     if (!below.ok) return below
     const unvisited = new Set(below.value)
     const withOtherFiles: string[] = []
-    let total = await this.#removeFrom(repository, home, versions, options, (version) => {
-      if (unvisited.delete(version)) withOtherFiles.push(`${home}/${version}`)
-    })
+    let total = await this.#removeFrom(
+      repository,
+      artifactDirectory,
+      versions,
+      options,
+      (version) => {
+        if (unvisited.delete(version)) withOtherFiles.push(`${artifactDirectory}/${version}`)
+      },
+    )
     for (const directory of withOtherFiles) {
       if (!total.ok) break
       const others = looseFilesOf(versionsIn(store, repository.name, directory))
@@ -113,15 +127,19 @@ export class Remover {
    * Deletes builds of a `-SNAPSHOT` version beyond those that its repository keeps, for good.
    * Failures are tried again after the next build.
    */
-  async prune(repository: HostedRepository, home: string, of: SnapshotDirectory): Promise<void> {
+  async prune(
+    repository: HostedRepository,
+    artifactDirectory: string,
+    of: SnapshotDirectory,
+  ): Promise<void> {
     const { name, snapshotBuildsMax } = repository
     if (snapshotBuildsMax === undefined) return
     const { facts, store } = this.#parts
-    const known = await facts.of(name, home)
+    const known = await facts.of(name, artifactDirectory)
     if (!known.ok) return
     const surplus = new SnapshotBuilds(known.value, of).surplus(snapshotBuildsMax)
     const paths = surplus.map(({ path }) => path)
-    const files = await readEntries(store, `${name}/${home}`, paths)
+    const files = await readEntries(store, `${name}/${artifactDirectory}`, paths)
     if (!files.ok || files.value.length === 0) return
     const onRemoved = async () => {
       for (const { sortKey: path } of files.value) {
@@ -129,7 +147,7 @@ export class Remover {
       }
     }
     const builds = { version: of.baseVersion, files: files.value }
-    await this.#removeSome(repository, home, builds, { onRemoved })
+    await this.#removeSome(repository, artifactDirectory, builds, { onRemoved })
   }
 
   async #removeDirectory(
@@ -145,10 +163,10 @@ export class Remover {
     const first = await this.#removeFrom(repository, artifact, version, options)
     if (!first.ok) return first
     let total = first.value
-    for await (const home of directoriesIn(tree, repository.name, path)) {
-      if (!home.ok) return home
-      const versions = versionsIn(store, repository.name, home.value)
-      const removed = await this.#removeFrom(repository, home.value, versions, options)
+    for await (const artifactDirectory of directoriesIn(tree, repository.name, path)) {
+      if (!artifactDirectory.ok) return artifactDirectory
+      const versions = versionsIn(store, repository.name, artifactDirectory.value)
+      const removed = await this.#removeFrom(repository, artifactDirectory.value, versions, options)
       if (!removed.ok) return removed
       total = addRemoved(total, removed.value)
     }
@@ -158,7 +176,7 @@ export class Remover {
   /** Removes whole versions, each with its marks. */
   async #removeFrom(
     repository: Member,
-    home: string,
+    artifactDirectory: string,
     versions: Stream<VersionFiles>,
     options: RemoveOptions,
     onVersion?: (version: string) => void,
@@ -167,60 +185,70 @@ export class Remover {
     const done = await forEachOf(versions, async ({ version, files }) => {
       if (options.precondition !== undefined) return err(notConditional())
       if (version !== undefined) onVersion?.(version)
-      const path = version === undefined ? home : `${home}/${version}`
+      const path = version === undefined ? artifactDirectory : `${artifactDirectory}/${version}`
       const marked = version === undefined ? [] : [version, ...fileVersionsOf(files)]
       const removed = await this.#discard(
         repository,
-        { home, version, path, files, marked },
+        { artifactDirectory, version, path, files, marked },
         options,
       )
       if (removed.ok) total = addRemoved(total, removed.value)
       return removed
     })
     if (!done.ok || total.files === 0) return done.ok ? ok(total) : done
-    const forgotten = await this.#forgetIfEmpty(repository, home)
+    const forgotten = await this.#forgetIfEmpty(repository, artifactDirectory)
     return forgotten.ok ? ok(total) : forgotten
   }
 
   /** Removes some files of a version, with the marks that cease to be true without them. */
   async #removeSome(
     repository: Member,
-    home: string,
+    artifactDirectory: string,
     { version, files }: VersionFiles,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const facts = await this.#parts.facts.of(repository.name, home)
+    const facts = await this.#parts.facts.of(repository.name, artifactDirectory)
     if (!facts.ok) return facts
     const gone = new Set(files.map(({ sortKey }) => sortKey))
     const named = version === undefined ? [] : [version, ...fileVersionsOf(files)]
     const marked = named.filter((each) => becomesIncomplete(each, gone, facts.value))
-    const [path = home] = gone
-    const removed = await this.#discard(repository, { home, version, path, files, marked }, options)
+    const [path = artifactDirectory] = gone
+    const removed = await this.#discard(
+      repository,
+      { artifactDirectory, version, path, files, marked },
+      options,
+    )
     if (!removed.ok) return removed
-    const forgotten = await this.#forgetIfEmpty(repository, home)
+    const forgotten = await this.#forgetIfEmpty(repository, artifactDirectory)
     return forgotten.ok ? removed : forgotten
   }
 
   async #discard(
     repository: Member,
-    { home, version, path, files, marked }: Removal,
+    { artifactDirectory, version, path, files, marked }: Removal,
     { deletion, precondition, onRemoved }: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
     const { store, tree } = this.#parts
-    const keys = [...new Set(marked)].map((each) => completeKey(home, each))
-    const marks = await readEntries(store, `${repository.name}/${home}`, keys)
+    const keys = [...new Set(marked)].map((each) => completeKey(artifactDirectory, each))
+    const marks = await readEntries(store, `${repository.name}/${artifactDirectory}`, keys)
     if (!marks.ok) return marks
-    const plugin = deletion ? await tree.plugin(repository.name, home) : ok(undefined)
+    const plugin = deletion ? await tree.plugin(repository.name, artifactDirectory) : ok(undefined)
     if (!plugin.ok) return plugin
     const removed = await discard(this.#parts, {
       repository,
-      home,
+      artifactDirectory,
       entries: [...files, ...marks.value],
       trashAs: deletion && { deletion, version, path, plugin: plugin.value },
       precondition,
     })
     if (removed.ok && removed.value.files > 0) {
-      const changed = { ...removed.value, repository: repository.name, home, version, path }
+      const changed = {
+        ...removed.value,
+        repository: repository.name,
+        artifactDirectory,
+        version,
+        path,
+      }
       await onRemoved?.(changed)
       if (deletion !== undefined && changed.purgedFiles > 0) this.#parts.onTrashSkipped(changed)
     }
@@ -228,21 +256,28 @@ export class Remover {
   }
 
   /** Without files an artifact is no plugin, and marks that raced with a delete mean nothing. */
-  async #forgetIfEmpty(repository: Member, home: string): Promise<Result<void, Refusal>> {
+  async #forgetIfEmpty(
+    repository: Member,
+    artifactDirectory: string,
+  ): Promise<Result<void, Refusal>> {
     const { store, tree } = this.#parts
-    const partitionKey = `${repository.name}/${home}`
-    const marks = await store.artifacts.scan(partitionKey, completeKey(home, ''))
+    const partitionKey = `${repository.name}/${artifactDirectory}`
+    const marks = await store.artifacts.scan(partitionKey, completeKey(artifactDirectory, ''))
     if (!marks.ok) return err(storeRefusal(marks.error))
-    const left = await firstOf(versionsIn(store, repository.name, home))
+    const left = await firstOf(versionsIn(store, repository.name, artifactDirectory))
     if (!left.ok || left.value !== undefined) return left.ok ? ok(undefined) : left
-    const removed = await discard(this.#parts, { repository, home, entries: marks.value.entries })
-    return removed.ok ? tree.removePlugin(repository.name, home) : removed
+    const removed = await discard(this.#parts, {
+      repository,
+      artifactDirectory,
+      entries: marks.value.entries,
+    })
+    return removed.ok ? tree.removePlugin(repository.name, artifactDirectory) : removed
   }
 }
 
 /** `marked`: the versions and builds whose marks go with the files. */
 type Removal = VersionFiles & {
-  readonly home: string
+  readonly artifactDirectory: string
   readonly path: string
   readonly marked: readonly string[]
 }

@@ -142,8 +142,10 @@ function filterOf(
   )
 }
 
-function targetOf({ home, version }: TrashItem): Target {
-  return version === undefined ? { groupId: groupIdOfDirectory(home) } : artifactAt(home)
+function targetOf({ artifactDirectory, version }: TrashItem): Target {
+  return version === undefined
+    ? { groupId: groupIdOfDirectory(artifactDirectory) }
+    : artifactAt(artifactDirectory)
 }
 
 function subjectOf({ target, repository, deletion }: Filter): string {

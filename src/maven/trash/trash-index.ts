@@ -6,7 +6,7 @@ import { text, utf8 } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { PluginPrefix } from '../metadata/metadata.ts'
+import type { PluginPrefix } from '../model/file-fact.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import type { Amount } from '../store/entry-move.ts'
@@ -27,13 +27,16 @@ export type TrashItem = Amount & {
   readonly deletion: Deletion
   readonly repository: string
   /** The directory in the partition key of its records. */
-  readonly home: string
+  readonly artifactDirectory: string
   readonly version?: string | undefined
   /** The directory, or the file if only that was deleted. */
   readonly path: string
   /** The artifact's entry in its group's metadata, which goes with its last file. */
   readonly plugin?: PluginPrefix | undefined
 }
+
+/** An item as the data directory and backups have it. */
+type StoredItem = Omit<TrashItem, 'artifactDirectory'> & { readonly home: string }
 
 export type IndexedItem = { readonly item: TrashItem; readonly indexVersion: Version }
 
@@ -50,8 +53,10 @@ export function newDeletion(store: ArtifactStore, by: string, cause: Deletion['c
 }
 
 /** `g:a:v`, or the path of what is no whole version. */
-export function itemName({ home, version, path }: TrashItem): string {
-  return version !== undefined && path === `${home}/${version}` ? versionName(home, version) : path
+export function itemName({ artifactDirectory, version, path }: TrashItem): string {
+  return version !== undefined && path === `${artifactDirectory}/${version}`
+    ? versionName(artifactDirectory, version)
+    : path
 }
 
 /** What precedes the original sort keys of the item's entries. */
@@ -60,7 +65,9 @@ export function trashPrefix({ deletion, version = '' }: TrashItem): string {
 }
 
 export function putItem(store: ArtifactStore, item: TrashItem) {
-  const value = utf8(JSON.stringify(item))
+  const { artifactDirectory, ...rest } = item
+  const stored: StoredItem = { ...rest, home: artifactDirectory }
+  const value = utf8(JSON.stringify(stored))
   return store.write(store.tree, PARTITION_KEY, [{ kind: 'put', sortKey: keyOf(item), value }])
 }
 
@@ -81,11 +88,12 @@ export async function* itemsIn(store: ArtifactStore, deletionId?: string): Strea
   for await (const page of pagesIn(store.tree, PARTITION_KEY, prefix)) {
     if (!page.ok) return yield page
     for (const { value, version } of page.value) {
-      yield ok({ item: JSON.parse(text(value)) as TrashItem, indexVersion: version })
+      const { home, ...rest } = JSON.parse(text(value)) as StoredItem
+      yield ok({ item: { ...rest, artifactDirectory: home }, indexVersion: version })
     }
   }
 }
 
-function keyOf({ deletion, repository, home, version = '' }: TrashItem): string {
-  return `${deletion.id}:${repository}:${home}:${version}`
+function keyOf({ deletion, repository, artifactDirectory, version = '' }: TrashItem): string {
+  return `${deletion.id}:${repository}:${artifactDirectory}:${version}`
 }

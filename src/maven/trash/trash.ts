@@ -215,7 +215,11 @@ export class Trash {
       return moved
     }
     if (item.plugin !== undefined && added.files > 0) {
-      const listed = await tree.addPlugin(item.repository, parentOf(item.home), item.plugin)
+      const listed = await tree.addPlugin(
+        item.repository,
+        parentOf(item.artifactDirectory),
+        item.plugin,
+      )
       if (!listed.ok) return listed
     }
     const dropped = await dropItem(store, indexed)
@@ -268,9 +272,11 @@ export class Trash {
 /** Whether the item lies in what the selector names. */
 export function isSelected(item: TrashItem, selector: Selector): boolean {
   if (!`${item.path}/`.startsWith(`${selector.path}/`)) return false
-  if (selector.kind === 'path' || item.home === selector.home) return true
+  if (selector.kind === 'path' || item.artifactDirectory === selector.artifactDirectory) return true
   // Other files in a version's directory belong to the artifact, the groups below it do not.
-  return item.version === undefined && parentOf(item.home) === selector.home
+  return (
+    item.version === undefined && parentOf(item.artifactDirectory) === selector.artifactDirectory
+  )
 }
 
 const NO_ITEMS: TrashTotal = { ...NOTHING, items: 0 }
@@ -279,6 +285,6 @@ function withItem(total: TrashTotal, amount: Amount): TrashTotal {
   return { ...addAmounts(total, amount), items: total.items + 1 }
 }
 
-function partitionKeyOf({ repository, home }: TrashItem): string {
-  return `${repository}/${home}`
+function partitionKeyOf({ repository, artifactDirectory }: TrashItem): string {
+  return `${repository}/${artifactDirectory}`
 }

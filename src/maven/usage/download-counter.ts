@@ -100,8 +100,8 @@ export class DownloadCounter {
       const repository = partitionKey.slice(0, slash)
       for (const [version, tally] of versions) {
         const counts = countsIn(tally)
-        add({ repository, home: partitionKey.slice(slash + 1), version, counts })
-        add({ repository, home: '', version: '', counts: { ...counts, users: [] } })
+        add({ repository, artifactDirectory: partitionKey.slice(slash + 1), version, counts })
+        add({ repository, artifactDirectory: '', version: '', counts: { ...counts, users: [] } })
       }
     }
     this.#pending = new Map()

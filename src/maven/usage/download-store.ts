@@ -8,10 +8,13 @@ import type { ArtifactStore, WriteError } from '../store/store.ts'
 import { pagesIn, type Stream } from '../store/walk.ts'
 import { type Downloads, mergeDownloads, NO_DOWNLOADS } from './downloads.ts'
 
-/** A version in a repository. With an empty `home` and `version`: the repository's total. */
+/**
+ * A version in a repository. With an empty `artifactDirectory` and `version`: the repository's
+ * total.
+ */
 export type VersionKey = {
   readonly repository: string
-  readonly home: string
+  readonly artifactDirectory: string
   readonly version: string
 }
 
@@ -49,19 +52,19 @@ export class DownloadStore {
   }
 
   async of(key: VersionKey): Promise<Result<Downloads | undefined, Refusal>> {
-    const found = await this.#space.get(bucketOf(key.home), sortKeyOf(key))
+    const found = await this.#space.get(bucketOf(key.artifactDirectory), sortKeyOf(key))
     if (!found.ok) return err(storeRefusal(found.error))
     return ok(found.value && decode(found.value.value))
   }
 
   /** The versions of an artifact in all repositories, or only one version. */
-  async *ofArtifact(home: string, only?: string): Stream<Counted> {
-    const prefix = only === undefined ? `${home}:` : `${home}:${only}:`
-    for await (const page of pagesIn(this.#space, bucketOf(home), prefix)) {
+  async *ofArtifact(artifactDirectory: string, only?: string): Stream<Counted> {
+    const prefix = only === undefined ? `${artifactDirectory}:` : `${artifactDirectory}:${only}:`
+    for await (const page of pagesIn(this.#space, bucketOf(artifactDirectory), prefix)) {
       if (!page.ok) return yield page
       for (const { sortKey, value } of page.value) {
         const [, version = '', repository = ''] = sortKey.split(':')
-        yield ok({ repository, home, version, counts: decode(value) })
+        yield ok({ repository, artifactDirectory, version, counts: decode(value) })
       }
     }
   }
@@ -69,7 +72,9 @@ export class DownloadStore {
   /** Adds to the counts, and resolves with what has yet to be added. */
   async add(added: readonly Counted[]): Promise<readonly Counted[]> {
     const failed: Counted[] = []
-    for (const [bucket, all] of Map.groupBy(added, ({ home }) => bucketOf(home))) {
+    for (const [bucket, all] of Map.groupBy(added, ({ artifactDirectory }) =>
+      bucketOf(artifactDirectory),
+    )) {
       for (let at = 0; at < all.length; at += OPERATIONS_MAX) {
         const batch = all.slice(at, at + OPERATIONS_MAX)
         // After one failure the others would wait as long for the same answer.
@@ -111,13 +116,13 @@ function withTimesOnly(added: Counted): Counted {
   return { ...added, counts: { ...NO_DOWNLOADS, lastMs, users } }
 }
 
-function bucketOf(home: string): string {
-  return String(crc32(utf8(home)) % BUCKETS)
+function bucketOf(artifactDirectory: string): string {
+  return String(crc32(utf8(artifactDirectory)) % BUCKETS)
 }
 
 /** No path and no repository's name has a colon. */
-export function sortKeyOf({ repository, home, version }: VersionKey): string {
-  return `${home}:${version}:${repository}`
+export function sortKeyOf({ repository, artifactDirectory, version }: VersionKey): string {
+  return `${artifactDirectory}:${version}:${repository}`
 }
 
 function decode(bytes: Uint8Array): Downloads {

@@ -36,13 +36,13 @@ async function usage(
       : findBrowsable(repositories, principal, repository, '')
   if (!named.ok) return named
   const members = named.value && membersOf(named.value).map(({ name }) => name)
-  const { home = '', version, groupId, artifactId } = selector.value ?? {}
+  const { artifactDirectory = '', version, groupId, artifactId } = selector.value ?? {}
   await flushDownloads()
   const since = await downloads.sinceMs()
   if (!since.ok) return since
   let found: Counted[] = []
   let total = NO_DOWNLOADS
-  for await (const each of downloads.ofArtifact(home, version)) {
+  for await (const each of downloads.ofArtifact(artifactDirectory, version)) {
     if (!each.ok) return each
     const { repository, counts } = each.value
     if (members?.includes(repository) === false) continue

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Quotas } from '../../../src/maven/cleanup/quotas.ts'
+import { Quotas } from '../../../src/maven/repositories/quotas.ts'
 import { large, openLifecycle, unwrap } from '../lifecycle-fixture.ts'
 
 const jar = (version) => `g/a/${version}/a-${version}.jar`

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
-import type { Precondition } from '../../../src/maven/deploy/precondition.ts'
+import type { Precondition } from '../../../src/maven/store/precondition.ts'
 import { openRepository } from '../fixture.ts'
 
 const NOTES = 'notes/today.txt'

@@ -21,8 +21,8 @@ test('few parts of a form wait in memory while a file before them is being store
   const opened = await openRepository('any')
   const stored = Promise.withResolvers<void>()
   class SlowDeployer extends Deployer {
-    override async takeIn(...given: Parameters<Deployer['takeIn']>) {
-      const taken = await super.takeIn(...given)
+    override async receiveBody(...given: Parameters<Deployer['receiveBody']>) {
+      const taken = await super.receiveBody(...given)
       await stored.promise
       return taken
     }

@@ -3,7 +3,7 @@ import {
   type Decision,
   decide,
   type RequestConditions,
-} from '../../../src/maven/http/conditional.ts'
+} from '../../../src/maven/model/conditional-request.ts'
 
 const etag = 'e'.repeat(64)
 const modifiedMs = Date.UTC(2026, 0, 2, 3, 4, 5, 678)

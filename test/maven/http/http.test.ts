@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { expect, test } from 'vitest'
 import { MavenHttp } from '../../../src/maven/http/http.ts'
-import { Adoption } from '../../../src/maven/proxy/adoption.ts'
+import { CacheImport } from '../../../src/maven/proxy/cache-import.ts'
 import { RemoteStorage } from '../../../src/maven/proxy/remote-storage.ts'
 import { Repositories } from '../../../src/maven/repositories/repository.ts'
 import { blobOf, inPieces, readAll } from '../../conformance/blob-store.ts'
@@ -28,13 +28,13 @@ test.each([
   const { type, versions, adminOnly } = parts.repository
   const repositories = new Repositories({ r: { type, versions, adminOnly } })
   const storage = new RemoteStorage({ ...parts, repositories, sleep: async () => {} })
-  const adoption = new Adoption({ ...parts, storage, repositories, uploadBytesMax: MIB })
+  const cacheImport = new CacheImport({ ...parts, storage, repositories, uploadBytesMax: MIB })
   const http = new MavenHttp({
     serverId: 'here',
     served: () => {},
     ...parts,
     repositories,
-    adoption,
+    cacheImport,
   })
   const answers: (Promise<void> | undefined)[] = []
   const server = createServer((request, response) => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { FileFact } from '../../../src/maven/metadata/metadata.ts'
+import type { FileFact } from '../../../src/maven/model/file-fact.ts'
 import { openRepository } from '../fixture.ts'
 
 const HOME = 'com/acme/app'

@@ -2,12 +2,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   artifactMetadata,
-  type FileFact,
   groupMetadata,
   listedVersions,
   type Metadata,
   mergeMetadata,
 } from '../../../src/maven/metadata/metadata.ts'
+import type { FileFact } from '../../../src/maven/model/file-fact.ts'
 import { APP, anyFacts, anyFactVersion, fact, release, T0 } from '../fact-fixture.ts'
 import { anyMetadata } from '../fixture.ts'
 

@@ -13,10 +13,10 @@ let client: Client
 
 beforeAll(async () => {
   upstream = await Upstream.start()
-  for (const home of ['com/acme/app', 'com/acme/next', 'com/acmeevil/app']) {
-    const name = home.slice(home.lastIndexOf('/') + 1)
-    upstream.answer(`${home}/99.0/${name}-99.0.pom`, file('<project>evil</project>'))
-    upstream.answer(`${home}/maven-metadata.xml`, metadataOf('99.0'))
+  for (const artifactDirectory of ['com/acme/app', 'com/acme/next', 'com/acmeevil/app']) {
+    const name = artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
+    upstream.answer(`${artifactDirectory}/99.0/${name}-99.0.pom`, file('<project>evil</project>'))
+    upstream.answer(`${artifactDirectory}/maven-metadata.xml`, metadataOf('99.0'))
   }
   server = await startServer()
   client = new Client(server)

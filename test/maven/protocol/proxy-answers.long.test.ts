@@ -119,8 +119,11 @@ afterAll(async () => {
 test.each(NAMES)('the other server %s', async (name) => {
   const index = NAMES.indexOf(name)
   const { reply, status } = ROWS[name] as Row
-  const home = `org/lib/lib${index}`
-  const [metadata, file] = [`${home}/maven-metadata.xml`, `${home}/1/lib${index}-1.jar`]
+  const artifactDirectory = `org/lib/lib${index}`
+  const [metadata, file] = [
+    `${artifactDirectory}/maven-metadata.xml`,
+    `${artifactDirectory}/1/lib${index}-1.jar`,
+  ]
   upstream.answer(`r${index}/${metadata}`, { body: METADATA })
   expect((await client.get(`r${index}/${metadata}`)).status).toBe(200)
 

@@ -24,21 +24,21 @@ afterAll(async () => {
   for (const { close } of opened) await close()
 })
 
-function pomOf(home: string, version: string): string {
-  return `${home}/${version}/${home.slice(home.lastIndexOf('/') + 1)}-${version}.pom`
+function pomOf(artifactDirectory: string, version: string): string {
+  return `${artifactDirectory}/${version}/${artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)}-${version}.pom`
 }
 
 test('a higher version that somebody publishes elsewhere gets into no build', async () => {
   await proxy.put(pomOf(OWN, '1.0'), POM)
-  for (const home of [OWN, NEW, EVIL]) {
-    proxy.remotes.answer(pomOf(home, '99.0'), file('evil'))
-    proxy.remotes.answer(`${home}/maven-metadata.xml`, metadataOf('99.0'))
+  for (const artifactDirectory of [OWN, NEW, EVIL]) {
+    proxy.remotes.answer(pomOf(artifactDirectory, '99.0'), file('evil'))
+    proxy.remotes.answer(`${artifactDirectory}/maven-metadata.xml`, metadataOf('99.0'))
   }
   // Nothing of the group ever came from elsewhere, so its next artifact is ours too.
-  for (const home of [OWN, NEW]) {
-    expect(await proxy.get(pomOf(home, '99.0'))).toBe('not-found')
-    expect(await proxy.get(pomOf(home, '99.0'), 'central')).toBe('withheld')
-    expect(await proxy.get(`${home}/maven-metadata.xml`)).not.toContain('99.0')
+  for (const artifactDirectory of [OWN, NEW]) {
+    expect(await proxy.get(pomOf(artifactDirectory, '99.0'))).toBe('not-found')
+    expect(await proxy.get(pomOf(artifactDirectory, '99.0'), 'central')).toBe('withheld')
+    expect(await proxy.get(`${artifactDirectory}/maven-metadata.xml`)).not.toContain('99.0')
   }
   expect(proxy.asked()).toEqual([])
   expect(await proxy.get(pomOf(EVIL, '99.0'))).toBe('evil')

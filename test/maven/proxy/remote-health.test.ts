@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Absences } from '../../../src/maven/proxy/absences.ts'
+import { NegativeCache } from '../../../src/maven/proxy/negative-cache.ts'
 import { RemoteHealth } from '../../../src/maven/proxy/remote-health.ts'
 
 test('a remote that goes on failing is asked by one request at a time, ever more rarely', () => {
@@ -22,7 +22,7 @@ test('a clock that is set back ends blocks, rests and what was believed', () => 
   for (let i = 0; i < 3; i++) health.fail(1_000_000)
   health.rest(1_000_000)
   expect(health.admit(0)).toEqual({ kind: 'open' })
-  const absences = new Absences()
+  const absences = new NegativeCache()
   absences.add('a', 1_000_000)
   expect(absences.countMiss('a', 1_000_001)).toBe(1)
   expect(absences.countMiss('a', 0)).toBe(0)

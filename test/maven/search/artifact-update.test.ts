@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
-import { StoredPoms } from '../../../src/maven/details/stored-poms.ts'
 import { JarReader } from '../../../src/maven/jar/stored-jar.ts'
 import { updateArtifact } from '../../../src/maven/search/artifact-update.ts'
 import { withLines } from '../../../src/maven/search/catalog.ts'
@@ -9,11 +8,12 @@ import { bucketOf, postingsOf } from '../../../src/maven/search/index-store.ts'
 import { BUSY } from '../../../src/maven/search/index-writer.ts'
 import { PendingChanges } from '../../../src/maven/search/pending-changes.ts'
 import { pagesIn } from '../../../src/maven/store/walk.ts'
+import { StoredPoms } from '../../../src/maven/stored/stored-poms.ts'
 import { jarOf } from '../../fixture/jar.ts'
 import { openRepository } from '../fixture.ts'
 import { pomOf } from './on-nodes/fixture.ts'
 
-const KEY = { repository: 'r', home: 'com/acme/app' }
+const KEY = { repository: 'r', artifactDirectory: 'com/acme/app' }
 
 async function openIndex() {
   const opened = await openRepository('any')
@@ -24,7 +24,7 @@ async function openIndex() {
     return { store, space: map.space(name), serverId, isHosted: true, poms, jars }
   }
   const deploy = async (version: string, classes: readonly string[], needs = ['x:y:1']) => {
-    const stem = `${KEY.home}/${version}/app-${version}`
+    const stem = `${KEY.artifactDirectory}/${version}/app-${version}`
     const jar = await jarOf(
       undefined,
       classes.map((name) => [`com/acme/${name}.class`, version]),
@@ -34,7 +34,9 @@ async function openIndex() {
   }
   /** Without the shard, which stays when it is empty. */
   const entriesOf = async (name: string) => {
-    const pages = await Array.fromAsync(pagesIn(map.space(name), bucketOf(KEY.home), ''))
+    const pages = await Array.fromAsync(
+      pagesIn(map.space(name), bucketOf(KEY.artifactDirectory), ''),
+    )
     return pages
       .flatMap((page) => page.value)
       .map(({ sortKey, value }) => `${sortKey}=${Buffer.from(value)}`)
@@ -60,7 +62,7 @@ test('after any deploys and deletes the index equals one that is built from noth
       }
     }
     for (const { version, classes, needs, isIndexed } of steps) {
-      await remove(`${KEY.home}/${version}`)
+      await remove(`${KEY.artifactDirectory}/${version}`)
       if (classes !== null) await deploy(version, classes, needs)
       if (isIndexed) await catchUp()
     }
@@ -113,9 +115,9 @@ test('writes nothing for an artifact that has not changed', async () => {
   await deploy('1', ['A'])
   const parts = partsFor('kept')
   await updateArtifact(parts, KEY)
-  const before = await parts.space.version(bucketOf(KEY.home))
+  const before = await parts.space.version(bucketOf(KEY.artifactDirectory))
   expect(await updateArtifact(parts, KEY)).toEqual({ ok: true, value: true })
-  expect(await parts.space.version(bucketOf(KEY.home))).toEqual(before)
+  expect(await parts.space.version(bucketOf(KEY.artifactDirectory))).toEqual(before)
 })
 
 test('a full shard of the catalog gives up descriptions before artifacts', () => {

@@ -110,7 +110,7 @@ describe('when disk space is short', () => {
     const trashAs = { deletion: newDeletion(store, 'alice', 'delete'), version: '1', path: 'g/a/1' }
     disk.capacityBytes = 1
     const parts = { store, account: async () => ({ ok: true }), isShortOfSpace: async () => false }
-    const removed = await discard(parts, { repository, home: 'g/a', entries, trashAs })
+    const removed = await discard(parts, { repository, artifactDirectory: 'g/a', entries, trashAs })
     disk.capacityBytes = GiB
     expect(removed.error.kind).toBe('no-space')
     expect(await jar('g:a:1')).toBe('jar of g:a:1')

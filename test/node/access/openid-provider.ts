@@ -103,6 +103,6 @@ export async function login(actor, sub: string, ...flags: string[]) {
     done()
   }
   const [stdout, stderr] = [new Writable({ write }), new Writable({ write })]
-  const surroundings = { stdin, stdout, stderr, env: actor.env, cwd: actor.home }
-  return { exitCode: await runCli(['login', ...flags], surroundings), output }
+  const environment = { stdin, stdout, stderr, env: actor.env, cwd: actor.home }
+  return { exitCode: await runCli(['login', ...flags], environment), output }
 }

@@ -5,7 +5,7 @@ import type { BlobReference, Digest, NodeId } from '../../../src/base/ids.ts'
 import type { InstanceHealth } from '../../../src/platform/blueprint/index.ts'
 import {
   advanced,
-  type Surroundings,
+  type CliEnvironment,
   taken,
   takenBack,
   versionsOn,
@@ -41,7 +41,7 @@ class World {
 
   /** What the lowest voter does every moment. */
   step(): void {
-    this.record = advanced(this.record, this.#surroundings()) ?? this.record
+    this.record = advanced(this.record, this.#environment()) ?? this.record
   }
 
   /** What a node does that was asked to restart; a version may be bad for one of them only. */
@@ -60,7 +60,7 @@ class World {
     )
   }
 
-  #surroundings(): Surroundings {
+  #environment(): CliEnvironment {
     return {
       members: NODES.map((id) => ({ id, isUp: this.up.has(id) })),
       isRequired: true,

@@ -27,8 +27,8 @@ export function checkUsage<T>(schema: z.ZodMiniType<T>, request: object): Result
 }
 
 /** Prints a warning of the server. With `--json` the document has it. */
-export function warn({ json, surroundings }: Session, warning: string | undefined): void {
-  if (warning !== undefined && !json) surroundings.stderr.write(`warning: ${plain(warning)}\n`)
+export function warn({ json, environment }: Session, warning: string | undefined): void {
+  if (warning !== undefined && !json) environment.stderr.write(`warning: ${plain(warning)}\n`)
 }
 
 /** The day in UTC, or `none`. */

@@ -39,7 +39,7 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   warn(session, warning)
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
   const heading = `The token ${name} (${describeRole(body.value)}${until}), shown this once:`
-  if (!session.json) session.surroundings.stderr.write(`${plain(heading)}\n`)
+  if (!session.json) session.environment.stderr.write(`${plain(heading)}\n`)
   return ok({ data: created.value, text: token })
 }
 

@@ -79,13 +79,10 @@ function parseClaims(texts: readonly string[]): Result<Record<string, string>, F
   return ok(Object.fromEntries(claims))
 }
 
-async function readKeys(
-  file: string,
-  { surroundings }: Session,
-): Promise<Result<unknown, Failure>> {
+async function readKeys(file: string, { environment }: Session): Promise<Result<unknown, Failure>> {
   const notKeys = badUsage(`${file} is not a JSON Web Key Set`, 'It has the form {"keys":[…]}.')
   try {
-    const text = await readFile(resolve(surroundings.cwd, file), 'utf8')
+    const text = await readFile(resolve(environment.cwd, file), 'utf8')
     const keys: unknown = JSON.parse(text.replace(/^\uFEFF/, ''))?.keys
     return Array.isArray(keys) ? ok(keys) : err(notKeys)
   } catch (cause) {

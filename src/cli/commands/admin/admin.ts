@@ -70,9 +70,9 @@ const JsonObject = z.record(z.string(), z.unknown())
 
 async function readInput(
   json: string | undefined,
-  { surroundings }: Session,
+  { environment }: Session,
 ): Promise<Result<object, Failure>> {
-  const source = json === '-' ? await text(surroundings.stdin) : (json ?? '{}')
+  const source = json === '-' ? await text(environment.stdin) : (json ?? '{}')
   try {
     return ok(JsonObject.parse(JSON.parse(source)))
   } catch {

@@ -27,12 +27,12 @@ export async function runBackupCommand(
     shown.progress.show(doneBytes)
   }
   try {
-    using directory = await openBackups(given, session.surroundings.cwd)
+    using directory = await openBackups(given, session.environment.cwd)
     return await work(directory, onProgress)
   } catch (error) {
     if (error instanceof RequestFailed) return err(error.failure)
     if (error instanceof AetherError) return err(refused(plain(error.message), plain(error.next)))
-    const { syscall, path = resolve(session.surroundings.cwd, given) } =
+    const { syscall, path = resolve(session.environment.cwd, given) } =
       error as NodeJS.ErrnoException
     if (syscall === undefined) throw error
     return err(fileFailure(path, error))
@@ -42,9 +42,9 @@ export async function runBackupCommand(
 }
 
 /** The absolute path of the key: `--key`, or the file among the user's settings. */
-export function keyFileOf(flag: string | undefined, { surroundings }: Session): string | undefined {
-  const file = flag ?? userFile('backup.key', surroundings.env)
-  return file === undefined ? undefined : resolve(surroundings.cwd, file)
+export function keyFileOf(flag: string | undefined, { environment }: Session): string | undefined {
+  const file = flag ?? userFile('backup.key', environment.env)
+  return file === undefined ? undefined : resolve(environment.cwd, file)
 }
 
 /** The ids of all backups, oldest first, or only `id`. Rejects when there is none. */

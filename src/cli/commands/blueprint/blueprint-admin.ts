@@ -33,7 +33,7 @@ export async function apply(
 ): Outcome {
   let text: Uint8Array
   try {
-    text = await readFile(resolve(session.surroundings.cwd, file))
+    text = await readFile(resolve(session.environment.cwd, file))
   } catch (error) {
     return err(fileFailure(file, error))
   }
@@ -59,14 +59,14 @@ export async function applyText(
   session: Session,
 ): Outcome {
   const query = { 'dry-run': dryRun || undefined, canary }
-  const { stderr } = session.surroundings
+  const { stderr } = session.environment
   const notice = setTimeout(() => stderr.isTTY && !session.json && stderr.write(CHECKING), QUICK_MS)
   const applied = await callApi(session.server, applyBlueprint, { query, body: text })
   clearTimeout(notice)
   if (!applied.ok) return applied
   const { name, revision, slices, notes = [], changes = [], superfluous } = applied.value
   if (!session.json) {
-    for (const note of notes) session.surroundings.stderr.write(`note: ${plain(note)}\n`)
+    for (const note of notes) session.environment.stderr.write(`note: ${plain(note)}\n`)
   }
   const what = plain(
     slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),

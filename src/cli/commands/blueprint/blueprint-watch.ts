@@ -82,15 +82,15 @@ function goesOn(name: string, revision: number, failure: Failure): Failure {
 function tell(
   lines: readonly [string, string][],
   told: Map<string, string>,
-  { surroundings, json }: Session,
+  { environment, json }: Session,
 ): void {
   for (const [key, line] of lines) {
-    if (told.get(key) !== line && !json) surroundings.stderr.write(`  ${plain(line)}\n`)
+    if (told.get(key) !== line && !json) environment.stderr.write(`  ${plain(line)}\n`)
     told.set(key, line)
   }
   for (const key of told.keys()) {
     if (lines.some(([known]) => known === key)) continue
-    if (!json) surroundings.stderr.write(`  ${plain(key)}: ended\n`)
+    if (!json) environment.stderr.write(`  ${plain(key)}: ended\n`)
     told.delete(key)
   }
 }

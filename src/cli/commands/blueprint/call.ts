@@ -13,9 +13,9 @@ export async function call(
   service: string,
   method: string,
   given: string | undefined,
-  { server, surroundings }: Session,
+  { server, environment }: Session,
 ): Outcome {
-  const input = given === '-' ? await text(surroundings.stdin) : given
+  const input = given === '-' ? await text(environment.stdin) : given
   if (input !== undefined && !isJson(input)) {
     const example = `An example: aether call ${service} ${method} '{"item":"book"}'`
     return err(badUsage(`the input is not JSON: ${input.slice(0, SHOWN_MAX)}`, example))

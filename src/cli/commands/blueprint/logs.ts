@@ -13,7 +13,7 @@ export async function logs(
   blueprint: string,
   slice: string | undefined,
   { follow = false, lines }: { readonly follow?: boolean; readonly lines: number },
-  { server, surroundings, json }: Session,
+  { server, environment, json }: Session,
 ): Outcome {
   const params = { name: blueprint }
   const query = { lines, slice, follow: follow || undefined }
@@ -26,7 +26,7 @@ export async function logs(
     )
     return refusal.ok ? err(refused(`${server.url} has no logs of ${blueprint}`)) : refusal
   }
-  const { stdout } = surroundings
+  const { stdout } = environment
   let count = 0
   try {
     for await (const text of linesOf(download.value.stream)) {

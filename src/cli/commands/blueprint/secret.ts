@@ -13,11 +13,11 @@ import { plainTable } from '../../output/table.ts'
  * `aether secret set shop-db`: asks for the value on a terminal, and reads standard input
  * otherwise.
  */
-export async function setSecret(name: string, { server, surroundings }: Session): Outcome {
-  const { stdin } = surroundings
+export async function setSecret(name: string, { server, environment }: Session): Outcome {
+  const { stdin } = environment
   const value =
     stdin.isTTY === true
-      ? Buffer.from(await readSecret(name, surroundings))
+      ? Buffer.from(await readSecret(name, environment))
       : secretIn(await buffer(stdin))
   if (value.length === 0) {
     return err(
@@ -62,7 +62,7 @@ export async function deleteSecret(name: string, { server }: Session): Outcome {
  */
 export async function readSecret(
   name: string,
-  { stdin, stderr }: Session['surroundings'],
+  { stdin, stderr }: Session['environment'],
 ): Promise<string> {
   if (stdin.isTTY !== true) return (await text(stdin)).replace(/\r?\n$/, '')
   stderr.write(`Value of ${name} (it is not shown): `)

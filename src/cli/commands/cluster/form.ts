@@ -13,7 +13,7 @@ export type FormFlags = {
 /** `aether cluster form`: lets the founders that wait begin a new cluster without the named ones. */
 export async function clusterForm({ without, ...flags }: FormFlags, session: Session): Outcome {
   try {
-    const self = await formWithout(without as NodeId[], flags, session.surroundings.env)
+    const self = await formWithout(without as NodeId[], flags, session.environment.env)
     const absent = without.join(' and ')
     const text = `${self} and the other founders no longer wait for ${absent}, which can start later with an empty data directory.`
     return ok({ data: { self, without }, text })

@@ -14,7 +14,7 @@ export type RecoverFlags = {
 /** `aether cluster recover`: says what may be missing, and changes nothing unless confirmed. */
 export async function clusterRecover(given: RecoverFlags, session: Session): Outcome {
   const { othersAreOff: areOthersOff = false, ...flags } = given
-  const { env, stdout } = session.surroundings
+  const { env, stdout } = session.environment
   let plan: RecoveryPlan | undefined
   const onPlan = (found: RecoveryPlan) => {
     plan = found

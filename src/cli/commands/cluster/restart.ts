@@ -111,9 +111,9 @@ export class RollingRestart {
 
   /** Prints a line. */
   say(text: string): void {
-    const { json, surroundings } = this.#session
+    const { json, environment } = this.#session
     const line = text.replace(/\p{Cc}/gu, ' ')
-    ;(json ? surroundings.stderr : surroundings.stdout).write(`${line}\n`)
+    ;(json ? environment.stderr : environment.stdout).write(`${line}\n`)
     this.#waitsFor = ''
   }
 

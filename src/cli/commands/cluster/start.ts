@@ -2,7 +2,7 @@ import { createServer } from 'node:net'
 import { relative } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { keepToken } from '../../client/kept-tokens.ts'
-import type { Surroundings } from '../../client/session.ts'
+import type { CliEnvironment } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { readableLine } from '../../output/log-line.ts'
 import { ownCommand } from '../../output/own-command.ts'
@@ -23,26 +23,26 @@ export type ClusterStartFlags = {
 export async function clusterStart(
   flags: ClusterStartFlags,
   json: boolean,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<number, Failure>> {
   const { data = 'data', ...wanted } = flags
   const trial = openTrial(data, wanted)
   if (!trial.ok) return trial
   const refusal = await refusePorts(trial.value)
   if (refusal !== undefined) return err(refusal)
-  return ok(await new TrialRun(trial.value, json, surroundings).untilStopped())
+  return ok(await new TrialRun(trial.value, json, environment).untilStopped())
 }
 
 class TrialRun {
-  readonly #surroundings: Surroundings
+  readonly #environment: CliEnvironment
   readonly #json: boolean
   readonly #processes: readonly TrialProcess[]
   #isStopping = false
 
-  constructor({ nodes }: Trial, json: boolean, surroundings: Surroundings) {
-    this.#surroundings = surroundings
+  constructor({ nodes }: Trial, json: boolean, environment: CliEnvironment) {
+    this.#environment = environment
     this.#json = json
-    const { env, stderr } = surroundings
+    const { env, stderr } = environment
     this.#processes = nodes.map((node, at) => {
       const label = labelOf(node, at, stderr.isTTY === true && !env['NO_COLOR'])
       return new TrialProcess(node, env, (line) => stderr.write(`${label} ${readableLine(line)}\n`))
@@ -66,7 +66,7 @@ class TrialRun {
   async #watch({ node, ended }: TrialProcess): Promise<boolean> {
     const end = await ended
     if (this.#isStopping) return end.code === 0
-    this.#surroundings.stderr.write(
+    this.#environment.stderr.write(
       `aether: ${node.id} has ended with ${describe(end)}, the others go on\n` +
         `  Start it again: ${ownCommand()} start --config ${shortest(node.config)}\n`,
     )
@@ -87,12 +87,12 @@ class TrialRun {
     const text = this.#json
       ? JSON.stringify({ nodes, token }, null, 2)
       : welcome(nodes, token, this.#processes.length)
-    this.#surroundings.stdout.write(`${text}\n`)
+    this.#environment.stdout.write(`${text}\n`)
   }
 
   /** Without a folder for it, the token has to be copied from the terminal. */
   #keep(token: string, nodes: readonly { readonly url: string }[]): void {
-    const { env, stderr } = this.#surroundings
+    const { env, stderr } = this.#environment
     try {
       for (const { url } of nodes) keepToken(url, token, env)
     } catch (cause) {

@@ -52,7 +52,7 @@ export async function deploy(
   checkPom?: PomCheck,
 ): Outcome {
   const isNamed = Object.values(given).some((flag) => flag !== undefined)
-  const path = resolvePath(session.surroundings.cwd, file)
+  const path = resolvePath(session.environment.cwd, file)
   const slice = isNamed || !file.endsWith('.jar') ? undefined : await readSliceManifest(path)
   if (slice === undefined) return store(file, given, session, checkPom)
   if (slice.groupId === SERVICE_GROUP) return deployService(file, slice, session)
@@ -85,7 +85,7 @@ async function store(
 ): Outcome {
   // A POM contains its own coordinates.
   const flags = POM.test(file) && given.pom === undefined ? { ...given, pom: file } : given
-  const path = resolvePath(session.surroundings.cwd, file)
+  const path = resolvePath(session.environment.cwd, file)
   const projects = await findProjects(path, flags, session)
   if (!projects.ok) return projects
   const target = chooseCoordinates(basename(file), projects.value, flags)
@@ -134,7 +134,7 @@ async function findProjects(
   if (flags.pom === undefined) return ARCHIVE.test(path) ? readEmbeddedProjects(path) : ok([])
   let pom: Uint8Array
   try {
-    pom = await readFile(resolvePath(session.surroundings.cwd, flags.pom))
+    pom = await readFile(resolvePath(session.environment.cwd, flags.pom))
   } catch (error) {
     return err(fileFailure(flags.pom, error))
   }

@@ -30,7 +30,7 @@ export type NewPom = {
 }
 
 /** Why builds cannot use a POM, as a clause, and the way out. */
-type Flaw = { readonly reason: string; readonly next: string }
+type PomWarning = { readonly reason: string; readonly next: string }
 
 /**
  * Warns of a POM that builds could not use. On a terminal it asks before a release, which cannot
@@ -41,19 +41,19 @@ export async function confirmPom(
   companions: readonly string[],
   session: Session,
 ): Promise<Result<void, Failure>> {
-  const flaw = flawOfMaven4(pom) ?? (await flawOfReferences(pom, companions, session))
-  if (flaw === undefined) return ok(undefined)
-  const { surroundings } = session
-  warn(session, `builds may fail on the POM of ${formatGav(pom.gav)}: ${flaw.reason}.`)
-  surroundings.stderr.write(`  ${flaw.next}\n`)
-  if (surroundings.stdin.isTTY !== true || isSnapshot(pom.gav.version)) return ok(undefined)
+  const warning = checkMaven4(pom) ?? (await checkReferences(pom, companions, session))
+  if (warning === undefined) return ok(undefined)
+  const { environment } = session
+  warn(session, `builds may fail on the POM of ${formatGav(pom.gav)}: ${warning.reason}.`)
+  environment.stderr.write(`  ${warning.next}\n`)
+  if (environment.stdin.isTTY !== true || isSnapshot(pom.gav.version)) return ok(undefined)
   const question = 'A release cannot be changed later. Deploy it with this POM?'
-  const isWanted = await askYesNo(question, surroundings)
+  const isWanted = await askYesNo(question, environment)
   return isWanted ? ok(undefined) : err(refused(`${pom.file} was not deployed`))
 }
 
 /** Maven 4 packs the POM of the build into the jar, and deploys another. */
-function flawOfMaven4({ bytes }: NewPom): Flaw | undefined {
+function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
   const children = ['modelVersion', 'parent']
   const project = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
   if (!project.ok) return undefined
@@ -68,13 +68,13 @@ function flawOfMaven4({ bytes }: NewPom): Flaw | undefined {
 }
 
 /** Builds the effective POM from what the server has, as a consumer would. */
-async function flawOfReferences(
+async function checkReferences(
   pom: NewPom,
   companions: readonly string[],
   session: Session,
-): Promise<Flaw | undefined> {
-  const { server, surroundings } = session
-  const local = await readPoms(companions, surroundings.cwd)
+): Promise<PomWarning | undefined> {
+  const { server, environment } = session
+  const local = await readPoms(companions, environment.cwd)
   local.set(formatGav(pom.gav), pom.bytes)
   let failure: Failure | undefined
   let isAnyMissing = false

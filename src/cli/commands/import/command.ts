@@ -7,7 +7,6 @@ import { callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { upstreamsOf } from '../mirror/status.ts'
-import { findBeginnings } from './beginning.ts'
 import { Copies } from './copies.ts'
 import { DirectoryTree } from './directory.ts'
 import type { FileTree } from './file-tree.ts'
@@ -16,6 +15,7 @@ import { isIvyCache } from './ivy-cache.ts'
 import { ListingTree } from './listing.ts'
 import { blobStoresIn, blobsIn } from './nexus.ts'
 import { type ImportFlags, ImportReport } from './report.ts'
+import { findRepositoryRoots } from './repository-roots.ts'
 import type { Finding, Source, SourceFile } from './source.ts'
 import { type Known, Targets, USUAL } from './target.ts'
 import { filesBelow, type Position } from './tree.ts'
@@ -83,16 +83,16 @@ const NO_PROXY =
   'central, repeat the import with --as-cached: otherwise they hide all other versions.'
 
 /** Recognises what is there. */
-async function sourceAt(from: string, { surroundings }: Session): Promise<Result<Source, Failure>> {
+async function sourceAt(from: string, { environment }: Session): Promise<Result<Source, Failure>> {
   if (/^https?:/i.test(from)) {
-    const opened = await ListingTree.open(from, surroundings.env)
+    const opened = await ListingTree.open(from, environment.env)
     if (!opened.ok) return opened
     const tree = opened.value
     const positions = await tree.repositories()
     if (positions.length === 0) return ok(await repositoriesIn(tree, from))
     return ok({ kind: kindOf(positions), isSingle: false, findings: filesOf(tree, positions) })
   }
-  const directory = resolve(surroundings.cwd, from)
+  const directory = resolve(environment.cwd, from)
   try {
     if (!(await stat(directory)).isDirectory()) {
       return err(refused(`${from} is a file`, 'Unpack it, and name the directory.'))
@@ -114,7 +114,7 @@ async function sourceAt(from: string, { surroundings }: Session): Promise<Result
 }
 
 async function repositoriesIn<At>(tree: FileTree<At>, from: string): Promise<Source> {
-  const { positions, others } = await findBeginnings(tree)
+  const { positions, others } = await findRepositoryRoots(tree)
   const [only] = positions
   const isSingle = only !== undefined && only.repository === undefined
   const named = isSingle ? [{ ...only, repository: basename(from) }] : positions

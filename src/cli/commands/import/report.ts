@@ -110,7 +110,7 @@ export class ImportReport {
       return
     }
     this.#progress.end()
-    this.#session.surroundings.stderr.write(`${plain(place)}: ${plain(why)}\n`)
+    this.#session.environment.stderr.write(`${plain(place)}: ${plain(why)}\n`)
     if (this.#missing.length < LISTED_MAX) this.#missing.push({ file: place, why })
   }
 

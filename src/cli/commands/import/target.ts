@@ -115,5 +115,7 @@ function isOfSnapshot(path: string, versions: readonly string[]): boolean {
   if (versions.length > 0) return versions.every(isSnapshot)
   const layout = parseLayout(path)
   if (layout.kind === 'artifact') return isSnapshot(layout.baseVersion)
-  return layout.kind === 'metadata' ? layout.level.kind === 'version' : isSnapshot(layout.home)
+  return layout.kind === 'metadata'
+    ? layout.level.kind === 'version'
+    : isSnapshot(layout.artifactDirectory)
 }

@@ -1,6 +1,6 @@
 import { checksumExtension, METADATA_FILE } from '../../../maven/index.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
-import { isNote, originsIn } from './notes.ts'
+import { isHousekeepingFile, originsIn } from './housekeeping-files.ts'
 import type { Finding, Origin, SourceFile } from './source.ts'
 import { sumBeside } from './sum.ts'
 
@@ -26,7 +26,7 @@ export async function* filesBelow<At>(
 ): AsyncGenerator<Finding> {
   const listed = await listing
   yield* listed.leftOut
-  const directories = listed.directories.filter(({ name }) => !isNote(name))
+  const directories = listed.directories.filter(({ name }) => !isHousekeepingFile(name))
   const listings = directories.slice(0, AHEAD).map((each) => tree.list(each))
   for (const [index, directory] of directories.entries()) {
     const next = directories[index + AHEAD]
@@ -49,7 +49,7 @@ async function filesIn<At>(
   for (const file of listed.files) {
     const { name, place } = file
     const target = checksumExtension(name)?.target
-    if (isNote(name) || (target !== undefined && files.has(target))) continue
+    if (isHousekeepingFile(name) || (target !== undefined && files.has(target))) continue
     if (target !== undefined) {
       found.push({ place, why: `there is no ${target} beside it` })
       continue

@@ -89,7 +89,7 @@ export async function upgrade(
 
 /** The manifest of a slice names it: there need not be a POM. */
 async function installJar(jar: string, session: Session): Outcome {
-  const path = resolve(session.surroundings.cwd, jar)
+  const path = resolve(session.environment.cwd, jar)
   const slice = await readSliceJar(path)
   if (!slice.ok) return err(refused(`${jar} is no service: ${slice.error.detail}`))
   const { groupId, artifactId, version } = slice.value.manifest

@@ -13,7 +13,7 @@ import {
 import { err, type Result } from '../../../base/result.ts'
 import { callApi } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
-import type { Surroundings } from '../../client/session.ts'
+import type { CliEnvironment } from '../../client/session.ts'
 import { askLine } from '../../input/prompt.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 
@@ -30,10 +30,10 @@ type Receiver = { readonly state: string; receive(): Promise<string>; close(): v
 export async function signInWithBrowser(
   server: Server,
   wantsBrowser: boolean,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<SignedIn, Failure>> {
-  const isLocal = wantsBrowser && !surroundings.env['SSH_CONNECTION']
-  const receiver = isLocal ? await listen() : paste(surroundings)
+  const isLocal = wantsBrowser && !environment.env['SSH_CONNECTION']
+  const receiver = isLocal ? await listen() : paste(environment)
   try {
     const { state } = receiver
     const codeVerifier = randomText()
@@ -43,8 +43,8 @@ export async function signInWithBrowser(
     const started = await callApi(server, startSignIn, { query })
     if (!started.ok) return started
     const { href } = new URL(started.value.url)
-    surroundings.stderr.write(`Sign in at:\n\n  ${href}\n\n`)
-    if (isLocal && surroundings.stderr.isTTY === true) openBrowser(href)
+    environment.stderr.write(`Sign in at:\n\n  ${href}\n\n`)
+    if (isLocal && environment.stderr.isTTY === true) openBrowser(href)
     const answer = new URLSearchParams(await receiver.receive())
     if (answer.get('state') !== state) {
       return err(refused('no answer to this sign-in has arrived', 'Try again: aether login'))
@@ -56,9 +56,9 @@ export async function signInWithBrowser(
   }
 }
 
-function paste(surroundings: Surroundings): Receiver {
+function paste(environment: CliEnvironment): Receiver {
   const question = 'Paste the line that the browser shows then: '
-  const receive = async () => (await askLine(question, surroundings)).trim()
+  const receive = async () => (await askLine(question, environment)).trim()
   return { state: randomText(), receive, close: () => {} }
 }
 

@@ -8,7 +8,7 @@ import { gradleInitScript, INIT_SCRIPT_TITLE } from '../../../base/gradle-init-s
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi, callRepository } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
-import type { Surroundings } from '../../client/session.ts'
+import type { CliEnvironment } from '../../client/session.ts'
 import { askYesNo } from '../../input/prompt.ts'
 import { mavenHome } from '../../local-tools/maven-central.ts'
 import { type Failure, refused } from '../../output/failure.ts'
@@ -28,7 +28,7 @@ import { withProfile, withToken } from './maven-settings.ts'
 import { SettingsFile } from './settings-file.ts'
 import { readUserFile, type UserFile, writeUserFile } from './user-files.ts'
 
-type Environment = Surroundings['env']
+type Environment = CliEnvironment['env']
 
 export type BuildFlags = {
   readonly id: string
@@ -52,10 +52,10 @@ export function buildFilesOf(env: Environment): readonly [string, string] {
 export async function setUpBuildTools(
   server: Server,
   flags: BuildFlags,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<{ readonly files: readonly string[]; readonly text: string }, Failure>> {
   const { id, mirrorOf } = flags
-  const [mavenPath, gradlePath] = buildFilesOf(surroundings.env)
+  const [mavenPath, gradlePath] = buildFilesOf(environment.env)
   const maven = await readUserFile(mavenPath)
   if (!maven.ok) return maven
   const gradle = await readUserFile(gradlePath)
@@ -65,15 +65,15 @@ export async function setUpBuildTools(
   const proxies = await proxiesOf(server)
   if (!proxies.ok) return proxies
   const { hasCentral } = proxies.value
-  const global = await globalSettings(surroundings.env)
+  const global = await globalSettings(environment.env)
   const plan = { id, baseUrl: server.url, hasCentral, mirrorOf, global }
-  const settings = await chooseSettings(before.value, plan, flags, surroundings)
+  const settings = await chooseSettings(before.value, plan, flags, environment)
   if (!settings.ok) return settings
   const script = await initScript(
     join(dirname(gradlePath), 'init.d'),
     plan,
     proxies.value,
-    surroundings,
+    environment,
   )
   if (!script.ok) return script
   const name = `builds-${randomBytes(4).toString('hex')}`
@@ -93,10 +93,7 @@ export async function setUpBuildTools(
   const mirror = centralMirror(settings.value, plan)
   if (mirror !== undefined && mirror.id !== id) {
     const next = `If it needs it, give it the id ${id}.`
-    warn(
-      { surroundings },
-      `${describe(mirror)} is this server, but does not get the token. ${next}`,
-    )
+    warn({ environment }, `${describe(mirror)} is this server, but does not get the token. ${next}`)
   }
   const text = [
     `Your token ${name} is in ${mavenPath} and ${gradlePath}.`,
@@ -133,13 +130,13 @@ async function chooseSettings(
   file: SettingsFile,
   plan: MirrorPlan,
   { replaceMirror }: BuildFlags,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<SettingsFile, Failure>> {
   const added = withMirror(withProfile(file, plan), plan, [])
   const older = olderMirrors(file, plan)
   const isInTheWay = older.some((it) => !it.isGlobal) || winningMirrors(added, plan).length > 0
   if (!isInTheWay) return ok(added)
-  const isReplaced = replaceMirror ?? (await agreesToReplace(older, surroundings))
+  const isReplaced = replaceMirror ?? (await agreesToReplace(older, environment))
   const namesake = older.find(({ id, isGlobal }) => id === plan.id && !isGlobal)
   if (!isReplaced && namesake !== undefined) {
     const next = 'Nothing was changed. Add --replace-mirror, or choose another name with --id.'
@@ -152,16 +149,16 @@ async function chooseSettings(
     : withProfile(file, plan)
   for (const mirror of winningMirrors(changed, plan)) {
     const next = isReplaced ? 'Remove it there.' : `To replace it: ${REPLACE}`
-    warn({ surroundings }, `Maven still asks ${describe(mirror)} instead of this server. ${next}`)
+    warn({ environment }, `Maven still asks ${describe(mirror)} instead of this server. ${next}`)
   }
   return ok(changed)
 }
 
 const REPLACE = 'aether login --write-settings --replace-mirror'
 
-function agreesToReplace(older: readonly Mirror[], surroundings: Surroundings): Promise<boolean> {
+function agreesToReplace(older: readonly Mirror[], environment: CliEnvironment): Promise<boolean> {
   const mirrors = plain(older.map(describe).join(' and '))
-  return askYesNo(`Maven would ask ${mirrors} instead of this server. Replace it?`, surroundings)
+  return askYesNo(`Maven would ask ${mirrors} instead of this server. Replace it?`, environment)
 }
 
 /** An address may contain a password. */
@@ -175,14 +172,14 @@ async function initScript(
   directory: string,
   { id, baseUrl, mirrorOf }: MirrorPlan,
   { hasCentral, urls }: PublicProxies,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<UserFile | undefined, Failure>> {
   if (!hasCentral && mirrorOf === undefined) return ok(undefined)
   const file = await readUserFile(join(directory, `${id}.gradle`))
   if (!file.ok) return file
   const { path, text } = file.value
   if (text !== '' && !text.startsWith(INIT_SCRIPT_TITLE)) {
-    warn({ surroundings }, `${path} is not Aether's and stays, so Gradle may ask Central itself.`)
+    warn({ environment }, `${path} is not Aether's and stays, so Gradle may ask Central itself.`)
     return ok(undefined)
   }
   const isForAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : /^def all = true/m.test(text)

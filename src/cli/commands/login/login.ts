@@ -10,7 +10,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../client/api.ts'
 import { keepLogin, keptLogin, userFile } from '../../client/kept-tokens.ts'
 import { Server } from '../../client/server.ts'
-import type { Outcome, Session, Surroundings } from '../../client/session.ts'
+import type { CliEnvironment, Outcome, Session } from '../../client/session.ts'
 import { askLine, askYesNo } from '../../input/prompt.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
@@ -26,11 +26,8 @@ export type LoginFlags = BuildFlags & {
 }
 
 /** `aether login`: keeps the token of the sign-in for later commands, and never prints it. */
-export async function login(
-  flags: LoginFlags,
-  { server: { url }, surroundings }: Session,
-): Outcome {
-  const { env, stderr } = surroundings
+export async function login(flags: LoginFlags, { server: { url }, environment }: Session): Outcome {
+  const { env, stderr } = environment
   // Gradle makes the names of properties from it.
   if (!/^[a-z][a-z0-9]*$/i.test(flags.id)) return err(badUsage('--id has only letters and digits'))
   if (flags.writeSettings === false && (flags.mirrorOf || flags.replaceMirror)) {
@@ -38,7 +35,7 @@ export async function login(
   }
   const folder = userFile('', env)
   if (folder === undefined) return err(refused('there is no folder for your token', 'Set HOME.'))
-  const signedIn = await signIn(connect(url, undefined, surroundings), flags, surroundings)
+  const signedIn = await signIn(connect(url, undefined, environment), flags, environment)
   if (!signedIn.ok) return signedIn
   const { user, groups, warning, expiresMs, token } = signedIn.value
   try {
@@ -51,10 +48,10 @@ export async function login(
   if (warning !== undefined) stderr.write(`warning: ${plain(warning)}\n`)
   if (env['AETHER_TOKEN']) stderr.write('AETHER_TOKEN is set, and commands use that instead.\n')
   const data = { user, groups, warning, expiresMs }
-  if (!(await wantsSettings(flags, surroundings))) {
+  if (!(await wantsSettings(flags, environment))) {
     return ok({ data: { ...data, files: [] }, text: FOR_BUILDS })
   }
-  const setUp = await setUpBuildTools(connect(url, token, surroundings), flags, surroundings)
+  const setUp = await setUpBuildTools(connect(url, token, environment), flags, environment)
   if (!setUp.ok) return err({ ...setUp.error, data })
   return ok({ data: { ...data, files: setUp.value.files }, text: setUp.value.text })
 }
@@ -62,39 +59,39 @@ export async function login(
 const FOR_BUILDS = 'A token for your builds: aether token create <name> --role deploy --personal'
 
 /** `aether logout` */
-export async function logout({ server: { url }, surroundings }: Session): Outcome {
-  const token = keptLogin(url, surroundings.env)
+export async function logout({ server: { url }, environment }: Session): Outcome {
+  const token = keptLogin(url, environment.env)
   if (token === undefined) return ok({ data: {}, text: `You are not signed in at ${url}.` })
-  const server = connect(url, token, surroundings)
+  const server = connect(url, token, environment)
   const me = await callApi(server, whoAmI)
   const params = { name: me.ok ? `${me.value.loginToken}` : '' }
   const revoked = me.ok ? await callApi(server, revokeOwnToken, { params }) : me
   if (!revoked.ok) {
     if (revoked.error.statusCode !== 401) return revoked
     // The token may only be suspended. A server without this route suspends none.
-    const ended = await callApi(connect(url, undefined, surroundings), signOut, { body: { token } })
+    const ended = await callApi(connect(url, undefined, environment), signOut, { body: { token } })
     if (!ended.ok && (ended.error.statusCode ?? 500) >= 500) return ended
   }
-  keepLogin(url, undefined, surroundings.env)
+  keepLogin(url, undefined, environment.env)
   return ok({ data: {}, text: `You are signed out at ${url}.` })
 }
 
-function connect(url: string, token: string | undefined, { stderr }: Surroundings): Server {
+function connect(url: string, token: string | undefined, { stderr }: CliEnvironment): Server {
   return new Server(url, token, (text) => void stderr.write(`aether: ${text}\n`))
 }
 
 async function signIn(
   server: Server,
   { user, browser }: LoginFlags,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<SignedIn, Failure>> {
   const asked = await callApi(server, signInMethod)
   if (!asked.ok) return asked
   switch (asked.value.method) {
     case 'ldap':
-      return askForPassword(server, user, surroundings)
+      return askForPassword(server, user, environment)
     case 'oidc':
-      return signInWithBrowser(server, browser, surroundings)
+      return signInWithBrowser(server, browser, environment)
     default:
       return err(refused(`${server.url} has no identity provider`, NO_PROVIDER))
   }
@@ -106,24 +103,24 @@ const NO_PROVIDER =
 async function askForPassword(
   server: Server,
   user: string | undefined,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<SignedIn, Failure>> {
-  if (user === undefined && surroundings.stdin.isTTY !== true) {
+  if (user === undefined && environment.stdin.isTTY !== true) {
     return err(badUsage('the name is missing', 'aether login --user <name> < password-file'))
   }
   if (/^http:\/\/(?!localhost\b|127\.|\[::1\])/.test(server.url)) {
-    surroundings.stderr.write(`aether: ${server.url} has no TLS: others can read your password\n`)
+    environment.stderr.write(`aether: ${server.url} has no TLS: others can read your password\n`)
   }
-  const username = user ?? (await askLine('Name: ', surroundings))
-  const password = await askLine(`Password of ${username}: `, surroundings, { isSecret: true })
+  const username = user ?? (await askLine('Name: ', environment))
+  const password = await askLine(`Password of ${username}: `, environment, { isSecret: true })
   if (password === '') return err(badUsage('there was no password'))
   return callApi(server, signInWithPassword, { body: { username, password } })
 }
 
-async function wantsSettings(flags: LoginFlags, surroundings: Surroundings): Promise<boolean> {
+async function wantsSettings(flags: LoginFlags, environment: CliEnvironment): Promise<boolean> {
   if (flags.writeSettings !== undefined) return flags.writeSettings
   if (flags.mirrorOf || flags.replaceMirror) return true
-  const files = buildFilesOf(surroundings.env).join(' and ')
+  const files = buildFilesOf(environment.env).join(' and ')
   const question = `Put a token for your builds into ${files}, as "${flags.id}"?`
-  return askYesNo(question, surroundings)
+  return askYesNo(question, environment)
 }

@@ -79,7 +79,7 @@ export async function tail(name: string, flags: TailFlags, session: Session): Ou
   while (read.ok) {
     const { messages, next: from } = read.value
     const lines = messages.map((it) => `${session.json ? JSON.stringify(it) : lineOf(it)}\n`)
-    await new Promise((resolve) => session.surroundings.stdout.write(lines.join(''), resolve))
+    await new Promise((resolve) => session.environment.stdout.write(lines.join(''), resolve))
     read = await callAdmin(session, MESSAGING, tailMessages, { name, ...input, from })
   }
   return read
@@ -92,7 +92,7 @@ export async function send(
   flags: SendFlags,
   session: Session,
 ): Outcome {
-  const { stdin } = session.surroundings
+  const { stdin } = session.environment
   if (given === undefined && stdin.isTTY) {
     return err(badUsage('the message is missing', 'Give it after the name, or on stdin.'))
   }

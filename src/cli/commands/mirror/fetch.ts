@@ -30,13 +30,13 @@ const FETCHES_MAX = 8
  * POMs, parents and signatures that builds want beside it, and notes it for the site.
  */
 export async function fetchList(site: string, path: string, session: Session): Outcome {
-  const { surroundings } = session
-  const file = resolve(surroundings.cwd, path)
+  const { environment } = session
+  const file = resolve(environment.cwd, path)
   const bytes = await readFile(file).catch((cause: Error) => cause)
   if (bytes instanceof Error) return err(fileFailure(path, bytes))
-  const notice = (line: string) => void surroundings.stderr.write(`aether: ${plain(line)}\n`)
+  const notice = (line: string) => void environment.stderr.write(`aether: ${plain(line)}\n`)
   // Maven writes its list beside the POM, or into `target`.
-  const projects = await localProjects([surroundings.cwd, dirname(file), dirname(dirname(file))])
+  const projects = await localProjects([environment.cwd, dirname(file), dirname(dirname(file))])
   const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice })
   if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, KINDS))
   if (wanted.value.length === 0) return err(refused(`${path} names no artifacts`, KINDS))

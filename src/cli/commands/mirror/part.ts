@@ -63,7 +63,7 @@ async function read(path: string, zip: StoredZip): Promise<Result<Part, Failure>
  * The first difference between a part's files and its manifest, as a clause; undefined when there
  * is none.
  */
-export async function flawOf(
+export async function findDamage(
   { zip, manifest }: Part,
   onProgress: (doneBytes: number) => void,
 ): Promise<string | undefined> {

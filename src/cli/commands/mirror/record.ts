@@ -38,7 +38,7 @@ async function recordIn(
   { site, command, token }: Recording,
   session: Session,
 ): Outcome {
-  const { env, cwd, stderr } = session.surroundings
+  const { env, cwd, stderr } = session.environment
   const repository = session.repository ?? 'public'
   const url = `${session.server.url}/repository/${repository}`
   const notice = (line: string) => void stderr.write(`aether: ${line}\n`)

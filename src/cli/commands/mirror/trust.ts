@@ -9,13 +9,13 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
 
 /** `aether mirror key`: prints the public key with which the server signs parts. */
-export async function serverKey({ server, json, surroundings }: Session): Outcome {
+export async function serverKey({ server, json, environment }: Session): Outcome {
   const read = await callRepository(server, getSigningKey, {})
   if (!read.ok) return read
   const { publicKey } = read.value
   if (!json) {
     const next = `Inside: aether mirror trust ${publicKey}`
-    surroundings.stderr.write(`The public key of ${server.url}. ${next}\n`)
+    environment.stderr.write(`The public key of ${server.url}. ${next}\n`)
   }
   return ok({ data: read.value, text: publicKey })
 }
@@ -48,12 +48,12 @@ export async function trust(
 /** A public key, given as such or as the name of a file that has it. */
 export async function publicKeyIn(
   given: string,
-  { surroundings }: Session,
+  { environment }: Session,
 ): Promise<Result<string, Failure>> {
   const direct = readPublicKey(given)
   if (direct !== undefined) return ok(direct)
   const next = 'Give a public key as aether mirror key prints it, or a file that has it.'
-  const bytes = await readFile(resolve(surroundings.cwd, given)).catch((cause: Error) => cause)
+  const bytes = await readFile(resolve(environment.cwd, given)).catch((cause: Error) => cause)
   if (bytes instanceof Error) return err(badUsage(fileFailure(given, bytes).message, next))
   const key = readPublicKey(decodeUserText(bytes))
   return key === undefined ? err(badUsage(`${given} has no public key`, next)) : ok(key)

@@ -15,7 +15,7 @@ import {
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { Progress } from '../../output/progress.ts'
-import { flawOf, type Part, withPart } from './part.ts'
+import { findDamage, type Part, withPart } from './part.ts'
 import { writeAt } from './part-writer.ts'
 import { publicKeyIn } from './trust.ts'
 import { damaged } from './zip.ts'
@@ -75,10 +75,10 @@ export async function key(path: string, session: Session): Outcome {
   const known = await signingKeyIn(path)
   if (!known.ok) return known
   const { publicKey } = known.value
-  const { json, surroundings } = session
+  const { json, environment } = session
   if (!json) {
     const what = made ? `Made ${path}; keep it secret. Its public key` : `The public key of ${path}`
-    surroundings.stderr.write(`${what}, for aether mirror trust:\n`)
+    environment.stderr.write(`${what}, for aether mirror trust:\n`)
   }
   return ok({ data: { path, publicKey, isNew: made }, text: publicKey })
 }
@@ -108,9 +108,9 @@ async function check(part: Part, session: Session): Promise<Result<Checked, Fail
   const { path, manifest, signers } = part
   const sizeBytes = manifest.files.reduce((sum, file) => sum + file.sizeBytes, 0)
   const progress = new Progress(session, path, sizeBytes)
-  const flaw = await flawOf(part, (doneBytes) => progress.show(doneBytes))
+  const damage = await findDamage(part, (doneBytes) => progress.show(doneBytes))
   progress.end()
-  if (flaw !== undefined) return damaged(path, flaw)
+  if (damage !== undefined) return damaged(path, damage)
   return ok({ path, site: manifest.site, files: manifest.files.length, signers })
 }
 

@@ -86,8 +86,8 @@ async function entriesOf(path: string): Promise<Result<ReadonlyMap<string, ZipEn
     try {
       if (zip.entryCount > ENTRIES_MAX) return damaged(path, `it has ${zip.entryCount} files`)
       for await (const entry of zip.eachEntry()) {
-        const flaw = flawOf(entry, entries)
-        if (flaw !== undefined) return damaged(path, flaw)
+        const damage = findDamage(entry, entries)
+        if (damage !== undefined) return damaged(path, damage)
         const { uncompressedSize: sizeBytes, crc32, relativeOffsetOfLocalHeader: offset } = entry
         entries.set(entry.fileName, { name: entry.fileName, sizeBytes, crc32, offset })
       }
@@ -101,7 +101,7 @@ async function entriesOf(path: string): Promise<Result<ReadonlyMap<string, ZipEn
   }
 }
 
-function flawOf(entry: Entry, others: ReadonlyMap<string, ZipEntry>): string | undefined {
+function findDamage(entry: Entry, others: ReadonlyMap<string, ZipEntry>): string | undefined {
   const { fileName, compressionMethod, compressedSize, uncompressedSize } = entry
   if (others.has(fileName)) return `it has two files called ${fileName}`
   const isStored = compressionMethod === 0 && compressedSize === uncompressedSize

@@ -1,5 +1,5 @@
 import { keepToken } from '../../client/kept-tokens.ts'
-import type { StartFlags, Surroundings } from '../../client/session.ts'
+import type { CliEnvironment, StartFlags } from '../../client/session.ts'
 import { ownCommand } from '../../output/own-command.ts'
 
 /**
@@ -9,7 +9,7 @@ import { ownCommand } from '../../output/own-command.ts'
 export async function start(
   { newAdminToken, ...flags }: StartFlags,
   json: boolean,
-  { startNode, env, stdout, stderr }: Surroundings,
+  { startNode, env, stdout, stderr }: CliEnvironment,
 ): Promise<number> {
   const node = await startNode({
     flags,

@@ -11,7 +11,7 @@ import {
 } from '../../../node/stop.ts'
 import { callApi } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
-import type { Outcome, Report, Session, Surroundings } from '../../client/session.ts'
+import type { CliEnvironment, Outcome, Report, Session } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 
 export type StopFlags = StopTarget['flags'] & {
@@ -26,10 +26,10 @@ export type StopFlags = StopTarget['flags'] & {
  */
 export async function stop(
   { server, token, ...flags }: StopFlags,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
   openSession: () => Promise<Result<Session, Failure>>,
 ): Outcome {
-  const { env, stderr } = surroundings
+  const { env, stderr } = environment
   const onWait = () => void stderr.write('aether: stopping; requests in flight can finish\n')
   const stopLocal = (url?: string) => stopLocalNode({ flags, env, url }, onWait)
   if (flags.data !== undefined || flags.config !== undefined) {

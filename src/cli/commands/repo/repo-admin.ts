@@ -22,11 +22,11 @@ import { type RepoFlags, settingsOf } from './repo-settings.ts'
 /** `aether repo add central`: at the address that Maven on this machine uses, or at `--url`. */
 export async function repoAdd(name: string, flags: RepoFlags, session: Session): Outcome {
   if (!isName(name)) return err(notAName(name))
-  const { server, surroundings } = session
+  const { server, environment } = session
   const type = flags.type ?? (flags.members === undefined ? 'proxy' : 'group')
   const url = await addressOf(name, type, flags, session)
   if (!url.ok) return url
-  const settings = await settingsOf({ ...flags, ...url.value }, name, surroundings)
+  const settings = await settingsOf({ ...flags, ...url.value }, name, environment)
   if (!settings.ok) return settings
   const given = Object.entries(settings.value).filter(([, value]) => value !== null)
   const kind = type === 'proxy' ? {} : { type }
@@ -43,13 +43,13 @@ export async function repoSet(
   flags: RepoFlags,
   session: Session,
 ): Outcome {
-  const { server, surroundings } = session
+  const { server, environment } = session
   if (flags.all) return switchAll(name, flags, session)
   if (name === undefined) {
     return err(badUsage('the name of the repository is missing', 'Or use --all --offline.'))
   }
   if (!isName(name)) return err(notAName(name))
-  const settings = await settingsOf(flags, name, surroundings)
+  const settings = await settingsOf(flags, name, environment)
   if (!settings.ok) return settings
   if (flags.dryRun) {
     return cleanup({ repository: name, dryRun: true, settings: settings.value }, session)
@@ -136,14 +136,14 @@ async function addressOf(
   name: string,
   type: string,
   { url }: RepoFlags,
-  { server, surroundings }: Session,
+  { server, environment }: Session,
 ): Promise<Result<{ readonly url?: string }, Failure>> {
   if (url !== undefined || type !== 'proxy') return ok({})
   if (name !== 'central') {
     const next = `aether repo add ${name} --url <address of the Maven repository>, or --type hosted for one of your own`
     return err(badUsage(`the address of ${name} is missing`, next))
   }
-  const found = await findCentral(surroundings.env, server.url)
+  const found = await findCentral(environment.env, server.url)
   return found.ok ? ok({ url: found.value }) : found
 }
 

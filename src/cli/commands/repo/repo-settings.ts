@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { Surroundings } from '../../client/session.ts'
+import type { CliEnvironment } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { readSecret } from '../blueprint/secret.ts'
 
@@ -27,7 +27,7 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
 export async function settingsOf(
   { all: _, dryRun: __, password, certificateAuthority, ...flags }: RepoFlags,
   name: string,
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<Readonly<Record<string, unknown>>, Failure>> {
   if (flags.header?.includes(':')) {
     const next = 'Give only its name, such as --header Private-Token. The value is asked for.'
@@ -40,16 +40,13 @@ export async function settingsOf(
     else settings[key] = LISTS.has(key) ? String(value).split(',').map(trimmed) : value
   }
   if (certificateAuthority !== undefined) {
-    const text = await certificatesIn(certificateAuthority, surroundings.cwd)
+    const text = await certificatesIn(certificateAuthority, environment.cwd)
     if (!text.ok) return text
     settings['certificateAuthority'] = text.value
   }
   const isToken = Boolean(settings['bearer'] || settings['header'])
   if (password === true || (isToken && !PASSWORDS.some((key) => settings[key]))) {
-    const value = await readSecret(
-      `the ${isToken ? 'token' : 'password'} for ${name}`,
-      surroundings,
-    )
+    const value = await readSecret(`the ${isToken ? 'token' : 'password'} for ${name}`, environment)
     if (value === '')
       return err(
         badUsage(

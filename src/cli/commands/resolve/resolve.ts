@@ -60,7 +60,7 @@ export async function resolve(
   const data = {
     coordinates: formatCoordinates(coordinates.value),
     url,
-    file: target === '-' ? undefined : resolvePath(session.surroundings.cwd, target),
+    file: target === '-' ? undefined : resolvePath(session.environment.cwd, target),
     ...received.value,
   }
   if (target === '-') return ok({ data, text: '' })
@@ -83,7 +83,7 @@ async function receive(
   target: string,
   session: Session,
 ): Promise<Result<Received, Failure>> {
-  const { cwd, stdout } = session.surroundings
+  const { cwd, stdout } = session.environment
   if (target === '-') return transfer(download, url, session, stdout, 'stdout')
   const named = resolvePath(cwd, target)
   // Replaces the target of a link and not the link, which may be /dev/stdout.
@@ -153,7 +153,7 @@ async function transfer(
     },
   })
   try {
-    await pipeline(download.stream, measure, sink, { end: sink !== session.surroundings.stdout })
+    await pipeline(download.stream, measure, sink, { end: sink !== session.environment.stdout })
   } catch (error) {
     // Download errors come from `got`; all others from the target.
     if (error instanceof RequestError) return err(connectionFailure(session.server.url, error))

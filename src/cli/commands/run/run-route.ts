@@ -35,7 +35,7 @@ export async function applyWithWorkingRoute(choice: RouteChoice, session: Sessio
   const note = moved.ok
     ? `${name} lives below ${found}/, so that is its route, with the prefix kept`
     : `${name} lives below ${found}/, which cannot be its route. Give it a host: --route ${name}.example`
-  if (!session.json) session.surroundings.stderr.write(`note: ${plain(note)}\n`)
+  if (!session.json) session.environment.stderr.write(`note: ${plain(note)}\n`)
   return moved.ok ? moved : applied
 }
 

@@ -14,7 +14,7 @@ const SHOWN_MAX = 20
 
 /** `aether salvage <new directory>` */
 export async function salvage(target: string, flags: SalvageFlags, session: Session): Outcome {
-  const { env, stderr } = session.surroundings
+  const { env, stderr } = session.environment
   let files: CheckedFiles = { intact: 0, newestMs: 0, lost: [] }
   try {
     const { from, to, ...salvaged } = await salvageNode({

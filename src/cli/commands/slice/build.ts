@@ -4,7 +4,7 @@ import { dirname, join, posix, relative, resolve, sep } from 'node:path'
 import { build } from 'esbuild'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { formatManifest, MANIFEST_PATH } from '../../../slice/index.ts'
-import type { Outcome, Surroundings } from '../../client/session.ts'
+import type { CliEnvironment, Outcome } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { bundleOptions, describeMessages, mainOf, nativePackagesIn } from './bundle.ts'
 import { descriptorOf } from './descriptor.ts'
@@ -17,17 +17,17 @@ import { findSlices, type SliceProject } from './project.ts'
  */
 export async function buildSlices(
   folder: string,
-  { surroundings, json }: { readonly surroundings: Surroundings; readonly json: boolean },
+  { environment, json }: { readonly environment: CliEnvironment; readonly json: boolean },
 ): Outcome {
-  const { cwd, stderr } = surroundings
+  const { cwd, stderr } = environment
   const found = findSlices(resolve(cwd, folder), folder)
   if (!found.ok) return found
   const jars: object[] = []
   const lines: string[] = []
-  const checked = await checkTypes(found.value, surroundings)
+  const checked = await checkTypes(found.value, environment)
   if (!checked.ok) return checked
   for (const project of found.value) {
-    const built = await buildSlice(project, isColoured(surroundings))
+    const built = await buildSlice(project, isColoured(environment))
     if (!built.ok) return built
     const { jar, warnings } = built.value
     const { groupId, artifactId, version } = project
@@ -45,7 +45,7 @@ export async function buildSlices(
   return ok({ data: { jars }, text: lines.join('\n') })
 }
 
-export function isColoured({ stderr, env }: Surroundings): boolean {
+export function isColoured({ stderr, env }: CliEnvironment): boolean {
   return stderr.isTTY === true && !env['NO_COLOR']
 }
 
@@ -122,16 +122,16 @@ export function filesOf({ folder, files }: SliceProject): Result<readonly JarEnt
  */
 export async function checkTypes(
   projects: readonly SliceProject[],
-  surroundings: Surroundings,
+  environment: CliEnvironment,
 ): Promise<Result<void, Failure>> {
   const known = new Map(projects.map((project) => [settingsOf(project), project]))
   for (const [settings, { folder }] of known) {
     const compiler = findUp(folder, 'node_modules/typescript/bin/tsc')
     if (compiler === undefined || settings === undefined) continue
-    const pretty = String(isColoured(surroundings))
+    const pretty = String(isColoured(environment))
     const args = [compiler, '--noEmit', '--pretty', pretty, '--project', settings]
     const output = await new Promise<string | undefined>((settle) => {
-      execFile(process.execPath, args, { cwd: surroundings.cwd }, (error, stdout) =>
+      execFile(process.execPath, args, { cwd: environment.cwd }, (error, stdout) =>
         settle(error === null ? undefined : stdout || error.message),
       )
     })

@@ -11,7 +11,7 @@ type DevFlags = { readonly debug?: boolean; readonly debugPort?: number }
 export function defineSliceCommands(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
-  runHere: (work: (place: Pick<Session, 'surroundings' | 'json'>) => Outcome) => Promise<void>,
+  runHere: (work: (place: Pick<Session, 'environment' | 'json'>) => Outcome) => Promise<void>,
 ): void {
   const slice = program
     .command('slice')
@@ -26,16 +26,16 @@ export function defineSliceCommands(
         ? run(async (session) =>
             (await import('./new-java.ts')).newJavaSlice(name, gradle, session),
           )
-        : runHere(async ({ surroundings }) =>
-            (await import('./new.ts')).newSlice(name, surroundings),
+        : runHere(async ({ environment }) =>
+            (await import('./new.ts')).newSlice(name, environment),
           ),
     )
   slice
     .command('update [folder]')
     .description('have a project depend on this version of Aether')
     .action((folder = '.') =>
-      runHere(async ({ surroundings }) =>
-        (await import('./new.ts')).updateSlice(folder, surroundings),
+      runHere(async ({ environment }) =>
+        (await import('./new.ts')).updateSlice(folder, environment),
       ),
     )
   slice

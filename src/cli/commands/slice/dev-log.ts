@@ -11,7 +11,7 @@ import type { Project } from './project.ts'
 export async function followLog(
   blueprint: string,
   projects: readonly Project[],
-  { server, surroundings }: Session,
+  { server, environment }: Session,
   signal: AbortSignal,
 ): Promise<void> {
   const query = { lines: 0, follow: true }
@@ -26,7 +26,7 @@ export async function followLog(
     signal.addEventListener('abort', () => stream.destroy())
     try {
       for await (const line of linesOf(stream)) {
-        surroundings.stdout.write(`${readable(JSON.parse(line) as LogLine, projects)}\n`)
+        environment.stdout.write(`${readable(JSON.parse(line) as LogLine, projects)}\n`)
       }
     } catch {
       // The node has ended, or this command has.

@@ -51,7 +51,7 @@ async function startNode(
   httpPort: number,
   session: Session,
 ): Promise<Result<DevNode, Failure>> {
-  const { env, stderr } = session.surroundings
+  const { env, stderr } = session.environment
   const former = keptToken(session.server.url, env)
   const config = join(folder, 'node.toml')
   try {

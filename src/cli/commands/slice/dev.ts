@@ -39,7 +39,7 @@ export async function developSlices(
   debugging: Debugging | undefined,
   session: Session,
 ): Outcome {
-  const { cwd } = session.surroundings
+  const { cwd } = session.environment
   const home = resolve(cwd, folder)
   const own = findProjects(home, folder)
   if (!own.ok) return own
@@ -205,12 +205,12 @@ class Development {
 
   /** The slices run in spite of such errors. */
   async #check(changed: readonly SliceProject[]): Promise<void> {
-    const checked = await checkTypes(changed, this.#session.surroundings)
+    const checked = await checkTypes(changed, this.#session.environment)
     if (!checked.ok) this.#show(checked)
   }
 
   async #showErrors({ folder, artifactId }: SliceProject, { errors }: Build): Promise<void> {
-    const color = isColoured(this.#session.surroundings)
+    const color = isColoured(this.#session.environment)
     const lines = await describeMessages('error', errors, { folder, color })
     this.#say([`${artifactId} cannot be built:`, ...lines].join('\n'))
   }
@@ -301,6 +301,6 @@ class Development {
   }
 
   #say(text: string): void {
-    if (!this.#ending.signal.aborted) this.#session.surroundings.stderr.write(`${text}\n`)
+    if (!this.#ending.signal.aborted) this.#session.environment.stderr.write(`${text}\n`)
   }
 }

@@ -72,7 +72,7 @@ export class JavaBuild {
   #execute(command: string, args: readonly string[]): Promise<Result<void, Failure>> {
     const { project, session, signal } = this.#options
     const { folder, artifactId, tool } = project
-    const { env } = session.surroundings
+    const { env } = session.environment
     const wrapper = ['.', '..'].map((it) => join(folder, it, `${command}w`)).find(existsSync)
     const options = {
       cwd: folder,

@@ -12,9 +12,9 @@ import { newProject } from './new.ts'
 export function newJavaSlice(
   path: string,
   isGradle: boolean,
-  { server, surroundings }: Session,
+  { server, environment }: Session,
 ): Outcome {
-  const { cwd, env } = surroundings
+  const { cwd, env } = environment
   return newProject(path, cwd, async (name) => ({
     files: javaProjectFiles({
       name,

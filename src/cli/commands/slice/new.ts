@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
-import type { Outcome, Surroundings } from '../../client/session.ts'
+import type { CliEnvironment, Outcome } from '../../client/session.ts'
 import { badUsage, fileFailure, refused } from '../../output/failure.ts'
 import { packProgram } from '../../own-package.ts'
 import { SLICE_NAME } from './project.ts'
@@ -11,7 +11,7 @@ import { projectFiles } from './template.ts'
 /**
  * `aether slice new place-order`: a project with a slice and its test, in a new or empty folder.
  */
-export function newSlice(path: string, { cwd }: Surroundings): Outcome {
+export function newSlice(path: string, { cwd }: CliEnvironment): Outcome {
   return newProject(path, cwd, async (name, folder) => ({
     files: projectFiles(name, await placeProgram(folder)),
     testCommand: 'npm install && npm test',
@@ -68,7 +68,7 @@ export async function newProject(
  * `aether slice update`: has a project depend on the program that runs this, instead of the one
  * that made it.
  */
-export async function updateSlice(path: string, { cwd }: Surroundings): Outcome {
+export async function updateSlice(path: string, { cwd }: CliEnvironment): Outcome {
   const folder = resolve(cwd, path)
   const file = join(folder, 'package.json')
   try {

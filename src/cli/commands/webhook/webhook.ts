@@ -26,12 +26,12 @@ export async function add(
   { event, group }: WebhookFlags,
   session: Session,
 ): Outcome {
-  const { server, repository, json, surroundings } = session
+  const { server, repository, json, environment } = session
   const body = { name, url, events: event && [event], repository, groupId: group }
   const added = await callApi(server, addWebhook, { body })
   if (!added.ok) return added
   await warnUnlessHosted(session)
-  if (!json) surroundings.stderr.write(`The signing secret of ${name}, shown this once:\n`)
+  if (!json) environment.stderr.write(`The signing secret of ${name}, shown this once:\n`)
   return ok({ data: added.value, text: added.value.secret })
 }
 

@@ -9,7 +9,7 @@ import {
 import { err, ok } from '../../../../base/result.ts'
 import { tokenOf } from '../../../access/credential.ts'
 import { isSecureUrl } from '../../../access/secure-url.ts'
-import { warningOn, whyOpenToStrangers } from '../../../access/trust/strangers.ts'
+import { warningOn, whyOpenToStrangers } from '../../../access/trust/open-rules.ts'
 import { type ApiRefusal, badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'

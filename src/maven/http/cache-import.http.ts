@@ -1,0 +1,46 @@
+import type { AuditRecorder, Exchange } from '../../slice/index.ts'
+import { announcedSums } from '../deploy/announced-sums.ts'
+import type { RequestPath } from '../model/path.ts'
+import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import type { CacheImport } from '../proxy/cache-import.ts'
+import { bodyOf } from './body.http.ts'
+
+/**
+ * Marks the upload of a file that another server has published; its value is the address of the
+ * repository there.
+ */
+const ORIGIN = 'aether-origin'
+
+export function isCacheImport({ request }: Exchange): boolean {
+  return request.headers[ORIGIN] !== undefined
+}
+
+/**
+ * `PUT /repository/<name>/<path>` with an `Aether-Origin`, for administrators: answers, or returns
+ * why not.
+ */
+export async function importCopy(
+  { cacheImport, audit }: { readonly cacheImport: CacheImport; readonly audit: AuditRecorder },
+  exchange: Exchange,
+  { repository, path, isDirectory }: RequestPath,
+): Promise<Refusal | undefined> {
+  const { request, response, principal } = exchange
+  if (!principal.may('administer')) return forbidden()
+  if (isDirectory || path === '') return refusal('invalid', 'This is a directory.')
+  const sums = announcedSums(request.headers)
+  if (!sums.ok) return sums.error
+  const url = String(request.headers[ORIGIN])
+  const file = { repository, path, sums: sums.value, origin: url === '' ? {} : { url } }
+  const taken = await cacheImport.take(file, () => {
+    exchange.acceptBody()
+    return bodyOf(request)
+  })
+  if (!taken.ok) return taken.error
+  if (taken.value.outcome !== 'unchanged') {
+    const from = request.socket.remoteAddress
+    audit.enqueue({ by: principal.name, from, action: 'import', subject: `${repository}/${path}` })
+  }
+  const status = taken.value.outcome === 'created' ? 201 : 200
+  response.writeHead(status, { 'Content-Length': 0 }).end()
+  return undefined
+}

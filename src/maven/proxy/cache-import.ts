@@ -1,0 +1,196 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import { type AnnouncedSums, CheckedBody } from '../deploy/announced-sums.ts'
+import { recordOperations } from '../deploy/file-upload.ts'
+import { type Content, receiveBody } from '../deploy/request-body.ts'
+import type { Stored } from '../deploy/upload.ts'
+import { METADATA_BYTES_MAX, parseMetadataHint } from '../metadata/metadata-hint.ts'
+import { CHECKSUM_ALGORITHMS } from '../model/checksum.ts'
+import {
+  type ArtifactPath,
+  type MetadataPath,
+  type OtherPath,
+  parseLayout,
+} from '../model/layout.ts'
+import { isImmutable } from '../model/media-type.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import { bytesOf } from '../store/content.ts'
+import type { FileRecord, Origin } from '../store/record.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { END_BYTES, formatError } from './download-validation.ts'
+import { START_BYTES } from './error-page.ts'
+import type { RemoteStorage } from './remote-storage.ts'
+
+type CacheImportParts = {
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly storage: RemoteStorage
+  readonly tree: Tree
+  readonly uploadBytesMax: number
+}
+
+/**
+ * A file of another server that was fetched by somebody else, such as another cluster or a build
+ * tool.
+ */
+export type ImportedCopy = {
+  /** The `proxy` repository to which it belongs. */
+  readonly repository: string
+  readonly path: string
+  /** Checksums that it must have. */
+  readonly sums: AnnouncedSums
+  /**
+   * What is known of its origin; by default the repository's own address. Without `checkedMs` a
+   * file that can change is refreshed when it is first needed.
+   */
+  readonly origin?: Partial<Origin>
+}
+
+type CacheImportRequest = {
+  readonly proxy: ProxyRepository
+  readonly layout: ArtifactPath | MetadataPath | OtherPath
+  readonly place: RecordKey
+  readonly existing: StoredFile | undefined
+  readonly origin: Origin
+}
+
+/**
+ * Takes in files as if a `proxy` repository had fetched them, so that it works without its server
+ * from the start.
+ */
+export class CacheImport {
+  readonly #parts: CacheImportParts
+
+  constructor(parts: CacheImportParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * Stores the file, durable when this resolves with ok. The body is not opened when the file is
+   * known to be there, and releases are not replaced.
+   */
+  async take(
+    file: ImportedCopy,
+    openBody: () => AsyncIterableIterator<Uint8Array, undefined>,
+  ): Promise<Result<Stored, Refusal>> {
+    const begun = await this.#begin(file)
+    if (!begun.ok) return begun
+    const { layout, existing, origin } = begun.value
+    const { path } = file
+    const isKept = existing && !isImmutable(layout) && !isNewer(origin, existing.record)
+    if (isKept || isSame(existing, file.sums)) return ok({ outcome: 'unchanged', path })
+    const { store, uploadBytesMax } = this.#parts
+    const isMetadata = layout.kind === 'metadata'
+    const maxBytes = isMetadata ? METADATA_BYTES_MAX : uploadBytesMax
+    // These two are computed anyway while the body arrives.
+    const { sha1, sha256, ...others } = file.sums
+    const checked = new CheckedBody(openBody(), others)
+    const content = await receiveBody(checked, store.blobs, { maxBytes })
+    if (!content.ok) return checked.refusal === undefined ? content : err(checked.refusal)
+    const { sums } = content.value
+    const isIntact = (sha1 ?? sums.sha1) === sums.sha1 && (sha256 ?? sums.sha256) === sums.sha256
+    const stored = isIntact
+      ? await this.#store(begun.value, content.value, file.sums)
+      : err(refusal('invalid', `${path} does not have the announced checksum.`))
+    // After an unknown outcome a record may refer to it.
+    const isRecorded = stored.ok
+      ? stored.value.outcome !== 'unchanged'
+      : stored.error.kind === 'outcome-unknown'
+    if (!isRecorded) await store.release(content.value)
+    return stored
+  }
+
+  async #begin({
+    repository,
+    path,
+    origin,
+  }: ImportedCopy): Promise<Result<CacheImportRequest, Refusal>> {
+    const found = this.#parts.repositories.find(repository)
+    if (!found.ok) return found
+    const proxy = found.value
+    if (proxy.type !== 'proxy') {
+      return err(refusal('policy', `'${repository}' has no files of another server.`))
+    }
+    const layout = parseLayout(path)
+    if (layout.kind === 'checksum') {
+      return err(refusal('invalid', `${path} is made by the server itself.`))
+    }
+    const place = { partitionKey: `${repository}/${layout.artifactDirectory}`, path }
+    const existing = await this.#parts.store.file(place)
+    if (!existing.ok) return existing
+    const known = { url: proxy.url, checkedMs: 0, ...origin }
+    return ok({ proxy, layout, place, existing: existing.value, origin: known })
+  }
+
+  async #store(
+    { proxy, layout, place, existing, origin }: CacheImportRequest,
+    content: Content,
+    expected: AnnouncedSums,
+  ): Promise<Result<Stored, Refusal>> {
+    const { store, storage, tree } = this.#parts
+    const { sizeBytes, sums, source, reference } = content
+    const { path } = place
+    if (existing?.record.sums.sha256 === sums.sha256) return ok({ outcome: 'unchanged', path })
+    if (existing !== undefined && isImmutable(layout)) {
+      const from = existing.record.origin?.url ?? proxy.url
+      const detail = `'${proxy.name}' has ${path} with other bytes, from ${from}.`
+      return err(refusal('exists', detail))
+    }
+    const invalid = await this.#validate(layout, content, expected)
+    if (!invalid.ok) return invalid
+    if (invalid.value !== undefined) return err(refusal('invalid', `${path}: ${invalid.value}.`))
+    const added = await tree.add(proxy.name, layout.artifactDirectory)
+    if (!added.ok) return added
+    const record: FileRecord = {
+      sizeBytes,
+      timeMs: store.nowMs(),
+      sums,
+      mismatched: [],
+      origin,
+      verified: CHECKSUM_ALGORITHMS.filter((algorithm) => expected[algorithm] !== undefined),
+      inline: source.kind === 'inline',
+      publisher: proxy.name,
+      ...(reference === undefined ? {} : { reference }),
+    }
+    const operations = recordOperations(place, record, source, existing)
+    const written = await store.write(store.artifacts, place.partitionKey, operations)
+    if (!written.ok) return err(storeRefusal(written.error))
+    const replacedBytes = existing?.record.sizeBytes ?? 0
+    storage.add(proxy, { files: existing ? 0 : 1, bytes: sizeBytes - replacedBytes })
+    if (existing !== undefined) await store.release(existing.record)
+    return ok({ outcome: existing === undefined ? 'created' : 'replaced', path })
+  }
+
+  /** An error in the file's format, if no checksum vouches for it. */
+  async #validate(
+    layout: CacheImportRequest['layout'],
+    { source, sizeBytes }: Content,
+    expected: AnnouncedSums,
+  ): Promise<Result<string | undefined, Refusal>> {
+    const { blobs } = this.#parts.store
+    if (layout.kind === 'metadata') {
+      const bytes = await bytesOf(blobs, source)
+      if (!bytes.ok) return bytes
+      const parsed = parseMetadataHint(bytes.value)
+      return ok(parsed.ok ? undefined : parsed.error.detail.replace(/\.$/, ''))
+    }
+    if (Object.keys(expected).length > 0) return ok(undefined)
+    const start = await bytesOf(blobs, source, { start: 0, end: Math.min(START_BYTES, sizeBytes) })
+    if (!start.ok) return start
+    const last = { start: Math.max(0, sizeBytes - END_BYTES), end: sizeBytes }
+    const end = await bytesOf(blobs, source, last)
+    return end.ok ? ok(formatError(layout.path, start.value, end.value)) : end
+  }
+}
+
+function isNewer({ checkedMs }: Origin, { origin }: FileRecord): boolean {
+  return checkedMs > (origin?.checkedMs ?? 0)
+}
+
+/** Whether the existing file is known to have these checksums. */
+function isSame(existing: StoredFile | undefined, announced: AnnouncedSums): boolean {
+  const known = existing?.record.sums
+  const common = CHECKSUM_ALGORITHMS.filter((each) => known?.[each] && announced[each])
+  return common.length > 0 && common.every((each) => known?.[each] === announced[each])
+}

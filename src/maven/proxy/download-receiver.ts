@@ -1,0 +1,311 @@
+import type { PartialBlob } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { RemoteAnswer } from '../../slice/index.ts'
+import { recordOperations } from '../deploy/file-upload.ts'
+import { type BodyLimits, type Content, receiveBody } from '../deploy/request-body.ts'
+import { METADATA_BYTES_MAX } from '../metadata/metadata-hint.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { type FileRecord, INLINE_BODY_BYTES_MAX, type Origin, type Sums } from '../store/record.ts'
+import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import type { ArrivingFile } from './arriving-file.ts'
+import { type Decompress, type Encoding, encodingOf, fileIn } from './content-encoding.ts'
+import {
+  algorithmsOf,
+  areDifferent,
+  checksumMismatch,
+  type ExpectedSums,
+} from './download-validation.ts'
+import { isErrorPage } from './error-page.ts'
+import type { RemoteStorage } from './remote-storage.ts'
+import { SharedBody } from './shared-body.ts'
+import type { Fault, Taken } from './upstream.ts'
+import {
+  type Expectation,
+  expectationOf,
+  overrideOf,
+  type Requested,
+  sumsAtOnce,
+  verify,
+} from './verification.ts'
+
+/** What is known when a body begins to arrive. */
+type Arrived = {
+  readonly arriving: Arriving
+  readonly answer: RemoteAnswer
+  readonly expectation: Promise<Result<Expectation, Fault>>
+  /** The checksums that the file had when it was here before. */
+  readonly before: ExpectedSums
+  readonly limits: BodyLimits
+  readonly timeMs: number
+}
+
+type ReceiverParts = {
+  readonly store: ArtifactStore
+  readonly storage: RemoteStorage
+  readonly tree: Tree
+  readonly uploadBytesMax: number
+  readonly decompress: Decompress
+}
+
+/** A file that a remote sends. */
+export type Arriving = Requested & {
+  readonly place: RecordKey
+  /** The copy that it replaces. */
+  readonly existing: StoredFile | undefined
+  /** Clients can read the file from now on: a large one, or one for which the disk has no room. */
+  readonly begin: (file: ArrivingFile) => void
+  /** What they read was not right after all. */
+  readonly fail: () => void
+  /** The waiting clients got the file, but it could not be stored. */
+  readonly passedOn: (sums: Sums) => void
+}
+
+/**
+ * For the latest bytes of all files that are being fetched. They are on the disk too as soon as 4
+ * MiB are complete.
+ */
+const WINDOWS_BYTES_MAX = 16 * 1_024 * 1_024
+const WINDOW_BYTES_MAX = 5 * 1_024 * 1_024
+
+/**
+ * Stores what remotes send. A file gets a record, and so becomes visible, only after it was
+ * verified.
+ */
+export class DownloadReceiver {
+  readonly #parts: ReceiverParts
+  #sharedBodies = 0
+
+  constructor(parts: ReceiverParts) {
+    this.#parts = parts
+  }
+
+  async take(arriving: Arriving, answer: RemoteAnswer): Promise<Taken> {
+    const { headers, body, discard } = answer
+    const { store, storage, uploadBytesMax } = this.#parts
+    const isMetadata = arriving.layout.kind === 'metadata'
+    const before = overrideOf(arriving) ? ok({}) : await storage.evicted(arriving.place)
+    if (!before.ok || areDifferent(sumsAtOnce(arriving, answer), before.value)) {
+      discard()
+      return err({ by: 'us', refusal: before.ok ? changed(arriving) : before.error })
+    }
+    const length = headers['content-length']
+    const arrived: Arrived = {
+      arriving,
+      answer,
+      expectation: expectationOf(arriving, answer),
+      before: before.value,
+      timeMs: store.nowMs(),
+      limits: {
+        maxBytes: isMetadata ? METADATA_BYTES_MAX : uploadBytesMax,
+        ...(length === undefined ? {} : { sizeBytes: Number(length) }),
+      },
+    }
+    const encoding = encodingOf(headers['content-encoding'])
+    const { sizeBytes = 0, maxBytes } = arrived.limits
+    const isLarge = sizeBytes > INLINE_BODY_BYTES_MAX && sizeBytes <= maxBytes
+    if (isLarge && !isMetadata && encoding === undefined)
+      return this.#takeShared(arrived, sizeBytes)
+    const content = await receiveBody(body, store.blobs, arrived.limits)
+    if (!content.ok) return err(faultOf(content.error))
+    if (encoding === undefined) return this.#keep(arrived, content.value)
+    return this.#keepEncoded(arrived, content.value, encoding)
+  }
+
+  async #keepEncoded(arrived: Arrived, body: Content, encoding: Encoding): Promise<Taken> {
+    const expected = await arrived.expectation
+    if (!expected.ok) {
+      await this.#parts.store.release(body)
+      return expected
+    }
+    const { path } = arrived.arriving.layout
+    const { maxBytes } = arrived.limits
+    const labelled = { path, encoding, body, expected: expected.value.sums, maxBytes }
+    const file = await fileIn(this.#parts, labelled)
+    if (file.ok) return this.#keep(arrived, file.value)
+    if (file.error.kind !== 'interrupted') return err(faultOf(file.error))
+    return err({
+      by: 'file',
+      reason: `the file is labelled ${encoding}, and cannot be decompressed`,
+    })
+  }
+
+  /** Clients read the body while it is stored. On a full disk they still get it. */
+  async #takeShared(arrived: Arrived, sizeBytes: number): Promise<Taken> {
+    const { arriving, answer, expectation, limits } = arrived
+    const { store } = this.#parts
+    const body = this.#share(answer.body, sizeBytes)
+    const { path } = arriving.layout
+    const begin = (first: Uint8Array) => {
+      if (isErrorPage(path, first)) return
+      offer(arrived, body, sumsAtOnce(arriving, answer))
+    }
+    this.#sharedBodies += 1
+    try {
+      const begun = (stored: PartialBlob) => {
+        body.storedIn(stored)
+        void this.#verifyEarly(arrived, body, stored)
+      }
+      const content = await receiveBody(body.taken(begin), store.blobs, { ...limits, begun })
+      const taken = content.ok
+        ? await this.#keep(arrived, content.value, body)
+        : err(faultOf(content.error))
+      if (!content.ok && content.error.kind === 'no-space') {
+        const sums = await body.passOn()
+        if (sums !== undefined && (await hasChecksum(expectation, sums))) {
+          arriving.passedOn(sums)
+          body.verify()
+          return taken
+        }
+      }
+      if (!taken.ok) {
+        body.fail('the file could not be fetched')
+        arriving.fail()
+      }
+      return taken
+    } finally {
+      this.#sharedBodies -= 1
+      await body.close()
+    }
+  }
+
+  /** Clients need not wait for the end of the file until all of it is on the disk. */
+  async #verifyEarly(
+    { expectation, before }: Arrived,
+    body: SharedBody,
+    { whole }: PartialBlob,
+  ): Promise<void> {
+    const blob = await whole
+    if (blob === undefined) return
+    const sums = { sha256: blob.digest, sha1: blob.sha1 }
+    if ((await hasChecksum(expectation, sums)) && !areDifferent(sums, before)) body.verify()
+  }
+
+  #share(source: AsyncIterable<Uint8Array>, sizeBytes: number): SharedBody {
+    const windowBytesMax = () =>
+      Math.min(WINDOW_BYTES_MAX, WINDOWS_BYTES_MAX / Math.max(1, this.#sharedBodies))
+    return new SharedBody(source, sizeBytes, { blobs: this.#parts.store.blobs, windowBytesMax })
+  }
+
+  /** Verifies and records what has arrived. */
+  async #keep(arrived: Arrived, content: Content, body?: SharedBody): Promise<Taken> {
+    const { arriving, expectation, before } = arrived
+    const { headers } = arrived.answer
+    const expected = await expectation
+    const received = { content, contentType: headers['content-type'] }
+    const checked = expected.ok
+      ? await verify(this.#parts.store.blobs, arriving, {
+          ...received,
+          expectation: expected.value,
+        })
+      : expected
+    if (checked.ok && areDifferent(content.sums, before)) {
+      await this.#parts.store.release(content)
+      return err({ by: 'us', refusal: changed(arriving) })
+    }
+    if (checked.ok) {
+      body?.store(content.sums.sha256)
+      if (arriving.layout.kind !== 'metadata') await this.#passOn(arrived, content)
+      const { etag, 'last-modified': lastModified } = headers
+      const origin = { url: arriving.proxy.url, etag, lastModified }
+      const verified = expected.ok ? algorithmsOf(expected.value.sums) : []
+      return this.#record(arrived, content, { origin, verified })
+    }
+    await this.#parts.store.release(content)
+    return checked
+  }
+
+  /** If another node has recorded the file meanwhile, its record stays. */
+  async #record(
+    arrived: Arrived,
+    content: Content,
+    { origin, verified }: Pick<FileRecord, 'verified'> & { origin: Omit<Origin, 'checkedMs'> },
+  ): Promise<Taken> {
+    const { timeMs } = arrived
+    const { proxy, layout, place, existing } = arrived.arriving
+    const { store, tree } = this.#parts
+    const { sizeBytes, sums, source, reference } = content
+    const record: FileRecord = {
+      sizeBytes,
+      timeMs,
+      sums,
+      verified,
+      mismatched: [],
+      inline: source.kind === 'inline',
+      publisher: proxy.name,
+      ...(reference === undefined ? {} : { reference }),
+      origin: { ...origin, checkedMs: timeMs },
+    }
+    const added = await tree.add(proxy.name, layout.artifactDirectory)
+    if (!added.ok) {
+      return this.#unrecorded(arrived, content, added.error)
+    }
+    const operations = recordOperations(place, record, source, existing)
+    const written = await store.write(store.artifacts, place.partitionKey, operations)
+    if (written.ok) {
+      const { storage } = this.#parts
+      const replacedBytes = existing?.record.sizeBytes ?? 0
+      storage.add(proxy, { files: existing ? 0 : 1, bytes: sizeBytes - replacedBytes })
+      if (existing !== undefined) await store.release(existing.record)
+      return ok(undefined)
+    }
+    if (written.error.kind !== 'conflict') {
+      return this.#unrecorded(arrived, content, storeRefusal(written.error))
+    }
+    await store.release(content)
+    return ok(undefined)
+  }
+
+  /**
+   * Clients get a small file as soon as it is verified. They need not wait until it is on the disk.
+   */
+  async #passOn(arrived: Arrived, { source, sums }: Content): Promise<void> {
+    if (source.kind !== 'inline') return
+    offer(arrived, await SharedBody.of(source.bytes, this.#parts.store.blobs), sums)
+  }
+
+  async #unrecorded(arrived: Arrived, content: Content, refusal: Refusal): Promise<Taken> {
+    const { arriving } = arrived
+    const { store } = this.#parts
+    if (refusal.kind === 'no-space' && content.source.kind === 'inline') {
+      arriving.passedOn(content.sums)
+      if (arriving.layout.kind === 'metadata') await this.#passOn(arrived, content)
+    }
+    // The record may have been written.
+    if (refusal.kind !== 'outcome-unknown') await store.release(content)
+    return err({ by: 'us', refusal })
+  }
+}
+
+/** Lets the clients that wait for the file read it. */
+function offer({ arriving, answer, timeMs }: Arrived, body: SharedBody, sums: Partial<Sums>): void {
+  const repository = arriving.proxy.name
+  const lastModified = answer.headers['last-modified']
+  arriving.begin({ sizeBytes: body.sizeBytes, timeMs, sums, body, repository, lastModified })
+}
+
+/** Like a release that changes here: whoever wants the new bytes has to say so. */
+function changed({ proxy, layout }: Arriving): Refusal {
+  const detail = `${proxy.url} has other bytes for ${layout.path} than when '${proxy.name}' fetched it before. Files of releases never change, so it is not fetched again.`
+  return refusal('withheld', detail)
+}
+
+/** Whether a checksum is known, and the file has it. */
+async function hasChecksum(expectation: Arrived['expectation'], sums: Sums): Promise<boolean> {
+  const expected = await expectation
+  if (!expected.ok || algorithmsOf(expected.value.sums).length === 0) return false
+  return checksumMismatch(sums, expected.value.sums) === undefined
+}
+
+/** Whose fault it is that a body could not be taken in. */
+function faultOf(refusal: Refusal): Fault {
+  switch (refusal.kind) {
+    case 'interrupted':
+      return { by: 'remote', reason: 'the file ended early' }
+    case 'invalid':
+    case 'too-large':
+      return { by: 'file', reason: `the file has the wrong size: ${refusal.detail}` }
+    default:
+      return { by: 'us', refusal }
+  }
+}

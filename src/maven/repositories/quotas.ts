@@ -1,0 +1,154 @@
+import { showBytes } from '../../base/quantity.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { amountIn } from '../store/entry-move.ts'
+import { JsonEntry } from '../store/json-entry.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { directoriesIn, versionsIn } from '../store/walk.ts'
+import type { HostedRepository } from './repository.ts'
+
+type QuotasParts = { readonly store: ArtifactStore; readonly tree: Tree }
+
+/** `countedMs`: when the files were last added up. */
+type Used = { readonly bytes: number; readonly countedMs: number }
+
+type Charge = {
+  readonly repository: HostedRepository
+  readonly bytes: number
+  readonly resolve: (outcome: Result<void, Refusal>) => void
+}
+
+/** Bytes are charged before they are stored, so a crash leaves the sum too high until a recount. */
+const RECOUNT_MS = 24 * 60 * 60_000
+const RECOUNT_WHEN_FULL_MS = 10 * 60_000
+
+/**
+ * Enforces the quotas of hosted repositories with one sum each, which all nodes share. Charges that
+ * come while one is written share the next write. A repository without a quota costs nothing.
+ */
+export class Quotas {
+  readonly #parts: QuotasParts
+  /** By repository, while a write is under way. */
+  readonly #waiting = new Map<string, Charge[]>()
+  readonly #recounts = new Map<string, Promise<Result<Used, Refusal>>>()
+  #isClosed = false
+
+  constructor(parts: QuotasParts) {
+    this.#parts = parts
+  }
+
+  /** When this resolves no recount is under way. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all(this.#recounts.values())
+  }
+
+  /** The size of the repository's files, without the trash. */
+  async usedBytes(repository: HostedRepository): Promise<Result<number, Refusal>> {
+    const known = await this.#entryOf(repository).read()
+    if (!known.ok) return known
+    const used = known.value === undefined ? await this.recount(repository) : ok(known.value)
+    if (!used.ok) return used
+    this.#recountIfOlder(repository, used.value, RECOUNT_MS)
+    return ok(used.value.bytes)
+  }
+
+  /** Refuses if `bytes` more do not fit now. Reserves nothing. */
+  async check(repository: HostedRepository, bytes: number): Promise<Result<void, Refusal>> {
+    if (!repository.quota) return ok(undefined)
+    const used = await this.usedBytes(repository)
+    if (!used.ok || used.value + bytes <= repository.quota) return used.ok ? ok(undefined) : used
+    const known = await this.#entryOf(repository).read()
+    if (known.ok && known.value) this.#recountIfOlder(repository, known.value, RECOUNT_WHEN_FULL_MS)
+    return err(overQuota(repository, used.value, bytes))
+  }
+
+  /** Adds bytes to the sum if they fit. A negative number gives bytes back. */
+  charge(repository: HostedRepository, bytes: number): Promise<Result<void, Refusal>> {
+    if (!repository.quota || bytes === 0) return Promise.resolve(ok(undefined))
+    const { promise, resolve } = Promise.withResolvers<Result<void, Refusal>>()
+    const waiting = this.#waiting.get(repository.name)
+    if (waiting === undefined) void this.#drain(repository, [{ repository, bytes, resolve }])
+    else waiting.push({ repository, bytes, resolve })
+    return promise
+  }
+
+  /** Adds up the files. The sum is not kept while there is no quota, so setting one needs this. */
+  recount(repository: HostedRepository): Promise<Result<Used, Refusal>> {
+    const { name } = repository
+    const running =
+      this.#recounts.get(name) ?? this.#count(repository).finally(() => this.#recounts.delete(name))
+    this.#recounts.set(name, running)
+    return running
+  }
+
+  #recountIfOlder(repository: HostedRepository, { countedMs }: Used, ageMs: number): void {
+    if (Math.abs(this.#parts.store.nowMs() - countedMs) >= ageMs) void this.recount(repository)
+  }
+
+  async #drain(repository: HostedRepository, waiting: Charge[]): Promise<void> {
+    this.#waiting.set(repository.name, waiting)
+    while (waiting.length > 0) {
+      const charges = waiting.splice(0)
+      let outcomes: Result<void, Refusal>[] = []
+      const written = await this.#entryOf(repository).update((used) => {
+        // Without a sum the first count is still to come, and includes these files.
+        if (used === undefined) return undefined
+        let { bytes } = used
+        outcomes = charges.map((charge) => {
+          const fits = charge.bytes < 0 || bytes + charge.bytes <= (charge.repository.quota ?? 0)
+          if (!fits) return err(overQuota(charge.repository, bytes, charge.bytes))
+          bytes = Math.max(0, bytes + charge.bytes)
+          return ok(undefined)
+        })
+        return bytes === used.bytes ? undefined : { ...used, bytes }
+      })
+      for (const [at, { resolve }] of charges.entries()) {
+        resolve(written.ok ? (outcomes[at] ?? ok(undefined)) : written)
+      }
+    }
+    this.#waiting.delete(repository.name)
+  }
+
+  async #count(repository: HostedRepository): Promise<Result<Used, Refusal>> {
+    const { store, tree } = this.#parts
+    const before = await this.#entryOf(repository).read()
+    if (!before.ok) return before
+    let bytes = 0
+    for await (const artifactDirectory of directoriesIn(tree, repository.name, '')) {
+      if (!artifactDirectory.ok) return artifactDirectory
+      for await (const version of versionsIn(store, repository.name, artifactDirectory.value)) {
+        if (!version.ok) return version
+        if (this.#isClosed) return err(refusal('unavailable', 'The node stops.'))
+        bytes += amountIn(version.value.files).bytes
+      }
+    }
+    let used: Used = { bytes, countedMs: store.nowMs() }
+    const written = await this.#entryOf(repository).update((now) => {
+      // Another node has finished a count meanwhile.
+      if (now?.countedMs !== before.value?.countedMs) return undefined
+      const chargedMeanwhile = (now?.bytes ?? 0) - (before.value?.bytes ?? 0)
+      used = { ...used, bytes: Math.max(0, bytes + chargedMeanwhile) }
+      return used
+    })
+    return written.ok ? ok(written.value ?? used) : written
+  }
+
+  /** Among the directories of the repository's root. */
+  #entryOf({ name }: HostedRepository): JsonEntry<Used> {
+    const { store } = this.#parts
+    return new JsonEntry(store, store.tree, `${name}/`, 'quota:')
+  }
+}
+
+function overQuota(
+  { name, quota = 0 }: HostedRepository,
+  usedBytes: number,
+  bytes: number,
+): Refusal {
+  const state = `'${name}' holds ${showBytes(usedBytes)} of its quota of ${showBytes(quota)}`
+  const next = `Delete versions (aether delete), or raise it: aether repo set ${name} --quota <size>`
+  const detail = `${state}, and ${showBytes(bytes)} more do not fit. ${next}`
+  return { kind: 'quota', detail, summary: state }
+}

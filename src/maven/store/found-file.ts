@@ -1,0 +1,14 @@
+import type { RecordKey, StoredFile } from './store.ts'
+
+/**
+ * A stored file. `stored` is the same object while the record is unchanged, so derived values can
+ * be cached with it.
+ */
+export type FoundFile = {
+  readonly place: RecordKey
+  readonly stored: StoredFile
+  /** The file can no longer be replaced. */
+  readonly isFinal: boolean
+  /** The file was fetched from an upstream for this request. */
+  readonly isFetched?: true
+}

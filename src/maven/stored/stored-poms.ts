@@ -1,0 +1,121 @@
+/** The POMs that this server has. No upstream is asked. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { type EffectivePom, EffectivePoms } from '../dependencies/effective-poms.ts'
+import { formatGav } from '../dependencies/pom-source.ts'
+import { POM_BYTES_MAX, type PomFacts, parsePom } from '../model/pom.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { baseVersionOf } from '../model/version.ts'
+import { bytesOf } from '../store/content.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { ArtifactKey } from './scope.ts'
+import { artifactDirectoryOf, idsOf } from './scope.ts'
+import { fileOfKind, readVersion, type VersionFile } from './stored-versions.ts'
+
+/** Where a POM is stored, as far as the right to read it depends on that. */
+export type PomPlace = { readonly repository: string; readonly groupId: string }
+
+/** With the places of all POMs that it is made of. */
+export type PlacedPom = EffectivePom & { readonly places: readonly PomPlace[] }
+
+/** Remembers the POMs that it has read, and its failures. */
+export class StoredPoms {
+  readonly #store: ArtifactStore
+  readonly #repositoriesOf: (artifactDirectory: string) => readonly string[]
+  /** By coordinates. */
+  readonly #places = new Map<string, PomPlace>()
+  readonly #effective = new EffectivePoms({
+    pom: async (gav) => {
+      const artifactDirectory = artifactDirectoryOf(gav)
+      for (const repository of this.#repositoriesOf(artifactDirectory)) {
+        const bytes = await this.#read(
+          { repository, artifactDirectory },
+          baseVersionOf(gav.version),
+        )
+        if (!bytes.ok) throw new StoreFailure(bytes.error)
+        if (bytes.value === undefined) continue
+        this.#places.set(formatGav(gav), { repository, groupId: idsOf(artifactDirectory).groupId })
+        return bytes.value
+      }
+      return undefined
+    },
+  })
+
+  /** `repositoriesOf` says where to look for an artifact, in which order. */
+  constructor(
+    store: ArtifactStore,
+    repositoriesOf: (artifactDirectory: string) => readonly string[],
+  ) {
+    this.#store = store
+    this.#repositoriesOf = repositoriesOf
+  }
+
+  /** With its parents and BOMs, as far as they are here. */
+  async effective(
+    artifactDirectory: string,
+    version: string,
+  ): Promise<Result<PlacedPom | undefined, Refusal>> {
+    const found = await orRefusal(this.#effective.of({ ...idsOf(artifactDirectory), version }))
+    if (!found.ok) return found
+    const pom = found.value
+    const places = [...(pom?.sources ?? [])].flatMap((name) => this.#places.get(name) ?? [])
+    return ok(pom && { ...pom, places })
+  }
+
+  /** See `EffectivePoms.variantsOf`. */
+  variants(
+    artifactDirectory: string,
+    version: string,
+  ): Promise<Result<readonly EffectivePom[], Refusal>> {
+    return orRefusal(this.#effective.variantsOf({ ...idsOf(artifactDirectory), version }))
+  }
+
+  /** What the POM itself says, without texts that are made of properties. */
+  async declared(
+    key: ArtifactKey,
+    version: string,
+  ): Promise<Result<Pick<PomFacts, 'name' | 'description'> | undefined, Refusal>> {
+    const bytes = await this.#read(key, version)
+    if (!bytes.ok) return bytes
+    const pom = bytes.value && parsePom(bytes.value)
+    if (!pom?.ok) return ok(undefined)
+    const literal = (prose: string | undefined) => (prose?.includes('${') ? undefined : prose)
+    return ok({ name: literal(pom.value.name), description: literal(pom.value.description) })
+  }
+
+  async #read(key: ArtifactKey, version: string): Promise<Result<Uint8Array | undefined, Refusal>> {
+    const files = await readVersion(this.#store, key, version)
+    if (!files.ok) return files
+    const pom = fileOfKind(files.value, 'pom')
+    return pom === undefined ? ok(undefined) : readDescriptor(this.#store, pom)
+  }
+}
+
+/** The bytes of a POM or a `.module` file; undefined when it is damaged or too large. */
+export async function readDescriptor(
+  store: ArtifactStore,
+  { place, stored }: VersionFile,
+): Promise<Result<Uint8Array | undefined, Refusal>> {
+  if (stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
+  const source = await store.sourceOf(place, stored)
+  const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+  return bytes.ok || bytes.error.kind !== 'corrupt' ? bytes : ok(undefined)
+}
+
+async function orRefusal<T>(reading: Promise<T>): Promise<Result<T, Refusal>> {
+  try {
+    return ok(await reading)
+  } catch (cause) {
+    if (cause instanceof StoreFailure) return err(cause.refusal)
+    throw cause
+  }
+}
+
+/** Carries a refusal out of a `PomSource`, which can only reject. */
+class StoreFailure extends Error {
+  readonly refusal: Refusal
+
+  constructor(why: Refusal) {
+    super(why.detail)
+    this.refusal = why
+  }
+}
