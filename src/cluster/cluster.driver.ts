@@ -67,7 +67,7 @@ export type ClusterOptions = {
 }
 
 /**
- * The settings of a node in a cluster. For a founder the peers are the roster that forms the
+ * The settings of a node in a cluster. For a founder the peers are those that form the
  * cluster, itself included; for a joining node they are the nodes to ask. Once a node is a member,
  * the committed members count; the peers then only help to find members that are not at their
  * committed addresses.
@@ -258,9 +258,9 @@ async function openOn(
       }),
       disk: watch,
       lastQuorum,
-      offloadStatus: () => blobs.upkeep.offload?.status,
-      checkedOffloadStatus: async () => blobs.upkeep.offload?.checkedStatus(),
-      missingStoreStatus: () => blobs.upkeep.missingStore?.status,
+      offloadStatus: () => blobs.maintenance.offload?.status,
+      checkedOffloadStatus: async () => blobs.maintenance.offload?.checkedStatus(),
+      missingStoreStatus: () => blobs.maintenance.missingStore?.status,
       setVitals: (current) => vitals.set(current),
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
@@ -389,8 +389,8 @@ export function namesOf(peering: Peering | undefined): { cluster: string; self: 
 
 /** How a data directory with these settings begins. */
 export function foundingOf(peering: Peering | undefined): Founding {
-  if (peering === undefined) return { kind: 'form', roster: new Map([[ALONE, '']]) }
-  if (!peering.join) return { kind: 'form', roster: peering.peers }
+  if (peering === undefined) return { kind: 'form', founders: new Map([[ALONE, '']]) }
+  if (!peering.join) return { kind: 'form', founders: peering.peers }
   const contacts = [...peering.peers].filter(([id]) => id !== peering.id)
   return { kind: 'join', contacts: new Map(contacts) }
 }

@@ -50,7 +50,7 @@ export const FEATURES = {
   'range-hashes': 5,
   /** The channel on which replicas compare and repair their records. */
   'record-repair': 5,
-  /** Slices with a range of instances, the autoscaler's decisions, and its question for load. */
+  /** Slices with a range of instances, the autoscaler's decisions, and its request for load. */
   autoscaling: 5,
   /** Blueprints with `[caches]`. The processes of the caches agree among themselves on the rest. */
   'cache-settings': 5,
@@ -76,7 +76,7 @@ export const FEATURES = {
   'trash-and-downloads': 5,
   /** Control keys below `downloads/unwritten/`. Written at once: older nodes never read them. */
   'unwritten-downloads': 6,
-  /** The question `indexer`. The space `search` is written at once: older nodes never read it. */
+  /** The request `indexer`. The space `search` is written at once: older nodes never read it. */
   search: 5,
   /** `FORMATION_CHANNEL`. Sent at once: older nodes drop it, and wait for no founder. */
   formation: 6,

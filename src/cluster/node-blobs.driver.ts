@@ -4,12 +4,12 @@ import type { Jobs } from '../base/jobs.ts'
 import type { BlobStore } from '../base/port.ts'
 import type { BlobCache, ChunkStore } from '../storage/index.ts'
 import { type BlobTransfer, createBlobStore } from './blob/blob-store.driver.ts'
-import { ChunkUpkeep } from './blob/chunk-upkeep.driver.ts'
+import { ChunkMaintenance } from './blob/chunk-maintenance.driver.ts'
 import { DeletionPause, PAUSE_SPACE } from './blob/deletion-pause.driver.ts'
 import { ChunkPlacement, MANIFEST_SPACE } from './blob/index.ts'
 import type { OutsideStore } from './blob/offload/offload.driver.ts'
-import type { MemberChunks } from './blob/repair/chunk-census.driver.ts'
 import type { PartitionChunks } from './blob/repair/chunk-repair.driver.ts'
+import type { MemberChunks } from './blob/repair/replica-counter.driver.ts'
 import { BlobReplication } from './blob/replication/blob-replication.driver.ts'
 import type { ReplicatedMap } from './map/map.driver.ts'
 import type { Report } from './membership/index.ts'
@@ -39,7 +39,7 @@ export class NodeBlobs {
   readonly #chunks: ChunkStore
   readonly #replication: BlobReplication | undefined
   readonly placement: ChunkPlacement
-  readonly upkeep: ChunkUpkeep
+  readonly maintenance: ChunkMaintenance
   #usedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: NodeBlobsOptions) {
@@ -48,7 +48,7 @@ export class NodeBlobs {
     const placement = placementOf(options)
     const replication = isAlone ? undefined : new BlobReplication({ network, chunks, placement })
     const firstUp = () => roles.liveness.health().find(({ state }) => state === 'up')?.id
-    const upkeep = new ChunkUpkeep({
+    const maintenance = new ChunkMaintenance({
       chunks,
       map,
       control,
@@ -62,12 +62,12 @@ export class NodeBlobs {
       jobs: options.jobs,
       report,
     })
-    map.replicas.onStored((partition, entries) => upkeep.stored(partition, entries))
-    roles.partitions.follow(() => upkeep.tableChanged())
+    map.replicas.onStored((partition, entries) => maintenance.stored(partition, entries))
+    roles.partitions.follow(() => maintenance.tableChanged())
     this.#chunks = chunks
     this.#replication = replication
     this.placement = placement
-    this.upkeep = upkeep
+    this.maintenance = maintenance
     this.pause = new DeletionPause({
       space: map.space(PAUSE_SPACE),
       clock: options.clock,
@@ -78,9 +78,9 @@ export class NodeBlobs {
       chunks,
       cache,
       replication,
-      index: upkeep.index,
-      offloaded: upkeep.offload?.reads,
-      suspect: (entry) => upkeep.repair.suspect(entry),
+      index: maintenance.index,
+      offloaded: maintenance.offload?.reads,
+      suspect: (entry) => maintenance.repair.suspect(entry),
       onUse: () => {
         this.#usedMs = performance.now()
       },
@@ -89,9 +89,9 @@ export class NodeBlobs {
   }
 
   get health(): ReplicationHealth['chunks'] {
-    const { repair, fetcher, census, backfill, isIndexed } = this.upkeep
+    const { repair, fetcher, replicaCounter, backfill, isIndexed } = this.maintenance
     const { missing, lost, isCatchingUp } = repair.totals
-    const { byCopies, lastCopies } = census.latest
+    const { byCopies, lastCopies } = replicaCounter.latest
     return {
       missing,
       lost,
@@ -102,35 +102,35 @@ export class NodeBlobs {
       isBusy: performance.now() - this.#usedMs < BUSY_MS,
       byCopies,
       lastCopies,
-      censusAgeMs: census.ageMs,
+      censusAgeMs: replicaCounter.ageMs,
       unreferencedBytes: backfill.unreferencedBytes,
     }
   }
 
   /** Cheap. Never complete before the blobs of earlier releases have their chunk references. */
   partitionChunks(partition: PartitionId): PartitionChunks {
-    return this.upkeep.repair.partitionChunks(partition)
+    return this.maintenance.repair.partitionChunks(partition)
   }
 
   start(): void {
-    this.upkeep.start()
+    this.maintenance.start()
     this.pause.checkLater()
   }
 
   /** The replicas have caught up. They may have got references whose chunks this node lacks. */
   caughtUp(): void {
-    this.upkeep.caughtUp()
+    this.maintenance.caughtUp()
   }
 
   /** Uploads and reads have ended. */
   async close(): Promise<void> {
     this.pause.close()
     // Together, since closing the replication ends the calls that fetches wait for.
-    await Promise.all([this.upkeep.close(), this.#replication?.close()])
+    await Promise.all([this.maintenance.close(), this.#replication?.close()])
   }
 
   #ownChunks(): MemberChunks {
-    const { missing } = this.upkeep.repair.totals
+    const { missing } = this.maintenance.repair.totals
     return { state: missing > 0 ? 'incomplete' : 'complete', missing }
   }
 }

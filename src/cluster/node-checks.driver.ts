@@ -29,25 +29,25 @@ export class NodeChecks {
   readonly #job: Job
 
   constructor({ directory, isAlone, member, map, blobs, jobs, report }: NodeChecksOptions) {
-    const { upkeep, placement } = blobs
+    const { maintenance, placement } = blobs
     this.verifier = new ClusterVerifier({
-      upkeep,
+      maintenance,
       records: map.repair,
       map,
       placement,
       network: member.network,
-      isEnabled: () => isAlone || upkeep.index.isEnabled,
+      isEnabled: () => isAlone || maintenance.index.isEnabled,
       report,
     })
     this.#scrub = new WeeklyScrub({
       path: `${directory}/scrub.json`,
       async scrub(partition, afterChunk, signal) {
-        await upkeep.scrubber.scrub(partition, { signal, afterChunk })
+        await maintenance.scrubber.scrub(partition, { signal, afterChunk })
         if (!placement.leads(partition)) return
-        await upkeep.objectScrubber.scrub(partition, { signal, readsContent: false })
+        await maintenance.objectScrubber.scrub(partition, { signal, readsContent: false })
       },
       async finish(afterPage, signal) {
-        upkeep.sweeper.schedule()
+        maintenance.sweeper.schedule()
         // In a cluster the daily comparison of replicas reads all records.
         if (isAlone) await map.repair.verify({ signal, afterPage })
       },
@@ -56,7 +56,7 @@ export class NodeChecks {
       name: 'weekly-scrub',
       intervalMs: SCRUB_POLL_MS,
       run: async (signal) => {
-        if (upkeep.isIndexed) await this.#scrub.advance(signal)
+        if (maintenance.isIndexed) await this.#scrub.advance(signal)
       },
       backOff: SCRUB_BACK_OFF,
       failure: 'the weekly scrub could not read a partition',

@@ -34,7 +34,7 @@ export type ReplicationHealth = {
     readonly isIndexed: boolean
     /** Clients have uploaded or downloaded a blob in the last seconds. */
     readonly isBusy: boolean
-    /** As in `Census`, of the partitions that this node leads. */
+    /** As in `ReplicaCounts`, of the partitions that this node leads. */
     readonly byCopies: readonly number[]
     readonly lastCopies: ReadonlyMap<NodeId, number>
     /** How old these two are; undefined when they are empty. */

@@ -10,7 +10,7 @@ import type { RoutingStatus, ServiceView } from '../slice/service/index.ts'
 import { releasedStatusOf, toReleasedPlacement } from './released-formats.ts'
 import { CACHING, ROUTING } from './released-services.ts'
 
-type Skills = Readonly<Record<'calls' | 'hosts' | 'prefixes', boolean>>
+type Capabilities = Readonly<Record<'calls' | 'hosts' | 'prefixes', boolean>>
 
 /** What these requests need of the platform. */
 export type ReleasedPlatform = {
@@ -19,8 +19,8 @@ export type ReleasedPlatform = {
     report(service: string, report: unknown): unknown
   }
   readonly routes: {
-    table(skills: Skills): RouteTable
-    report(status: RoutingStatus, skills: Skills): void
+    table(capabilities: Capabilities): RouteTable
+    report(status: RoutingStatus, capabilities: Capabilities): void
   }
   readonly stopping: AbortSignal
   tokenOf(owner: string): string
@@ -73,13 +73,13 @@ async function serveRoutes(
 ): Promise<undefined> {
   const busy = (query.get('busy') ?? '').split(',').filter(Boolean)
   const after = query.get('after') ?? ''
-  const skills = {
+  const capabilities = {
     calls: query.has('calls'),
     hosts: query.has('hosts'),
     prefixes: query.has('prefixes'),
   }
   const [version = ''] = after.split('.')
-  platform.routes.report({ url: query.get('router') ?? '', version, busy }, skills)
+  platform.routes.report({ url: query.get('router') ?? '', version, busy }, capabilities)
   const current = () => {
     const { settings } = platform.feed.view(ROUTING) ?? {}
     if (settings === undefined) return undefined
@@ -91,7 +91,7 @@ async function serveRoutes(
       trustedProxies,
       logsRequests: accessLog,
     })
-    const table = platform.routes.table(skills)
+    const table = platform.routes.table(capabilities)
     return { ...table, edge, version: `${table.version}.${edge.version}` }
   }
   const isLeaving = (target: object) => 'isLeaving' in target && target.isLeaving === true

@@ -5,7 +5,7 @@ import type { NodeTopic, PlatformPeers } from './state/peers.driver.ts'
 export type AskAllOptions = {
   readonly members: Pick<ClusterAdmin, 'status'>
   readonly peers: PlatformPeers
-  /** Whether all nodes know the question. */
+  /** Whether all nodes know the request. */
   readonly isKnown: boolean
   /** This node's answer; undefined while it has none. */
   readonly answer: (topic: NodeTopic) => Promise<unknown>
@@ -13,13 +13,13 @@ export type AskAllOptions = {
 
 export type NodeAnswers<Answer> = {
   readonly told: readonly { readonly node: NodeId; readonly answer: Answer }[]
-  /** Nodes that are down, do not answer in time, or do not know the question. */
+  /** Nodes that are down, do not answer in time, or do not know the request. */
   readonly silent: readonly NodeId[]
 }
 
 /**
  * Asks all nodes at the same time, this one first; takes as long as the slowest, at most the time
- * limit of a question.
+ * limit of a request.
  */
 export async function askAll<Answer>(
   topic: NodeTopic,

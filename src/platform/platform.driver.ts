@@ -40,7 +40,7 @@ import {
   type ServiceParts,
 } from './services/service-parts.driver.ts'
 import type { Services } from './services/services.driver.ts'
-import { type NodeTopic, PlatformPeers, type Question } from './state/peers.driver.ts'
+import { type NodeTopic, PlatformPeers, type PeerRequest } from './state/peers.driver.ts'
 import { versionsIn } from './state/records.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
@@ -99,7 +99,7 @@ export class Platform {
     this.#options = options
     this.#withoutUsers = reasonForNoUsers([process.execPath, import.meta.filename, directory])
     const state = new PlatformState(control)
-    const peers = new PlatformPeers(network, (from, question) => this.#answer(from, question))
+    const peers = new PlatformPeers(network, (from, request) => this.#answer(from, request))
     const statusReports = new StatusReports({
       members,
       peers,
@@ -264,7 +264,7 @@ export class Platform {
     return instancesOf(this.#view())
   }
 
-  /** What each node says about a topic. Unless all know the question, only this one is asked. */
+  /** What each node says about a topic. Unless all know the request, only this one is asked. */
   askAll<Answer>(
     topic: NodeTopic,
     isKnown = this.#options.isKnownByAll('instances'),
@@ -356,14 +356,14 @@ export class Platform {
     }
   }
 
-  #answer(from: NodeId, question: Question): Promise<unknown> | undefined {
-    switch (question.kind) {
+  #answer(from: NodeId, request: PeerRequest): Promise<unknown> | undefined {
+    switch (request.kind) {
       case 'report':
-        this.statusReports.heard(question.report)
+        this.statusReports.heard(request.report)
         return Promise.resolve(null)
       case 'greeting':
         this.statusReports.noteHeartbeat(from)
-        return question.isBack ? this.#reconciler.settled().then(() => null) : Promise.resolve(null)
+        return request.isBack ? this.#reconciler.settled().then(() => null) : Promise.resolve(null)
       case 'tell':
         return this.#findJavas().then(() => this.#report())
       case 'load':
@@ -373,17 +373,17 @@ export class Platform {
       case 'backups':
       case 'storage':
       case 'indexer':
-        return this.#options.answer(question.kind)
+        return this.#options.answer(request.kind)
       case 'delete-data':
-        return this.#serviceParts.dataDeletion.deleteDirectories(question.blueprint)
+        return this.#serviceParts.dataDeletion.deleteDirectories(request.blueprint)
       case 'log':
-        return this.logs.here(question.owner, question.lines, question.afterMs)
+        return this.logs.here(request.owner, request.lines, request.afterMs)
       default:
         return undefined
     }
   }
 
-  /** A restore brings blueprints without the question that an apply asks each node first. */
+  /** A restore brings blueprints without the request that an apply asks each node first. */
   async #publishJavas(): Promise<void> {
     if (!this.isKnown || this.#javas !== undefined || this.state.records.blueprints.size === 0)
       return

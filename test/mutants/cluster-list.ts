@@ -6,11 +6,11 @@ const COMMIT = 'src/cluster/blob/blob-commit.driver.ts'
 const READER = 'src/cluster/blob/blob-reader.driver.ts'
 const REPLICATION = 'src/cluster/blob/replication/blob-replication.driver.ts'
 const COPIES = 'src/cluster/blob/replication/chunk-copies.driver.ts'
-const INTAKE = 'src/cluster/blob/replication/chunk-intake.driver.ts'
+const RECEIVER = 'src/cluster/blob/replication/chunk-receiver.driver.ts'
 const MANIFESTS = 'src/cluster/blob/manifests.driver.ts'
 const SWEEPER = 'src/cluster/blob/references/chunk-sweeper.driver.ts'
 const INDEX = 'src/cluster/blob/references/chunk-index.driver.ts'
-const UPKEEP = 'src/cluster/blob/chunk-upkeep.driver.ts'
+const MAINTENANCE = 'src/cluster/blob/chunk-maintenance.driver.ts'
 const REPAIR = 'src/cluster/blob/repair/chunk-repair.driver.ts'
 const FILES = 'src/storage/chunk-files.disk.ts'
 
@@ -19,8 +19,8 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
   mutant(
     'ask again with another request id',
     ROUTER,
-    'question ??= encodeCall(call)',
-    "question = encodeCall({ ...call, ...('requestId' in call && { requestId: call.requestId + leftMs }) } as MapCall)",
+    'request ??= encodeCall(call)',
+    "request = encodeCall({ ...call, ...('requestId' in call && { requestId: call.requestId + leftMs }) } as MapCall)",
   ),
   mutant(
     'say that a write did not happen when nobody knows',
@@ -82,7 +82,7 @@ export const BLOB_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'keep a chunk whose bytes are others',
-    INTAKE,
+    RECEIVER,
     "if (arrival.hash.digest('hex') !== arrival.digest) return 'unexpected'",
     "if (arrival.hash.digest('hex') === '') return 'unexpected'",
   ),
@@ -101,13 +101,13 @@ export const BLOB_MUTANTS: readonly Mutant[] = [
   mutant(
     'overlook a reference that comes without its chunk',
     REPAIR,
-    'if (!isHere) stock.invalidate()',
+    'if (!isHere) inventory.invalidate()',
     '',
   ),
   mutant(
     'overlook the chunks of a partition that the node has got',
-    UPKEEP,
-    'for (const partition of gained) this.repair.stockOf(partition).invalidate()',
+    MAINTENANCE,
+    'for (const partition of gained) this.repair.inventoryOf(partition).invalidate()',
     '',
   ),
   mutant(
@@ -134,7 +134,7 @@ export const REMOVAL_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'sweep before all chunks have their references',
-    UPKEEP,
+    MAINTENANCE,
     'this.isIndexed && !this.#hasLostReferences',
     '!this.#hasLostReferences',
   ),

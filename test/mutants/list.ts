@@ -260,7 +260,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'seal requests again and again',
-    'src/cluster/rabia/intake.ts',
+    'src/cluster/rabia/client-requests.ts',
     '    this.#unsealed = this.#unsealed.slice(requests.length)\n',
     '',
   ),

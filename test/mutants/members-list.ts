@@ -6,7 +6,7 @@ const LEDGER = 'src/cluster/rabia/ledger.ts'
 const TRANSFER = 'src/cluster/rabia/transfer.ts'
 const CATCH_UP = 'src/cluster/rabia/catch-up.ts'
 const ARCHIVE = 'src/cluster/rabia/archive.ts'
-const RECALL = 'src/cluster/rabia/recall.ts'
+const DISK_CHECK = 'src/cluster/rabia/restored-disk-check.ts'
 const PEERS = 'src/cluster/rabia/peers.ts'
 const FRANCHISE = 'src/cluster/rabia/voting-right.ts'
 const MEMBERS = 'src/cluster/control/members.ts'
@@ -96,10 +96,10 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     'this.#voterSet.members.length > 0 ? 1 : 1',
   ),
   mutant(
-    'forget R15: vote without being recalled',
+    'forget R15: vote before the disk is checked',
     FRANCHISE,
-    'return this.#isVoter && this.isRecalled',
-    'return this.#isVoter && (this.isRecalled || this.#hasStarted)',
+    'return this.#isVoter && this.isDiskChecked',
+    'return this.#isVoter && (this.isDiskChecked || this.#hasStarted)',
   ),
   mutant(
     'forget R15: remember nothing of others',
@@ -109,7 +109,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'forget R15: compare with what was learned since the start',
-    RECALL,
+    DISK_CHECK,
     'includes(this.#start ?? now, slot, ballot)',
     'includes(slot < 0 ? (this.#start ?? now) : now, slot, ballot)',
   ),

@@ -96,7 +96,7 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   mutant(
     'replace a member that was down while there was no quorum',
     REBALANCER,
-    "!hasQuorum || standings.get(id) !== 'down'",
-    "standings.get(id) !== 'down' && hasQuorum",
+    "!hasQuorum || conditions.get(id) !== 'down'",
+    "conditions.get(id) !== 'down' && hasQuorum",
   ),
 ]

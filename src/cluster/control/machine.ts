@@ -37,11 +37,11 @@ export class ControlMachine implements StateMachine {
   #gate = FIRST_LEVEL
 
   /**
-   * `roster` are the founders; empty when the state will come from a snapshot. `knows` is the
+   * `founders` is empty when the state will come from a snapshot. `knows` is the
    * highest format this program knows.
    */
-  constructor(roster: readonly Member[] = [], knows = LEVEL) {
-    this.membership = new Membership(roster)
+  constructor(founders: readonly Member[] = [], knows = LEVEL) {
+    this.membership = new Membership(founders)
     this.#knows = knows
   }
 

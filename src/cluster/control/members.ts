@@ -71,10 +71,10 @@ export class Membership {
   #members: readonly Member[]
   #voterSet: VoterSet
 
-  /** The roster of a new cluster, at epoch 1; empty and at epoch 0 until it is restored. */
-  constructor(roster: readonly Member[] = []) {
-    this.#epoch = roster.length > 0 ? 1 : 0
-    this.#members = [...roster].sort((a, b) => (a.id < b.id ? -1 : 1))
+  /** The founders of a new cluster, at epoch 1; empty and at epoch 0 until it is restored. */
+  constructor(founders: readonly Member[] = []) {
+    this.#epoch = founders.length > 0 ? 1 : 0
+    this.#members = [...founders].sort((a, b) => (a.id < b.id ? -1 : 1))
     this.#voterSet = this.#voters()
   }
 

@@ -55,7 +55,7 @@ export class MapRouter {
   constructor(options: MapRouterOptions) {
     this.#options = options
     const { network, relaysTo, directory } = options.cluster
-    const serve = (question: Uint8Array) => this.#serve(question)
+    const serve = (request: Uint8Array) => this.#serve(request)
     this.#calls = new PrimaryCalls({ network, relaysTo, serve })
     directory.follow(() => this.#changed())
   }
@@ -103,8 +103,8 @@ export class MapRouter {
     this.#wake()
   }
 
-  #serve(question: Uint8Array): Promise<Uint8Array> | undefined {
-    const call = decodeCall(question)
+  #serve(request: Uint8Array): Promise<Uint8Array> | undefined {
+    const call = decodeCall(request)
     return call && this.#answer(call)
   }
 
@@ -130,7 +130,7 @@ export class MapRouter {
     deadlineMs: number,
   ): Promise<Result<MapAnswers[K], RoutedRefusal | Forgotten>> {
     let refusal: Unavailable | OutcomeUnknown = NO_TIME
-    let question: Uint8Array | undefined
+    let request: Uint8Array | undefined
     let asked: PartitionRow | undefined
     let misses = 0
     for (;;) {
@@ -145,8 +145,8 @@ export class MapRouter {
       if (row === undefined || to === undefined) outcome = NO_ROW
       else if (to === this.#options.self) outcome = await here()
       else {
-        question ??= encodeCall(call)
-        outcome = await this.#ask({ location, row, to }, call.kind, question, leftMs)
+        request ??= encodeCall(call)
+        outcome = await this.#ask({ location, row, to }, call.kind, request, leftMs)
       }
       if (outcome.ok) return outcome
       const { error } = outcome
@@ -164,7 +164,7 @@ export class MapRouter {
   #ask<K extends MapCall['kind']>(
     { location, row, to }: Pick<OpenCall, 'location' | 'row'> & { readonly to: NodeId },
     kind: K,
-    question: Uint8Array,
+    request: Uint8Array,
     leftMs: number,
   ): Promise<Result<MapAnswers[K], MapRefusal>> {
     const { promise, resolve } = Promise.withResolvers<Result<MapAnswers[K], MapRefusal>>()
@@ -173,7 +173,7 @@ export class MapRouter {
     this.#openCalls.add(openCall)
     const decode = (bytes: Uint8Array) => decodeAnswer(kind, bytes)
     const timeoutMs = Math.min(leftMs, ATTEMPT_MS)
-    void this.#calls.call(to, question, { timeoutMs, decode }).then((called) => {
+    void this.#calls.call(to, request, { timeoutMs, decode }).then((called) => {
       if (called.ok) resolve(called.value)
       else if (called.error.kind === 'no-answer') giveUp(called.error.reason)
       else resolve(err({ kind: 'unavailable', reason: called.error.reason }))

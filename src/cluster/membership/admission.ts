@@ -3,7 +3,7 @@
  * which names the disk with a member's promises.
  *
  * 1. A bound member is admitted only with the incarnation that the log has bound it to.
- * 2. A founder that is not bound yet must declare the same roster, and is held to the first
+ * 2. A founder that is not bound yet must declare the same seed peers, and is held to the first
  *    incarnation it was met with.
  * 3. A joining node that was never a member waits to be added. A former member is told that it was
  *    removed.
@@ -16,7 +16,7 @@ import type { Admission, Hello, RefusalReason } from '../wire/index.ts'
 export function admission(hello: Hello, own: OwnView): Verdict {
   if (hello.cluster !== own.cluster) return refused('foreign-cluster')
   if (hello.node === own.self) return refused('other-incarnation')
-  // A node that is not a member yet admits its configured contacts, which answer its questions.
+  // A node that is not a member yet admits its configured contacts, which answer its requests.
   if (own.contacts.has(hello.node)) return { admit: true }
   if (own.committed.epoch === 0) return refused('not-a-member')
   const isForeign = hello.roster !== undefined && own.roster !== undefined
@@ -57,7 +57,7 @@ export type OwnView = {
   readonly self: NodeId
   readonly cluster: string
   /**
-   * The hash of the roster with which this node has formed the cluster; undefined when it has
+   * The hash of the seed peers with which this node has formed the cluster; undefined when it has
    * joined one.
    */
   readonly roster: string | undefined

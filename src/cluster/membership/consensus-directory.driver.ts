@@ -18,7 +18,7 @@ import {
 import { decodeTable, TABLE_KEY } from '../partition/index.ts'
 import { genesis, type RabiaLimits } from '../rabia/index.ts'
 import { IdentityFile } from './identity.disk.ts'
-import { type Roster, rosterHash } from './roster.ts'
+import { type SeedPeers, seedPeersHash } from './seed-peers.ts'
 import { ownEpoch } from './view.ts'
 
 export type ConsensusDirectory = { readonly identity: IdentityFile; readonly consensus: Consensus }
@@ -35,12 +35,12 @@ export type ConsensusDirectoryOptions = {
 }
 
 /**
- * How a new data directory begins: as one of the founders in a roster, or by asking members to
+ * How a new data directory begins: as one of the founders, or by asking members to
  * join.
  */
 export type Founding =
-  | { readonly kind: 'form'; readonly roster: Roster }
-  | { readonly kind: 'join'; readonly contacts: Roster }
+  | { readonly kind: 'form'; readonly founders: SeedPeers }
+  | { readonly kind: 'join'; readonly contacts: SeedPeers }
 
 /**
  * Opens or creates it. Control state in the engine, from before there was a log, becomes the
@@ -116,8 +116,8 @@ async function begin(
     return undefined
   }
   if (identity !== undefined) throw waitsToJoin()
-  if (state !== undefined && founding.roster.size > 1) throw wasAlone()
-  const machine = new ControlMachine(membersOf(founding.roster))
+  if (state !== undefined && founding.founders.size > 1) throw wasAlone()
+  const machine = new ControlMachine(membersOf(founding.founders))
   if (state !== undefined) machine.state.restore(state)
   const { bytes } = genesis(machine)
   const saved = await file.save(bytes)
@@ -129,8 +129,8 @@ async function begin(
   )
 }
 
-function membersOf(roster: Roster): Member[] {
-  return [...roster].map(([id, address]) => {
+function membersOf(founders: SeedPeers): Member[] {
+  return [...founders].map(([id, address]) => {
     return { id, incarnation: undefined, address, role: 'voter' }
   })
 }
@@ -159,19 +159,19 @@ async function settleIdentity(
 ): Promise<void> {
   const { machine, incarnation } = consensus
   const { members } = machine.membership
-  const found = rosterHash(new Map(members.map(({ id, address }) => [id, address])))
+  const found = seedPeersHash(new Map(members.map(({ id, address }) => [id, address])))
   if (file.identity === undefined) {
     if (consensus.status().slot > 1) throw partMissing('the identity of the node')
     const roster = founding.kind === 'form' ? found : undefined
     await file.make({ cluster, node: self, incarnation, roster })
   }
-  const isWithoutPeering = founding.kind === 'form' && founding.roster.get(self) === ''
+  const isWithoutPeering = founding.kind === 'form' && founding.founders.get(self) === ''
   if (isWithoutPeering && members.length === 1 && hadOthers(consensus, self)) throw wasClustered()
   const founded = file.identity?.roster
   const own = machine.membership.find(self)
   if (founded === undefined || own === undefined) return
-  const configured = founding.kind === 'form' ? rosterHash(founding.roster) : undefined
-  const isToHaveOthers = founding.kind === 'join' || founding.roster.size > 1
+  const configured = founding.kind === 'form' ? seedPeersHash(founding.founders) : undefined
+  const isToHaveOthers = founding.kind === 'join' || founding.founders.size > 1
   const isAlone = members.length === 1 && !hadOthers(consensus, self)
   if (isAlone && isToHaveOthers && configured !== founded) throw wasAlone()
   // A single node cannot split the cluster, so it may get an address, even if it stopped before it

@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/ids.ts'
 import { behindIn, isDraining, type PartitionTable } from '../partition/index.ts'
 import type { StorageVitals } from '../wire/index.ts'
 import type { MemberHealth } from './detector.ts'
-import { progressOf } from './standing.ts'
+import { progressOf } from './member-condition.ts'
 
 /** This many partitions or chunks have this number of good copies on members that are up. */
 export type CopyCount = { readonly copies: number; readonly count: number }

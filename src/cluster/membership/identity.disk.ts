@@ -12,7 +12,9 @@ export type Identity = {
   readonly node: NodeId
   /** The name of the consensus log beside this file. */
   readonly incarnation: string
-  /** The hash of the roster it has begun to form a cluster with; undefined when it joins one. */
+  /**
+   * The hash of the seed peers it has begun to form a cluster with; undefined when it joins one.
+   */
   readonly roster: string | undefined
 }
 

@@ -13,7 +13,7 @@ import {
   type MemberState,
 } from './detector.ts'
 import { Duplicates } from './duplicates.ts'
-import { progressOf, standingsOf } from './standing.ts'
+import { conditionsOf, progressOf } from './member-condition.ts'
 
 export class Liveness {
   /** Called with the wall clock that a heartbeat reports. */
@@ -60,7 +60,7 @@ export class Liveness {
   /** The current state of the members, of which `voters` vote. */
   situation(voters: readonly NodeId[]): Situation {
     const health = this.health()
-    return { standings: standingsOf(health), progress: progressOf(health), voters }
+    return { conditions: conditionsOf(health), progress: progressOf(health), voters }
   }
 
   /** Whether the member has stopped by plan and is not back. */

@@ -38,7 +38,7 @@ import { MemberChanges } from './member-changes.driver.ts'
 import { PartitionAdmin } from './partition-admin.ts'
 import { PeerLinks } from './peer-links.driver.ts'
 import { Roles } from './roles.driver.ts'
-import type { Roster } from './roster.ts'
+import type { SeedPeers } from './seed-peers.ts'
 import { clusterStatus } from './status.ts'
 import { unavailableReason } from './unavailable-reason.ts'
 import { type Observations, peersOf, votersOf } from './view.ts'
@@ -263,7 +263,7 @@ export class ClusterMember implements ClusterAdmin {
   }
 
   /** The nodes that a joining node asks. */
-  #contacts(): Roster {
+  #contacts(): SeedPeers {
     const { founding } = this.#options
     return founding.kind === 'join' ? founding.contacts : new Map()
   }
@@ -314,8 +314,8 @@ export class ClusterMember implements ClusterAdmin {
     if (epoch === this.#epoch) return
     this.#epoch = epoch
     const { report, founding } = this.#options
-    const configured = founding.kind === 'form' ? founding.roster : founding.contacts
-    const contacts: Roster = this.#gate.ownEpoch > 0 ? new Map() : this.#contacts()
+    const configured = founding.kind === 'form' ? founding.founders : founding.contacts
+    const contacts: SeedPeers = this.#gate.ownEpoch > 0 ? new Map() : this.#contacts()
     const voters = votersOf(this.#members)
     const ids = members.map(({ id }) => id)
     this.roles.liveness.take({ kind: 'members', members: ids, voters })

@@ -25,7 +25,7 @@ import {
   RECOVERED_KEY,
 } from './consensus-directory.driver.ts'
 import { IdentityFile } from './identity.disk.ts'
-import { rosterHash } from './roster.ts'
+import { seedPeersHash } from './seed-peers.ts'
 
 type DataDirectory = Pick<ConsensusDirectoryOptions, 'disk' | 'directory'>
 
@@ -66,8 +66,8 @@ export async function beginRefounding(
   const shared = { disk, failStop: storage.failStop, admit }
   const { file } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
   if (written.kind !== 'written' || !(await file.save(genesis(machine).bytes)).ok) throw noRoom()
-  // With the old roster, old founders learn that they were removed, which stops them.
-  const roster = old.identity.identity?.roster ?? rosterHash(new Map([[self, address]]))
+  // With the old hash, old founders learn that they were removed, which stops them.
+  const roster = old.identity.identity?.roster ?? seedPeersHash(new Map([[self, address]]))
   const next = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
   await next.make({ cluster, node: self, incarnation, roster })
   await disk.syncDirectory(directory)

@@ -39,7 +39,7 @@ export class Roles {
     this.partitions = new PartitionDirectory({
       ...options,
       relieved,
-      nextMove: (table, candidates, standings) => moves.next(table, candidates, standings),
+      nextMove: (table, candidates, conditions) => moves.next(table, candidates, conditions),
     })
     this.partitions.follow((table) => {
       this.#hasNews = true
@@ -98,7 +98,7 @@ export class Roles {
     this.#hasTicked = true
     this.liveness.tick()
     const situation = this.liveness.situation(voters)
-    this.moves.tick(situation.standings, hasQuorum())
+    this.moves.tick(situation.conditions, hasQuorum())
     this.partitions.tick(situation, hasQuorum)
     if (this.partitions.led === 0 || !this.#canBeRelieved(situation)) this.#handedOver?.()
   }
@@ -120,9 +120,9 @@ export class Roles {
     return this.partitions.led
   }
 
-  #canBeRelieved({ standings }: Situation): boolean {
-    const others = [...standings].filter(([id]) => id !== this.#options.self)
-    const canLead = others.some(([_, standing]) => standing !== 'leaving' && standing !== 'down')
+  #canBeRelieved({ conditions }: Situation): boolean {
+    const others = [...conditions].filter(([id]) => id !== this.#options.self)
+    const canLead = others.some(([_, condition]) => condition !== 'leaving' && condition !== 'down')
     return canLead && this.#options.hasQuorum()
   }
 

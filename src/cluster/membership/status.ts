@@ -7,9 +7,9 @@ import {
   isDraining,
   LOST,
   lostPartitions,
+  type MemberCondition,
   type PartitionTable,
   partitionsLed,
-  type Standing,
   underReplicated,
 } from '../partition/index.ts'
 import type { Moves } from '../rebalance/index.ts'
@@ -19,7 +19,7 @@ import { missingQuorum } from './change-rules.ts'
 import { copyStatus } from './copies.ts'
 import type { MemberHealth } from './detector.ts'
 import { duplicateHost } from './duplicates.ts'
-import { progressOf } from './standing.ts'
+import { progressOf } from './member-condition.ts'
 import type { Observations } from './view.ts'
 import type { Applicant } from './waiting-list.ts'
 
@@ -141,8 +141,11 @@ function shown({
 
 function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
   const { committed, health } = known
-  const standings = new Map(
-    health.map(({ id, state }): [NodeId, Standing] => [id, state === 'down' ? 'down' : 'present']),
+  const conditions = new Map(
+    health.map(({ id, state }): [NodeId, MemberCondition] => [
+      id,
+      state === 'down' ? 'down' : 'present',
+    ]),
   )
   const isBehind = reportedBehind(table, health)
   const members = committed.members.map(({ id }) => id)
@@ -157,7 +160,7 @@ function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
     tableVersion: table.version,
     total: table.rows.length,
     replicas: table.factor,
-    underReplicated: underReplicated(table, Math.min(table.factor, staying), standings, isBehind),
+    underReplicated: underReplicated(table, Math.min(table.factor, staying), conditions, isBehind),
     led,
     removed: [...holders].filter((id) => !members.includes(id) && id !== LOST).sort(),
     ...(lost > 0 && { lost }),

@@ -2,7 +2,7 @@ import type { NodeId } from '../../base/ids.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
 import type { SlotNumber } from '../rabia/index.ts'
 import type { Peer } from '../wire/index.ts'
-import type { Roster } from './roster.ts'
+import type { SeedPeers } from './seed-peers.ts'
 
 /**
  * What a node observes of others. Decides only when a change is sensible, never who is a member.
@@ -58,8 +58,8 @@ export function reachable(
  */
 export function peersOf(
   { members }: MembershipSnapshot,
-  configured: Roster,
-  contacts: Roster,
+  configured: SeedPeers,
+  contacts: SeedPeers,
 ): readonly Peer[] {
   const committed = members
     .filter(({ id, address }) => address !== '' && !contacts.has(id))

@@ -12,9 +12,9 @@ import type { NodeId, PartitionId, RequestId } from '../../base/ids.ts'
 import type { ControlEntry, ControlStore, Revision } from '../../base/port.ts'
 import type { Report } from '../report.ts'
 import {
+  type MemberConditions,
   ROLES_TICK_MS,
   type RoleChange,
-  type Standings,
   type Transition,
   transition,
 } from './leadership.ts'
@@ -131,17 +131,17 @@ export class PartitionDirectory {
   tick(situation: Situation, canWrite: () => boolean): void {
     this.#calmTicks++
     if (this.#pauseTicks > 0) this.#pauseTicks--
-    const { standings, voters } = situation
-    const full = [...standings.keys()].filter((id) => standings.get(id) === 'full').join()
+    const { conditions, voters } = situation
+    const full = [...conditions.keys()].filter((id) => conditions.get(id) === 'full').join()
     this.#fullTicks = full === this.#full ? this.#fullTicks + 1 : 0
     this.#full = full
     const isIdle = this.#alone !== undefined || this.#isWriting || this.#pauseTicks > 0
     if (isIdle || !canWrite()) return
-    const live = voters.filter((id) => standings.get(id) !== 'down')
+    const live = voters.filter((id) => conditions.get(id) !== 'down')
     const rank = live.indexOf(this.#options.self)
     if (this.#fault === undefined && rank >= 0) {
       this.#review(situation, rank)
-      if (!this.#isWriting && this.#dueTicks === 0) this.#reviewMoves(standings, rank)
+      if (!this.#isWriting && this.#dueTicks === 0) this.#reviewMoves(conditions, rank)
     }
     const isZonePublished = this.#zoneOf(this.#options.self) === (this.#options.zone ?? '')
     if (!isZonePublished && !this.#isWriting && this.#pauseTicks === 0) void this.#writeZone()
@@ -167,14 +167,14 @@ export class PartitionDirectory {
   }
 
   #review(situation: Situation, rank: number): void {
-    const { standings, progress, voters } = situation
+    const { conditions, progress, voters } = situation
     const zones = voters.map((id) => [id, this.#zoneOf(id)])
-    const facts = [this.#revision, this.#mayRelieve, [...standings], [...progress], zones]
-    const question = JSON.stringify(facts)
-    if (question === this.#settled) return
+    const facts = [this.#revision, this.#mayRelieve, [...conditions], [...progress], zones]
+    const request = JSON.stringify(facts)
+    if (request === this.#settled) return
     const next = this.#next(situation)
     if (next === undefined) {
-      this.#settled = question
+      this.#settled = request
       this.#dueTicks = 0
     } else if (next !== 'later' && this.#dueTicks++ >= rank * RANK_TICKS) {
       this.#dueTicks = 0
@@ -185,7 +185,7 @@ export class PartitionDirectory {
   /**
    * The next change as a function, since planning takes a while and may be another voter's turn.
    */
-  #next({ standings, progress, voters }: Situation): (() => Transition) | 'later' | undefined {
+  #next({ conditions, progress, voters }: Situation): (() => Transition) | 'later' | undefined {
     const table = this.#table
     const members = voters.map((id) => this.#candidate(id))
     if (table === undefined) {
@@ -194,18 +194,18 @@ export class PartitionDirectory {
       return () => ({ table: formation(members), changes: [] })
     }
     const isBehind = behindIn(table, progress)
-    const next = transition(table, standings, isBehind, this.#mayRelieve)
+    const next = transition(table, conditions, isBehind, this.#mayRelieve)
     if (next === undefined) return undefined
     const isUrgent = next.changes.some(({ kind }) => kind !== 'return')
     return isUrgent || this.#calmTicks >= CALM_TICKS ? () => next : 'later'
   }
 
-  #reviewMoves(standings: Standings, rank: number): void {
+  #reviewMoves(conditions: MemberConditions, rank: number): void {
     const table = this.#table
     if (table === undefined || this.#calmTicks % MOVE_TICKS !== 0) return
-    const known = [...standings.keys()].filter((id) => this.#zoneOf(id) !== undefined)
+    const known = [...conditions.keys()].filter((id) => this.#zoneOf(id) !== undefined)
     const candidates = known.map((id) => this.#candidate(id))
-    const next = this.#options.nextMove?.(table, candidates, standings)
+    const next = this.#options.nextMove?.(table, candidates, conditions)
     if (next === undefined) this.#moveDueTicks = 0
     else if (this.#moveDueTicks < rank * RANK_TICKS) this.#moveDueTicks += MOVE_TICKS
     else void this.#write({ table: next, changes: [] })
@@ -290,7 +290,7 @@ export class PartitionDirectory {
 }
 
 export type Situation = {
-  readonly standings: Standings
+  readonly conditions: MemberConditions
   /** The progress that each node has reported; absent without a report. */
   readonly progress: ReadonlyMap<NodeId, Progress>
   /** Ascending. They write the tables, and get the partitions of a new cluster. */
@@ -312,13 +312,13 @@ export type DirectoryOptions = {
    */
   readonly relieved: (member: NodeId) => void
   /**
-   * The next table by which data moves, if any. `standings` has all members, and `candidates` those
-   * whose zone is known.
+   * The next table by which data moves, if any. `conditions` has all members, and `candidates`
+   * those whose zone is known.
    */
   readonly nextMove?: (
     table: PartitionTable,
     candidates: readonly Candidate[],
-    standings: Standings,
+    conditions: MemberConditions,
   ) => PartitionTable | undefined
   readonly report: Report
 }

@@ -15,10 +15,10 @@ export const ROLES_TICK_MS = 40
  * How suitable a node is as a primary. Steady ones have been in contact for a while; others lead if
  * there is no better, and those with a full disk only if there is nobody else.
  */
-export type Standing = 'steady' | 'present' | 'full' | 'leaving' | 'down'
+export type MemberCondition = 'steady' | 'present' | 'full' | 'leaving' | 'down'
 
 /** Members missing from this map are down. */
-export type Standings = ReadonlyMap<NodeId, Standing>
+export type MemberConditions = ReadonlyMap<NodeId, MemberCondition>
 
 /**
  * - `failover`: `from` is down.
@@ -40,18 +40,18 @@ export type Transition = {
 }
 
 /**
- * The next table by the standings, with its changes; undefined when there are none. A replica that
+ * The next table by the conditions, with its changes; undefined when there are none. A replica that
  * is behind becomes primary only after a failover and without a better candidate, since it first
  * has to fetch what it lacks. Without `mayRelieve`, members with full disks keep their partitions.
  */
 export function transition(
   table: PartitionTable,
-  standings: Standings,
+  conditions: MemberConditions,
   isBehind: IsBehind = () => false,
   mayRelieve = true,
 ): Transition | undefined {
   const causes = table.rows.map((row, partition) => {
-    const cause = causeOf(row, standings, (id) => isBehind(partition, id))
+    const cause = causeOf(row, conditions, (id) => isBehind(partition, id))
     return cause === 'relief' && !mayRelieve ? undefined : cause
   })
   if (causes.every((cause) => cause === undefined)) return undefined
@@ -62,8 +62,8 @@ export function transition(
     if (kind === undefined) return row
     const ready = row.replicas.filter((id) => !isBehind(partition, id))
     const able = kind === 'failover' ? row.replicas : ready
-    const find = (candidates: readonly NodeId[], ranks: readonly Standing[]) =>
-      successor({ preferred: row.replicas[0], candidates, ranks, standings, led })
+    const find = (candidates: readonly NodeId[], ranks: readonly MemberCondition[]) =>
+      successor({ preferred: row.replicas[0], candidates, ranks, conditions, led })
     const to =
       find(ready, WITH_ROOM) ?? find(able, WITH_ROOM) ?? find(ready, FULL) ?? find(able, FULL)
     if (to === undefined) return row
@@ -86,11 +86,11 @@ export function transition(
 export function underReplicated(
   { rows }: PartitionTable,
   size: number,
-  standings: Standings,
+  conditions: MemberConditions,
   isBehind: IsBehind,
 ): number {
   const isMissing = (partition: number, id: NodeId) =>
-    standingOf(id, standings) === 'down' || isBehind(partition, id)
+    conditionOf(id, conditions) === 'down' || isBehind(partition, id)
   return rows.filter(
     ({ replicas }, partition) =>
       replicas.length < size || replicas.some((id) => isMissing(partition, id)),
@@ -99,31 +99,31 @@ export function underReplicated(
 
 function causeOf(
   row: PartitionRow,
-  standings: Standings,
+  conditions: MemberConditions,
   isBehind: (id: NodeId) => boolean,
 ): RoleChange['kind'] | undefined {
   const { replicas, primary } = row
-  const standing = standingOf(primary, standings)
-  if (standing === 'down') return 'failover'
-  if (standing === 'leaving') return 'hand-over'
+  const condition = conditionOf(primary, conditions)
+  if (condition === 'down') return 'failover'
+  if (condition === 'leaving') return 'hand-over'
   // An epoch begins with a write. Without room for it on a quorum, the new primary could not even
   // serve reads, while the current one can.
-  const writers = replicas.filter((id) => !isBehind(id) && hasRoom(id, standings))
+  const writers = replicas.filter((id) => !isBehind(id) && hasRoom(id, conditions))
   if (writers.length < majority(replicas.length)) return undefined
-  if (standing === 'full') return 'relief'
+  if (condition === 'full') return 'relief'
   const [preferred] = replicas
   if (preferred === undefined || preferred === primary) return undefined
-  const isBack = standingOf(preferred, standings) === 'steady' && !isBehind(preferred)
+  const isBack = conditionOf(preferred, conditions) === 'steady' && !isBehind(preferred)
   return isBack ? 'return' : undefined
 }
 
 /**
- * The next primary: the preferred one if it is steady; otherwise, of those with the best standing,
+ * The next primary: the preferred one if it is steady; otherwise, of those with the best condition,
  * the one that leads the fewest partitions.
  */
-function successor({ preferred, candidates, ranks, standings, led }: Succession) {
+function successor({ preferred, candidates, ranks, conditions, led }: Succession) {
   for (const rank of ranks) {
-    const best = candidates.filter((id) => standingOf(id, standings) === rank)
+    const best = candidates.filter((id) => conditionOf(id, conditions) === rank)
     if (rank === 'steady' && preferred !== undefined && best.includes(preferred)) return preferred
     const least = Math.min(...best.map((id) => led.get(id) ?? 0))
     if (best.length > 0) return best.find((id) => (led.get(id) ?? 0) === least)
@@ -135,8 +135,8 @@ type Succession = {
   readonly preferred: NodeId | undefined
   readonly candidates: readonly NodeId[]
   /** The best first. */
-  readonly ranks: readonly Standing[]
-  readonly standings: Standings
+  readonly ranks: readonly MemberCondition[]
+  readonly conditions: MemberConditions
   readonly led: ReadonlyMap<NodeId, number>
 }
 
@@ -144,10 +144,10 @@ const WITH_ROOM = ['steady', 'present'] as const
 
 const FULL = ['full'] as const
 
-function hasRoom(id: NodeId, standings: Standings): boolean {
-  return WITH_ROOM.some((standing) => standing === standingOf(id, standings))
+function hasRoom(id: NodeId, conditions: MemberConditions): boolean {
+  return WITH_ROOM.some((condition) => condition === conditionOf(id, conditions))
 }
 
-function standingOf(id: NodeId, standings: Standings): Standing {
-  return standings.get(id) ?? 'down'
+function conditionOf(id: NodeId, conditions: MemberConditions): MemberCondition {
+  return conditions.get(id) ?? 'down'
 }

@@ -48,10 +48,10 @@ export type RabiaStatus = {
   readonly digest: string
   /**
    * Whether this node votes in the slot, once enough members have reported what they heard from it
-   * before (`isRecalled`).
+   * before (`isDiskChecked`).
    */
   readonly isVoter: boolean
-  readonly isRecalled: boolean
+  readonly isDiskChecked: boolean
   /** The slot of the durable snapshot; undefined without one. */
   readonly snapshot: SlotNumber | undefined
   /** The last slot that other nodes are known to have applied. */

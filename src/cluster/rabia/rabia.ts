@@ -12,17 +12,17 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import { type Batch, partsOf, type Request } from './batch.ts'
+import { ClientRequests } from './client-requests.ts'
 import { commonCoin } from './coin.ts'
 import type { Effect, Input } from './effect.ts'
 import { EffectList } from './effect-list.ts'
-import { Intake } from './intake.ts'
 import { Ledger, type Settled } from './ledger.ts'
 import type { Ballots, Decided, Message, Witness } from './message.ts'
 import { LIMITS, type RabiaOptions, type RabiaStatus } from './options.ts'
-import { Pace } from './pace.ts'
 import { Peers } from './peers.ts'
 import { Reader } from './reader.ts'
-import type { Position } from './recall.ts'
+import type { Position } from './restored-disk-check.ts'
+import { RetransmissionTimer } from './retransmission-timer.ts'
 import { Sequencer } from './sequencer.ts'
 import type { SlotNumber } from './slot-number.ts'
 import type { Snapshot } from './snapshot.ts'
@@ -36,17 +36,17 @@ import { VotingRight } from './voting-right.ts'
 export class Rabia {
   readonly #options: RabiaOptions
   readonly #out = new EffectList()
-  readonly #pace = new Pace()
+  readonly #retransmission = new RetransmissionTimer()
   readonly #peers = new Peers()
   readonly #ledger: Ledger
-  readonly #intake: Intake
+  readonly #clientRequests: ClientRequests
   readonly #reader: Reader
   readonly #votingRight: VotingRight
   readonly #sequencer: Sequencer
   readonly #transfer: Transfer
   /**
-   * Ballots of the next slot, from members that are ahead; and of this one while `Recall` is not
-   * done.
+   * Ballots of the next slot, from members that are ahead; and of this one while
+   * `RestoredDiskCheck` is not done.
    */
   #early: { readonly from: NodeId; readonly message: Ballots }[] = []
 
@@ -55,7 +55,7 @@ export class Rabia {
     const limits = { ...LIMITS, ...options.limits }
     this.#options = options
     this.#ledger = new Ledger(machine, limits)
-    this.#intake = new Intake({ origin: self, boot, out: this.#out, limits })
+    this.#clientRequests = new ClientRequests({ origin: self, boot, out: this.#out, limits })
     this.#reader = new Reader(boot, this.#out)
     this.#votingRight = new VotingRight(options, this.#ledger, this.#out)
     this.#transfer = new Transfer(this.#ledger, limits, this.#out)
@@ -89,11 +89,11 @@ export class Rabia {
       epoch: voterSet.epoch,
       digest,
       isVoter: this.#votingRight.isVoter,
-      isRecalled: this.#votingRight.isRecalled,
+      isDiskChecked: this.#votingRight.isDiskChecked,
       snapshot: this.#transfer.slot,
       applied: this.#peers.applied,
       queued: this.#sequencer.queue.size,
-      waiting: this.#intake.waiting,
+      waiting: this.#clientRequests.waiting,
       reads: this.#reader.size,
       sessions: sessions.size,
       kept: history.size,
@@ -153,7 +153,7 @@ export class Rabia {
     this.#out.push(...this.#sequencer.journal.flush())
     this.#transfer.tick(this.#agreed())
     this.#transfer.compact()
-    const action = this.#pace.tick(this.#ledger.slot, this.#isBusy())
+    const action = this.#retransmission.tick(this.#ledger.slot, this.#isBusy())
     if (action === 'repeat') {
       this.#sequencer.hurry()
       // Requests have waited long enough, whatever is ahead of them.
@@ -161,11 +161,12 @@ export class Rabia {
       this.#repeatTo(peers)
     } else this.#reader.ask(peers)
     // A node without a vote has to ask for decisions.
-    if (action === 'ask' || !this.#votingRight.isVoter) this.#ask(this.#pace.turn(peers))
+    if (action === 'ask' || !this.#votingRight.isVoter) this.#ask(this.#retransmission.turn(peers))
   }
 
   #isBusy(): boolean {
-    if (this.#sequencer.isJoined || this.#intake.waiting > 0 || this.#reader.size > 0) return true
+    if (this.#sequencer.isJoined || this.#clientRequests.waiting > 0 || this.#reader.size > 0)
+      return true
     return this.#votingRight.isWaiting
   }
 
@@ -176,7 +177,7 @@ export class Rabia {
   #repeatTo(peers: readonly NodeId[]): void {
     const ballots = this.#sequencer.repetition()
     if (ballots) this.#out.send(peers, ballots)
-    for (const batch of this.#intake.open) {
+    for (const batch of this.#clientRequests.open) {
       this.#sequencer.queue.add(batch)
       this.#out.send(peers, { kind: 'forward', batch })
     }
@@ -195,8 +196,8 @@ export class Rabia {
   #request(request: Request): void {
     const known = this.#ledger.sessions.known(request)
     const reason = known ? undefined : this.#refusal(request)
-    if (known) this.#intake.reply(request, known)
-    else if (reason !== undefined) this.#intake.reply(request, { kind: 'busy', reason })
+    if (known) this.#clientRequests.reply(request, known)
+    else if (reason !== undefined) this.#clientRequests.reply(request, { kind: 'busy', reason })
     // While another batch is ahead, sealing an own one early would gain nothing and make it small.
     else if (this.#ahead === 0) this.#seal()
   }
@@ -204,7 +205,7 @@ export class Rabia {
   #refusal(request: Request): string | undefined {
     if (this.#sequencer.journal.isFull) return 'the disk is full'
     if (this.#ledger.slot === 0) return 'this node has not joined its cluster yet'
-    return this.#ledger.stalled ?? this.#intake.accept(request)
+    return this.#ledger.stalled ?? this.#clientRequests.accept(request)
   }
 
   /**
@@ -221,7 +222,7 @@ export class Rabia {
    * begins.
    */
   #seal(): void {
-    const batch = this.#intake.seal(this.#ledger.slot)
+    const batch = this.#clientRequests.seal(this.#ledger.slot)
     if (!batch) return
     const hasTime = this.#ahead > 0
     this.#sequencer.queue.add(batch)
@@ -314,7 +315,7 @@ export class Rabia {
 
   #receiveDecided(from: NodeId, message: Decided): void {
     const isNews = this.#sequencer.adopt(message)
-    this.#pace.reached(message.end)
+    this.#retransmission.reached(message.end)
     if (!isNews) return
     if (this.#ledger.slot < message.end) this.#ask([from])
     this.#enter()
@@ -333,13 +334,13 @@ export class Rabia {
   }
 
   #hearOf(from: NodeId, slot: SlotNumber): void {
-    if (this.#pace.hearOf(slot, this.#ledger.slot)) this.#ask([from])
+    if (this.#retransmission.hearOf(slot, this.#ledger.slot)) this.#ask([from])
   }
 
   #applied(batch: Batch | undefined, settled: readonly Settled[]): void {
-    if (batch) for (const id of partsOf(batch.id)) this.#intake.close(id)
+    if (batch) for (const id of partsOf(batch.id)) this.#clientRequests.close(id)
     for (const { request, outcome } of settled) {
-      this.#intake.settle(request, outcome)
+      this.#clientRequests.settle(request, outcome)
     }
     this.#transfer.count(batch)
     this.#votingRight.update()
@@ -365,9 +366,9 @@ export class Rabia {
     const snapshot = this.#transfer.saved(slot)
     if (snapshot) {
       this.#jump(snapshot)
-      this.#intake.settleKnown(this.#ledger.sessions)
-      for (const batch of this.#intake.open) this.#sequencer.queue.add(batch)
-      this.#ask(this.#pace.turn(this.#out.peers))
+      this.#clientRequests.settleKnown(this.#ledger.sessions)
+      for (const batch of this.#clientRequests.open) this.#sequencer.queue.add(batch)
+      this.#ask(this.#retransmission.turn(this.#out.peers))
       this.#enter()
     }
     this.#transfer.trim(this.#agreed())

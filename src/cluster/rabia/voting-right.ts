@@ -3,7 +3,7 @@ import type { EffectList } from './effect-list.ts'
 import type { Ledger } from './ledger.ts'
 import type { Witness } from './message.ts'
 import type { RabiaOptions } from './options.ts'
-import { type Position, Recall } from './recall.ts'
+import { type Position, RestoredDiskCheck } from './restored-disk-check.ts'
 import type { VoterSet } from './voter-set.ts'
 
 /** Whether this node votes in the current slot, and who else does. */
@@ -11,7 +11,7 @@ export class VotingRight {
   readonly #options: RabiaOptions
   readonly #ledger: Ledger
   readonly #out: EffectList
-  readonly #recall: Recall
+  readonly #diskCheck: RestoredDiskCheck
   #voterSet: VoterSet | undefined
   #isVoter = false
   #hasStarted = false
@@ -20,7 +20,7 @@ export class VotingRight {
     this.#options = options
     this.#ledger = ledger
     this.#out = out
-    this.#recall = new Recall(options.self, options.boot)
+    this.#diskCheck = new RestoredDiskCheck(options.self, options.boot)
     this.update()
   }
 
@@ -33,29 +33,29 @@ export class VotingRight {
    * Whether enough members have reported what they heard from this node, and none of it is missing
    * in its log.
    */
-  get isRecalled(): boolean {
-    return this.#recall.isDone(this.#ledger.voterSet)
+  get isDiskChecked(): boolean {
+    return this.#diskCheck.isDone(this.#ledger.voterSet)
   }
 
   /** Whether it may say anything. */
   get mayVote(): boolean {
-    return this.#isVoter && this.isRecalled
+    return this.#isVoter && this.isDiskChecked
   }
 
   /** Whether it has a vote that it may not use yet. */
   get isWaiting(): boolean {
-    return this.#isVoter && !this.isRecalled
+    return this.#isVoter && !this.isDiskChecked
   }
 
   /** The log has been read, and leaves the node at `position`. */
   start(position: Position): void {
     this.#hasStarted = true
-    if (this.#isVoter) this.#recall.start(position)
+    if (this.#isVoter) this.#diskCheck.start(position)
   }
 
   /** The node says something new. */
   speak(): void {
-    this.#recall.speak()
+    this.#diskCheck.speak()
   }
 
   /** The ledger has moved, so the voter set and the peers may have changed. */
@@ -75,14 +75,14 @@ export class VotingRight {
   ask(peers: readonly NodeId[]): void {
     if (!this.#isVoter) return
     const { boot } = this.#options
-    this.#out.send(this.#recall.unanswered(peers), { kind: 'recall', boot })
+    this.#out.send(this.#diskCheck.unanswered(peers), { kind: 'recall', boot })
   }
 
   /** Takes an answer for a node that is at `position`. */
   hear(from: NodeId, witness: Witness, position: Position): void {
     // A stalled node has not read its log to the end, and another incarnation has another log.
     if (this.#ledger.stalled !== undefined || !this.#isVoter) return
-    if (this.#recall.hear(from, witness, position)) return
+    if (this.#diskCheck.hear(from, witness, position)) return
     this.#out.push({ kind: 'fatal', reason: 'rolled-back' })
   }
 }

@@ -11,13 +11,13 @@
  * 4. A removed replica keeps its copy until the last row is complete.
  */
 import type { NodeId } from '../../base/ids.ts'
-import { LOST, type PartitionRow, type Standing } from '../partition/index.ts'
+import { LOST, type MemberCondition, type PartitionRow } from '../partition/index.ts'
 import { majority } from '../rabia/index.ts'
 
 /** What is known of the nodes, for the table that is to be changed. */
 export type MoveFacts = {
   /** `down` for a node that is no member. */
-  readonly standingOf: (node: NodeId) => Standing
+  readonly conditionOf: (node: NodeId) => MemberCondition
   /** The node was removed, or has been down for longer than `replace_after`. */
   readonly isGone: (node: NodeId) => boolean
   /** The node has all records up to the row's epoch, and their chunks. */
@@ -42,7 +42,7 @@ export function advanceMoves(
 ): readonly PartitionRow[] | undefined {
   const next = [...rows]
   const isCopying = ({ learners }: PartitionRow) =>
-    learners?.some((id) => isUp(facts.standingOf(id))) === true
+    learners?.some((id) => isUp(facts.conditionOf(id))) === true
   let copying = rows.filter(isCopying).length
   let steps = 0
   for (const partition of byUrgency(rows, facts)) {
@@ -59,10 +59,10 @@ export function advanceMoves(
 }
 
 /** The rows with a target: those under way first, then those with the fewest live replicas. */
-function byUrgency(rows: readonly PartitionRow[], { standingOf }: MoveFacts): readonly number[] {
+function byUrgency(rows: readonly PartitionRow[], { conditionOf }: MoveFacts): readonly number[] {
   const planned = rows.flatMap(({ target, primary, replicas, learners }, partition) => {
     if (target === undefined || primary === LOST) return []
-    const live = replicas.filter((id) => standingOf(id) !== 'down').length
+    const live = replicas.filter((id) => conditionOf(id) !== 'down').length
     return [{ partition, rank: learners === undefined ? live : 0 }]
   })
   return planned.sort((a, b) => a.rank - b.rank).map(({ partition }) => partition)
@@ -71,7 +71,7 @@ function byUrgency(rows: readonly PartitionRow[], { standingOf }: MoveFacts): re
 function step(row: PartitionRow, partition: number, facts: MoveFacts): PartitionRow | undefined {
   const { replicas, primary, target = replicas, learners = [] } = row
   const missing = target.filter((id) => !replicas.includes(id))
-  const isReady = (id: NodeId) => isUp(facts.standingOf(id)) && facts.isReady(partition, id)
+  const isReady = (id: NodeId) => isUp(facts.conditionOf(id)) && facts.isReady(partition, id)
   const isSettled =
     replicas.filter(isReady).length >= majority(replicas.length) &&
     facts.isEventualCopied(partition, primary)
@@ -86,11 +86,11 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   const caughtUp = learners.find(isReady)
   if (caughtUp !== undefined) {
     // A row of two needs both nodes, so it should last only until the next step.
-    const isFetching = (id: NodeId) => hasRoom(facts.standingOf(id)) && !isReady(id)
+    const isFetching = (id: NodeId) => hasRoom(facts.conditionOf(id)) && !isReady(id)
     const isEarly = replicas.length === 1 && learners.some(isFetching)
     return isSettled && !isEarly ? withReplica(row, caughtUp) : undefined
   }
-  const canBegin = missing.some((id) => !learners.includes(id) && hasRoom(facts.standingOf(id)))
+  const canBegin = missing.some((id) => !learners.includes(id) && hasRoom(facts.conditionOf(id)))
   return canBegin ? withLearners(row, missing, facts) : undefined
 }
 
@@ -98,10 +98,10 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
 function withLearners(
   row: PartitionRow,
   learners: readonly NodeId[],
-  { standingOf }: MoveFacts,
+  { conditionOf }: MoveFacts,
 ): PartitionRow | undefined {
   const { replicas, primary, former = [] } = row
-  const writers = replicas.filter((id) => hasRoom(standingOf(id)))
+  const writers = replicas.filter((id) => hasRoom(conditionOf(id)))
   if (!writers.includes(primary) || writers.length < majority(replicas.length)) return undefined
   return {
     ...row,
@@ -127,10 +127,10 @@ function withoutSurplus(
   row: PartitionRow,
   target: readonly NodeId[],
   isReady: (node: NodeId) => boolean,
-  { standingOf }: MoveFacts,
+  { conditionOf }: MoveFacts,
 ): PartitionRow | undefined {
   const surplus = row.replicas.filter((id) => !target.includes(id))
-  const down = surplus.find((id) => standingOf(id) === 'down')
+  const down = surplus.find((id) => conditionOf(id) === 'down')
   const removed = down ?? surplus.find((id) => !isReady(id)) ?? (surplus.at(-1) as NodeId)
   const replicas = row.replicas.filter((id) => id !== removed)
   const ready = replicas.filter(isReady)
@@ -142,12 +142,12 @@ function withoutSurplus(
   return { ...row, epoch: row.epoch + 1, replicas, primary, former, origin: undefined }
 }
 
-function isUp(standing: Standing): boolean {
-  return hasRoom(standing) || standing === 'full'
+function isUp(condition: MemberCondition): boolean {
+  return hasRoom(condition) || condition === 'full'
 }
 
-function hasRoom(standing: Standing): boolean {
-  return standing === 'steady' || standing === 'present'
+function hasRoom(condition: MemberCondition): boolean {
+  return condition === 'steady' || condition === 'present'
 }
 
 function unlessEmpty(ids: readonly NodeId[]): readonly NodeId[] | undefined {

@@ -5,9 +5,9 @@
 import type { NodeId } from '../../base/ids.ts'
 import {
   type Candidate,
+  type MemberConditions,
   type PartitionTable,
   ROLES_TICK_MS,
-  type Standings,
 } from '../partition/index.ts'
 import type { Report } from '../report.ts'
 import { MoveMeter, type MoveStatus } from './move-meter.ts'
@@ -76,17 +76,17 @@ export class Moves {
     return report !== undefined
   }
 
-  /** `ROLES_TICK_MS` have passed. `standings` has all members. */
-  tick(standings: Standings, hasQuorum: boolean): void {
+  /** `ROLES_TICK_MS` have passed. `conditions` has all members. */
+  tick(conditions: MemberConditions, hasQuorum: boolean): void {
     const table = this.#table
     if (table === undefined || !this.isEnabled) return
     const { self, send } = this.#options
-    this.#rebalancer.tick(standings, hasQuorum)
+    this.#rebalancer.tick(conditions, hasQuorum)
     if (++this.#ticks % SAMPLE_TICKS === 0) this.#meter.sample(table, this.#ticks * ROLES_TICK_MS)
     const report = this.#reporter?.tick(table)
     if (report === undefined) return
     this.#reports.add(self, report)
-    const peers = [...standings.keys()].filter((id) => id !== self)
+    const peers = [...conditions.keys()].filter((id) => id !== self)
     if (peers.length > 0) send(peers, encodeMoveReport(report))
   }
 
@@ -94,9 +94,9 @@ export class Moves {
   next(
     table: PartitionTable,
     candidates: readonly Candidate[],
-    standings: Standings,
+    conditions: MemberConditions,
   ): PartitionTable | undefined {
-    return this.isEnabled ? this.#rebalancer.next(table, candidates, standings) : undefined
+    return this.isEnabled ? this.#rebalancer.next(table, candidates, conditions) : undefined
   }
 
   /** Undefined when nothing moves. */

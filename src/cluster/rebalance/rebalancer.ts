@@ -8,10 +8,10 @@ import {
   type Candidate,
   type Exclusion,
   LOST,
+  type MemberConditions,
   type PartitionRow,
   type PartitionTable,
   ROLES_TICK_MS,
-  type Standings,
 } from '../partition/index.ts'
 import { diskCapacity } from './disk-capacity.ts'
 import type { MoveReports } from './move-reports.ts'
@@ -47,41 +47,41 @@ export class Rebalancer {
   }
 
   /** `ROLES_TICK_MS` have passed. Time without a quorum does not count against any member. */
-  tick(standings: Standings, hasQuorum: boolean): void {
+  tick(conditions: MemberConditions, hasQuorum: boolean): void {
     this.#nowMs += ROLES_TICK_MS
     for (const id of this.#downSinceMs.keys()) {
-      if (!hasQuorum || standings.get(id) !== 'down') this.#downSinceMs.delete(id)
+      if (!hasQuorum || conditions.get(id) !== 'down') this.#downSinceMs.delete(id)
     }
-    for (const [id, standing] of standings) {
-      if (standing === 'down' && !this.#downSinceMs.has(id)) this.#downSinceMs.set(id, this.#nowMs)
+    for (const [id, condition] of conditions) {
+      if (condition === 'down' && !this.#downSinceMs.has(id)) this.#downSinceMs.set(id, this.#nowMs)
     }
   }
 
   /**
-   * The next table; undefined when there is nothing to do. `standings` has all members, and
+   * The next table; undefined when there is nothing to do. `conditions` has all members, and
    * `candidates` those whose zone is known.
    */
   next(
     table: PartitionTable,
     candidates: readonly Candidate[],
-    standings: Standings,
+    conditions: MemberConditions,
   ): PartitionTable | undefined {
     const version = table.version + 1
-    const excluded = this.#exclusions(table, standings)
+    const excluded = this.#exclusions(table, conditions)
     if (excluded !== undefined) return { ...table, version, excluded }
-    const rows = this.#retarget(table, candidates, standings) ?? this.#advance(table, standings)
+    const rows = this.#retarget(table, candidates, conditions) ?? this.#advance(table, conditions)
     return rows && { ...table, version, rows }
   }
 
   /** The new exclusions; undefined when they stay as they are. */
   #exclusions(
     { excluded: before = new Map() }: PartitionTable,
-    standings: Standings,
+    conditions: MemberConditions,
   ): ReadonlyMap<NodeId, Exclusion> | undefined {
     const excluded = new Map<NodeId, Exclusion>()
-    for (const [id, standing] of standings) {
+    for (const [id, condition] of conditions) {
       const downMs = this.#nowMs - (this.#downSinceMs.get(id) ?? this.#nowMs)
-      const isAbsent = before.has(id) ? standing !== 'steady' : downMs > this.#replaceAfterMs
+      const isAbsent = before.has(id) ? condition !== 'steady' : downMs > this.#replaceAfterMs
       if (before.get(id) === 'draining') excluded.set(id, 'draining')
       else if (isAbsent) excluded.set(id, 'absent')
     }
@@ -93,10 +93,10 @@ export class Rebalancer {
   #retarget(
     table: PartitionTable,
     candidates: readonly Candidate[],
-    standings: Standings,
+    conditions: MemberConditions,
   ): readonly PartitionRow[] | undefined {
     const isUnreported = ({ id }: Candidate) =>
-      standings.get(id) !== 'down' && this.#reports.usageOf(id) === undefined
+      conditions.get(id) !== 'down' && this.#reports.usageOf(id) === undefined
     const layout = layoutKey(table, candidates)
     const isSameLayout = layout === this.#checked.layout
     // While every member holds everything, sizes decide nothing.
@@ -115,16 +115,19 @@ export class Rebalancer {
     return rows
   }
 
-  #advance(table: PartitionTable, standings: Standings): readonly PartitionRow[] | undefined {
+  #advance(
+    table: PartitionTable,
+    conditions: MemberConditions,
+  ): readonly PartitionRow[] | undefined {
     const { version, rows, excluded } = table
     const next = advanceMoves(rows, {
-      standingOf: (id) => standings.get(id) ?? 'down',
-      isGone: (id) => !standings.has(id) || excluded?.get(id) === 'absent',
+      conditionOf: (id) => conditions.get(id) ?? 'down',
+      isGone: (id) => !conditions.has(id) || excluded?.get(id) === 'absent',
       isReady: (partition, id) => this.#reports.isReady(version, partition, id),
       isEventualCopied: (partition, id) => this.#reports.isEventualCopied(version, partition, id),
     })
     const isFilling = (id: NodeId) => diskCapacity(this.#reports.usageOf(id)).isFilling
-    if (next !== undefined && [...standings.keys()].some(isFilling)) {
+    if (next !== undefined && [...conditions.keys()].some(isFilling)) {
       this.#reliefPausedUntilMs = this.#nowMs + RELIEF_PAUSE_MS
     }
     return next

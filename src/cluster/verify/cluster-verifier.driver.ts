@@ -2,7 +2,7 @@ import { type Digest, isDigest, type NodeId } from '../../base/ids.ts'
 import type { Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type BlobMap, MANIFEST_SPACE } from '../blob/index.ts'
-import { UNREADABLE_MAX } from '../blob/repair/chunk-census.driver.ts'
+import { UNREADABLE_MAX } from '../blob/repair/replica-counter.driver.ts'
 import { Calls } from '../wire/calls.driver.ts'
 import { type PeerNetwork, VERIFY_CHANNEL } from '../wire/index.ts'
 import { HolderSearch } from './holder-search.driver.ts'
@@ -11,9 +11,9 @@ import type { MemberCheck, Unreadable, Verifier } from './verifier.ts'
 import {
   type CallName,
   decodeAnswer,
-  decodeQuestion,
+  decodeRequest,
   encodeAnswer,
-  encodeQuestion,
+  encodeRequest,
   type Input,
   type Output,
 } from './verify-call.ts'
@@ -36,7 +36,7 @@ const OLDER_MEMBERS = err({
 type Handlers = { readonly [N in CallName]: (input: Input<N>) => Promise<Output<N>> }
 
 /**
- * Asks all members, this node included, and answers their questions. It keeps no state of theirs.
+ * Asks all members, this node included, and answers their requests. It keeps no state of theirs.
  */
 export class ClusterVerifier implements Verifier {
   readonly #options: ClusterVerifierOptions
@@ -65,9 +65,9 @@ export class ClusterVerifier implements Verifier {
       network,
       channel: VERIFY_CHANNEL,
       serve: (_, bytes) => {
-        const question = decodeQuestion(bytes)
-        if (question === undefined) return undefined
-        const { name, input } = question
+        const request = decodeRequest(bytes)
+        if (request === undefined) return undefined
+        const { name, input } = request
         return this.#handle(name, input).then((output) => encodeAnswer(name, output))
       },
     })
@@ -120,8 +120,11 @@ export class ClusterVerifier implements Verifier {
   }
 
   async #findings(isRecounted: boolean): Promise<Output<'findings'>> {
-    const { census, isIndexed } = this.#options.upkeep
-    const counted = isRecounted && isIndexed ? census.recount(this.#closing.signal) : census.latest
+    const { replicaCounter, isIndexed } = this.#options.maintenance
+    const counted =
+      isRecounted && isIndexed
+        ? replicaCounter.recount(this.#closing.signal)
+        : replicaCounter.latest
     const blobs = [...(await counted).unreadable]
     const isComplete = isIndexed && blobs.length < UNREADABLE_MAX
     return { blobs, records: this.#check.damagedKeys, isComplete }
@@ -148,7 +151,7 @@ export class ClusterVerifier implements Verifier {
       return Promise.race([answer, late]).finally(() => clearTimeout(timer))
     }
     const decode = (bytes: Uint8Array) => decodeAnswer(name, bytes)
-    const answer = await this.#calls.call(node, encodeQuestion(name, input), { timeoutMs, decode })
+    const answer = await this.#calls.call(node, encodeRequest(name, input), { timeoutMs, decode })
     return answer.ok ? answer.value : undefined
   }
 

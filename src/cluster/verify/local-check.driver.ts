@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { concurrently } from '../../base/concurrently.ts'
 import type { PartitionId } from '../../base/ids.ts'
-import type { ChunkUpkeep } from '../blob/chunk-upkeep.driver.ts'
+import type { ChunkMaintenance } from '../blob/chunk-maintenance.driver.ts'
 import { type ChunkPlacement, PARTITIONS } from '../blob/index.ts'
 import { describeFailure } from '../blob/offload/chunk-objects.driver.ts'
 import type { RecordRepair } from '../map/repair/record-repair.driver.ts'
@@ -9,7 +9,7 @@ import type { Report } from '../report.ts'
 import type { NodeCheck, RecordKey } from './verifier.ts'
 
 export type LocalCheckOptions = {
-  readonly upkeep: ChunkUpkeep
+  readonly maintenance: ChunkMaintenance
   readonly placement: ChunkPlacement
   readonly records: RecordRepair
   readonly report: Report
@@ -43,8 +43,8 @@ export class LocalCheck {
   }
 
   get progress(): NodeCheck {
-    const { repair, offload } = this.#options.upkeep
-    const localBytes = repair.stocks.reduce((sum, { tally }) => sum + tally.bytes, 0)
+    const { repair, offload } = this.#options.maintenance
+    const localBytes = repair.inventories.reduce((sum, { tally }) => sum + tally.bytes, 0)
     const chunkBytes = localBytes + (offload?.status.offloadedBytes ?? 0)
     return { ...this.#progress, chunkBytes, missingChunks: repair.totals.missing }
   }
@@ -73,24 +73,24 @@ export class LocalCheck {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { upkeep, placement } = this.#options
+    const { maintenance, placement } = this.#options
     const progress = this.#progress
     // All nodes begin at the same time, so a later change of primaries leaves no partition out.
     const led = new Set(PARTITIONS.filter((partition) => placement.leads(partition)))
-    const fetchedBefore = upkeep.fetcher.fetched
+    const fetchedBefore = maintenance.fetcher.fetched
     await this.#checkRecords(signal)
     progress.state = 'chunks'
-    if (!(await this.#waitUntil(() => upkeep.isIndexed, signal))) {
+    if (!(await this.#waitUntil(() => maintenance.isIndexed, signal))) {
       return this.#addProblem('the references of older chunks are still being recorded')
     }
     await this.#checkObjects(led, signal)
     await this.#checkChunks(signal)
     progress.state = 'repair'
-    if (!(await this.#waitUntil(() => !upkeep.repair.totals.isCatchingUp, signal))) {
+    if (!(await this.#waitUntil(() => !maintenance.repair.totals.isCatchingUp, signal))) {
       this.#addProblem('the repair of chunks makes no progress')
     }
-    progress.repairedChunks = upkeep.fetcher.fetched - fetchedBefore
-    upkeep.sweeper.schedule()
+    progress.repairedChunks = maintenance.fetcher.fetched - fetchedBefore
+    maintenance.sweeper.schedule()
   }
 
   async #checkRecords(signal: AbortSignal): Promise<void> {
@@ -110,15 +110,15 @@ export class LocalCheck {
 
   /** Ends with the first refusal of the store, since each further one could take minutes. */
   async #checkObjects(led: ReadonlySet<PartitionId>, signal: AbortSignal): Promise<void> {
-    const { upkeep } = this.#options
+    const { maintenance } = this.#options
     const afterChunk = (sizeBytes: number) => this.#countChunk(sizeBytes)
     // A node without the store cannot serve the content of any partition that it holds.
-    const used = [...(await upkeep.usedPartitions())]
-    const partitions = used.filter((partition) => led.has(partition) || !upkeep.offload)
+    const used = [...(await maintenance.usedPartitions())]
+    const partitions = used.filter((partition) => led.has(partition) || !maintenance.offload)
     try {
-      await upkeep.offload?.checkStore()
+      await maintenance.offload?.checkStore()
       await concurrently(partitions, DOWNLOADS_AT_ONCE, (partition) =>
-        upkeep.objectScrubber.scrub(partition, { signal, readsContent: true, afterChunk }),
+        maintenance.objectScrubber.scrub(partition, { signal, readsContent: true, afterChunk }),
       )
     } catch (cause) {
       this.#addProblem(describeFailure(cause).replace(/\.$/, ''))
@@ -131,22 +131,26 @@ export class LocalCheck {
   }
 
   async #checkChunks(signal: AbortSignal): Promise<void> {
-    const { upkeep } = this.#options
+    const { maintenance } = this.#options
     const afterChunk = (sizeBytes: number) => this.#countChunk(sizeBytes)
-    await concurrently(await upkeep.usedPartitions(), PARTITIONS_AT_ONCE, async (partition) => {
-      signal.throwIfAborted()
-      try {
-        if (await upkeep.scrubber.scrub(partition, { signal, afterChunk })) return
-        this.#addProblem('the references of some chunks could not be checked')
-      } catch (cause) {
-        this.#addProblem(cause)
-      }
-    })
+    await concurrently(
+      await maintenance.usedPartitions(),
+      PARTITIONS_AT_ONCE,
+      async (partition) => {
+        signal.throwIfAborted()
+        try {
+          if (await maintenance.scrubber.scrub(partition, { signal, afterChunk })) return
+          this.#addProblem('the references of some chunks could not be checked')
+        } catch (cause) {
+          this.#addProblem(cause)
+        }
+      },
+    )
   }
 
   /** False if it gives up, because no chunk was fetched for a long time. */
   async #waitUntil(isDone: () => boolean, signal: AbortSignal): Promise<boolean> {
-    const { fetcher } = this.#options.upkeep
+    const { fetcher } = this.#options.maintenance
     let fetched = fetcher.fetched
     for (let sinceMs = performance.now(); !isDone(); ) {
       if (fetcher.fetched > fetched) sinceMs = performance.now()

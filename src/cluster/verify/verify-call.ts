@@ -1,5 +1,5 @@
 /**
- * The calls on `VERIFY_CHANNEL`, as JSON: a question is `[name, input]`. Feature
+ * The calls on `VERIFY_CHANNEL`, as JSON: a request is `[name, input]`. Feature
  * `chunk-references`.
  */
 import { text, utf8 } from '../../base/bytes.ts'
@@ -72,12 +72,12 @@ const CALLS: {
   },
 }
 
-export function encodeQuestion<N extends CallName>(name: N, input: Input<N>): Uint8Array {
+export function encodeRequest<N extends CallName>(name: N, input: Input<N>): Uint8Array {
   return utf8(JSON.stringify([name, CALLS[name].input.pack(input)]))
 }
 
 /** Undefined when it is none. */
-export function decodeQuestion(bytes: Uint8Array) {
+export function decodeRequest(bytes: Uint8Array) {
   return attempt(() => {
     const [name, input] = JSON.parse(text(bytes)) as [CallName, unknown]
     return { name, input: CALLS[name].input.unpack(input) }

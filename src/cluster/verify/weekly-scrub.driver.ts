@@ -6,13 +6,13 @@ import { PARTITION_COUNT } from '../partition/index.ts'
 export type WeeklyScrubOptions = {
   /** The file that keeps the position across restarts. */
   readonly path: string
-  /** Reads one partition, and awaits `pace` with the bytes that it has read. */
-  readonly scrub: (partition: PartitionId, pace: Pace, signal: AbortSignal) => Promise<void>
+  /** Reads one partition, and awaits `throttle` with the bytes that it has read. */
+  readonly scrub: (partition: PartitionId, throttle: Throttle, signal: AbortSignal) => Promise<void>
   /** Called before a round counts as finished. */
-  readonly finish: (pace: Pace, signal: AbortSignal) => Promise<void>
+  readonly finish: (throttle: Throttle, signal: AbortSignal) => Promise<void>
 }
 
-type Pace = (sizeBytes: number) => Promise<void>
+type Throttle = (sizeBytes: number) => Promise<void>
 
 /** Times are milliseconds since 1970. */
 type Position = {
@@ -52,11 +52,11 @@ export class WeeklyScrub {
     const nowMs = Date.now()
     // A time further ahead means that the clock was set back.
     if (dueMs > nowMs && dueMs <= nowMs + STEP_MS) return
-    const pace: Pace = (sizeBytes) => this.#rate.spend(sizeBytes)
+    const throttle: Throttle = (sizeBytes) => this.#rate.spend(sizeBytes)
     const isLast = partition === PARTITION_COUNT - 1
     try {
-      await scrub(partition as PartitionId, pace, signal)
-      if (isLast) await finish(pace, signal)
+      await scrub(partition as PartitionId, throttle, signal)
+      if (isLast) await finish(throttle, signal)
     } finally {
       // Also after a failure: one unreadable partition must not keep the others unread.
       if (!signal.aborted) {

@@ -21,14 +21,14 @@ import type {
 } from './transport.ts'
 
 /**
- * Accepts the connections on which peers send. Each is a stranger until its handshake is complete
+ * Accepts the connections on which peers send. Each is pending until its handshake is complete
  * and it is admitted.
  */
 export class Acceptor {
   readonly #options: AcceptorOptions
   readonly #server: Server
   /** By their remote address, oldest first. Their memory, time and number are limited. */
-  readonly #strangers = new Map<string, Stranger>()
+  readonly #pending = new Map<string, PendingHandshake>()
   readonly #guests: Claims<Guest>
 
   constructor(options: AcceptorOptions) {
@@ -60,7 +60,7 @@ export class Acceptor {
 
   async close(): Promise<void> {
     this.recheck(() => false)
-    for (const key of [...this.#strangers.keys()]) this.#expel(key)
+    for (const key of [...this.#pending.keys()]) this.#expel(key)
     await new Promise((resolve) => this.#server.close(resolve))
   }
 
@@ -87,23 +87,23 @@ export class Acceptor {
     // The key may be in use: all sockets that ended before they were accepted share one, and a
     // remote end may return before its last socket was seen to close.
     this.#expel(key)
-    const stranger: Stranger = {
+    const pending: PendingHandshake = {
       socket,
       host: socket.remoteAddress,
       deadline: setTimeout(() => this.#expel(key), limits.handshakeMs),
       isBlamed: false,
     }
-    this.#strangers.set(key, stranger)
+    this.#pending.set(key, pending)
     // Inside TLS it is the outer socket that reports errors.
     socket.on('error', () => {})
     socket.on('close', () => {
-      if (this.#strangers.get(key) === stranger) this.#expel(key)
+      if (this.#pending.get(key) === pending) this.#expel(key)
     })
-    // An honest handshake takes milliseconds, so the oldest stranger is the least honest.
-    const all = [...this.#strangers.keys()]
-    const ofHost = all.filter((one) => this.#strangers.get(one)?.host === stranger.host)
-    this.#expelOldest(ofHost, limits.strangersPerHost)
-    this.#expelOldest(all, limits.strangers)
+    // An honest handshake takes milliseconds, so the oldest pending one is the least honest.
+    const all = [...this.#pending.keys()]
+    const ofHost = all.filter((one) => this.#pending.get(one)?.host === pending.host)
+    this.#expelOldest(ofHost, limits.pendingHandshakesPerHost)
+    this.#expelOldest(all, limits.pendingHandshakes)
   }
 
   /** Expels the first of `keys`, which is the oldest, when there are more than `most`. */
@@ -113,16 +113,16 @@ export class Acceptor {
   }
 
   #expel(key: string): void {
-    const stranger = this.#strangers.get(key)
-    if (stranger === undefined) return
+    const pending = this.#pending.get(key)
+    if (pending === undefined) return
     this.#blame(key, 'unauthenticated')
     this.#forget(key)
-    stranger.socket.destroy()
+    pending.socket.destroy()
   }
 
   #forget(key: string): void {
-    clearTimeout(this.#strangers.get(key)?.deadline)
-    this.#strangers.delete(key)
+    clearTimeout(this.#pending.get(key)?.deadline)
+    this.#pending.delete(key)
   }
 
   #greet({ socket, channelBinding }: BoundSocket): void {
@@ -209,11 +209,11 @@ export class Acceptor {
     connection.end(`its handshake is ${fault}`)
   }
 
-  /** Counts a connection's fault; for a stranger only the first one. */
+  /** Counts a connection's fault; during the handshake only the first one. */
   #blame(key: string, fault: DropReason): void {
-    const stranger = this.#strangers.get(key)
-    if (stranger?.isBlamed) return
-    if (stranger) stranger.isBlamed = true
+    const pending = this.#pending.get(key)
+    if (pending?.isBlamed) return
+    if (pending) pending.isBlamed = true
     this.#options.transport.counts[fault]++
   }
 }
@@ -226,7 +226,7 @@ export type AcceptorOptions = {
   onAdmitted(hello: Hello): void
 }
 
-type Stranger = {
+type PendingHandshake = {
   readonly socket: Socket
   /** Undefined when the connection had ended before it was accepted. */
   readonly host: string | undefined
@@ -238,7 +238,7 @@ type Stranger = {
 type Guest = {
   readonly connection: Connection
   readonly hello: Hello
-  /** Its key among the strangers, until it is admitted. */
+  /** Its key among the pending ones, until it is admitted. */
   readonly key: string
   readonly host: string
   readonly handshake: AcceptingHandshake

@@ -1,10 +1,10 @@
 /**
- * Questions and their answers between nodes, over one channel of the network.
+ * Requests and their answers between nodes, over one channel of the network.
  *
- *     kind (1)  number (6)  the bytes of the question or of the answer
+ *     kind (1)  number (6)  the bytes of the request or of the answer
  *
- * A question is sent once; the caller may repeat it. Numbers begin at a random value, so that an
- * answer to an earlier process of this node matches no question of this one.
+ * A request is sent once; the caller may repeat it. Numbers begin at a random value, so that an
+ * answer to an earlier process of this node matches no request of this one.
  */
 import { randomInt } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
@@ -37,37 +37,36 @@ export class Calls {
   }
 
   /**
-   * A question of `length` bytes, for the caller to fill, that may be asked of several nodes
+   * A request of `length` bytes, for the caller to fill, that may be asked of several nodes
    * without being copied.
    */
-  prepare(length: number): PreparedQuestion {
+  prepare(length: number): PreparedRequest {
     const number = ++this.#numberLast
     const whole = Buffer.allocUnsafeSlow(HEAD_BYTES + length)
-    writeHead(whole, QUESTION, number)
+    writeHead(whole, REQUEST, number)
     return { number, frame: whole, bytes: whole.subarray(HEAD_BYTES) }
   }
 
   /**
-   * Asks `to`. `question` is copied; a prepared one is not and must no longer change, and may be
+   * Asks `to`. `request` is copied; a prepared one is not and must no longer change, and may be
    * sent to the same node again only if it was not sent. Fails at once when it cannot be sent, and
    * after `timeoutMs` at the latest. `decode` returns undefined for bytes that are no answer to
-   * this question; they count as malformed.
+   * this request; they count as malformed.
    */
   call<T>(
     to: NodeId,
-    question: Uint8Array | PreparedQuestion,
+    request: Uint8Array | PreparedRequest,
     { timeoutMs, decode }: CallOptions<T>,
   ): Promise<Result<T, CallFailure>> {
     if (this.#isClosed) return refused('this node has stopped')
     const load = this.#loadOf(to)
-    const { number, frame, bytes } =
-      question instanceof Uint8Array ? this.#copy(question) : question
+    const { number, frame, bytes } = request instanceof Uint8Array ? this.#copy(request) : request
     const { length } = bytes
-    assert(length <= CALL_BYTES_MAX, 'a question is larger than a message may be')
+    assert(length <= CALL_BYTES_MAX, 'a request is larger than a message may be')
     const isFull =
       load.asked.size >= this.#limits.asked ||
       (load.asked.size > 0 && load.askedBytes + length > this.#limits.askedBytes)
-    if (isFull) return refused(`too many questions to ${to} are open`)
+    if (isFull) return refused(`too many requests to ${to} are open`)
     const { network, channel, clock = systemClock } = this.#options
     if (!network.send(to, channel, frame)) {
       return refused(
@@ -100,9 +99,9 @@ export class Calls {
     this.#peers.clear()
   }
 
-  #copy(question: Uint8Array): PreparedQuestion {
+  #copy(request: Uint8Array): PreparedRequest {
     const number = ++this.#numberLast
-    return { number, frame: frame(QUESTION, number, question), bytes: question }
+    return { number, frame: frame(REQUEST, number, request), bytes: request }
   }
 
   #receive(from: NodeId, payload: Uint8Array): boolean {
@@ -111,7 +110,7 @@ export class Calls {
     const kind = reader.uint8()
     const number = reader.uint48()
     const bytes = payload.subarray(HEAD_BYTES)
-    if (kind === QUESTION) return this.#isClosed || this.#serve(from, number, bytes)
+    if (kind === REQUEST) return this.#isClosed || this.#serve(from, number, bytes)
     if (kind !== ANSWER && bytes.length > 0) return false
     // Undefined when the answer comes late.
     const asked = this.#peers.get(from)?.asked.get(number)
@@ -129,9 +128,9 @@ export class Calls {
     }
   }
 
-  #serve(from: NodeId, number: number, question: Uint8Array): boolean {
+  #serve(from: NodeId, number: number, request: Uint8Array): boolean {
     const load = this.#loadOf(from)
-    const { length } = question
+    const { length } = request
     const isFull =
       load.served >= this.#limits.served ||
       (load.served > 0 && load.servedBytes + length > this.#limits.servedBytes)
@@ -139,7 +138,7 @@ export class Calls {
       this.#options.network.send(from, this.#options.channel, frame(BUSY, number))
       return true
     }
-    const answering = this.#options.serve(from, question)
+    const answering = this.#options.serve(from, request)
     if (answering === undefined) {
       this.#drop(from, load)
       return false
@@ -216,14 +215,14 @@ export type CallsOptions = {
 }
 
 /**
- * Answers a question of another node. It owns the question's bytes; the answer's bytes belong to
- * the network and must never change again. Undefined when the question is malformed. A rejection
+ * Answers a request of another node. It owns the request's bytes; the answer's bytes belong to
+ * the network and must never change again. Undefined when the request is malformed. A rejection
  * signals to the other node that there will be no answer.
  */
-export type CallServer = (from: NodeId, question: Uint8Array) => Promise<Uint8Array> | undefined
+export type CallServer = (from: NodeId, request: Uint8Array) => Promise<Uint8Array> | undefined
 
 /** `bytes` is the part of the frame that the caller fills. */
-export type PreparedQuestion = {
+export type PreparedRequest = {
   readonly number: number
   readonly frame: Uint8Array
   readonly bytes: Uint8Array
@@ -235,18 +234,18 @@ export type CallOptions<T> = {
 }
 
 /**
- * - `not-sent`: the other node has not seen the question.
+ * - `not-sent`: the other node has not seen the request.
  * - `no-answer`: it may have carried it out, or still do so.
  */
 export type CallFailure = { readonly kind: 'not-sent' | 'no-answer'; readonly reason: string }
 
-/** Limits for the calls with one peer. One question is always taken, however large. */
+/** Limits for the calls with one peer. One request is always taken, however large. */
 export type CallLimits = {
-  /** Questions without an answer yet. */
+  /** Requests without an answer yet. */
   readonly asked: number
   readonly askedBytes: number
   /**
-   * Questions of the peer without an answer, or with one that the network has not taken; more are
+   * Requests of the peer without an answer, or with one that the network has not taken; more are
    * refused.
    */
   readonly served: number
@@ -256,7 +255,7 @@ export type CallLimits = {
 /** Kind and number. */
 const HEAD_BYTES = 7
 
-/** The largest question or answer. */
+/** The largest request or answer. */
 const CALL_BYTES_MAX = PAYLOAD_BYTES_MAX - HEAD_BYTES
 
 /**
@@ -270,11 +269,11 @@ const DEFAULT_LIMITS: CallLimits = {
   servedBytes: 16 * 1_024 * 1_024,
 }
 
-const QUESTION = 1
+const REQUEST = 1
 const ANSWER = 2
-/** The question was not taken. */
+/** The request was not taken. */
 const BUSY = 3
-/** The question was taken and has no answer. */
+/** The request was taken and has no answer. */
 const LOST = 4
 
 type Asked = {

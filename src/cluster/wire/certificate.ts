@@ -4,7 +4,7 @@
  */
 export function certificateFault(code: string | undefined): string | undefined {
   if (code === undefined) return undefined
-  return FAULTS[code] ?? (UNTRUSTED.test(code) ? `${STRANGER} (${code})` : undefined)
+  return FAULTS[code] ?? (UNTRUSTED.test(code) ? `${UNTRUSTED_CERTIFICATE} (${code})` : undefined)
 }
 
 /** Each node uses its certificate as a server and as a client. */
@@ -17,7 +17,7 @@ const FAULTS: Readonly<Record<string, string>> = {
   CERT_NOT_YET_VALID: 'its certificate is not valid yet: compare the clocks of both machines',
 }
 
-const STRANGER =
+const UNTRUSTED_CERTIFICATE =
   'its certificate is not signed by an authority in cluster.tls_authority of this node'
 
 /** OpenSSL's codes for a chain without a trusted authority. */

@@ -4,7 +4,7 @@
  * the messages of one moment, perhaps none. Each is a channel, a length (u32) and a payload.
  *
  * Rule 1  Each direction of each connection has its own key, which reveals altered frames, those of
- *         other connections and those of strangers, without telling them apart.
+ *         other connections and unauthenticated ones, without telling them apart.
  * Rule 2  The places count up from 0 without gaps, so a frame that is repeated, left out or moved
  *         is noticed; and no key ever seals two frames under one nonce, which would reveal how to
  *         forge them.

@@ -28,7 +28,7 @@ import { type Admission, type Hello, REFUSAL_REASONS } from './transport.ts'
 /** The length of the nonce that each side makes for each connection. */
 export const NONCE_BYTES = 32
 
-/** More than the longest introduction; a stranger makes a node hold no more. */
+/** More than the longest introduction; an unauthenticated peer makes a node hold no more. */
 export const HANDSHAKE_BYTES_MAX = 4_096
 
 export type HandshakeOptions = {

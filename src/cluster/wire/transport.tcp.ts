@@ -137,9 +137,9 @@ export const TRANSPORT_LIMITS: TransportLimits = {
   // What a fast network carries in a few milliseconds; more would only wait here.
   bulkQueueBytes: 2 * 1_024 * 1_024,
   // Ten times the members of a large cluster, all dialing at once.
-  strangers: 64,
+  pendingHandshakes: 64,
   // Three clusters of five nodes behind one address, all dialing at once; a quarter of all.
-  strangersPerHost: 16,
+  pendingHandshakesPerHost: 16,
   // Enough for a peer whose disk takes seconds to keep a pin.
   handshakeMs: 5_000,
   // A dead link is noticed after three to four of these: within three seconds.

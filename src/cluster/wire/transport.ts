@@ -3,8 +3,8 @@ import type { FrameCounts } from './count.ts'
 
 /**
  * Carries payloads between the nodes of a cluster. Best effort: a payload may be lost, never
- * altered, repeated or taken from a stranger, and those of one channel arrive in the order in which
- * they were sent.
+ * altered, repeated or taken from an unauthenticated peer, and those of one channel arrive in the
+ * order in which they were sent.
  *
  * Every node dials each of its peers and sends on that connection; it receives on those it has
  * accepted.
@@ -70,7 +70,9 @@ export type TransportOptions = {
    * operator. Called each time.
    */
   onMistrusted?(host: string, reason: string): void
-  /** A second process of `peer`, at `host`, was refused since the first answers. Called each time. */
+  /**
+   * A second process of `peer`, at `host`, was refused since the first answers. Called each time.
+   */
   onDuplicate?(peer: NodeId, host: string): void
   /** A full queue to `peer`, other than that of consensus, has room again. */
   onDrain?(peer: NodeId): void
@@ -92,7 +94,7 @@ export type Peer = {
 /** A node's identity in a handshake. */
 export type Hello = {
   readonly cluster: string
-  /** A hash of the declared roster; only of a founder whose incarnation is not bound yet. */
+  /** A hash of the declared seed peers; only of a founder whose incarnation is not bound yet. */
   readonly roster: string | undefined
   readonly node: NodeId
   readonly incarnation: string
@@ -170,9 +172,9 @@ export type TransportLimits = {
   readonly mapQueueBytes: number
   readonly bulkQueueBytes: number
   /** Connections that have not proved the secret yet; one more replaces the oldest. */
-  readonly strangers: number
+  readonly pendingHandshakes: number
   /** The same for one remote address, so that a flooding host replaces its own connections. */
-  readonly strangersPerHost: number
+  readonly pendingHandshakesPerHost: number
   /** From connecting to the first frame. */
   readonly handshakeMs: number
   /**

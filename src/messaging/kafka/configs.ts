@@ -1,11 +1,11 @@
 /** The requests that show and change settings. */
 import type { Broker, ConfigChanges, ConfigEntry, Topic } from '../broker.ts'
 import { RULES, WITHOUT_EFFECT } from '../topic-rules.ts'
-import { Absence } from './absence.ts'
 import { answerInTurn } from './answers.ts'
 import { brokerConfigOf, topicConfigOf } from './broker-config.ts'
 import { ERROR, type Failure, failureOf, SUCCESS, statusOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
+import { OwnershipCheck } from './ownership-check.ts'
 
 const RESOURCE = { topic: 2, broker: 4 }
 const CONFIG_SOURCE = { topic: 1, default: 5 }
@@ -19,9 +19,9 @@ export async function describeConfigs(
   broker: Broker,
   { resources, includeSynonyms, includeDocumentation }: Request<'DescribeConfigs'>,
 ): Promise<Response<'DescribeConfigs'>> {
-  const absence = new Absence(broker)
+  const ownershipCheck = new OwnershipCheck(broker)
   const results = await answerInTurn(resources, async ({ configurationKeys, ...resource }) => {
-    const entries = await entriesOf(broker, resource, absence)
+    const entries = await entriesOf(broker, resource, ownershipCheck)
     if ('errorCode' in entries) return { ...resource, ...entries }
     const configs = entries
       .filter(({ name }) => !configurationKeys?.length || configurationKeys.includes(name))
@@ -69,14 +69,14 @@ export function describeEntry({ name, value, isDefault }: ConfigEntry) {
 async function entriesOf(
   broker: Broker,
   { resourceType, resourceName }: Resource,
-  absence: Absence,
+  ownershipCheck: OwnershipCheck,
 ): Promise<readonly ConfigEntry[] | Failure> {
   // Without a name, Kafka shows what was changed for all brokers while they ran.
   if (resourceType === RESOURCE.broker) return resourceName ? brokerConfigOf(broker.settings) : []
   if (resourceType !== RESOURCE.topic) return ONLY_TOPICS
   const topic = broker.topic(resourceName)
   if (topic !== undefined) return topicConfigOf(topic.config())
-  return failureOf(await absence.ofTopic(resourceName), ERROR.requestTimedOut)
+  return failureOf(await ownershipCheck.ofTopic(resourceName), ERROR.requestTimedOut)
 }
 
 async function alter(

@@ -1,11 +1,11 @@
 import { ok } from '../../base/result.ts'
 import type { Broker, Partition, Refusal } from '../broker.ts'
 import { batchHeader, splitBatches } from '../records/index.ts'
-import { Absence } from './absence.ts'
 import { answerInTurn } from './answers.ts'
 import { sizeOf } from './codec.ts'
 import { ERROR, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
+import { OwnershipCheck } from './ownership-check.ts'
 
 /** Clients ask for 50 MiB, which each of them would hold in this process. They simply ask again. */
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
@@ -50,7 +50,7 @@ class FetchAttempt {
   readonly #broker: Broker
   readonly #request: Request<'Fetch'>
   readonly #usesIds: boolean
-  readonly #absence: Absence
+  readonly #ownershipCheck: OwnershipCheck
   readonly #bytesMax: number
   #sizeBytes = 0
   #isFinal = false
@@ -59,7 +59,7 @@ class FetchAttempt {
     this.#broker = broker
     this.#request = request
     this.#usesIds = version >= TOPIC_IDS_FROM
-    this.#absence = new Absence(broker)
+    this.#ownershipCheck = new OwnershipCheck(broker)
     this.#bytesMax = Math.min(request.maxBytes, RESPONSE_BYTES_MAX)
   }
 
@@ -81,7 +81,7 @@ class FetchAttempt {
     const topic = this.#usesIds ? broker.topicById(from.topicId) : broker.topic(from.topic)
     const partition = topic?.partitions[index]
     if (partition === undefined) {
-      const failed = this.#fail(index, await this.#absence.ofPartition(from.topic, index))
+      const failed = this.#fail(index, await this.#ownershipCheck.ofPartition(from.topic, index))
       const isUnknownId =
         this.#usesIds && topic === undefined && failed.errorCode === ERROR.unknownTopicOrPartition
       return isUnknownId ? { ...failed, errorCode: ERROR.unknownTopicId } : failed

@@ -2,10 +2,10 @@
 import { err, ok } from '../../base/result.ts'
 import type { Broker, Outcome, Partition, TimedOffset } from '../broker.ts'
 import { outOfRange } from '../log/log-reader.ts'
-import { Absence } from './absence.ts'
 import { answerInTurn } from './answers.ts'
 import { ERROR, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
+import { OwnershipCheck } from './ownership-check.ts'
 
 const LATEST = -1
 const EARLIEST = -2
@@ -16,12 +16,12 @@ export async function listOffsets(
 ): Promise<Response<'ListOffsets'>> {
   // The end that a replaced owner knows is out of date.
   const confirmed = await broker.confirm()
-  const absence = new Absence(broker)
+  const ownershipCheck = new OwnershipCheck(broker)
   const find = async (name: string, index: number, timestampMs: number) => {
     if (!confirmed.ok) return confirmed
     const partition = broker.topic(name)?.partitions[index]
     if (partition !== undefined) return offsetAt(partition, timestampMs)
-    return err(await absence.ofPartition(name, index))
+    return err(await ownershipCheck.ofPartition(name, index))
   }
   const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
     name,
@@ -41,10 +41,10 @@ export async function deleteRecords(
   broker: Broker,
   request: Request<'DeleteRecords'>,
 ): Promise<Response<'DeleteRecords'>> {
-  const absence = new Absence(broker)
+  const ownershipCheck = new OwnershipCheck(broker)
   const deleteBefore = async (name: string, index: number, offset: number) => {
     const partition = broker.topic(name)?.partitions[index]
-    if (partition === undefined) return err(await absence.ofPartition(name, index))
+    if (partition === undefined) return err(await ownershipCheck.ofPartition(name, index))
     const owned = broker.checkOwnership(name)
     if (!owned.ok) return owned
     if (offset < LATEST) return outOfRange(offset, partition)

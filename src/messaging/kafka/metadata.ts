@@ -1,11 +1,11 @@
 /** The requests by which a client finds its way. They all lead to the node that it has reached. */
 import type { Broker, Topic } from '../broker.ts'
-import { Absence } from './absence.ts'
 import { answerInTurn } from './answers.ts'
 import type { Endpoint } from './endpoint.ts'
 import { ERROR, failureOf, SUCCESS } from './errors.ts'
 import type { Request, Response } from './messages.ts'
 import { OPERATIONS } from './operations.ts'
+import { OwnershipCheck } from './ownership-check.ts'
 import { NO_SHARE_GROUPS, NO_TRANSACTIONS, refuseFeature } from './unsupported.ts'
 
 type TopicMetadata = NonNullable<Response<'Metadata'>['topics']>[number]
@@ -17,7 +17,7 @@ export async function metadata(
   version: number,
 ): Promise<Response<'Metadata'>> {
   const { topics, allowAutoTopicCreation } = request
-  const absence = new Absence(broker)
+  const ownershipCheck = new OwnershipCheck(broker)
   const operationsOn = (name: string) => {
     if (!request.includeTopicAuthorizedOperations) return OPERATIONS.notAsked
     return broker.checkOwnership(name).ok ? OPERATIONS.ownTopic : OPERATIONS.sharedTopic
@@ -41,13 +41,13 @@ export async function metadata(
     if (created !== undefined) {
       broker.warn({ topic: name, reason: created.error.detail }, 'a topic was not created')
     }
-    const refusal = created?.error ?? (await absence.ofTopic(name))
+    const refusal = created?.error ?? (await ownershipCheck.ofTopic(name))
     return { name, errorCode: failureOf(refusal, ERROR.leaderNotAvailable).errorCode }
   }
   const byId = async (topicId: string): Promise<TopicMetadata> => {
     const known = broker.topicById(topicId)
     if (known !== undefined) return describe(known)
-    const isAbsent = (await absence.ofTopic(topicId)).kind === 'unknown-topic'
+    const isAbsent = (await ownershipCheck.ofTopic(topicId)).kind === 'unknown-topic'
     const errorCode = isAbsent ? ERROR.unknownTopicId : ERROR.leaderNotAvailable
     return { name: null, topicId, errorCode }
   }

@@ -1,10 +1,10 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Broker } from '../broker.ts'
 import { type BatchRefusal, validateBatch } from '../records/index.ts'
-import { Absence } from './absence.ts'
 import { answerEach } from './answers.ts'
 import { ERROR, type Failure, failureOf } from './errors.ts'
 import type { Request, Response } from './messages.ts'
+import { OwnershipCheck } from './ownership-check.ts'
 import { NO_TRANSACTIONS } from './unsupported.ts'
 
 /** Batches are unpacked on the event loop, which all blueprints share. */
@@ -22,7 +22,7 @@ export async function produce(
   request: Request<'Produce'>,
 ): Promise<Response<'Produce'>> {
   const shared = {
-    absence: new Absence(broker),
+    ownershipCheck: new OwnershipCheck(broker),
     budget: { unpackedBytes: REQUEST_UNPACKED_BYTES_MAX },
   }
   const refusal = refuseRequest(request)
@@ -51,12 +51,12 @@ async function store(
   broker: Broker,
   name: string,
   { index, records }: Batch,
-  { absence, budget }: { absence: Absence; budget: { unpackedBytes: number } },
+  { ownershipCheck, budget }: { ownershipCheck: OwnershipCheck; budget: { unpackedBytes: number } },
 ): Promise<Result<Appended, Failure>> {
   const topic = broker.topic(name)
   const partition = topic?.partitions[index]
   if (topic === undefined || partition === undefined) {
-    return err(failureOf(await absence.ofPartition(name, index)))
+    return err(failureOf(await ownershipCheck.ofPartition(name, index)))
   }
   const batch = records ?? new Uint8Array()
   const checked = validateBatch(batch, { ...topic.batchRules(), budget })

@@ -88,9 +88,9 @@ export function readClusterConfig(
   })
 }
 
-type Roster = Pick<ClusterConfig, 'id' | 'join' | 'peers' | 'address'>
+type PeerSettings = Pick<ClusterConfig, 'id' | 'join' | 'peers' | 'address'>
 
-function problemOf({ id, join, peers, address }: Roster): string | undefined {
+function problemOf({ id, join, peers, address }: PeerSettings): string | undefined {
   if (!join && !peers.has(id)) {
     return `cluster.peers has no entry for this node, ${id} = "host:port"; a node that joins an existing cluster says join = true`
   }

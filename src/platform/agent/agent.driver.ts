@@ -71,7 +71,7 @@ export class Agent {
     const { tasks } = this.#plan()
     const running = new Map(this.#statuses.map((status) => [status.id, status]))
     const owners = new Map(tasks.map((task) => [task.id, task]))
-    const ended = this.#statuses.filter(({ id }) => !owners.has(id)).map(reportOfStranger)
+    const ended = this.#statuses.filter(({ id }) => !owners.has(id)).map(reportOfUnknownInstance)
     return [
       ...tasks.flatMap((task) => {
         const status = running.get(task.id) ?? this.#statusOfWaiting(task)
@@ -227,7 +227,7 @@ type Preparation = {
 }
 
 /** A report about an instance that still runs but is no longer assigned. */
-function reportOfStranger(status: InstanceStatus): InstanceReport {
+function reportOfUnknownInstance(status: InstanceStatus): InstanceReport {
   const [blueprint = '', slice = ''] = status.id.split('.')
   return reportOf(status, blueprint, slice)
 }

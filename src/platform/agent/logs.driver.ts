@@ -96,8 +96,8 @@ export class InstanceLogs {
     const { peers, others } = this.#options
     const elsewhere = others().map((node): Source => {
       const read: Source['read'] = async (owner, lines, afterMs) => {
-        const question = { kind: 'log', owner, lines, afterMs } as const
-        const answer = await peers.ask<readonly InstanceLine[]>(node, question)
+        const request = { kind: 'log', owner, lines, afterMs } as const
+        const answer = await peers.ask<readonly InstanceLine[]>(node, request)
         return answer.ok ? answer.value : undefined
       }
       return { node, read }

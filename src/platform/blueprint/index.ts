@@ -3,6 +3,7 @@ export type { Autoscaling } from './autoscaling.ts'
 export * from './blueprint.ts'
 export type { Fault } from './fault.ts'
 export type * from './instance.ts'
+export { normalizeBlueprint } from './normalized-blueprint.ts'
 export {
   examineBlueprint,
   type FaultAt,
@@ -16,4 +17,3 @@ export type { Route, RoutedCall } from './route.ts'
 export { type RoutePattern, routeKey, routeText } from './route-pattern.ts'
 export { secretOf, secretsBelow } from './secret.ts'
 export type { SliceSpec } from './slice-spec.ts'
-export { tablesOf } from './understood.ts'

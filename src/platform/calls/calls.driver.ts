@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeId } from '../../base/ids.ts'
 import type { PeerNetwork } from '../../cluster/wire/index.ts'
 import { callOneOf, type Target } from '../../slice/calls/attempts.driver.ts'
+import { cachedNowMs } from '../../slice/calls/cached-time.driver.ts'
 import { acceptLink } from '../../slice/calls/connect.tcp.ts'
 import { Instance } from '../../slice/calls/instance.tcp.ts'
 import {
@@ -13,7 +14,6 @@ import {
   type Serve,
   unsent,
 } from '../../slice/calls/link.driver.ts'
-import { turnMs } from '../../slice/calls/turn.driver.ts'
 import type { Principal } from '../../slice/index.ts'
 import { SERVICE_OWNER } from '../agent/tasks.ts'
 import { type Callee, CallNames, type CallView } from './call-names.ts'
@@ -90,7 +90,7 @@ export class PlatformCalls {
     const { method, canary } = route
     const isForCanary = canary !== undefined && Math.random() * 100 < canary.percent
     const { groups } = isForCanary ? canary : route
-    callOneOf(groups, { method, body, endMs: turnMs() + waitMs }, answer, (last) =>
+    callOneOf(groups, { method, body, endMs: cachedNowMs() + waitMs }, answer, (last) =>
       answer(last ?? this.#noInstance(principal, name)),
     )
   }

@@ -103,13 +103,13 @@ export function overreachOf(
   const values = new Set(textSecretsOf(current.slices))
   const known = new Set(current.slices.map(({ artifact }) => withoutVersion(artifact)))
   const secret = textSecretsOf(slices).find((value) => !values.has(value))
-  const stranger = slices.find(({ artifact }) => !known.has(withoutVersion(artifact)))
+  const unknownSlice = slices.find(({ artifact }) => !known.has(withoutVersion(artifact)))
   // Both reach beyond the blueprint: a service runs on every node, and a route may lie within
   // another's.
   const service = requires.find((it) => !current.requires.some((old) => old.service === it.service))
   const places = new Set(current.routes.map(placeOf))
   const place = routes.map(placeOf).find((it) => !places.has(it))
-  const added = secret ?? stranger?.artifact ?? service?.service ?? place
+  const added = secret ?? unknownSlice?.artifact ?? service?.service ?? place
   if (added !== undefined) {
     return `${name} has not used ${added} so far: an administrator has to apply that`
   }

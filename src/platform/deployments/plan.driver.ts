@@ -1,6 +1,6 @@
 import type { SliceChange } from '../../api-types/blueprints.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
-import { tablesOf } from '../blueprint/index.ts'
+import { normalizeBlueprint } from '../blueprint/index.ts'
 import { lackedMethods } from '../launch/module-methods.disk.ts'
 import { ownedRoutes, type RouteRecords, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Deployment } from '../state/records.ts'
@@ -40,7 +40,7 @@ export async function planDeployment(
   return {
     changes: changesOf(current, next),
     superfluous: superfluousRoutes(next, ownedRoutes(records)),
-    settings: tablesOf(next),
+    settings: normalizeBlueprint(next),
     classPaths: thin.length > 0 ? classPaths : undefined,
     notes: [...warnings, ...unreplacedSecrets(next), ...(await missingMethods(next, jars))],
   }

@@ -20,7 +20,7 @@ import { pathToFileURL } from 'node:url'
 import type { HttpRoutes, Slice } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
 import type { CallServer } from '../../slice/calls/call-server.http.ts'
-import type { TrunkServer } from '../../slice/calls/trunk-server.http.ts'
+import type { MultiplexerServer } from '../../slice/calls/multiplexer-server.http.ts'
 import { publicUrlOf } from './public-url.ts'
 import { contextOf, openServiceClient } from './slice-context.driver.ts'
 
@@ -46,12 +46,12 @@ const logAt = (level: string) => (fields: object, message: string) =>
   process.stdout.write(`${JSON.stringify({ level, message, ...fields })}\n`)
 const log = { info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
 
-const TRUNK = 'aether-trunk/1'
+const MULTIPLEXER = 'aether-trunk/1'
 const OFFERED = new WeakSet<Socket>()
 
 let listener: Promise<RequestListener> | undefined
 let calls: Promise<CallServer> | undefined
-let trunks: Promise<TrunkServer> | undefined
+let multiplexers: Promise<MultiplexerServer> | undefined
 let registering: Promise<RouteRegistry> | undefined
 let hasStarted = false
 /** Undefined until the slice registers a route. */
@@ -89,7 +89,7 @@ flushCompileCache()
 process.once('SIGTERM', async () => {
   // Answers requests under way; longer ones are cut off while there is still time for `stop`.
   const isAnswered = server && new Promise((resolve) => server?.close(resolve))
-  const upgraded = await Promise.all([calls, trunks])
+  const upgraded = await Promise.all([calls, multiplexers])
   for (const each of upgraded) each?.leave()
   const cut = setTimeout(() => {
     server?.closeAllConnections()
@@ -129,7 +129,7 @@ async function serve(): Promise<void> {
   if (listensItself) return
   const started = createServer({ shouldUpgradeCallback: asksForFrames })
   server = started
-  started.on('request', offerTrunk)
+  started.on('request', offerMultiplexer)
   started.on('request', answer)
   started.on('request', (_, response) => {
     response.on('close', () => {
@@ -139,8 +139,10 @@ async function serve(): Promise<void> {
   })
   started.on('upgrade', ({ headers }, socket: Socket, first) => {
     socket.on('error', () => {})
-    if (headers.upgrade === TRUNK) trunks ??= openTrunkServer(started)
-    void (headers.upgrade === TRUNK ? trunks : callServer())?.then((it) => it.accept(socket, first))
+    if (headers.upgrade === MULTIPLEXER) multiplexers ??= openMultiplexerServer(started)
+    void (headers.upgrade === MULTIPLEXER ? multiplexers : callServer())?.then((it) =>
+      it.accept(socket, first),
+    )
   })
   await new Promise<void>((resolve) =>
     started.listen(Number(process.env['PORT']), process.env['HOST'], resolve),
@@ -148,15 +150,18 @@ async function serve(): Promise<void> {
 }
 
 function asksForFrames({ headers }: IncomingMessage): boolean {
-  return headers.upgrade === TRUNK || (methods !== undefined && headers.upgrade === 'aether-call/1')
+  return (
+    headers.upgrade === MULTIPLEXER ||
+    (methods !== undefined && headers.upgrade === 'aether-call/1')
+  )
 }
 
 /** With the first response of a connection, offers the router one for all its requests. */
-function offerTrunk({ socket, headers }: IncomingMessage, response: ServerResponse): void {
+function offerMultiplexer({ socket, headers }: IncomingMessage, response: ServerResponse): void {
   if (OFFERED.has(socket)) return
   OFFERED.add(socket)
   if (headers['x-forwarded-port'] === undefined) return
-  response.setHeader('Connection', 'Upgrade').setHeader('Upgrade', TRUNK)
+  response.setHeader('Connection', 'Upgrade').setHeader('Upgrade', MULTIPLEXER)
 }
 
 /**
@@ -193,9 +198,9 @@ async function openCallServer(): Promise<CallServer> {
   return new CallServer(new Callee({ name: identity.name, methods: methods ?? {}, failed }))
 }
 
-async function openTrunkServer(of: Server): Promise<TrunkServer> {
-  const { TrunkServer } = await import('../../slice/calls/trunk-server.http.ts')
-  return new TrunkServer(of)
+async function openMultiplexerServer(of: Server): Promise<MultiplexerServer> {
+  const { MultiplexerServer } = await import('../../slice/calls/multiplexer-server.http.ts')
+  return new MultiplexerServer(of)
 }
 
 function registry(): Promise<RouteRegistry> {

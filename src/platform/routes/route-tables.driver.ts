@@ -6,7 +6,7 @@ import type { RoutingStatus } from '../../slice/service/index.ts'
 import { makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { PlatformState } from '../state/state.driver.ts'
-import { type PlacedRoute, placedRoutes, type RouterSkills, routesOf } from './routes.ts'
+import { type PlacedRoute, placedRoutes, type RouterCapabilities, routesOf } from './routes.ts'
 
 export type RouteTablesOptions = {
   readonly self: NodeId
@@ -14,7 +14,7 @@ export type RouteTablesOptions = {
   readonly statusReports: StatusReports
 }
 
-const ALL_SKILLS: RouterSkills = { calls: true, hosts: true, prefixes: true }
+const ALL_CAPABILITIES: RouterCapabilities = { calls: true, hosts: true, prefixes: true }
 
 /** The routes for this node's router: whichever service subscribes to them and reports on them. */
 export class RouteTables {
@@ -23,7 +23,7 @@ export class RouteTables {
   readonly #options: RouteTablesOptions
   #busy: ReadonlySet<string> = new Set()
   /** The table that the router has. */
-  #inUse: { readonly version: string; readonly skills: RouterSkills } | undefined
+  #inUse: { readonly version: string; readonly capabilities: RouterCapabilities } | undefined
   #cached: { readonly inputs: readonly unknown[]; readonly table: RouteTable } | undefined
 
   constructor(options: RouteTablesOptions) {
@@ -31,13 +31,13 @@ export class RouteTables {
   }
 
   /** The same object until its inputs change, since this is polled. */
-  table(skills = ALL_SKILLS): RouteTable {
+  table(capabilities = ALL_CAPABILITIES): RouteTable {
     const { state, statusReports } = this.#options
     const up = statusReports.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
-    const inputs = [state.records, statusReports.reports, up.join(), JSON.stringify(skills)]
+    const inputs = [state.records, statusReports.reports, up.join(), JSON.stringify(capabilities)]
     const cached = this.#cached
     if (cached?.inputs.every((input, at) => input === inputs[at])) return cached.table
-    const routes = routesOf(this.#view(skills))
+    const routes = routesOf(this.#view(capabilities))
     const hop = makeInstanceToken(Buffer.from(state.records.key ?? '', 'hex'), serviceOwner('hop'))
     const version = createHash('sha256').update(JSON.stringify(routes)).digest('hex').slice(0, 16)
     this.#cached = { inputs, table: { version, routes, hop } }
@@ -45,9 +45,9 @@ export class RouteTables {
   }
 
   /** Takes a report of the router. */
-  report({ url, version, busy }: RoutingStatus, skills = ALL_SKILLS): void {
+  report({ url, version, busy }: RoutingStatus, capabilities = ALL_CAPABILITIES): void {
     this.#busy = new Set(busy)
-    this.#inUse = { version, skills }
+    this.#inUse = { version, capabilities }
     if (url === this.url) return
     this.url = url
     this.#options.statusReports.publish()
@@ -61,7 +61,7 @@ export class RouteTables {
   /** Resolves when the router, if there is one, knows what runs now. */
   async untilTaken(): Promise<void> {
     const deadline = performance.now() + TAKEN_MS
-    while (this.#inUse && this.table(this.#inUse.skills).version !== this.#inUse.version) {
+    while (this.#inUse && this.table(this.#inUse.capabilities).version !== this.#inUse.version) {
       // The router has ended, and reports again when it is back.
       if (performance.now() > deadline) this.#inUse = undefined
       await sleep(POLL_INTERVAL_MS)
@@ -70,14 +70,14 @@ export class RouteTables {
 
   /** All routes of all blueprints. */
   all(): readonly PlacedRoute[] {
-    return placedRoutes(this.#view(ALL_SKILLS))
+    return placedRoutes(this.#view(ALL_CAPABILITIES))
   }
 
-  #view(skills: RouterSkills) {
+  #view(capabilities: RouterCapabilities) {
     const { self, state, statusReports } = this.#options
     return {
       self,
-      skills,
+      capabilities,
       records: state.records,
       instances: statusReports.instances(),
       routerOf: (node: NodeId) => statusReports.hostReport(node)?.router,

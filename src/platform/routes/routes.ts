@@ -9,7 +9,7 @@ import { sharesOf } from './route-shares.ts'
  * The features of a router, which may be older than its node: it gets no route that it would
  * misread.
  */
-export type RouterSkills = {
+export type RouterCapabilities = {
   /**
    * The router calls methods, and knows `{name}` in paths. Older ones would pass on the requests as
    * they are.
@@ -29,7 +29,7 @@ export type RoutingView = {
     readonly isNodeUp: boolean
   })[]
   readonly routerOf: (node: NodeId) => string | undefined
-  readonly skills: RouterSkills
+  readonly capabilities: RouterCapabilities
 }
 
 /** `isUsed`: no other route for the same requests is in its place. */
@@ -49,7 +49,7 @@ export function placedRoutes(view: RoutingView): readonly PlacedRoute[] {
   const placed: { readonly route: Route; readonly key: string; readonly rank: number }[] = []
   const best = new Map<string, (typeof placed)[0]>()
   for (const owned of ownedRoutes(view.records)) {
-    if (!isKnown(owned, view.skills)) continue
+    if (!isKnown(owned, view.capabilities)) continue
     const { builds, isWanted, ...route } = owned
     const own = (targets.get(`${route.blueprint}/${route.slice}`) ?? []).filter(
       ({ build }) => builds?.includes(build) ?? true,
@@ -76,12 +76,12 @@ function rankOf({ source, isWanted }: OwnedRoute, targets: readonly Target[]): n
   return isServed ? order + 3 : order
 }
 
-function isKnown(route: OwnedRoute, skills: RouterSkills): boolean {
+function isKnown(route: OwnedRoute, capabilities: RouterCapabilities): boolean {
   const { source, host, path, call, keepsPrefix } = route
-  if (keepsPrefix && !skills.prefixes) return false
+  if (keepsPrefix && !capabilities.prefixes) return false
   const isWhole = source === 'registered' && path.endsWith('/*')
-  if (!skills.hosts && (host !== undefined || isWhole)) return false
-  return skills.calls || (call === undefined && !path.includes('{'))
+  if (!capabilities.hosts && (host !== undefined || isWhole)) return false
+  return capabilities.calls || (call === undefined && !path.includes('{'))
 }
 
 /** The healthy instances of each slice, by `<blueprint>/<slice>`. */

@@ -6,10 +6,10 @@ import { INSTANCE_CHANNEL, type PeerNetwork } from '../../cluster/wire/index.ts'
 import type { NodeReport } from './report.ts'
 
 /**
- * What the platform's part of a node asks of that of another. A node that does not know a question
+ * What the platform's part of a node asks of that of another. A node that does not know a request
  * gives no answer.
  */
-export type Question =
+export type PeerRequest =
   /** The status of the sender's instances. */
   | { readonly kind: 'report'; readonly report: NodeReport }
   /** A heartbeat for the sender's lease; `isBack`: its first after an interruption. */
@@ -35,30 +35,30 @@ export type Question =
  */
 export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage' | 'indexer'
 
-/** Questions between the nodes about instances: JSON over a channel of their own. */
+/** Requests between the nodes about instances: JSON over a channel of their own. */
 export class PlatformPeers {
   readonly #calls: Calls
 
   /**
-   * Answers what others ask with `serve`: a JSON value, or undefined for a question that it does
+   * Answers what others ask with `serve`: a JSON value, or undefined for a request that it does
    * not know.
    */
   constructor(
     network: PeerNetwork,
-    serve: (from: NodeId, question: Question) => Promise<unknown> | undefined,
+    serve: (from: NodeId, request: PeerRequest) => Promise<unknown> | undefined,
     clock?: MonotonicClock,
   ) {
     this.#calls = new Calls({
       network,
       clock,
       channel: INSTANCE_CHANNEL,
-      serve: (from, bytes) => serve(from, fromJson(bytes) as Question)?.then(toJson),
+      serve: (from, bytes) => serve(from, fromJson(bytes) as PeerRequest)?.then(toJson),
     })
   }
 
-  ask<T>(to: NodeId, question: Question, timeoutMs = ANSWER_MS): Promise<Result<T, CallFailure>> {
+  ask<T>(to: NodeId, request: PeerRequest, timeoutMs = ANSWER_MS): Promise<Result<T, CallFailure>> {
     const decode = (answer: Uint8Array) => fromJson(answer) as T
-    return this.#calls.call(to, toJson(question), { timeoutMs, decode })
+    return this.#calls.call(to, toJson(request), { timeoutMs, decode })
   }
 
   close(): void {

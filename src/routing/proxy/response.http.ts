@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { atEndOfTurn } from '../turn.driver.ts'
+import { atEndOfTurn } from '../send-batch.driver.ts'
 import { ChunkedBody } from '../upstream/chunked-body.ts'
 import { mayBeginHead, parseResponseHead, type ResponseHead } from '../upstream/response-head.ts'
 import type { Client } from './client.tcp.ts'

@@ -1,6 +1,6 @@
-import type { Line } from '../../slice/calls/trunk.tcp.ts'
+import type { MultiplexedStream } from '../../slice/calls/multiplexer.tcp.ts'
 import { ProxyResponse, type UpstreamRequest } from '../proxy/response.http.ts'
-import { atEndOfTurn } from '../turn.driver.ts'
+import { atEndOfTurn } from '../send-batch.driver.ts'
 import { IdleTimer, type Wire } from './idle-timer.tcp.ts'
 import type { ResponseHead } from './response-head.ts'
 import { UpstreamSocket } from './upstream-socket.tcp.ts'
@@ -42,8 +42,8 @@ const INCOMING = Buffer.allocUnsafeSlow(64 * 1_024)
 
 /** A connection to a program, for one request at a time. */
 export class Connection {
-  /** One of many in a trunk. */
-  readonly isLine: boolean
+  /** One of many in a multiplexer. */
+  readonly isMultiplexed: boolean
   readonly #socket: Wire
   readonly #idleTimer: IdleTimer
   readonly #finished: (connection: Connection, outcome: Outcome) => void
@@ -55,9 +55,12 @@ export class Connection {
   #settle: (outcome: Outcome) => void = () => {}
 
   /** `finished` is called after each request. */
-  constructor(to: Address | Line, finished: (connection: Connection, outcome: Outcome) => void) {
+  constructor(
+    to: Address | MultiplexedStream,
+    finished: (connection: Connection, outcome: Outcome) => void,
+  ) {
     this.#finished = finished
-    this.isLine = 'receive' in to
+    this.isMultiplexed = 'receive' in to
     this.#socket = 'receive' in to ? to.on('data', (it) => this.#take(it)) : this.#connect(to)
     this.#wasTaken = !this.#socket.connecting
     this.#socket

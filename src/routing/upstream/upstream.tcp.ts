@@ -1,5 +1,9 @@
-import { type Line, TRUNK_PROTOCOL, type Trunk } from '../../slice/calls/trunk.tcp.ts'
-import { connectTrunk } from '../../slice/calls/trunk-connect.http.ts'
+import {
+  MULTIPLEXER_PROTOCOL,
+  type MultiplexedStream,
+  type Multiplexer,
+} from '../../slice/calls/multiplexer.tcp.ts'
+import { connectMultiplexer } from '../../slice/calls/multiplexer-connect.http.ts'
 import type { Answered } from '../../slice/route-table/index.ts'
 import type { UpstreamRequest } from '../proxy/response.http.ts'
 import { type Address, Connection, type Outcome } from './connection.tcp.ts'
@@ -25,7 +29,7 @@ export class Upstream {
   #inFlight = 0
   readonly #answered = { requests: 0, failures: 0, underWay: 0 }
   /** Undefined while the program has none, or is about to end. */
-  #trunk: Trunk | undefined
+  #multiplexer: Multiplexer | undefined
   #isOpening = false
 
   constructor(options: UpstreamOptions) {
@@ -66,10 +70,11 @@ export class Upstream {
   /** Passes a request on and the answer back, both as they come. Never rejects. */
   forward(upstreamRequest: UpstreamRequest): Promise<Outcome> {
     this.#inFlight++
-    const trunk = this.#trunk
-    if (trunk === undefined) return (this.#takeIdle() ?? this.#connect()).forward(upstreamRequest)
+    const multiplexer = this.#multiplexer
+    if (multiplexer === undefined)
+      return (this.#takeIdle() ?? this.#connect()).forward(upstreamRequest)
     if (!isShort(upstreamRequest)) return this.#connect().forward(upstreamRequest)
-    return (this.#takeIdle() ?? this.#connect(trunk.open())).forward(upstreamRequest)
+    return (this.#takeIdle() ?? this.#connect(multiplexer.open())).forward(upstreamRequest)
   }
 
   /** To be called every `periodMs`. */
@@ -88,10 +93,10 @@ export class Upstream {
   /** Ends when the requests under way have their answers. */
   close(): void {
     this.closeIdle()
-    this.#trunk?.close()
+    this.#multiplexer?.close()
   }
 
-  #connect(to: Address | Line = this.#options.address): Connection {
+  #connect(to: Address | MultiplexedStream = this.#options.address): Connection {
     const connection = new Connection(to, this.#release)
     this.#all.push(connection)
     return connection
@@ -107,10 +112,10 @@ export class Upstream {
     this.#inFlight--
     // If one connection was closed, the others are too, or will be soon.
     if (outcome === 'no-answer') this.closeIdle()
-    const isOfUse = connection.isLine === (this.#trunk !== undefined)
+    const isOfUse = connection.isMultiplexed === (this.#multiplexer !== undefined)
     if (connection.isIdle && isOfUse) this.#idle.push(connection)
     else if (connection.isIdle) connection.close()
-    if (connection.head?.upgrade === TRUNK_PROTOCOL) void this.#openTrunk()
+    if (connection.head?.upgrade === MULTIPLEXER_PROTOCOL) void this.#openMultiplexer()
     const hasFailed = this.#isFailure(outcome, connection.head?.status)
     if (hasFailed === undefined) return
     this.#answered.requests++
@@ -119,17 +124,17 @@ export class Upstream {
   }
 
   /** The program has offered it. */
-  async #openTrunk(): Promise<void> {
-    if (this.#isOpening || this.#trunk !== undefined) return
+  async #openMultiplexer(): Promise<void> {
+    if (this.#isOpening || this.#multiplexer !== undefined) return
     this.#isOpening = true
     const left = () => {
-      this.#trunk = undefined
+      this.#multiplexer = undefined
       this.closeIdle()
     }
-    const trunk = await connectTrunk(this.#options.address, left)
+    const multiplexer = await connectMultiplexer(this.#options.address, left)
     this.#isOpening = false
-    if (!trunk?.isOpen) return
-    this.#trunk = trunk
+    if (!multiplexer?.isOpen) return
+    this.#multiplexer = multiplexer
     this.closeIdle()
   }
 

@@ -1,5 +1,5 @@
+import { cachedNowMs } from './cached-time.driver.ts'
 import { isWorthAnother, LATE, type Outcome, type OutcomeCallback } from './link.driver.ts'
-import { turnMs } from './turn.driver.ts'
 
 /** Something that takes calls, with how many it has yet to answer. */
 export type Target = {
@@ -28,7 +28,7 @@ export function callOneOf(
   let tried = NONE
   const next = (last?: Outcome) => {
     const target = choose(groups, tried)
-    const leftMs = endMs - turnMs()
+    const leftMs = endMs - cachedNowMs()
     if (target === undefined || leftMs <= 0) {
       exhausted(last)
       return

@@ -1,10 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Call, Method } from 'aether/slice'
+import { cachedNowMs } from './cached-time.driver.ts'
 import { CALL_BYTES_MAX, type CallFailure } from './failure.ts'
 import { isFrameBody } from './frames.driver.ts'
 import { MALFORMED, parse } from './json.ts'
 import { type Outcome, type OutcomeCallback, unsent } from './link.driver.ts'
-import { turnMs } from './turn.driver.ts'
 
 export type CalleeOptions = {
   /** The name of the service. */
@@ -126,7 +126,7 @@ class CallInProcess implements Call {
   #controller: AbortController | undefined
 
   constructor(waitMs: number) {
-    this.endMs = turnMs() + waitMs
+    this.endMs = cachedNowMs() + waitMs
   }
 
   get remainingMs(): number {

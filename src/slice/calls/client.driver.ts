@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CallError, type CallOptions } from 'aether/slice'
 import { callOneOf } from './attempts.driver.ts'
+import { cachedNowMs } from './cached-time.driver.ts'
 import { currentCall } from './callee.driver.ts'
 import { connectLink } from './connect.tcp.ts'
 import { CALL_BYTES_MAX, CALL_MS, CALL_MS_MAX, type CallFailure } from './failure.ts'
@@ -14,7 +15,6 @@ import {
   type OutcomeCallback,
   unsent,
 } from './link.driver.ts'
-import { turnMs } from './turn.driver.ts'
 
 /**
  * Makes the calls of one instance: straight to another instance on this machine, so that neither a
@@ -37,7 +37,7 @@ export class CallClient {
     input: unknown,
     { timeoutMs = CALL_MS }: CallOptions = {},
   ): Promise<unknown> {
-    const startMs = turnMs()
+    const startMs = cachedNowMs()
     const endMs = Math.min(startMs + timeoutMs, currentCall()?.endMs ?? startMs + CALL_MS_MAX)
     return new Promise((resolve, reject) => {
       const json = input === undefined ? '' : JSON.stringify(input)
@@ -116,7 +116,7 @@ class Node {
   }
 
   call(name: string, body: string, endMs: number, answer: OutcomeCallback): void {
-    if (this.#link?.isOpen) this.#link.call(name, body, endMs - turnMs(), answer)
+    if (this.#link?.isOpen) this.#link.call(name, body, endMs - cachedNowMs(), answer)
     else void this.#callAfterwards(name, body, endMs, answer)
   }
 
@@ -131,7 +131,7 @@ class Node {
       this.#connecting ??= this.#connect()
       refusal = (await this.#connecting) ?? refusal
       if (this.#link?.isOpen) {
-        this.#link.call(name, body, endMs - turnMs(), answer)
+        this.#link.call(name, body, endMs - cachedNowMs(), answer)
         return
       }
       if (!refusal.mayRepeat) break

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto'
+import { cachedNowMs } from './cached-time.driver.ts'
 import { CALL_MS_MAX, type CallFailure, wholeMs } from './failure.ts'
 import { FRAME, type Frame, FrameReader, FrameWriter, isFrameName } from './frames.driver.ts'
-import { turnMs } from './turn.driver.ts'
 
 /** The JSON of a result, or why there is none. */
 export type Outcome<Body = Uint8Array | string> =
@@ -104,7 +104,7 @@ export class CallLink {
     this.#turn = (this.#turn + 1) % TURNS
     const number = this.#turn * CALLS_MAX + slot
     const wait = wholeMs(waitMs)
-    this.#slots[slot] = { number, name, endMs: turnMs() + wait, answer }
+    this.#slots[slot] = { number, name, endMs: cachedNowMs() + wait, answer }
     this.#waiting++
     this.#writer.add(FRAME.call, number, wait, name, body)
     this.#flushSoon()

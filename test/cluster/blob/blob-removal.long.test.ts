@@ -21,7 +21,7 @@ test.each([1, 2, 3])(
   async (seed) => {
     const random = seededRandom(seed)
     const anyOf = <T>(values: readonly T[]) => values[Math.floor(random() * values.length)] as T
-    world = await BlobWorld.open({ seed, upkeep: true })
+    world = await BlobWorld.open({ seed, maintenance: true })
     const nodes = [...world.nodes.values()]
     const held: { digest: Digest; reference: BlobReference }[] = []
     const put = async () => {

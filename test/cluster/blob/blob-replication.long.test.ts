@@ -90,7 +90,7 @@ describe('uploads', () => {
     expect(await publishedAt(world, 'n3')).toEqual([])
     world.network.resume(n3)
     await eventually(async () => expect((await publishedAt(world, 'n3')).length).toBe(2))
-    expect(world.node('n3').upkeep.fetcher.fetched).toBe(0)
+    expect(world.node('n3').maintenance.fetcher.fetched).toBe(0)
   })
 
   test('send their first chunks while the last ones arrive, and wait for slow nodes', async () => {
@@ -256,20 +256,20 @@ describe('reads', () => {
 
   test('go on at another node where bytes are damaged, and mend them', async () => {
     const world = await worldWithBlob()
-    const { disk, upkeep } = world.node('n1')
+    const { disk, maintenance } = world.node('n1')
     for (const path of await publishedAt(world, 'n1')) await rot(disk, path, 600_000)
     await expectWhole(world, 'n1')
-    await eventually(() => expect(upkeep.fetcher.fetched).toBe(2))
+    await eventually(() => expect(maintenance.fetcher.fetched).toBe(2))
     for (const id of [n2, n3]) world.network.cut(n1, id)
     await expectWhole(world, 'n1')
   })
 
   test('go on at another node where a chunk is missing, and bring it back', async () => {
     const world = await worldWithBlob()
-    const { disk, upkeep } = world.node('n3')
+    const { disk, maintenance } = world.node('n3')
     for (const path of await publishedAt(world, 'n3')) await disk.unlink(path)
     await expectWhole(world, 'n3')
-    await eventually(() => expect(upkeep.fetcher.fetched).toBe(2))
+    await eventually(() => expect(maintenance.fetcher.fetched).toBe(2))
     expect((await publishedAt(world, 'n3')).length).toBe(2)
   })
 
@@ -282,7 +282,7 @@ describe('reads', () => {
       }
       if (isGone) world.network.cut(n1, n2)
       await expectWhole(world, 'n1')
-      await eventually(() => expect(world.node('n1').upkeep.fetcher.fetched).toBe(2))
+      await eventually(() => expect(world.node('n1').maintenance.fetcher.fetched).toBe(2))
       for (const id of [n2, n3]) world.network.cut(n1, id)
       await expectWhole(world, 'n1')
     }

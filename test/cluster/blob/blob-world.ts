@@ -1,8 +1,8 @@
 import { err, ok } from '../../../src/base/result.ts'
 import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { createBlobStore } from '../../../src/cluster/blob/blob-store.driver.ts'
+import { ChunkMaintenance } from '../../../src/cluster/blob/chunk-maintenance.driver.ts'
 import { ChunkPlacement } from '../../../src/cluster/blob/chunk-placement.ts'
-import { ChunkUpkeep } from '../../../src/cluster/blob/chunk-upkeep.driver.ts'
 import { MANIFEST_SPACE, REFERENCE_SPACE } from '../../../src/cluster/blob/index.ts'
 import { entriesOf } from '../../../src/cluster/blob/manifest.ts'
 import { BlobReplication } from '../../../src/cluster/blob/replication/blob-replication.driver.ts'
@@ -20,7 +20,7 @@ export type BlobWorldOptions = NetworkTwinOptions & {
   /** How long an upload tries; once if absent. */
   readonly waitMs?: number
   /** Nodes repair and sweep, at once. Otherwise only reads repair. */
-  readonly upkeep?: boolean
+  readonly maintenance?: boolean
   /** False: some member is of a release without chunk references. */
   readonly isUpgraded?: boolean
   /** How old a reference without a manifest is when it is collected. */
@@ -51,7 +51,7 @@ export class BlobWorld {
     this.isUpgraded = options.isUpgraded ?? true
     this.place(options.replicas ?? ['n1', 'n2', 'n3'])
     map.replicas.onStored((partition, entries) => {
-      for (const { upkeep } of this.nodes.values()) upkeep.stored(partition, entries)
+      for (const { maintenance } of this.nodes.values()) maintenance.stored(partition, entries)
     })
   }
 
@@ -71,7 +71,7 @@ export class BlobWorld {
       const ids = typeof replicas === 'function' ? replicas(partition) : replicas
       return { replicas: ids, primary: ids.find((id) => this.nodes.has(id)), epoch: 1, ...rest }
     }
-    for (const { upkeep } of this.nodes.values()) upkeep.tableChanged()
+    for (const { maintenance } of this.nodes.values()) maintenance.tableChanged()
   }
 
   /** Starts a node, on what its disk holds if it had one. */
@@ -88,7 +88,7 @@ export class BlobWorld {
     const network = this.network.join(id)
     const replication = new BlobReplication({ network, chunks, placement, waitMs })
     const map = this.#mapView()
-    const upkeep = new ChunkUpkeep({
+    const maintenance = new ChunkMaintenance({
       busyMembers: () => new Map(),
       chunks,
       map,
@@ -98,7 +98,7 @@ export class BlobWorld {
       outside: await this.#options.outside?.(disk, storage),
       isEnabled: () => this.isUpgraded,
       isCoordinator: () => [...this.nodes.keys()][0] === id,
-      members: () => this.#standings(),
+      members: () => this.#conditions(),
       report: (level, message) => this.logged.push(`${id} ${level} ${message}`),
       jobs: systemJobs((_, message) => this.logged.push(`${id} warn ${message}`)),
       timing: { tickMs: 10, pauseMs: 1, arrivalMs: 100, graceMs },
@@ -108,13 +108,13 @@ export class BlobWorld {
       chunks,
       cache: new BlobCache(0),
       replication,
-      index: upkeep.index,
-      offloaded: upkeep.offload?.reads,
-      suspect: (entry) => upkeep.repair.suspect(entry),
+      index: maintenance.index,
+      offloaded: maintenance.offload?.reads,
+      suspect: (entry) => maintenance.repair.suspect(entry),
     })
-    const node = { id, disk, storage, replication, upkeep, store }
+    const node = { id, disk, storage, replication, maintenance, store }
     this.nodes.set(id, node)
-    if (this.#options.upkeep) upkeep.start()
+    if (this.#options.maintenance) maintenance.start()
     return node
   }
 
@@ -126,10 +126,10 @@ export class BlobWorld {
 
   /** Power loss; gives the disk as it is found then. */
   crash(name: string): DiskTwin {
-    const { id, disk, upkeep } = this.node(name)
+    const { id, disk, maintenance } = this.node(name)
     this.network.kill(id)
     this.nodes.delete(name)
-    void upkeep.close()
+    void maintenance.close()
     return disk.crash()
   }
 
@@ -151,19 +151,19 @@ export class BlobWorld {
 
   async close(): Promise<void> {
     const nodes = [...this.nodes.values()]
-    await Promise.all(nodes.flatMap((node) => [node.upkeep.close(), node.replication.close()]))
+    await Promise.all(nodes.flatMap((node) => [node.maintenance.close(), node.replication.close()]))
     for (const { storage } of nodes) await storage.close()
     await this.map.close()
   }
 
   /** What the members' heartbeats would say. */
-  #standings() {
-    const standing = (id: string) => {
-      const { missing = 0, isCatchingUp } = this.nodes.get(id)?.upkeep.repair.totals ?? {}
+  #conditions() {
+    const condition = (id: string) => {
+      const { missing = 0, isCatchingUp } = this.nodes.get(id)?.maintenance.repair.totals ?? {}
       if (!this.nodes.has(id)) return { state: 'down', missing }
       return { state: missing > 0 || isCatchingUp ? 'incomplete' : 'complete', missing }
     }
-    return new Map([...this.members].map((id) => [id, standing(id)]))
+    return new Map([...this.members].map((id) => [id, condition(id)]))
   }
 
   async #entries(space: string) {

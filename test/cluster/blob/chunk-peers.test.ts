@@ -6,7 +6,7 @@ import {
   ChunkPeers,
   type OutgoingChunk,
 } from '../../../src/cluster/blob/replication/chunk-peers.driver.ts'
-import { storeLength, writeStore } from '../../../src/cluster/blob/replication/chunk-question.ts'
+import { storeLength, writeStore } from '../../../src/cluster/blob/replication/chunk-request.ts'
 import type { ChunkStore } from '../../../src/storage/index.ts'
 import { SEGMENT_BYTES } from '../../../src/storage/segment-pool.ts'
 import type { Storage } from '../../../src/storage/storage.disk.ts'
@@ -44,12 +44,12 @@ function outgoing(peers: ChunkPeers) {
     transfer,
     sizeBytes: bytes.length,
     stopped: { isSet: () => false, promise },
-    async question(position) {
-      const question = peers.prepare(storeLength(bytes.length, position))
+    async request(position) {
+      const request = peers.prepare(storeLength(bytes.length, position))
       const head = { transfer, digest, sizeBytes: bytes.length, position }
-      const segment = writeStore(question.bytes, head)
+      const segment = writeStore(request.bytes, head)
       segment.set(bytes.subarray(position, position + segment.length))
-      return question
+      return request
     },
   }
   return { chunk, reactions }

@@ -19,7 +19,7 @@ function open(disk: DiskTwin, storage: Storage): Promise<ConsensusDirectory> {
     storage,
     cluster: 'test',
     self: n1,
-    founding: { kind: 'form', roster: new Map([[n1, '']]) },
+    founding: { kind: 'form', founders: new Map([[n1, '']]) },
     meter: { applied() {}, synced() {}, saved() {} },
   })
 }

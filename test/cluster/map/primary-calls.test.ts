@@ -11,7 +11,7 @@ let network: NetworkTwin
 let nodes: Map<NodeId, PrimaryCalls>
 /** What each node takes the others to reach. */
 let relays: Map<NodeId, readonly NodeId[]>
-/** The questions that the primary `B` was asked. */
+/** The requests that the primary `B` was asked. */
 let asked: string[]
 /** `B` answers when this has resolved. */
 let held: Promise<void> | undefined
@@ -34,27 +34,27 @@ function open(id: NodeId): PrimaryCalls {
   return new PrimaryCalls({
     network: network.join(id),
     relaysTo: () => relays.get(id) ?? [],
-    serve: async (question) => {
-      asked.push(`${id} ${text(question)}`)
+    serve: async (request) => {
+      asked.push(`${id} ${text(request)}`)
       await held
-      return utf8(`${text(question)}!`)
+      return utf8(`${text(request)}!`)
     },
   })
 }
 
-function call(question: string, timeoutMs = 10_000) {
+function call(request: string, timeoutMs = 10_000) {
   const options = { timeoutMs, decode: (bytes: Uint8Array) => text(bytes) }
-  return (nodes.get(A) as PrimaryCalls).call(B, utf8(question), options)
+  return (nodes.get(A) as PrimaryCalls).call(B, utf8(request), options)
 }
 
 const failure = (kind: string) => ({ ok: false, error: { kind } })
 
-test('a question goes through a node that reaches the primary, and its answer comes back', async () => {
+test('a request goes through a node that reaches the primary, and its answer comes back', async () => {
   expect(await call('x')).toEqual({ ok: true, value: 'x!' })
   expect(asked).toEqual(['b x'])
 })
 
-test('who cannot ask the primary says so, and relays the question to nobody else', async () => {
+test('who cannot ask the primary says so, and relays the request to nobody else', async () => {
   network.cut(B, C)
   relays.set(C, [A])
   let relayed = 0
@@ -64,7 +64,7 @@ test('who cannot ask the primary says so, and relays the question to nobody else
   }
   expect(await call('x')).toMatchObject(failure('not-sent'))
   expect(asked).toEqual([])
-  // The question and the word that it was not passed on.
+  // The request and the word that it was not passed on.
   expect(relayed).toBe(2)
 })
 
@@ -76,7 +76,7 @@ test('an answer that is lost on its second way leaves open whether the primary h
   expect(await calling).toMatchObject(failure('no-answer'))
 })
 
-test('of many questions at once a part is relayed, and the others are refused unasked', async () => {
+test('of many requests at once a part is relayed, and the others are refused unasked', async () => {
   const { promise, resolve } = Promise.withResolvers<void>()
   held = promise
   const calls = Array.from({ length: 500 }, (_, place) => call(`${place}`))

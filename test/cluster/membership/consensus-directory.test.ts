@@ -167,7 +167,7 @@ test('the only member may be given an address, though it ended before it was bou
   await withMember(disk, async (member) => {
     expect(member.status().epoch).toBe(1)
   })
-  const founding: Founding = { kind: 'form', roster: new Map([[n1, '127.0.0.1:8090']]) }
+  const founding: Founding = { kind: 'form', founders: new Map([[n1, '127.0.0.1:8090']]) }
   await withMember(disk.kill(), boundStatus, founding)
 })
 
@@ -176,7 +176,7 @@ test('a single node is refused among others that do not know it', async () => {
   await withMember(disk, boundStatus)
   const [alone, others] = [[n1, ''] as const, ['n2', 'n3'].map((id) => [id as NodeId, id] as const)]
   for (const founding of [
-    { kind: 'form', roster: new Map([alone, ...others]) },
+    { kind: 'form', founders: new Map([alone, ...others]) },
     { kind: 'join', contacts: new Map(others) },
   ] as const) {
     const opened = withMember(disk.kill(), async () => {}, founding)

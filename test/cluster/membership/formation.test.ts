@@ -21,7 +21,7 @@ afterEach(async () => {
 })
 
 async function start(self: NodeId, disk?: DiskTwin): Promise<void> {
-  const founding = { kind: 'form', roster } as const
+  const founding = { kind: 'form', founders: roster } as const
   const address = roster.get(self) ?? ''
   running.set(self, await startMember({ self, founding, address, ...(disk && { disk }) }))
 }

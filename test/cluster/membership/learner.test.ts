@@ -20,7 +20,7 @@ afterEach(async () => {
 
 /** A founder of the cluster of that roster, running. */
 async function startFounder(self: NodeId, roster: ReadonlyMap<NodeId, string>) {
-  const founding = { kind: 'form', roster } as const
+  const founding = { kind: 'form', founders: roster } as const
   const { member, close } = await startMember({ self, address: roster.get(self) ?? '', founding })
   closings.push(close)
   return member

@@ -11,7 +11,7 @@ export async function openLoneMember(
   storage: Storage,
   disk: Disk,
   directory: string,
-  founding: Founding = { kind: 'form', roster: new Map([[n1, '']]) },
+  founding: Founding = { kind: 'form', founders: new Map([[n1, '']]) },
 ): Promise<ClusterMember> {
   const member = await ClusterMember.open({
     disk,

@@ -2,7 +2,7 @@ import { EventEmitter, once } from 'node:events'
 import { expect, test } from 'vitest'
 import type { AetherError } from '../../../src/base/fault.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
-import { rosterHash, type TransportCallbacks } from '../../../src/cluster/membership/index.ts'
+import { seedPeersHash, type TransportCallbacks } from '../../../src/cluster/membership/index.ts'
 import {
   ClusterMember,
   type ClusterMemberOptions,
@@ -30,7 +30,7 @@ async function started({
     storage,
     cluster: 'test',
     self: n1,
-    founding: { kind: 'form', roster },
+    founding: { kind: 'form', founders: roster },
     address: '127.0.0.1:1',
     meter: { applied() {}, synced() {}, saved() {} },
     ...options,
@@ -121,7 +121,7 @@ test('a node that was removed is told how to come back, and not to remove it aga
 test('a node that is closed does not report that it has lost the others', async () => {
   const peer = await new TestNode('n2').start()
   const address = peer.says.address
-  peer.says = { ...peer.says, roster: rosterHash(rosterWith(address)) }
+  peer.says = { ...peer.says, roster: seedPeersHash(rosterWith(address)) }
   peer.transport.setPeers([{ id: n1, address: 'nowhere', incarnation: undefined }])
   const said: string[] = []
   const met = Promise.withResolvers<void>()

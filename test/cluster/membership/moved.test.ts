@@ -1,7 +1,7 @@
 /** Members whose addresses have changed while they were stopped, over TCP. */
 import { afterEach, expect, test } from 'vitest'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'
-import type { Roster } from '../../../src/cluster/membership/index.ts'
+import type { SeedPeers } from '../../../src/cluster/membership/index.ts'
 import { freeAddress, type RunningMember, startMember } from './member-at-peers.ts'
 
 const IDS = ['n1', 'n2', 'n3'] as [NodeId, NodeId, NodeId]
@@ -14,8 +14,8 @@ afterEach(async () => {
 })
 
 /** Starts `self` as its configuration names the peers now; on `disk` if it has run before. */
-async function start(self: NodeId, roster: Roster, disk?: RunningMember['disk']): Promise<void> {
-  const founding = { kind: 'form', roster } as const
+async function start(self: NodeId, roster: SeedPeers, disk?: RunningMember['disk']): Promise<void> {
+  const founding = { kind: 'form', founders: roster } as const
   const address = roster.get(self) ?? ''
   running.set(self, await startMember({ self, founding, address, ...(disk && { disk }) }))
 }
@@ -28,14 +28,14 @@ async function stop(id: NodeId): Promise<RunningMember['disk']> {
   return disk.kill()
 }
 
-async function freeRoster(): Promise<Roster> {
+async function freeRoster(): Promise<SeedPeers> {
   const roster = new Map<NodeId, string>()
   for (const id of IDS) roster.set(id, await freeAddress())
   return roster
 }
 
 /** Three members, each of which has it on its disk that all are bound to theirs. */
-async function formed(): Promise<Roster> {
+async function formed(): Promise<SeedPeers> {
   const roster = await freeRoster()
   for (const id of IDS) await start(id, roster)
   for (const id of IDS) await expect.poll(() => statusOf(id).epoch, PATIENCE).toBe(4)
@@ -54,7 +54,7 @@ function statusOf(id: NodeId) {
 }
 
 /** Where `at` knows the members to be, as it is committed. */
-function placesAt(at: NodeId): Roster {
+function placesAt(at: NodeId): SeedPeers {
   return new Map(statusOf(at).members.map(({ id, address }) => [id, address]))
 }
 

@@ -6,7 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { ControlEntry, ControlStore } from '../../../src/base/port.ts'
 import { Detector, type DetectorInput } from '../../../src/cluster/membership/detector.ts'
-import { progressOf, standingsOf } from '../../../src/cluster/membership/standing.ts'
+import { conditionsOf, progressOf } from '../../../src/cluster/membership/member-condition.ts'
 import { PartitionDirectory } from '../../../src/cluster/partition/directory.driver.ts'
 import {
   decodeTable,
@@ -187,7 +187,7 @@ export class RolesWorld {
     this.#give(id, { kind: 'tick', elapsedMs })
     const health = machine.detector.health()
     const situation = {
-      standings: standingsOf(health),
+      conditions: conditionsOf(health),
       progress: progressOf(health),
       voters: this.ids,
     }

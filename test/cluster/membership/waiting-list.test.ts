@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
-import { rosterHash, WaitingList } from '../../../src/cluster/membership/index.ts'
+import { seedPeersHash, WaitingList } from '../../../src/cluster/membership/index.ts'
 
 function applicant(id: string, incarnation = `disk of ${id}`) {
   return { id: id as NodeId, incarnation, address: `${id}:1` }
@@ -31,7 +31,7 @@ test('it keeps the latest of very many', () => {
 
 test('a roster is named by its nodes and their addresses, in any order', () => {
   const [n1, n2] = ['n1', 'n2'] as [NodeId, NodeId]
-  const name = (...nodes: [NodeId, string][]) => rosterHash(new Map(nodes))
+  const name = (...nodes: [NodeId, string][]) => seedPeersHash(new Map(nodes))
   expect(name([n1, 'a:1'], [n2, 'a:2'])).toBe(name([n2, 'a:2'], [n1, 'a:1']))
   expect(name([n1, 'a:1'], [n2, 'a:2'])).not.toBe(name([n1, 'a:1']))
   expect(name([n1, 'a:1'])).not.toBe(name([n1, 'b:1']))

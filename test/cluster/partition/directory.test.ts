@@ -6,7 +6,7 @@ import {
   PartitionDirectory,
   type Situation,
 } from '../../../src/cluster/partition/directory.driver.ts'
-import { type Standing, zoneKey } from '../../../src/cluster/partition/index.ts'
+import { type MemberCondition, zoneKey } from '../../../src/cluster/partition/index.ts'
 
 const ids = ['n1', 'n2', 'n3'] as NodeId[]
 const [n1, n2, n3] = ids as [NodeId, NodeId, NodeId]
@@ -44,9 +44,9 @@ function directoryOf(zone?: string) {
   return { directory, entries, refusal, said, tick, writes: () => writes }
 }
 
-function situation(tableVersion: number, ...each: readonly Standing[]): Situation {
+function situation(tableVersion: number, ...each: readonly MemberCondition[]): Situation {
   return {
-    standings: new Map(each.map((standing, i) => [ids[i] as NodeId, standing])),
+    conditions: new Map(each.map((condition, i) => [ids[i] as NodeId, condition])),
     progress: new Map(ids.map((id) => [id, { tableVersion, behind: '' }])),
     voters: ids.slice(0, each.length),
   }

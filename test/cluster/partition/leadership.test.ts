@@ -4,12 +4,12 @@ import type { NodeId } from '../../../src/base/ids.ts'
 import {
   formTable,
   type IsBehind,
+  type MemberCondition,
+  type MemberConditions,
   type PartitionTable,
   partitionsLed,
   plan,
   type RoleChange,
-  type Standing,
-  type Standings,
   transition,
   underReplicated,
 } from '../../../src/cluster/partition/index.ts'
@@ -22,11 +22,11 @@ function tableOf(nodes: number): PartitionTable {
   return formTable(3, plan({ members, factor: 3 }))
 }
 
-function standings(...each: readonly Standing[]): Standings {
-  return new Map(each.map((standing, i) => [known[i] as NodeId, standing]))
+function conditions(...each: readonly MemberCondition[]): MemberConditions {
+  return new Map(each.map((condition, i) => [known[i] as NodeId, condition]))
 }
 
-function follow(table: PartitionTable, now: Standings) {
+function follow(table: PartitionTable, now: MemberConditions) {
   const next = transition(table, now)
   if (next === undefined) throw new Error('nothing has changed')
   return next
@@ -38,7 +38,7 @@ const totalOf = (changes: readonly RoleChange[]) =>
 describe('a member that is down', () => {
   const table = tableOf(3)
   const led = partitionsLed(table).get(n1!)!
-  const down = standings('down', 'steady', 'steady')
+  const down = conditions('down', 'steady', 'steady')
 
   test('loses exactly the partitions it led, each to a new epoch', () => {
     const next = follow(table, down)
@@ -58,10 +58,10 @@ describe('a member that is down', () => {
 
   test('leaves every partition that it holds under-replicated', () => {
     expect(underReplicated(table, 3, down, () => false)).toBe(1_024)
-    expect(underReplicated(table, 3, standings('steady', 'leaving', 'present'), () => false)).toBe(
+    expect(underReplicated(table, 3, conditions('steady', 'leaving', 'present'), () => false)).toBe(
       0,
     )
-    expect(underReplicated(table, 4, standings('steady', 'steady', 'steady'), () => false)).toBe(
+    expect(underReplicated(table, 4, conditions('steady', 'steady', 'steady'), () => false)).toBe(
       1_024,
     )
   })
@@ -73,8 +73,8 @@ describe('a member that is down', () => {
 
   test('gets its partitions back when it is steady again, and no earlier', () => {
     const { table: failed } = follow(table, down)
-    expect(transition(failed, standings('present', 'steady', 'steady'))).toBeUndefined()
-    const back = follow(failed, standings('steady', 'steady', 'steady'))
+    expect(transition(failed, conditions('present', 'steady', 'steady'))).toBeUndefined()
+    const back = follow(failed, conditions('steady', 'steady', 'steady'))
     expect(back.table.rows.map(({ primary }) => primary)).toEqual(
       table.rows.map(({ primary }) => primary),
     )
@@ -83,23 +83,23 @@ describe('a member that is down', () => {
   })
 
   test('leaves its partitions to one that is not steady when there is no other', () => {
-    const next = follow(table, standings('down', 'down', 'present'))
+    const next = follow(table, conditions('down', 'down', 'present'))
     expect([...partitionsLed(next.table)]).toEqual([[n3, 1_024]])
   })
 })
 
 describe('a member that is about to stop', () => {
   test('hands over what it leads, and does not get it back before it has been away', () => {
-    const now = standings('steady', 'leaving', 'steady')
+    const now = conditions('steady', 'leaving', 'steady')
     const next = follow(tableOf(3), now)
     expect(next.changes.every(({ kind, from }) => kind === 'hand-over' && from === n2)).toBe(true)
     expect(partitionsLed(next.table).has(n2!)).toBe(false)
     expect(transition(next.table, now)).toBeUndefined()
-    expect(transition(next.table, standings('steady', 'present', 'steady'))).toBeUndefined()
+    expect(transition(next.table, conditions('steady', 'present', 'steady'))).toBeUndefined()
   })
 
   test('keeps what nobody else can lead', () => {
-    expect(transition(tableOf(3), standings('down', 'leaving', 'down'))?.changes ?? []).toSatisfy(
+    expect(transition(tableOf(3), conditions('down', 'leaving', 'down'))?.changes ?? []).toSatisfy(
       (changes: RoleChange[]) => changes.length === 0,
     )
   })
@@ -110,7 +110,7 @@ describe('a member whose disk is full', () => {
   const isBehind = (...who: NodeId[]) => ((_, id) => who.includes(id)) satisfies IsBehind
 
   test('is relieved of what it leads, and of nothing else', () => {
-    const next = follow(table, standings('full', 'steady', 'steady'))
+    const next = follow(table, conditions('full', 'steady', 'steady'))
     expect(next.changes.every(({ kind, from }) => kind === 'relief' && from === n1)).toBe(true)
     expect([...partitionsLed(next.table).values()]).toEqual([512, 512])
   })
@@ -121,43 +121,43 @@ describe('a member whose disk is full', () => {
       ['steady', 'down'],
       ['leaving', 'steady'],
     ] as const) {
-      const next = transition(table, standings('full', ...others))
+      const next = transition(table, conditions('full', ...others))
       expect(next?.changes.filter(({ from }) => from === n1) ?? []).toEqual([])
     }
-    const now = standings('full', 'steady', 'steady')
+    const now = conditions('full', 'steady', 'steady')
     expect(transition(table, now, isBehind(n2!))).toBeUndefined()
-    expect(transition(tableOf(2), standings('full', 'steady'))).toBeUndefined()
+    expect(transition(tableOf(2), conditions('full', 'steady'))).toBeUndefined()
   })
 
   test('takes over only what nobody with room can lead, whatever that one lacks', () => {
-    const now = standings('down', 'full', 'steady')
+    const now = conditions('down', 'full', 'steady')
     expect([...partitionsLed(follow(table, now).table).keys()]).toEqual([n2, n3])
     const taken = follow(table, now).changes.filter(({ from }) => from === n1)
     expect(taken.map(({ to }) => to)).toEqual([n3])
     const late = transition(table, now, isBehind(n3!))?.changes.map(({ to }) => to)
     expect(late).toEqual([n3])
-    const full = follow(table, standings('down', 'full', 'full'))
+    const full = follow(table, conditions('down', 'full', 'full'))
     expect([...partitionsLed(full.table).values()]).toEqual([512, 512])
   })
 
   test('keeps what it leads for one that is back, when that one could write with nobody', () => {
-    const { table: failed } = follow(table, standings('down', 'steady', 'steady'))
-    expect(transition(failed, standings('steady', 'full', 'full'))).toBeUndefined()
-    const { changes } = follow(failed, standings('steady', 'full', 'steady'))
+    const { table: failed } = follow(table, conditions('down', 'steady', 'steady'))
+    expect(transition(failed, conditions('steady', 'full', 'full'))).toBeUndefined()
+    const { changes } = follow(failed, conditions('steady', 'full', 'steady'))
     expect(changes.map(({ kind, from }) => `${kind} ${from}`)).toContain('relief n2')
   })
 })
 
-describe('any standings', () => {
-  const standing = fc.constantFrom<Standing>('steady', 'present', 'full', 'leaving', 'down')
-  const all = fc.tuple(standing, standing, standing, standing, standing)
+describe('any conditions', () => {
+  const condition = fc.constantFrom<MemberCondition>('steady', 'present', 'full', 'leaving', 'down')
+  const all = fc.tuple(condition, condition, condition, condition, condition)
 
   test('lead in one step to a table that does not change until they do', () => {
     fc.assert(
       fc.property(fc.array(all, { minLength: 1, maxLength: 4 }), (history) => {
         let table = tableOf(5)
         for (const each of history) {
-          const now = standings(...each)
+          const now = conditions(...each)
           const next = transition(table, now)
           if (next === undefined) continue
           expect(next.table.version).toBe(table.version + 1)

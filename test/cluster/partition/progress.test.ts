@@ -5,12 +5,12 @@ import {
   contains,
   formTable,
   type IsBehind,
+  type MemberCondition,
+  type MemberConditions,
   type PartitionTable,
   partitionSet,
   partitionsLed,
   plan,
-  type Standing,
-  type Standings,
   transition,
 } from '../../../src/cluster/partition/index.ts'
 
@@ -18,11 +18,11 @@ const known = ['n1', 'n2', 'n3', 'n4', 'n5'] as NodeId[]
 const [n1, n2, n3, n4] = known as [NodeId, NodeId, NodeId, NodeId]
 const membersOf = (count: number) => known.slice(0, count).map((id) => ({ id, zone: undefined }))
 
-function standings(...each: readonly Standing[]): Standings {
-  return new Map(each.map((standing, i) => [known[i] as NodeId, standing]))
+function conditions(...each: readonly MemberCondition[]): MemberConditions {
+  return new Map(each.map((condition, i) => [known[i] as NodeId, condition]))
 }
 
-const steady = standings('steady', 'steady', 'steady', 'steady', 'steady')
+const steady = conditions('steady', 'steady', 'steady', 'steady', 'steady')
 
 function tableOf(count: number): PartitionTable {
   return formTable(3, plan({ members: membersOf(count), factor: 3 }))
@@ -56,20 +56,20 @@ describe('a replica that is behind', () => {
   const isBehind: IsBehind = (_, id) => id === n2
 
   test('gets no role back, and none that is handed over', () => {
-    const failed = transition(table, standings('steady', 'down', 'steady'))?.table
+    const failed = transition(table, conditions('steady', 'down', 'steady'))?.table
     expect(transition(failed as PartitionTable, steady, isBehind)).toBeUndefined()
-    const left = transition(table, standings('leaving', 'steady', 'steady'), isBehind)
+    const left = transition(table, conditions('leaving', 'steady', 'steady'), isBehind)
     expect(left?.changes.map(({ to }) => to)).toEqual([n3])
-    const alone = transition(table, standings('leaving', 'steady', 'down'), isBehind)
+    const alone = transition(table, conditions('leaving', 'steady', 'down'), isBehind)
     expect(alone?.changes.every(({ kind }) => kind === 'failover')).toBe(true)
   })
 
   test('takes over what nobody else can', () => {
-    const some = transition(table, standings('down', 'steady', 'present'), isBehind)?.table
+    const some = transition(table, conditions('down', 'steady', 'present'), isBehind)?.table
     expect(new Set(some?.rows.map(({ primary }) => primary))).toEqual(new Set([n2, n3]))
     const led = partitionsLed(table)
     expect(partitionsLed(some as PartitionTable).get(n2)).toBe(led.get(n2))
-    const all = transition(table, standings('down', 'steady', 'down'), isBehind)?.table
+    const all = transition(table, conditions('down', 'steady', 'down'), isBehind)?.table
     expect(partitionsLed(all as PartitionTable)).toEqual(new Map([[n2, 1_024]]))
   })
 })

@@ -157,7 +157,7 @@ class MoveExplorer {
     }
     const [row] =
       advanceMoves(rows, {
-        standingOf: (id) => (this.#down.has(id) ? 'down' : 'steady'),
+        conditionOf: (id) => (this.#down.has(id) ? 'down' : 'steady'),
         isGone: () => false,
         isReady: (index, id) => this.#reports.isReady(version, index, id),
         isEventualCopied: () => true,

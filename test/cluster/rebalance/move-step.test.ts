@@ -17,12 +17,12 @@ function show({ replicas, target, learners, former }): string {
 }
 
 function factsOf({ lacking = '', down = '', gone = '', full = '', isEventualCopied = true }) {
-  const standingOf = (id) => {
+  const conditionOf = (id) => {
     if ((down + gone).includes(id)) return 'down'
     return full.includes(id) ? 'full' : 'steady'
   }
   return {
-    standingOf,
+    conditionOf,
     isGone: (id) => gone.includes(id),
     isReady: (_, id) => !lacking.includes(id),
     isEventualCopied: () => isEventualCopied,

@@ -20,7 +20,7 @@ const REPLACE_AFTER_MS = 8_000
 /** Nodes whose data follows every table at once, unless they are `stalled`; n1 writes the tables. */
 class Cluster {
   readonly nodes = new Map()
-  readonly standings = new Map()
+  readonly conditions = new Map()
   readonly stalled = new Set()
   readonly freeBytes = new Map()
   readonly tables = []
@@ -38,7 +38,7 @@ class Cluster {
   }
 
   get candidates() {
-    return [...this.standings.keys()].map((id) => ({ id, zone: undefined }))
+    return [...this.conditions.keys()].map((id) => ({ id, zone: undefined }))
   }
 
   add(self: string): void {
@@ -60,7 +60,7 @@ class Cluster {
     })
     if (this.table) moves.follow(this.table)
     this.nodes.set(self, moves)
-    this.standings.set(self, 'steady')
+    this.conditions.set(self, 'steady')
   }
 
   commit(table): void {
@@ -74,11 +74,11 @@ class Cluster {
 
   run(seconds: number): void {
     for (let tick = 1; tick <= (seconds * 1_000) / ROLES_TICK_MS; tick++) {
-      for (const [id, standing] of this.standings) {
-        if (standing !== 'down') this.nodes.get(id).tick(this.standings, this.hasQuorum)
+      for (const [id, condition] of this.conditions) {
+        if (condition !== 'down') this.nodes.get(id).tick(this.conditions, this.hasQuorum)
       }
       if (tick % 5 !== 0 || !this.hasQuorum) continue
-      const next = this.nodes.get('n1').next(this.table, this.candidates, this.standings)
+      const next = this.nodes.get('n1').next(this.table, this.candidates, this.conditions)
       if (next !== undefined) this.commit(next)
     }
   }
@@ -148,7 +148,7 @@ test('nothing is sent or moved while a member runs an older release', () => {
 
 test('a member is replaced after `replace_after` with a quorum, and is welcome back', () => {
   const cluster = new Cluster(4)
-  cluster.standings.set('n4', 'down')
+  cluster.conditions.set('n4', 'down')
   cluster.hasQuorum = false
   cluster.run(20)
   cluster.hasQuorum = true
@@ -157,21 +157,21 @@ test('a member is replaced after `replace_after` with a quorum, and is welcome b
   failOver(cluster, 'n4')
   cluster.settle()
   expect(cluster.shares()).toEqual([1_024, 1_024, 1_024, 0])
-  cluster.standings.set('n4', 'steady')
+  cluster.conditions.set('n4', 'steady')
   cluster.settle()
   expect(cluster.shares()[3] / 768).toBeCloseTo(1, 1)
 })
 
 test('a member that nobody can replace keeps its place, and holds up the drain of another', () => {
   const cluster = new Cluster(3)
-  cluster.standings.set('n3', 'down')
+  cluster.conditions.set('n3', 'down')
   failOver(cluster, 'n3')
   cluster.run(12)
   expect([cluster.shares(), cluster.status()]).toEqual([[1_024, 1_024, 1_024], undefined])
   cluster.drain('n2')
   cluster.run(12)
   expect(cluster.table.rows.every(({ replicas }) => replicas.includes('n2'))).toBe(true)
-  cluster.standings.delete('n3')
+  cluster.conditions.delete('n3')
   cluster.settle()
   expect(cluster.shares()).toEqual([1_024, 0, 0])
 })

@@ -55,13 +55,13 @@ beforeEach(() => {
   b = new End(B)
   a.other = b
   b.other = a
-  serve = async (_from, question) => utf8(`${text(question)}!`)
+  serve = async (_from, request) => utf8(`${text(request)}!`)
   const limits = { asked: 3, askedBytes: 100, served: 2, servedBytes: 1_000 }
   asking = new Calls({ network: a, channel: CHANNEL, serve: async () => utf8(''), limits })
   const serving = new Calls({
     network: b,
     channel: CHANNEL,
-    serve: (from, question) => serve(from, question),
+    serve: (from, request) => serve(from, request),
     limits,
   })
   open = [asking, serving]
@@ -71,8 +71,8 @@ afterEach(() => {
   for (const calls of open) calls.close()
 })
 
-function call(question: string, timeoutMs = 10_000) {
-  return asking.call(B, utf8(question), { timeoutMs, decode: (bytes) => text(bytes) })
+function call(request: string, timeoutMs = 10_000) {
+  return asking.call(B, utf8(request), { timeoutMs, decode: (bytes) => text(bytes) })
 }
 
 const failure = (kind: string) => ({ ok: false, error: { kind } })
@@ -83,15 +83,15 @@ function settled(): Promise<void> {
 }
 
 describe('a call', () => {
-  test('gets the answer to its own question, in whatever order they come', async () => {
+  test('gets the answer to its own request, in whatever order they come', async () => {
     const gates = new Map([1, 2, 3].map((i) => [`${i}`, Promise.withResolvers<void>()]))
-    serve = async (_from, question) => {
-      await gates.get(text(question))?.promise
-      return utf8(`answer ${text(question)}`)
+    serve = async (_from, request) => {
+      await gates.get(text(request))?.promise
+      return utf8(`answer ${text(request)}`)
     }
     open[1]?.close()
     open[1] = new Calls({ network: b, channel: CHANNEL, serve: (...args) => serve(...args) })
-    const answers = ['1', '2', '3'].map((question) => call(question))
+    const answers = ['1', '2', '3'].map((request) => call(request))
     for (const [i, gate] of [...gates].reverse()) {
       gate.resolve()
       expect(await answers[Number(i) - 1]).toEqual({ ok: true, value: `answer ${i}` })
@@ -142,7 +142,7 @@ describe('a call', () => {
 describe('limits', () => {
   test('more calls to one peer than may be under way are not sent, until one has ended', async () => {
     a.isHeld = true
-    const answers = ['1', '2', '3'].map((question) => call(question))
+    const answers = ['1', '2', '3'].map((request) => call(request))
     expect(await call('4')).toMatchObject(failure('not-sent'))
     a.listener?.disconnected?.(B)
     await Promise.all(answers)
@@ -150,7 +150,7 @@ describe('limits', () => {
     expect(await call('5')).toEqual({ ok: true, value: '5!' })
   })
 
-  test('so are more bytes, but one question is always sent', async () => {
+  test('so are more bytes, but one request is always sent', async () => {
     a.isHeld = true
     const large = 'x'.repeat(200)
     const answer = call(large)
@@ -162,12 +162,12 @@ describe('limits', () => {
   test('more than the other side takes is not begun there', async () => {
     const gate = Promise.withResolvers<void>()
     let begun = 0
-    serve = async (_from, question) => {
+    serve = async (_from, request) => {
       begun++
       await gate.promise
-      return question
+      return request
     }
-    const answers = ['1', '2', '3'].map((question) => call(question))
+    const answers = ['1', '2', '3'].map((request) => call(request))
     expect(await answers[2]).toMatchObject(failure('not-sent'))
     gate.resolve()
     expect(await Promise.all(answers.slice(0, 2))).toEqual([
@@ -206,11 +206,11 @@ describe('limits', () => {
   })
 })
 
-test('a payload that is neither question nor answer is malformed', async () => {
+test('a payload that is neither request nor answer is malformed', async () => {
   serve = () => undefined
   const hostile = ['', 'x', '\x09\0\0\0\0\0\0', '\0\0\0\0\0\0\0', '\x03\0\0\0\0\0\x01more']
   for (const payload of hostile) a.deliver(utf8(payload))
   expect(b.malformed).toBe(hostile.length)
-  expect(await call('no question', 20)).toMatchObject(failure('no-answer'))
+  expect(await call('no request', 20)).toMatchObject(failure('no-answer'))
   expect(b.malformed).toBe(hostile.length + 1)
 })

@@ -87,13 +87,13 @@ test('a dialer that is told rubbish hangs up and tries again', async () => {
 })
 
 test('those who say nothing are few and do not stay, and a peer passes between them', async () => {
-  const strangers = 8
-  const b = await started('b', { limits: { ...QUICK, strangers, handshakeMs: 300 } })
+  const pendingHandshakes = 8
+  const b = await started('b', { limits: { ...QUICK, pendingHandshakes, handshakeMs: 300 } })
   const sockets = Array.from({ length: 50 }, () => connect(b.address))
   const closings = sockets.map((socket) => closed(socket))
-  await Promise.all(closings.slice(0, 50 - strangers))
-  expect(b.counts.unauthenticated).toBe(50 - strangers)
-  expect(sockets.slice(50 - strangers).filter((socket) => socket.destroyed)).toEqual([])
+  await Promise.all(closings.slice(0, 50 - pendingHandshakes))
+  expect(b.counts.unauthenticated).toBe(50 - pendingHandshakes)
+  expect(sockets.slice(50 - pendingHandshakes).filter((socket) => socket.destroyed)).toEqual([])
 
   const a = await started('a')
   b.transport.setPeers([a.peer()])

@@ -24,10 +24,8 @@ function node(id: string) {
     isConnected: (peer) => up.has(peer),
     listen: (_channel, listener) => void listeners.set(id, listener),
   }
-  const peers: PlatformPeers = new PlatformPeers(network, (_from, question) =>
-    question.kind === 'log'
-      ? logs.here(question.owner, question.lines, question.afterMs)
-      : undefined,
+  const peers: PlatformPeers = new PlatformPeers(network, (_from, request) =>
+    request.kind === 'log' ? logs.here(request.owner, request.lines, request.afterMs) : undefined,
   )
   const others = () => [...up].filter((other) => other !== id) as NodeId[]
   const logs = new InstanceLogs({ directory, peers, others })

@@ -1,6 +1,6 @@
 import { stringify } from 'smol-toml'
 import { expect, test } from 'vitest'
-import { parseBlueprint, tablesOf } from '../../../src/platform/blueprint/index.ts'
+import { normalizeBlueprint, parseBlueprint } from '../../../src/platform/blueprint/index.ts'
 import { buildOf } from '../../../src/platform/deployments/slice-resolver.driver.ts'
 
 function parse(settings: string) {
@@ -16,7 +16,7 @@ test('a range begins at min, has defaults, and is understood as it was written',
     instances: 2,
     autoscaling: { min: 2, max: 10, cpuCores: 0.7, warmUpMs: 30_000, load: { lag_messages: 9 } },
   })
-  const again = parseBlueprint(Buffer.from(stringify(tablesOf(blueprint))))
+  const again = parseBlueprint(Buffer.from(stringify(normalizeBlueprint(blueprint))))
   expect(again.value.blueprint.slices).toEqual(blueprint.slices)
 })
 

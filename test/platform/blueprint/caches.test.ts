@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
-import { tablesOf } from '../../../src/platform/blueprint/understood.ts'
+import { normalizeBlueprint } from '../../../src/platform/blueprint/normalized-blueprint.ts'
 import { isSame } from '../../../src/platform/deployments/canary.ts'
 import { overreachOf } from '../../../src/platform/deployments/checks.ts'
 
@@ -27,7 +27,7 @@ partitioned = true`)
     1: { writeQuorum: 3, engine: 'persistent' },
     'page-parts': { entriesMax: 100, partitioned: true },
   })
-  const { caches } = tablesOf(parsed.value.blueprint)
+  const { caches } = normalizeBlueprint(parsed.value.blueprint)
   expect(caches).toMatchObject({ default_ttl: '600s', max_bytes: '64MB', 1: { write_quorum: 3 } })
 })
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { utf8 } from '../../../src/base/bytes.ts'
 import { parseBlueprint } from '../../../src/platform/blueprint/index.ts'
-import { tablesOf } from '../../../src/platform/blueprint/understood.ts'
+import { normalizeBlueprint } from '../../../src/platform/blueprint/normalized-blueprint.ts'
 import { routeFeaturesOf } from '../../../src/platform/routes/owned-routes.ts'
 
 function parse(routing: string, settings = '') {
@@ -39,7 +39,9 @@ test.each([
 test('rewriting can be switched off', () => {
   const blueprint = blueprintOf('"/shop/*" = { slice = "web", rewrite = false }')
   expect(blueprint.routes).toEqual([{ path: '/shop/*', slice: 'web', skipsRewrite: true }])
-  expect(tablesOf(blueprint).routing).toEqual({ '/shop/*': { slice: 'web', rewrite: false } })
+  expect(normalizeBlueprint(blueprint).routing).toEqual({
+    '/shop/*': { slice: 'web', rewrite: false },
+  })
   expect(routeFeaturesOf(blueprint)).toEqual(['route-options'])
 })
 

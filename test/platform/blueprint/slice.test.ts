@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import { stringify } from 'smol-toml'
 import { expect, test } from 'vitest'
 import {
+  normalizeBlueprint,
   parseBlueprint,
   parseSliceArtifact,
-  tablesOf,
 } from '../../../src/platform/blueprint/index.ts'
 
 function read(text) {
@@ -58,7 +58,7 @@ test('slices have files, further ports, or no port, and any artifactId', () => {
 })
 
 test('the settings as understood are the same blueprint', () => {
-  expect(read(stringify(tablesOf(read(FULL))))).toEqual(read(FULL))
+  expect(read(stringify(normalizeBlueprint(read(FULL))))).toEqual(read(FULL))
 })
 
 test('decimal numbers reach the program as they were written', () => {

@@ -16,7 +16,7 @@ import type {
 import { slice } from '../world.ts'
 
 const self = 'n1' as NodeId
-const SKILLS = { calls: true, hosts: true, prefixes: true }
+const CAPABILITIES = { calls: true, hosts: true, prefixes: true }
 
 type Versions = Pick<BlueprintRecord, 'wish' | 'good' | 'canary'>
 
@@ -39,7 +39,7 @@ function view(
   const idle = { startedMs: 0, restarts: 0, memoryBytes: 0, cpuMs: 0 }
   return {
     self,
-    skills: SKILLS,
+    capabilities: CAPABILITIES,
     routerOf: () => undefined,
     instances: placed.map((it) => ({ ...it, ...rest, ...idle })),
     records: {
@@ -77,9 +77,9 @@ test('an older router gets no route that it would misread', () => {
   ]
   const own = { 'shop/web/v1': [{ path: '/files/*' }, { path: '/files' }] }
   const given = view({ shop: { desired: version(routes, v1) } }, own)
-  const known = (skills: RoutingView['skills']) =>
-    routesOf({ ...given, skills }).map(({ path }) => path)
-  expect(known(SKILLS)).toEqual([...routes.map(({ path }) => path), '/files/*', '/files'])
+  const known = (capabilities: RoutingView['capabilities']) =>
+    routesOf({ ...given, capabilities }).map(({ path }) => path)
+  expect(known(CAPABILITIES)).toEqual([...routes.map(({ path }) => path), '/files/*', '/files'])
   expect(known({ calls: true, hosts: false, prefixes: false })).toEqual([
     '/shop/*',
     '/orders/{id}',

@@ -7,7 +7,7 @@ import { Autoscaler } from '../../../src/platform/autoscaler/autoscaler.driver.t
 import { LoadMeter } from '../../../src/platform/autoscaler/load-meter.ts'
 import { LeaseRenewal } from '../../../src/platform/runner/lease-renewal.ts'
 import { Reconciler } from '../../../src/platform/scheduler/reconciler.driver.ts'
-import { PlatformPeers, type Question } from '../../../src/platform/state/peers.driver.ts'
+import { type PeerRequest, PlatformPeers } from '../../../src/platform/state/peers.driver.ts'
 import { PlatformState } from '../../../src/platform/state/state.driver.ts'
 import type { VirtualMember } from './member.ts'
 import type { VirtualRunner } from './runner.ts'
@@ -115,12 +115,12 @@ export class VirtualPlatform {
     await this.#statusReports.ask()
   }
 
-  async #answer(from: string, question: Question): Promise<unknown> {
-    if (question.kind === 'tell') return this.#report()
-    if (question.kind === 'load') return this.#load.read(this.figures)
-    if (question.kind === 'report') return this.#statusReports.heard(question.report)
+  async #answer(from: string, request: PeerRequest): Promise<unknown> {
+    if (request.kind === 'tell') return this.#report()
+    if (request.kind === 'load') return this.#load.read(this.figures)
+    if (request.kind === 'report') return this.#statusReports.heard(request.report)
     this.#statusReports.noteHeartbeat(from)
-    return question.isBack ? this.#reconciler.settled() : undefined
+    return request.isBack ? this.#reconciler.settled() : undefined
   }
 
   #report() {

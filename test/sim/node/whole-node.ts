@@ -6,7 +6,7 @@ import type { NodeId } from '../../../src/base/ids.ts'
 import type { ControlStore } from '../../../src/base/port.ts'
 import { ReplicatedControlStore } from '../../../src/cluster/control/replicated-store.ts'
 import { Detector, type DetectorInput } from '../../../src/cluster/membership/detector.ts'
-import { progressOf, standingsOf } from '../../../src/cluster/membership/standing.ts'
+import { conditionsOf, progressOf } from '../../../src/cluster/membership/member-condition.ts'
 import { PartitionDirectory } from '../../../src/cluster/partition/directory.driver.ts'
 import { partitionSet, ROLES_TICK_MS } from '../../../src/cluster/partition/index.ts'
 import { type Effect, quorum } from '../../../src/cluster/rabia/index.ts'
@@ -194,10 +194,10 @@ export class WholeNode {
     this.#detect({ kind: 'tick', elapsedMs })
     const health = this.detector.health()
     const voters = this.#state.voterSet().members
-    const situation = { standings: standingsOf(health), progress: progressOf(health), voters }
+    const situation = { conditions: conditionsOf(health), progress: progressOf(health), voters }
     const heard = health.filter(({ silentMs }) => silentMs < SILENCE_MS)
     const hasQuorum = heard.length >= quorum(voters.length)
-    this.#moves.tick(situation.standings, hasQuorum)
+    this.#moves.tick(situation.conditions, hasQuorum)
     this.directory.tick(situation, () => hasQuorum)
     if (this.#platform.hasMoves) this.#removeCopies()
   }

@@ -39,7 +39,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
       const store = await openS3({ bucket: BUCKET, prefix })
       return { store, cache, isMovingBack, requireOutside: async () => {} }
     }
-    const world = await BlobWorld.open({ nodes, replicas: nodes, upkeep: true, outside })
+    const world = await BlobWorld.open({ nodes, replicas: nodes, maintenance: true, outside })
     onTestFinished(async () => {
       store.link.heal()
       await world.close()
@@ -75,7 +75,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
       blobs.put = async (...call) => {
         uploads++
         const stored = await put(...call).finally(() => uploads--)
-        world.node('n1').upkeep.sweeper.schedule()
+        world.node('n1').maintenance.sweeper.schedule()
         if (uploads === 0) await world.untilOffloaded()
         return stored
       }
@@ -105,14 +105,16 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     expect(await world.has('n2', old)).toBe(true)
     store.link.cut()
     await world.put(fresh)
-    await expect.poll(() => world.node('n1').upkeep.offload.status.failure).toMatch(/cannot write/)
+    await expect
+      .poll(() => world.node('n1').maintenance.offload.status.failure)
+      .toMatch(/cannot write/)
     expect(await world.has('n2', old)).toBe(true)
     expect(await world.has('n3', fresh)).toBe(true)
     await expect(world.has('n3', old)).rejects.toThrow('"kind":"unavailable"')
     expect(await world.onDisks()).toHaveLength(3)
     store.link.heal()
     await world.untilOffloaded()
-    await expect.poll(() => world.node('n1').upkeep.offload.status.failure).toBeUndefined()
+    await expect.poll(() => world.node('n1').maintenance.offload.status.failure).toBeUndefined()
   })
 
   test('a repair that an offload has overtaken fetches nothing, and counts nothing as lost', async () => {
@@ -120,7 +122,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     await world.put(blobOf(1, MIB))
     await world.untilOffloaded()
     const [entry] = await world.chunks()
-    expect(await world.node('n2').upkeep.fetcher.fetch(entry)).toBe('unneeded')
+    expect(await world.node('n2').maintenance.fetcher.fetch(entry)).toBe('unneeded')
   })
 
   test('a damaged copy in the cache is fetched again', async () => {
@@ -140,10 +142,10 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     const [Key] = await world.keys()
     await store.s3.putObject({ Bucket: BUCKET, Key, Body: blobOf(2, MIB).bytes })
     await expect(world.has('n2', blob)).rejects.toThrow('"kind":"corrupt"')
-    const { census } = world.node('n1').upkeep
-    await expect.poll(() => [...census.latest.unreadable]).toEqual([blob.digest])
+    const { replicaCounter } = world.node('n1').maintenance
+    await expect.poll(() => [...replicaCounter.latest.unreadable]).toEqual([blob.digest])
     await world.put(blob)
-    await expect.poll(() => world.node('n1').upkeep.offload.status.offloadedBytes).toBe(MIB)
+    await expect.poll(() => world.node('n1').maintenance.offload.status.offloadedBytes).toBe(MIB)
     await world.untilOffloaded()
     expect(await world.has('n3', blob)).toBe(true)
   })
@@ -164,7 +166,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     const world = await openWorld({}, ['n1'])
     const { prefix } = world.settings
     const [old, fresh] = [blobOf(1, MIB), blobOf(2, MIB)]
-    const status = () => world.node('n1').upkeep.offload.status
+    const status = () => world.node('n1').maintenance.offload.status
     const restartWith = (settings) => Object.assign(world.settings, settings) && world.restart('n1')
     await world.put(old)
     await world.untilOffloaded()
@@ -176,7 +178,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     await restartWith({ prefix, isMovingBack: true })
     await expect.poll(status).toMatchObject({ offloadedBytes: 0, localBytes: 2 * MIB })
     store.link.cut()
-    await world.node('n1').upkeep.offload.reads.cache.add(old.digest, Buffer.alloc(MIB))
+    await world.node('n1').maintenance.offload.reads.cache.add(old.digest, Buffer.alloc(MIB))
     expect(await world.has('n1', old)).toBe(true)
     store.link.heal()
     await restartWith({ prefix: `new-${prefix}`, isMovingBack: false })
@@ -225,7 +227,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
 
   test('no object is deleted while another claimant has a lease', async () => {
     const world = await openWorld({}, ['n1'])
-    const { offload } = world.node('n1').upkeep
+    const { offload } = world.node('n1').maintenance
     const stored = await world.put(blobOf(1, MIB))
     await world.untilOffloaded()
     const keys = await world.keys()
@@ -252,7 +254,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
 
   test('an outage shows in the status while nobody reads or writes, and ends with it', async () => {
     const world = await openWorld({}, ['n1'])
-    const { offload } = world.node('n1').upkeep
+    const { offload } = world.node('n1').maintenance
     await world.put(blobOf(1, MIB))
     await world.untilOffloaded()
     store.link.cut()
@@ -272,7 +274,9 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     world.settings.prefix = undefined
     await world.restart('n3')
     await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*no s3 in \[storage\]/)
-    await expect.poll(() => world.node('n3').upkeep.missingStore.status.failure).toContain(BUCKET)
-    expect(world.node('n1').upkeep.offload.status.offloadedBytes).toBe(MIB)
+    await expect
+      .poll(() => world.node('n3').maintenance.missingStore.status.failure)
+      .toContain(BUCKET)
+    expect(world.node('n1').maintenance.offload.status.offloadedBytes).toBe(MIB)
   })
 })

@@ -112,8 +112,8 @@ export class ClientConnection {
     const { caches, nowMs } = this.#parts
     caches.advance(nowMs())
     if (!this.#isHeld) this.#work()
-    const isStranger = client.user === undefined && !client.isPeer
-    if (isStranger && this.heldBytes > STRANGER_BYTES_MAX) this.cut()
+    const isAnonymous = client.user === undefined && !client.isPeer
+    if (isAnonymous && this.heldBytes > ANONYMOUS_BYTES_MAX) this.cut()
   }
 
   /**
@@ -397,7 +397,7 @@ export class ClientConnection {
 const LISTENER_BYTES_MAX = 32 * 1_024 ** 2
 
 /** Before it has authenticated, a client needs a few hundred bytes. */
-const STRANGER_BYTES_MAX = 256 * 1_024
+const ANONYMOUS_BYTES_MAX = 256 * 1_024
 
 /** While a table changes, two processes may send a request to each other. */
 const HOPS_MAX = 3

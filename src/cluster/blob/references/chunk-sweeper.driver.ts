@@ -67,7 +67,7 @@ export class ChunkSweeper {
     this.#fruitlessSweeps++
     let isUnavailable = false
     const removed = await chunks.sweep(this.#referenced(signal), async (digest) => {
-      // Without a quorum each question would wait for its time-out.
+      // Without a quorum each request would wait for its time-out.
       if (isUnavailable || signal.aborted) return false
       const verdict = await this.#mayRemove(digest)
       isUnavailable ||= verdict === undefined

@@ -9,8 +9,8 @@ import type { ChunkEntry } from '../manifest.ts'
 import type { ChunkIndex } from '../references/chunk-index.driver.ts'
 import type { ChunkCatalog } from './chunk-catalog.ts'
 import { type ChunkFetcher, FETCHES_AT_ONCE } from './chunk-fetcher.driver.ts'
+import { ChunkInventory, emptyTally } from './chunk-inventory.ts'
 import type { MoveThrottle } from './move-throttle.driver.ts'
-import { emptyTally, PartitionStock } from './partition-stock.ts'
 
 export type ChunkRepairOptions = {
   readonly chunks: ChunkStore
@@ -47,7 +47,7 @@ const STILL_MISSING =
  */
 export class ChunkRepair {
   readonly #options: ChunkRepairOptions
-  readonly #stocks = PARTITIONS.map(() => new PartitionStock())
+  readonly #inventories = PARTITIONS.map(() => new ChunkInventory())
   readonly #suspects = new Map<Digest, Promise<void>>()
   #reportedMissing = 0
   #isClosed = false
@@ -55,15 +55,15 @@ export class ChunkRepair {
   constructor(options: ChunkRepairOptions) {
     this.#options = options
     options.chunks.onPublished((digest) => {
-      const stock = this.stockOf(partitionOfChunk(digest))
-      if (stock.tally.missing > 0 && !stock.isBusy) stock.outdate()
+      const inventory = this.inventoryOf(partitionOfChunk(digest))
+      if (inventory.tally.missing > 0 && !inventory.isBusy) inventory.outdate()
     })
   }
 
   /** The sums over all partitions. */
   get totals(): { missing: number; lost: number; isCatchingUp: boolean } {
     const totals = { missing: 0, lost: 0, isCatchingUp: !this.#options.placement.hasTable }
-    for (const { tally, isCatchingUp } of this.#stocks) {
+    for (const { tally, isCatchingUp } of this.#inventories) {
       totals.missing += tally.missing
       totals.lost += tally.lost
       totals.isCatchingUp ||= isCatchingUp
@@ -71,18 +71,18 @@ export class ChunkRepair {
     return totals
   }
 
-  get stocks(): readonly PartitionStock[] {
-    return this.#stocks
+  get inventories(): readonly ChunkInventory[] {
+    return this.#inventories
   }
 
-  stockOf(partition: PartitionId): PartitionStock {
-    const stock = this.#stocks[partition]
-    assert(stock !== undefined, 'chunks fall into strong partitions')
-    return stock
+  inventoryOf(partition: PartitionId): ChunkInventory {
+    const inventory = this.#inventories[partition]
+    assert(inventory !== undefined, 'chunks fall into strong partitions')
+    return inventory
   }
 
   partitionChunks(partition: PartitionId): PartitionChunks {
-    const { tally, isUnchecked, expected } = this.stockOf(partition)
+    const { tally, isUnchecked, expected } = this.inventoryOf(partition)
     const isChecked = this.#options.catalog.isIndexed && !isUnchecked && expected.size === 0
     const { bytes, missingBytes, missing, lost } = tally
     return { bytes, missingBytes, isComplete: isChecked && missing <= lost }
@@ -95,12 +95,12 @@ export class ChunkRepair {
     const { chunks, placement } = this.#options
     if (this.#isClosed || this.#suspects.has(digest) || !placement.follows(partition)) return
     // The chunk's repair has failed already, and is retried with a back-off.
-    if (chunks.isDamaged(digest) && this.stockOf(partition).tally.missing > 0) return
+    if (chunks.isDamaged(digest) && this.inventoryOf(partition).tally.missing > 0) return
     const repairing = this.verify(entry)
       .then(async (condition) => {
         if (condition === 'intact') return
         const outcome = await this.#options.fetcher.fetch(entry)
-        if (outcome !== 'fetched') this.stockOf(partition).invalidate()
+        if (outcome !== 'fetched') this.inventoryOf(partition).invalidate()
       })
       // The read that found it has the error too.
       .catch(() => {})
@@ -119,10 +119,10 @@ export class ChunkRepair {
 
   /** Looks for the expected chunks, and counts the partitions that need it. */
   async count(signal: AbortSignal): Promise<void> {
-    for (const stock of this.#stocks) {
-      if (stock.expected.size > 0) await this.#checkExpected(stock)
+    for (const inventory of this.#inventories) {
+      if (inventory.expected.size > 0) await this.#checkExpected(inventory)
     }
-    let due = PARTITIONS.filter((partition) => this.stockOf(partition).needsCount)
+    let due = PARTITIONS.filter((partition) => this.inventoryOf(partition).needsCount)
     if (due.length > FEW_PARTITIONS) due = await this.#withoutEmpty(due)
     // One damaged record must not keep the other partitions unchecked.
     const failures: unknown[] = []
@@ -137,7 +137,7 @@ export class ChunkRepair {
   async fetch(signal: AbortSignal): Promise<void> {
     const { fetcher, report } = this.#options
     const nowMs = performance.now()
-    const due = PARTITIONS.filter((partition) => this.stockOf(partition).needsFetch(nowMs))
+    const due = PARTITIONS.filter((partition) => this.inventoryOf(partition).needsFetch(nowMs))
     if (due.length === 0) return
     const before = fetcher.fetched
     await concurrently(due, FETCHES_AT_ONCE, (partition) => this.#fetchIn(partition, signal))
@@ -155,20 +155,20 @@ export class ChunkRepair {
     await Promise.all(this.#suspects.values())
   }
 
-  async #checkExpected(stock: PartitionStock): Promise<void> {
-    for (const [digest, dueMs] of [...stock.expected]) {
+  async #checkExpected(inventory: ChunkInventory): Promise<void> {
+    for (const [digest, dueMs] of [...inventory.expected]) {
       const isHere = await this.#options.chunks.has(digest)
       if (!isHere && performance.now() < dueMs) continue
-      stock.expected.delete(digest)
-      if (!isHere) stock.invalidate()
+      inventory.expected.delete(digest)
+      if (!isHere) inventory.invalidate()
     }
   }
 
   async #withoutEmpty(due: readonly PartitionId[]): Promise<PartitionId[]> {
-    const counts = due.map((partition) => this.stockOf(partition).beginCount())
+    const counts = due.map((partition) => this.inventoryOf(partition).beginCount())
     const used = new Set(await this.#options.catalog.partitions())
     due.forEach((partition, at) => {
-      if (used.has(partition)) this.stockOf(partition).outdate()
+      if (used.has(partition)) this.inventoryOf(partition).outdate()
       else counts[at]?.(emptyTally())
     })
     return due.filter((partition) => used.has(partition))
@@ -176,41 +176,41 @@ export class ChunkRepair {
 
   async #countIn(partition: PartitionId): Promise<void> {
     const { catalog, chunks } = this.#options
-    const stock = this.stockOf(partition)
-    if (!stock.needsCount) return
-    const counted = stock.beginCount()
+    const inventory = this.inventoryOf(partition)
+    if (!inventory.needsCount) return
+    const counted = inventory.beginCount()
     const tally = emptyTally()
-    stock.isBusy = true
+    inventory.isBusy = true
     try {
       for await (const { entry } of catalog.chunksIn(partition)) {
         tally.bytes += entry.sizeBytes
-        if (stock.expected.has(entry.digest) || (await chunks.has(entry.digest))) continue
+        if (inventory.expected.has(entry.digest) || (await chunks.has(entry.digest))) continue
         tally.missing++
         tally.missingBytes += entry.sizeBytes
       }
       counted(tally)
     } finally {
-      stock.isBusy = false
+      inventory.isBusy = false
     }
   }
 
   async #fetchIn(partition: PartitionId, signal: AbortSignal): Promise<void> {
     const { catalog, chunks } = this.#options
-    const stock = this.stockOf(partition)
-    if (!stock.needsFetch(performance.now())) return
+    const inventory = this.inventoryOf(partition)
+    if (!inventory.needsFetch(performance.now())) return
     const tally = emptyTally()
     let isDone = true
-    stock.isBusy = true
+    inventory.isBusy = true
     try {
       for await (const chunk of catalog.chunksIn(partition)) {
         signal.throwIfAborted()
         const { digest, sizeBytes } = chunk.entry
         tally.bytes += sizeBytes
-        if (stock.expected.has(digest) || (await chunks.has(digest))) continue
+        if (inventory.expected.has(digest) || (await chunks.has(digest))) continue
         await this.#options.throttle.wait(partition, sizeBytes)
         const outcome = await this.#restore(chunk)
         if (outcome === 'fetched') {
-          stock.tally.missingBytes = Math.max(0, stock.tally.missingBytes - sizeBytes)
+          inventory.tally.missingBytes = Math.max(0, inventory.tally.missingBytes - sizeBytes)
           continue
         }
         isDone = false
@@ -219,9 +219,9 @@ export class ChunkRepair {
         if (outcome === 'nowhere') tally.lost++
         else tally.missingBytes += sizeBytes
       }
-      stock.fetched(tally, isDone, performance.now())
+      inventory.fetched(tally, isDone, performance.now())
     } finally {
-      stock.isBusy = false
+      inventory.isBusy = false
     }
   }
 

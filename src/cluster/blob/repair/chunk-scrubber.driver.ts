@@ -36,7 +36,7 @@ export class ChunkScrubber {
   async scrub(partition: PartitionId, { signal, afterChunk }: ScrubOptions): Promise<boolean> {
     const { catalog, placement, index, backfill, repair } = this.#options
     const isPrimary = placement.leads(partition)
-    const stock = repair.stockOf(partition)
+    const inventory = repair.inventoryOf(partition)
     let hasFaults = false
     try {
       for await (const chunk of catalog.referencesIn(partition)) {
@@ -48,7 +48,7 @@ export class ChunkScrubber {
       }
     } finally {
       // An operator may have put back a file that was missing.
-      if (hasFaults || stock.tally.missing > 0) stock.invalidate()
+      if (hasFaults || inventory.tally.missing > 0) inventory.invalidate()
     }
     return !isPrimary || (await backfill.indexPartition(partition, signal)) !== undefined
   }

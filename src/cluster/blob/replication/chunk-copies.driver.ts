@@ -6,8 +6,8 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { giveBack } from '../../../base/transient.ts'
 import type { ChunkStage, StageOutcome } from '../../../storage/index.ts'
 import type { ChunkPlacement, ChunkRow } from '../chunk-placement.ts'
-import type { ChunkPeers, OutgoingChunk, SegmentQuestion } from './chunk-peers.driver.ts'
-import { storeLength, writeStore } from './chunk-question.ts'
+import type { ChunkPeers, OutgoingChunk, SegmentRequest } from './chunk-peers.driver.ts'
+import { storeLength, writeStore } from './chunk-request.ts'
 import type { KeptChunk } from './outgoing-memory.ts'
 
 /** A sealed chunk, alone in its stage. The copies own all of it from now on. */
@@ -133,7 +133,7 @@ export type Lingering = { stop(): void; readonly ended: Promise<void> }
  */
 const CHUNKS_UNDER_WAY_MAX = 4
 
-/** Each is one short question per replica. */
+/** Each is one short request per replica. */
 const CONFIRMS_AT_ONCE = 16
 
 /** More of them mean that a replica is slow; it will fetch missing chunks later. */
@@ -274,29 +274,29 @@ class ChunkCopy {
   #outgoing(peers: number): OutgoingChunk {
     const { digest, sizeBytes, stage, kept } = this.#chunk
     const transfer = this.#options.peers.nextTransfer()
-    const read = async (position: number): Promise<SegmentQuestion> => {
-      const question = this.#options.peers.prepare(storeLength(sizeBytes, position))
-      const segment = writeStore(question.bytes, { transfer, digest, sizeBytes, position })
+    const read = async (position: number): Promise<SegmentRequest> => {
+      const request = this.#options.peers.prepare(storeLength(sizeBytes, position))
+      const segment = writeStore(request.bytes, { transfer, digest, sizeBytes, position })
       if (kept === undefined) await stage.read(digest, segment, position)
       else kept.copy(segment, position)
       let waiting = peers
       const answered = () => {
-        if (--waiting === 0) giveBack(question.frame)
+        if (--waiting === 0) giveBack(request.frame)
       }
-      return { ...question, answered }
+      return { ...request, answered }
     }
-    const latest: { readonly position: number; readonly question: Promise<SegmentQuestion> }[] = []
+    const latest: { readonly position: number; readonly request: Promise<SegmentRequest> }[] = []
     return {
       transfer,
       sizeBytes,
       stopped: { isSet: () => this.#isStopped, promise: this.#stop.promise },
-      question(position) {
+      request(position) {
         const known = latest.find((each) => each.position === position)
-        if (known !== undefined) return known.question
-        const question = read(position)
-        latest.push({ position, question })
+        if (known !== undefined) return known.request
+        const request = read(position)
+        latest.push({ position, request })
         if (latest.length > SHARED_SEGMENTS_MAX) latest.shift()
-        return question
+        return request
       },
     }
   }

@@ -5,14 +5,14 @@ import type { Digest, NodeId } from '../../../base/ids.ts'
 import type { Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import { type ChunkStore, SEGMENT_BYTES } from '../../../storage/index.ts'
-import { type CallFailure, Calls, type PreparedQuestion } from '../../wire/calls.driver.ts'
+import { type CallFailure, Calls, type PreparedRequest } from '../../wire/calls.driver.ts'
 import { CHUNK_CHANNEL, giveBackPayload, type PeerNetwork } from '../../wire/index.ts'
-import { ChunkIntake } from './chunk-intake.driver.ts'
+import { ChunkReceiver } from './chunk-receiver.driver.ts'
 import {
-  type ChunkQuestion,
+  type ChunkRequest,
   decodeHoldsAnswer,
-  decodeQuestion,
   decodeReadAnswer,
+  decodeRequest,
   decodeStoreAnswer,
   encodeAbandon,
   encodeHolds,
@@ -22,10 +22,10 @@ import {
   encodeStoreAnswer,
   readAnswer,
   type StoreAnswer,
-} from './chunk-question.ts'
+} from './chunk-request.ts'
 
 export class ChunkPeers {
-  readonly #intake: ChunkIntake
+  readonly #receiver: ChunkReceiver
   readonly #network: PeerNetwork
   readonly #chunks: ChunkStore
   readonly #isOwn: (digest: Digest) => boolean
@@ -40,13 +40,13 @@ export class ChunkPeers {
     this.#isOwn = isOwn
     this.#network = network
     this.#chunks = chunks
-    this.#intake = new ChunkIntake(chunks, (peer) => network.isConnected(peer))
+    this.#receiver = new ChunkReceiver(chunks, (peer) => network.isConnected(peer))
     this.#calls = new Calls({
       network,
       channel: CHUNK_CHANNEL,
       limits: { served: SERVED_MAX },
-      serve: (from, question) => {
-        const decoded = decodeQuestion(question)
+      serve: (from, request) => {
+        const decoded = decodeRequest(request)
         return decoded && this.#serve(from, decoded)
       },
     })
@@ -64,8 +64,8 @@ export class ChunkPeers {
     return ++this.#transferLast
   }
 
-  /** A question for several peers, which the caller fills. */
-  prepare(length: number): PreparedQuestion {
+  /** A request for several peers, which the caller fills. */
+  prepare(length: number): PreparedRequest {
     return this.#calls.prepare(length)
   }
 
@@ -126,7 +126,7 @@ export class ChunkPeers {
   async close(): Promise<void> {
     this.#isClosed = true
     this.#calls.close()
-    await this.#intake.close()
+    await this.#receiver.close()
   }
 
   async #store(to: NodeId, chunk: OutgoingChunk): Promise<StoreOutcome> {
@@ -142,11 +142,11 @@ export class ChunkPeers {
   async #sendSegments(to: NodeId, chunk: OutgoingChunk): Promise<StoreOutcome | undefined> {
     const { sizeBytes, stopped } = chunk
     for (let position = 0; position < sizeBytes && !stopped.isSet(); position += SEGMENT_BYTES) {
-      const question = await chunk.question(position)
+      const request = await chunk.request(position)
       if (stopped.isSet()) break
-      const answer = await this.#ask(to, question, () => stopped.isSet())
+      const answer = await this.#ask(to, request, () => stopped.isSet())
       if (!answer.ok) break
-      question.answered?.()
+      request.answered?.()
       if (answer.value === 'stored' || answer.value === 'no-space') return answer.value
       if (answer.value !== 'taken') return 'not-stored'
     }
@@ -159,13 +159,13 @@ export class ChunkPeers {
    */
   async #ask(
     to: NodeId,
-    question: Uint8Array | PreparedQuestion,
+    request: Uint8Array | PreparedRequest,
     isStopped: () => boolean,
   ): Promise<Result<StoreAnswer, CallFailure>> {
     const deadlineMs = performance.now() + STORE_MS
     for (;;) {
       const timeoutMs = STORE_MS
-      const answer = await this.#calls.call(to, question, { timeoutMs, decode: decodeStoreAnswer })
+      const answer = await this.#calls.call(to, request, { timeoutMs, decode: decodeStoreAnswer })
       const mayWait = this.#network.isConnected(to) && performance.now() < deadlineMs
       if (answer.ok || answer.error.kind !== 'not-sent' || !mayWait) return answer
       await pause(ROOM_MS, undefined, { ref: false })
@@ -174,28 +174,28 @@ export class ChunkPeers {
     }
   }
 
-  async #serve(from: NodeId, question: ChunkQuestion): Promise<Uint8Array> {
-    switch (question.kind) {
+  async #serve(from: NodeId, request: ChunkRequest): Promise<Uint8Array> {
+    switch (request.kind) {
       case 'store': {
-        const answer = this.#intake.store(from, question)
-        giveBackPayload(question.bytes)
+        const answer = this.#receiver.store(from, request)
+        giveBackPayload(request.bytes)
         return encodeStoreAnswer(await answer)
       }
       case 'abandon':
-        this.#intake.abandon(from, question.transfer)
+        this.#receiver.abandon(from, request.transfer)
         return encodeStoreAnswer('unexpected')
       case 'keep': {
-        const isHere = await this.#intake.keep(from, question.transfer, question.digest)
+        const isHere = await this.#receiver.keep(from, request.transfer, request.digest)
         return encodeStoreAnswer(isHere ? 'stored' : 'unexpected')
       }
       case 'holds': {
         // A copy that this node is about to remove must not count.
-        const held = question.digests.map((it) => this.#isOwn(it) && this.#chunks.has(it))
+        const held = request.digests.map((it) => this.#isOwn(it) && this.#chunks.has(it))
         return Uint8Array.from(await Promise.all(held), Number)
       }
       case 'read': {
-        const { answer, bytes } = readAnswer(question.length)
-        const read = await this.#chunks.read(question.digest, bytes, question.position)
+        const { answer, bytes } = readAnswer(request.length)
+        const read = await this.#chunks.read(request.digest, bytes, request.position)
         return read.ok ? answer : encodeNothing()
       }
     }
@@ -207,16 +207,16 @@ export type OutgoingChunk = {
   readonly transfer: number
   readonly sizeBytes: number
   /**
-   * The store question for the segment at `position`, which no longer changes. Not called after a
+   * The store request for the segment at `position`, which no longer changes. Not called after a
    * stop.
    */
-  question(position: number): Promise<SegmentQuestion>
+  request(position: number): Promise<SegmentRequest>
   /** Set when the chunk is not to be sent any further. */
   readonly stopped: Stop
 }
 
 /** `answered` is called once for each peer that no longer needs its bytes. */
-export type SegmentQuestion = PreparedQuestion & { readonly answered?: () => void }
+export type SegmentRequest = PreparedRequest & { readonly answered?: () => void }
 
 /** `promise` resolves when it is set. */
 export type Stop = { isSet(): boolean; readonly promise: Promise<undefined> }
@@ -258,7 +258,7 @@ const READS_MAX = 32
 const READS_WAITING_MAX = 1_024
 
 /**
- * Questions of one peer that are unanswered, or answered and not sent: more than a peer asks. The
+ * Requests of one peer that are unanswered, or answered and not sent: more than a peer asks. The
  * answers are 32 MiB at most.
  */
 const SERVED_MAX = 128

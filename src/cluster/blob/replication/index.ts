@@ -1,2 +1,2 @@
-export { HOLDS_MAX, segmentLength } from './chunk-question.ts'
+export { HOLDS_MAX, segmentLength } from './chunk-request.ts'
 export { type KeptChunk, OutgoingMemory } from './outgoing-memory.ts'

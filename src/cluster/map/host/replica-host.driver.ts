@@ -203,7 +203,7 @@ export class ReplicaHost {
     const history = await openHistory(this.#options, partition, this.#marks.get(partition))
     const view = (key: Uint8Array) => engine.get(key)
     const consistency = consistencyOf(partition)
-    // Questions are numbered from a random value, far from those of an earlier opening.
+    // Requests are numbered from a random value, far from those of an earlier opening.
     const turnFirst = randomInt(2 ** 47) * 8
     const isFirstDisk = cluster?.isFirstDisk ?? true
     const canCompare = () => cluster?.isKnownByAll('range-hashes') ?? false
@@ -311,7 +311,7 @@ export class ReplicaHost {
   }
 
   /**
-   * A question that finds damaged data has changed nothing. Another node gets no answer to it, and
+   * A request that finds damaged data has changed nothing. Another node gets no answer to it, and
    * stays behind.
    */
   #answerDamage(

@@ -27,7 +27,7 @@ export type ReplicaBounds = {
   readonly rangeEntries: number
   /** Ticks after which a write ends with an unknown outcome. */
   readonly outcomeTicks: number
-  /** Ticks after which an unanswered question is repeated, or sent to another replica. */
+  /** Ticks after which an unanswered request is repeated, or sent to another replica. */
   readonly repeatTicks: number
 }
 
@@ -45,7 +45,7 @@ export const BOUNDS: ReplicaBounds = {
 }
 
 /**
- * Keys in one question of a fetch, and the entries that answer them: with the largest write they
+ * Keys in one request of a fetch, and the entries that answer them: with the largest write they
  * fit a page.
  */
 export const PULLED_BYTES_MAX = 4 * 1_024 * 1_024

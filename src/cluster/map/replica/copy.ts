@@ -46,10 +46,10 @@ export class Copy {
   readonly #lostLogEpoch: number | undefined
   #fetch: Fetch | undefined
   /**
-   * A primary's question from before this node knew the table, without which a new disk cannot know
+   * A primary's request from before this node knew the table, without which a new disk cannot know
    * whether it replaces a lost one.
    */
-  #early: { readonly from: NodeId; readonly question: Append } | undefined
+  #early: { readonly from: NodeId; readonly request: Append } | undefined
   #committed: Version = VERSION_NONE
   /** The committed version at the replica that is fetched from, as reported. */
   #committedThere: Version = VERSION_NONE
@@ -171,7 +171,7 @@ export class Copy {
     if (this.#isBlank && this.#options.placement() === undefined) {
       this.#early = {
         from,
-        question: { kind: 'append', epoch, history, committed, write: undefined },
+        request: { kind: 'append', epoch, history, committed, write: undefined },
       }
       return
     }
@@ -186,7 +186,7 @@ export class Copy {
       this.#accept(write, { epoch, node: from, committed })
     } else if (this.isComplete && compareWriteVersions(end, this.log.durable) <= 0) {
       // A log that ends in the epoch of its primary is the beginning of the primary's log. A
-      // question that comes late finds more here than it asks for, and may name an end that is no
+      // request that comes late finds more here than it asks for, and may name an end that is no
       // longer retained.
       this.learn(committed)
       this.#out.send(from, { kind: 'appended', epoch, version: end })
@@ -198,9 +198,9 @@ export class Copy {
 
   /** This node knows the partition's row now. */
   placed(): void {
-    const { from, question } = this.#early ?? {}
+    const { from, request } = this.#early ?? {}
     this.#early = undefined
-    if (from !== undefined && question?.epoch === this.#promised) this.follow(from, question)
+    if (from !== undefined && request?.epoch === this.#promised) this.follow(from, request)
   }
 
   /**

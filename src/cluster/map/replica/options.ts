@@ -22,8 +22,8 @@ export type ReplicaOptions = {
    */
   readonly isFirstDisk?: boolean
   /**
-   * Greater than any number in a question from before the restart, so that no old answer matches a
-   * new question.
+   * Greater than any number in a request from before the restart, so that no old answer matches a
+   * new request.
    */
   readonly turnFirst?: number
   /** Whether all nodes answer `compare`; always if absent. */

@@ -9,7 +9,7 @@ import type { ClientReply, NotServing } from './effect.ts'
  *
  * Before a later primary answers anything, `writeQuorum` replicas have promised its epoch. Of any
  * `readQuorum` = N − W + 1 at least one is among them and would refuse to confirm. One round of
- * questions serves all reads that came before it began; later ones share the next round.
+ * requests serves all reads that came before it began; later ones share the next round.
  */
 export class Reads {
   readonly #options: ReadsOptions
@@ -72,7 +72,7 @@ export class Reads {
     this.release()
   }
 
-  /** Repeats the question, and gives up reads that have waited for `ageMax` ticks. */
+  /** Repeats the request, and gives up reads that have waited for `ageMax` ticks. */
   tick(ageMax: number): void {
     if (this.#round !== undefined) this.#options.ask(this.#round.turn)
     for (const read of this.#waiting) read.age++
@@ -119,7 +119,7 @@ const WAITING_MAX = 1_024
 
 export type ReadsOptions = {
   readonly readQuorum: number
-  /** Sends the question to all other replicas. */
+  /** Sends the request to all other replicas. */
   readonly ask: (turn: number) => void
   readonly nextTurn: () => number
   /** The seq up to which all is committed. */

@@ -302,7 +302,7 @@ export class Replica {
     }
   }
 
-  /** Handles questions of a primary, and of a replica to its primary. */
+  /** Handles requests of a primary, and of a replica to its primary. */
   #serve(from: NodeId, message: Extract<ReplicaMessage, { kind: Asking }>): void {
     const { promised } = this.#copy
     if (message.epoch < promised) {

@@ -61,7 +61,7 @@ export const SESSION_TIMEOUT_MS = { min: 6_000, max: SESSION_MS_MAX }
 const MEMBER_ID_REQUIRED_FROM = 4
 const SKIP_ASSIGNMENT_FROM = 9
 
-type Seat = {
+type MemberSession = {
   member: Member
   expiresAtMs: number
   /** Of its JoinGroup or SyncGroup that waits. Meanwhile it needs no heartbeats. */
@@ -74,7 +74,7 @@ export class Group {
   protocolName = ''
   #generationId = 0
   #leader = ''
-  readonly #seats = new Map<string, Seat>()
+  readonly #sessions = new Map<string, MemberSession>()
   /** Ids that were handed out and have not joined yet, with the time until which they may. */
   readonly #promisedIds = new Map<string, number>()
   /** When the present phase of a rebalance stops waiting for members. */
@@ -92,11 +92,11 @@ export class Group {
     this.#generationId = saved.generationId
     this.#leader = saved.leader
     this.#nowMs = nowMs
-    for (const member of saved.members) this.#seat(member, undefined)
+    for (const member of saved.members) this.#addSession(member, undefined)
   }
 
   get members(): Member[] {
-    return Array.from(this.#seats.values(), ({ member }) => member)
+    return Array.from(this.#sessions.values(), ({ member }) => member)
   }
 
   /** About what the group takes in memory; 0 when nothing is lost by dropping it. */
@@ -109,7 +109,7 @@ export class Group {
   get deadlineMs(): number {
     let earliest = this.#phaseEndsAtMs
     for (const atMs of this.#promisedIds.values()) earliest = Math.min(earliest, atMs)
-    for (const { ticket, expiresAtMs } of this.#seats.values()) {
+    for (const { ticket, expiresAtMs } of this.#sessions.values()) {
       if (ticket === undefined) earliest = Math.min(earliest, expiresAtMs)
     }
     return earliest
@@ -151,13 +151,13 @@ export class Group {
   #join(join: Join, ticket: number): GroupReply | undefined {
     const { member, isNew, protocolType, version } = join
     const { memberId, groupInstanceId } = member
-    const known = isNew ? this.#seatOfInstance(groupInstanceId) : this.#seats.get(memberId)
+    const known = isNew ? this.#sessionOfInstance(groupInstanceId) : this.#sessions.get(memberId)
     if (!isNew && !this.#promisedIds.has(memberId)) {
       const errorCode = this.#identify(member)
       if (errorCode !== ERROR.none) return { errorCode, memberId }
     }
     const others = this.members.filter((other) => other !== known?.member)
-    const isOtherType = this.#seats.size > 0 && protocolType !== this.protocolType
+    const isOtherType = this.#sessions.size > 0 && protocolType !== this.protocolType
     if (protocolType === '' || isOtherType || sharedProtocols([member, ...others]).size === 0) {
       return { errorCode: ERROR.inconsistentGroupProtocol }
     }
@@ -172,30 +172,33 @@ export class Group {
       if (reply !== undefined) return reply
     }
     this.#prepareRebalance()
-    this.#seat(member, ticket)
+    this.#addSession(member, ticket)
     return undefined
   }
 
   /** A follower that has only missed its answer gets it again. The leader wants to reassign. */
-  #rejoin(seat: Seat, member: Member): GroupReply | undefined {
-    this.#reply(seat, { errorCode: ERROR.rebalanceInProgress })
+  #rejoin(session: MemberSession, member: Member): GroupReply | undefined {
+    this.#reply(session, { errorCode: ERROR.rebalanceInProgress })
     const isRepetition =
       this.state === 'CompletingRebalance' ||
       (this.state === 'Stable' && member.memberId !== this.#leader)
-    return isRepetition && haveSameProtocols(seat.member, member) ? this.#joined(member) : undefined
+    return isRepetition && haveSameProtocols(session.member, member)
+      ? this.#joined(member)
+      : undefined
   }
 
   /** A static member has restarted. In a stable group it takes over its partitions (KIP-345). */
-  #replace(old: Seat, { member, version }: Join): GroupReply | undefined {
+  #replace(old: MemberSession, { member, version }: Join): GroupReply | undefined {
     const oldLeader = this.#leader
     this.#reply(old, { errorCode: ERROR.fencedInstanceId })
-    this.#seats.delete(old.member.memberId)
+    this.#sessions.delete(old.member.memberId)
     if (oldLeader === old.member.memberId) this.#leader = member.memberId
-    this.#seat({ ...member, assignment: old.member.assignment }, undefined)
+    this.#addSession({ ...member, assignment: old.member.assignment }, undefined)
     if (this.state !== 'Stable' || electProtocol(this.members) !== this.protocolName)
       return undefined
     this.#save()
-    // A leader would compute an assignment that nobody gets, so older ones are not told that they lead.
+    // A leader would compute an assignment that nobody gets, so older ones are not told that they
+    // lead.
     if (version < SKIP_ASSIGNMENT_FROM) {
       return { ...this.#joined(member), leader: oldLeader, members: [] }
     }
@@ -204,15 +207,15 @@ export class Group {
 
   #sync(request: Request<'SyncGroup'>, ticket: number): GroupReply | undefined {
     const errorCode = this.#hear(request, 'PreparingRebalance')
-    const seat = this.#seats.get(request.memberId)
-    if (errorCode !== ERROR.none || seat === undefined) return { errorCode }
+    const session = this.#sessions.get(request.memberId)
+    if (errorCode !== ERROR.none || session === undefined) return { errorCode }
     const isConsistent =
       (request.protocolType ?? this.protocolType) === this.protocolType &&
       (request.protocolName ?? this.protocolName) === this.protocolName
     if (!isConsistent) return { errorCode: ERROR.inconsistentGroupProtocol }
-    if (this.state === 'Stable') return this.#synced(seat.member)
-    this.#reply(seat, { errorCode: ERROR.rebalanceInProgress })
-    seat.ticket = ticket
+    if (this.state === 'Stable') return this.#synced(session.member)
+    this.#reply(session, { errorCode: ERROR.rebalanceInProgress })
+    session.ticket = ticket
     if (request.memberId === this.#leader) this.#assign(request.assignments)
     return undefined
   }
@@ -221,9 +224,12 @@ export class Group {
     const byMember = new Map(assignments.map(({ memberId, assignment }) => [memberId, assignment]))
     this.state = 'Stable'
     this.#phaseEndsAtMs = Infinity
-    for (const [memberId, seat] of this.#seats) {
-      seat.member = { ...seat.member, assignment: Uint8Array.from(byMember.get(memberId) ?? []) }
-      this.#reply(seat, this.#synced(seat.member))
+    for (const [memberId, session] of this.#sessions) {
+      session.member = {
+        ...session.member,
+        assignment: Uint8Array.from(byMember.get(memberId) ?? []),
+      }
+      this.#reply(session, this.#synced(session.member))
     }
     this.#save()
   }
@@ -231,26 +237,28 @@ export class Group {
   /** Renews the session of a member of this generation, and gives the error code of its request. */
   #hear(claim: Claim, refusedIn: GroupState): number {
     const errorCode = this.#identify(claim)
-    const seat = this.#seats.get(claim.memberId)
-    if (errorCode !== ERROR.none || seat === undefined) return errorCode
+    const session = this.#sessions.get(claim.memberId)
+    if (errorCode !== ERROR.none || session === undefined) return errorCode
     if (claim.generationId !== this.#generationId) return ERROR.illegalGeneration
-    seat.expiresAtMs = this.#nowMs + seat.member.sessionTimeoutMs
+    session.expiresAtMs = this.#nowMs + session.member.sessionTimeoutMs
     return this.state === refusedIn ? ERROR.rebalanceInProgress : ERROR.none
   }
 
   #identify({ memberId, groupInstanceId }: Identity): number {
-    const seat =
-      groupInstanceId === null ? this.#seats.get(memberId) : this.#seatOfInstance(groupInstanceId)
-    if (seat === undefined) return ERROR.unknownMemberId
-    return seat.member.memberId === memberId ? ERROR.none : ERROR.fencedInstanceId
+    const session =
+      groupInstanceId === null
+        ? this.#sessions.get(memberId)
+        : this.#sessionOfInstance(groupInstanceId)
+    if (session === undefined) return ERROR.unknownMemberId
+    return session.member.memberId === memberId ? ERROR.none : ERROR.fencedInstanceId
   }
 
   /** An administrator removes a static member by its instance id alone. */
   #leave({ memberId, groupInstanceId }: Identity): number {
     if (this.#promisedIds.delete(memberId)) return ERROR.none
-    const id = memberId || (this.#seatOfInstance(groupInstanceId)?.member.memberId ?? '')
+    const id = memberId || (this.#sessionOfInstance(groupInstanceId)?.member.memberId ?? '')
     const errorCode = this.#identify({ memberId: id, groupInstanceId })
-    if (errorCode === ERROR.none) this.#remove((seat) => seat.member.memberId === id)
+    if (errorCode === ERROR.none) this.#remove((session) => session.member.memberId === id)
     return errorCode
   }
 
@@ -260,23 +268,24 @@ export class Group {
     }
     const isSyncOverdue = this.state === 'CompletingRebalance' && this.#phaseEndsAtMs <= this.#nowMs
     this.#remove(
-      (seat) => seat.ticket === undefined && (isSyncOverdue || seat.expiresAtMs <= this.#nowMs),
+      (session) =>
+        session.ticket === undefined && (isSyncOverdue || session.expiresAtMs <= this.#nowMs),
     )
   }
 
-  #remove(isGone: (seat: Seat) => boolean): void {
-    const gone = [...this.#seats.values()].filter(isGone)
-    for (const seat of gone) {
-      this.#reply(seat, { errorCode: ERROR.unknownMemberId })
-      this.#seats.delete(seat.member.memberId)
+  #remove(isGone: (session: MemberSession) => boolean): void {
+    const gone = [...this.#sessions.values()].filter(isGone)
+    for (const session of gone) {
+      this.#reply(session, { errorCode: ERROR.unknownMemberId })
+      this.#sessions.delete(session.member.memberId)
     }
     if (gone.length > 0) this.#prepareRebalance()
   }
 
   #prepareRebalance(): void {
     if (this.state === 'PreparingRebalance') return
-    for (const seat of this.#seats.values()) {
-      this.#reply(seat, { errorCode: ERROR.rebalanceInProgress })
+    for (const session of this.#sessions.values()) {
+      this.#reply(session, { errorCode: ERROR.rebalanceInProgress })
     }
     this.#isInitialDelay = this.state === 'Empty'
     this.#beginPhase('PreparingRebalance')
@@ -284,18 +293,20 @@ export class Group {
   }
 
   #completeJoinIfDue(): void {
-    const isAbsent = (seat: Seat) => seat.ticket === undefined
+    const isAbsent = (session: MemberSession) => session.ticket === undefined
     const isAwaited = this.#isInitialDelay || this.#promisedIds.size > 0
-    const isComplete = !isAwaited && ![...this.#seats.values()].some(isAbsent)
-    if (!isComplete && this.#seats.size > 0 && this.#nowMs < this.#phaseEndsAtMs) return
+    const isComplete = !isAwaited && ![...this.#sessions.values()].some(isAbsent)
+    if (!isComplete && this.#sessions.size > 0 && this.#nowMs < this.#phaseEndsAtMs) return
     // Static members stay until their session ends.
-    this.#remove((seat) => isAbsent(seat) && seat.member.groupInstanceId === null)
-    const present = [...this.#seats].filter(([, seat]) => !isAbsent(seat)).map(([id]) => id)
+    this.#remove((session) => isAbsent(session) && session.member.groupInstanceId === null)
+    const present = [...this.#sessions]
+      .filter(([, session]) => !isAbsent(session))
+      .map(([id]) => id)
     const leader = present.includes(this.#leader) ? this.#leader : present[0]
     this.#isInitialDelay = false
     if (leader !== undefined) {
       this.#beginGeneration(leader)
-    } else if (this.#seats.size > 0) {
+    } else if (this.#sessions.size > 0) {
       this.#beginPhase('PreparingRebalance')
     } else {
       this.state = 'Empty'
@@ -309,7 +320,8 @@ export class Group {
     this.#leader = leader
     this.protocolName = electProtocol(this.members) ?? ''
     this.#beginPhase('CompletingRebalance')
-    for (const seat of this.#seats.values()) this.#reply(seat, this.#joined(seat.member))
+    for (const session of this.#sessions.values())
+      this.#reply(session, this.#joined(session.member))
   }
 
   #beginPhase(state: GroupState): void {
@@ -347,23 +359,23 @@ export class Group {
     this.#effects.push({ kind: 'save', membership })
   }
 
-  #seat(member: Member, ticket: number | undefined): void {
+  #addSession(member: Member, ticket: number | undefined): void {
     const expiresAtMs = this.#nowMs + member.sessionTimeoutMs
-    this.#seats.set(member.memberId, { member, expiresAtMs, ticket })
+    this.#sessions.set(member.memberId, { member, expiresAtMs, ticket })
   }
 
-  #seatOfInstance(groupInstanceId: string | null): Seat | undefined {
+  #sessionOfInstance(groupInstanceId: string | null): MemberSession | undefined {
     if (groupInstanceId === null) return undefined
-    return [...this.#seats.values()].find(
+    return [...this.#sessions.values()].find(
       ({ member }) => member.groupInstanceId === groupInstanceId,
     )
   }
 
-  /** Answers the request of `seat` that waits, if there is one. */
-  #reply(seat: Seat, reply: GroupReply): void {
-    if (seat.ticket === undefined) return
-    this.#effects.push({ kind: 'reply', ticket: seat.ticket, reply })
-    seat.ticket = undefined
-    seat.expiresAtMs = this.#nowMs + seat.member.sessionTimeoutMs
+  /** Answers the request of `session` that waits, if there is one. */
+  #reply(session: MemberSession, reply: GroupReply): void {
+    if (session.ticket === undefined) return
+    this.#effects.push({ kind: 'reply', ticket: session.ticket, reply })
+    session.ticket = undefined
+    session.expiresAtMs = this.#nowMs + session.member.sessionTimeoutMs
   }
 }

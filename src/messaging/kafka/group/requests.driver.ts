@@ -2,11 +2,11 @@
 import { randomUUID } from 'node:crypto'
 import type { Broker, Refusal } from '../../broker.ts'
 import { METADATA_LENGTH_MAX } from '../../offsets.ts'
-import { Absence } from '../absence.ts'
 import { answerEach, answerInTurn } from '../answers.ts'
 import { ERROR, failureOf } from '../errors.ts'
 import type { Request, Response } from '../messages.ts'
 import { OPERATIONS } from '../operations.ts'
+import { OwnershipCheck } from '../ownership-check.ts'
 import { Coordinator } from './coordinator.driver.ts'
 import { type Group, type GroupReply, type GroupRequest, SESSION_TIMEOUT_MS } from './group.ts'
 import { metadataOf, subscribedTopics } from './member.ts'
@@ -83,12 +83,12 @@ export class GroupRequests {
 
   async commitOffsets(request: Request<'OffsetCommit'>): Promise<Response<'OffsetCommit'>> {
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request
-    const absence = new Absence(this.#broker)
+    const ownershipCheck = new OwnershipCheck(this.#broker)
     const checked = await answerEach(request.topics, async ({ name, partitions }) => ({
       name,
       partitions: await answerEach(partitions, async (partition) => ({
         ...partition,
-        errorCode: await this.#checkCommit(name, partition, absence),
+        errorCode: await this.#checkCommit(name, partition, ownershipCheck),
       })),
     }))
     const offsets = checked.flatMap(({ name, partitions }) =>
@@ -134,11 +134,11 @@ export class GroupRequests {
       return { errorCode: ERROR.nonEmptyGroup }
     }
     const subscribed = subscribedTopics(group.members)
-    const absence = new Absence(this.#broker)
+    const ownershipCheck = new OwnershipCheck(this.#broker)
     const topics = await answerInTurn(request.topics, async ({ name, partitions }) => ({
       name,
       partitions: await answerEach(partitions, async ({ partitionIndex }) => {
-        const absent = await this.#checkPartition(name, partitionIndex, absence)
+        const absent = await this.#checkPartition(name, partitionIndex, ownershipCheck)
         const isInUse = subscribed?.has(name) ?? true
         const errorCode = absent || (isInUse ? ERROR.groupSubscribedToTopic : ERROR.none)
         return { partitionIndex, errorCode }
@@ -211,15 +211,23 @@ export class GroupRequests {
     return (await this.#broker.confirm()).ok ? ERROR.groupIdNotFound : ERROR.coordinatorNotAvailable
   }
 
-  async #checkCommit(topic: string, wanted: WantedCommit, absence: Absence): Promise<number> {
-    const absent = await this.#checkPartition(topic, wanted.partitionIndex, absence)
+  async #checkCommit(
+    topic: string,
+    wanted: WantedCommit,
+    ownershipCheck: OwnershipCheck,
+  ): Promise<number> {
+    const absent = await this.#checkPartition(topic, wanted.partitionIndex, ownershipCheck)
     const isTooLarge = (wanted.committedMetadata?.length ?? 0) > METADATA_LENGTH_MAX
     return absent || (isTooLarge ? ERROR.offsetMetadataTooLarge : ERROR.none)
   }
 
-  async #checkPartition(topic: string, index: number, absence: Absence): Promise<number> {
+  async #checkPartition(
+    topic: string,
+    index: number,
+    ownershipCheck: OwnershipCheck,
+  ): Promise<number> {
     if (this.#broker.topic(topic)?.partitions[index] !== undefined) return ERROR.none
-    return groupCodeOf(await absence.ofPartition(topic, index))
+    return groupCodeOf(await ownershipCheck.ofPartition(topic, index))
   }
 
   /** An error is in each partition too: version 1 has no other place for it. */

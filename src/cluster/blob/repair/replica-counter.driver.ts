@@ -15,7 +15,7 @@ export type MemberChunks = {
 }
 
 /** The chunks that lack copies, in the partitions that one node leads. */
-export type Census = {
+export type ReplicaCounts = {
   /** How many such chunks have no copy, one copy, and so on, on the members that are up. */
   readonly byCopies: readonly number[]
   /** For how many chunks each node has the only copy, or may have it and is down. */
@@ -24,7 +24,7 @@ export type Census = {
   readonly unreadable: ReadonlySet<Digest>
 }
 
-export type ChunkCensusOptions = {
+export type ReplicaCounterOptions = {
   readonly chunks: ChunkStore
   readonly catalog: ChunkCatalog
   readonly placement: ChunkPlacement
@@ -53,22 +53,25 @@ const UNREADABLE = 'some files have no readable copy; aether cluster status name
  * Counts the copies of chunks. Each primary does so for its partitions, so the sum over all nodes
  * counts each chunk once. Partitions whose replicas all report that they are complete cost nothing.
  */
-export class ChunkCensus {
-  readonly #options: ChunkCensusOptions
+export class ReplicaCounter {
+  readonly #options: ReplicaCounterOptions
   /** The partitions in which chunks lacked copies, and when the count of each began. */
-  readonly #lacking = new Map<PartitionId, { readonly census: Census; readonly atMs: number }>()
+  readonly #lacking = new Map<
+    PartitionId,
+    { readonly counted: ReplicaCounts; readonly atMs: number }
+  >()
   #situation = ''
   #states = ''
   #endedMs = 0
   #restMs = 0
   #tableChanges = 0
 
-  constructor(options: ChunkCensusOptions) {
+  constructor(options: ReplicaCounterOptions) {
     this.#options = options
   }
 
   /** A partition's count ends as soon as its replicas are complete, or another node leads it. */
-  get latest(): Census {
+  get latest(): ReplicaCounts {
     this.#forgetSettled()
     return this.#sum()
   }
@@ -100,15 +103,15 @@ export class ChunkCensus {
   }
 
   /** Counts now, and asks every replica instead of trusting its last heartbeat. */
-  async recount(signal: AbortSignal): Promise<Census> {
+  async recount(signal: AbortSignal): Promise<ReplicaCounts> {
     const members = new Map(this.#options.members())
     for (const [id, member] of members) {
       if (member.state === 'complete') members.set(id, { ...member, state: 'incomplete' })
     }
-    const census = await this.#count(members, signal)
-    // The census may have counted copies that were on their way.
+    const counted = await this.#count(members, signal)
+    // The count may include copies that were on their way.
     this.#situation = ''
-    return census
+    return counted
   }
 
   #pauseMs(states: string, situation: string): number {
@@ -130,11 +133,11 @@ export class ChunkCensus {
     return replicas.some((id) => members.get(id)?.state !== 'complete')
   }
 
-  #sum(): Census {
-    return sumOf([...this.#lacking.values()].map(({ census }) => census))
+  #sum(): ReplicaCounts {
+    return sumOf([...this.#lacking.values()].map(({ counted }) => counted))
   }
 
-  async #count(members: Count['members'], signal: AbortSignal): Promise<Census> {
+  async #count(members: Count['members'], signal: AbortSignal): Promise<ReplicaCounts> {
     const { catalog, placement, report } = this.#options
     const known = this.#sum().unreadable
     const isSuspect = (partition: PartitionId) => this.#isSuspect(partition, members)
@@ -144,17 +147,17 @@ export class ChunkCensus {
       if (!suspects.has(partition)) this.#lacking.delete(partition)
     }
     const silent = new Set<NodeId>()
-    const counts: Census[] = []
+    const counts: ReplicaCounts[] = []
     for (const partition of suspects) {
       const atMs = performance.now()
       const replicas = placement.row(partition)?.replicas ?? []
-      const census = emptyCensus()
+      const counted = emptyReplicaCounts()
       for await (const batch of inBatches(catalog.chunksIn(partition), HOLDS_MAX)) {
         signal.throwIfAborted()
-        await this.#countBatch(batch, { replicas, members, silent, census })
+        await this.#countBatch(batch, { replicas, members, silent, counted })
       }
-      counts.push(census)
-      if (census.byCopies.length > 0) this.#lacking.set(partition, { census, atMs })
+      counts.push(counted)
+      if (counted.byCopies.length > 0) this.#lacking.set(partition, { counted, atMs })
       else this.#lacking.delete(partition)
     }
     const sum = sumOf(counts)
@@ -164,7 +167,7 @@ export class ChunkCensus {
   }
 
   async #countBatch(batch: readonly ReferencedChunk[], count: Count): Promise<void> {
-    const { replicas, members, census } = count
+    const { replicas, members, counted } = count
     const digests = batch.map(({ entry }) => entry.digest)
     const held = await Promise.all(replicas.map((id) => this.#heldBy(id, count, digests)))
     const unknown = replicas.filter((id, at) => held[at] === undefined && members.has(id))
@@ -175,14 +178,14 @@ export class ChunkCensus {
         const blobs = await this.#options.index.blobsNeeding(chunk)
         if (blobs.length === 0) continue
         for (const blob of blobs) {
-          if (census.unreadable.size < UNREADABLE_MAX) census.unreadable.add(blob)
+          if (counted.unreadable.size < UNREADABLE_MAX) counted.unreadable.add(blob)
         }
       }
-      while (census.byCopies.length <= holders.length) census.byCopies.push(0)
-      census.byCopies[holders.length] = (census.byCopies[holders.length] ?? 0) + 1
+      while (counted.byCopies.length <= holders.length) counted.byCopies.push(0)
+      counted.byCopies[holders.length] = (counted.byCopies[holders.length] ?? 0) + 1
       if (holders.length > 1) continue
       for (const id of holders.length === 1 ? holders : unknown) {
-        census.lastCopies.set(id, (census.lastCopies.get(id) ?? 0) + 1)
+        counted.lastCopies.set(id, (counted.lastCopies.get(id) ?? 0) + 1)
       }
     }
   }
@@ -208,10 +211,10 @@ type Count = {
   readonly members: ReadonlyMap<NodeId, MemberChunks>
   /** Members that have not answered. Asking again would cost a time-out for each partition. */
   readonly silent: Set<NodeId>
-  readonly census: ReturnType<typeof emptyCensus>
+  readonly counted: ReturnType<typeof emptyReplicaCounts>
 }
 
-function emptyCensus() {
+function emptyReplicaCounts() {
   return {
     byCopies: [] as number[],
     lastCopies: new Map<NodeId, number>(),
@@ -219,8 +222,8 @@ function emptyCensus() {
   }
 }
 
-function sumOf(counts: readonly Census[]): Census {
-  const sum = emptyCensus()
+function sumOf(counts: readonly ReplicaCounts[]): ReplicaCounts {
+  const sum = emptyReplicaCounts()
   for (const { byCopies, lastCopies, unreadable } of counts) {
     for (const [copies, chunks] of byCopies.entries()) {
       sum.byCopies[copies] = (sum.byCopies[copies] ?? 0) + chunks

@@ -4,7 +4,7 @@ import type { Broker, Outcome, Refusal } from '../broker.ts'
  * Refuses for one request what does not exist. A process that has been replaced without knowing
  * must say "unavailable" instead, or consumers would start over; so it asks a majority, once.
  */
-export class Absence {
+export class OwnershipCheck {
   readonly #broker: Broker
   #confirmed: Promise<Outcome<void>> | undefined
 

@@ -5,7 +5,7 @@ import type { SlotNumber } from './slot-number.ts'
  * Decides when a replica repeats its messages and when it asks for missed decisions. Time is
  * counted in ticks.
  */
-export class Pace {
+export class RetransmissionTimer {
   #ticks = 0
   #slotAtTick: SlotNumber = 0
   /** Ticks for which this slot has had something to do. */

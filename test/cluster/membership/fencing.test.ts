@@ -1,7 +1,7 @@
 /** What a member finds out about its own place in the cluster, from peers that it talks to over TCP. */
 import { afterEach, expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
-import { type Roster, rosterHash } from '../../../src/cluster/membership/index.ts'
+import { type SeedPeers, seedPeersHash } from '../../../src/cluster/membership/index.ts'
 import type { Message } from '../../../src/cluster/rabia/index.ts'
 import { CONSENSUS_CHANNEL, decodeMessage, encodeMessage } from '../../../src/cluster/wire/index.ts'
 import { TestNode } from '../wire/fixture.ts'
@@ -32,13 +32,13 @@ async function start(setting: MemberSetting) {
 }
 
 /** n1 of the founders n1 and n2, and where both are. */
-async function ofTwo(): Promise<MemberSetting & { readonly other: string; roster: Roster }> {
+async function ofTwo(): Promise<MemberSetting & { readonly other: string; roster: SeedPeers }> {
   const [address, other] = [await freeAddress(), await freeAddress()]
   const roster = new Map([
     [n1, address],
     [n2, other],
   ])
-  return { self: n1, address, other, roster, founding: { kind: 'form', roster } }
+  return { self: n1, address, other, roster, founding: { kind: 'form', founders: roster } }
 }
 
 /** What resolves once the node has heard such a message, and how it hears them. */
@@ -54,7 +54,7 @@ function hearing(until: (message: Message) => boolean) {
 test('a disk that was rolled back is refused for good, whoever still knows that it was', async () => {
   const { other, roster, ...setting } = await ofTwo()
   const n2Node = peerAt(n2, other, {
-    says: { roster: rosterHash(roster) },
+    says: { roster: seedPeersHash(roster) },
     onMessage(from, _, payload) {
       const message = decodeMessage(payload)
       if (!message.ok || message.value.kind !== 'recall') return
@@ -120,7 +120,7 @@ async function binds(founding: 'form' | 'join'): Promise<boolean> {
     isBinding ||= JSON.stringify(message).includes('bind')
     return isBinding || fetches > 2 * TICKS_BETWEEN_CHANGES
   })
-  const says = { roster: rosterHash(roster) }
+  const says = { roster: seedPeersHash(roster) }
   const n2Node = peerAt(n2, other, { says, onMessage })
   await n2Node.start()
   n2Node.transport.setPeers([{ id: n1, address: setting.address, incarnation: undefined }])
@@ -168,7 +168,7 @@ test('a member that was away while all others were replaced says so, and how to 
 /** The only founder, when a member at `epoch` has dialed it that knows another disk under its name. */
 async function dialedAt(epoch: number) {
   const address = await freeAddress()
-  const founding = { kind: 'form', roster: new Map([[n1, address]]) } as const
+  const founding = { kind: 'form', founders: new Map([[n1, address]]) } as const
   const { member } = await start({ self: n1, founding, address })
   await expect.poll(() => member.status().epoch).toBe(2)
   const n2Node = peerAt(n2, await freeAddress(), { says: { epoch } })

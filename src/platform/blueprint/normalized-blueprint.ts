@@ -6,7 +6,7 @@ import { routeText } from './route-pattern.ts'
 import type { SliceSpec } from './slice-spec.ts'
 
 /** The tables of a file that means the same as the blueprint, with all defaults written out. */
-export function tablesOf(blueprint: Blueprint): Readonly<Record<string, object>> {
+export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string, object>> {
   const { name, requires, slices, routes, caches, services } = blueprint
   return {
     blueprint: {

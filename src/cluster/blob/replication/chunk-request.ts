@@ -1,5 +1,5 @@
 /**
- * The questions and answers about chunks on `CHUNK_CHANNEL`.
+ * The requests and answers about chunks on `CHUNK_CHANNEL`.
  *
  *     store    1  transfer (6)  size of the chunk (4)  position (4)  SHA-256 (32)  the segment
  *     abandon  2  transfer (6)
@@ -9,7 +9,7 @@
  *
  * The answer to a read is 0 and the bytes, or 1 when there are none. That to `holds` is a byte for
  * each chunk, 1 or 0. That to the others is one byte, its place in `STORE_ANSWERS`. A chunk is
- * stored segment by segment, each after the answer to the one before. The last two questions need
+ * stored segment by segment, each after the answer to the one before. The last two requests need
  * the feature `chunk-references`.
  */
 import { encodeBinary } from '../../../base/binary.ts'
@@ -17,18 +17,13 @@ import { bytesOfHex, concat, hex } from '../../../base/bytes.ts'
 import type { Digest } from '../../../base/ids.ts'
 import { CHUNK_BYTES, SEGMENT_BYTES } from '../../../storage/index.ts'
 
-export type ChunkQuestion =
-  | StoreQuestion
-  | AbandonQuestion
-  | ReadQuestion
-  | KeepQuestion
-  | HoldsQuestion
+export type ChunkRequest = StoreRequest | AbandonRequest | ReadRequest | KeepRequest | HoldsRequest
 
 /** The chunk of this transfer has its reference now. The answer is `stored` if it is there. */
-type KeepQuestion = { readonly kind: 'keep'; readonly transfer: number; readonly digest: Digest }
+type KeepRequest = { readonly kind: 'keep'; readonly transfer: number; readonly digest: Digest }
 
 /** Which of these chunks the node must hold, and has without known damage. */
-type HoldsQuestion = { readonly kind: 'holds'; readonly digests: readonly Digest[] }
+type HoldsRequest = { readonly kind: 'holds'; readonly digests: readonly Digest[] }
 
 /** Looking for so many files takes some milliseconds. */
 export const HOLDS_MAX = 512
@@ -37,7 +32,7 @@ export const HOLDS_MAX = 512
  * A segment of a chunk. `transfer` is the sender's name for this attempt to store it, and never
  * used again.
  */
-export type StoreQuestion = {
+export type StoreRequest = {
   readonly kind: 'store'
   readonly transfer: number
   readonly digest: Digest
@@ -47,9 +42,9 @@ export type StoreQuestion = {
 }
 
 /** The transfer was abandoned, or the chunk's upload has failed. */
-export type AbandonQuestion = { readonly kind: 'abandon'; readonly transfer: number }
+export type AbandonRequest = { readonly kind: 'abandon'; readonly transfer: number }
 
-export type ReadQuestion = {
+export type ReadRequest = {
   readonly kind: 'read'
   readonly digest: Digest
   readonly position: number
@@ -70,18 +65,18 @@ export type StoreAnswer = (typeof STORE_ANSWERS)[number]
 /** The place in this list is what goes over the wire. */
 const STORE_ANSWERS = ['taken', 'stored', 'busy', 'no-space', 'unexpected'] as const
 
-/** How long the question is that stores the segment at `position`. */
+/** How long the request is that stores the segment at `position`. */
 export function storeLength(sizeBytes: number, position: number): number {
   return STORE_HEAD_BYTES + segmentLength(sizeBytes, position)
 }
 
 /**
- * Writes it into `question` without the bytes of the segment, and returns a view for the caller to
+ * Writes it into `request` without the bytes of the segment, and returns a view for the caller to
  * fill with them.
  */
 export function writeStore(
-  question: Uint8Array,
-  { transfer, digest, sizeBytes, position }: Omit<StoreQuestion, 'kind' | 'bytes'>,
+  request: Uint8Array,
+  { transfer, digest, sizeBytes, position }: Omit<StoreRequest, 'kind' | 'bytes'>,
 ): Uint8Array {
   const head = encodeBinary((writer) =>
     writer
@@ -91,15 +86,15 @@ export function writeStore(
       .uint32(position)
       .bytes(bytesOfHex(digest)),
   )
-  question.set(head)
-  return question.subarray(STORE_HEAD_BYTES)
+  request.set(head)
+  return request.subarray(STORE_HEAD_BYTES)
 }
 
 export function encodeAbandon(transfer: number): Uint8Array {
   return encodeBinary((writer) => writer.uint8(ABANDON).uint48(transfer))
 }
 
-export function encodeRead({ digest, position, length }: Omit<ReadQuestion, 'kind'>): Uint8Array {
+export function encodeRead({ digest, position, length }: Omit<ReadRequest, 'kind'>): Uint8Array {
   return encodeBinary((writer) =>
     writer.uint8(READ).uint32(length).uint32(position).bytes(bytesOfHex(digest)),
   )
@@ -119,30 +114,30 @@ export function decodeHoldsAnswer(answer: Uint8Array, count: number): boolean[] 
 }
 
 /** Undefined when it is none. The bytes of a segment are a view. */
-export function decodeQuestion(question: Uint8Array): ChunkQuestion | undefined {
-  const view = viewOf(question)
-  switch (question[0]) {
+export function decodeRequest(request: Uint8Array): ChunkRequest | undefined {
+  const view = viewOf(request)
+  switch (request[0]) {
     case STORE:
-      return decodeStore(question, view)
+      return decodeStore(request, view)
     case ABANDON: {
-      if (question.length !== ABANDON_BYTES) return undefined
+      if (request.length !== ABANDON_BYTES) return undefined
       return { kind: 'abandon', transfer: uint48(view, 1) }
     }
     case READ: {
-      if (question.length !== READ_BYTES) return undefined
+      if (request.length !== READ_BYTES) return undefined
       const [length, position] = [view.getUint32(1), view.getUint32(5)]
       if (length === 0 || length > SEGMENT_BYTES || position + length > CHUNK_BYTES)
         return undefined
-      return { kind: 'read', digest: hex(question.subarray(9)) as Digest, position, length }
+      return { kind: 'read', digest: hex(request.subarray(9)) as Digest, position, length }
     }
     case KEEP: {
-      if (question.length !== KEEP_BYTES) return undefined
-      return { kind: 'keep', transfer: uint48(view, 1), digest: digestAt(question, 7) }
+      if (request.length !== KEEP_BYTES) return undefined
+      return { kind: 'keep', transfer: uint48(view, 1), digest: digestAt(request, 7) }
     }
     case HOLDS: {
-      const length = (question.length - 1) / DIGEST_BYTES
+      const length = (request.length - 1) / DIGEST_BYTES
       if (!Number.isInteger(length) || length === 0 || length > HOLDS_MAX) return undefined
-      const digests = Array.from({ length }, (_, at) => digestAt(question, 1 + at * DIGEST_BYTES))
+      const digests = Array.from({ length }, (_, at) => digestAt(request, 1 + at * DIGEST_BYTES))
       return { kind: 'holds', digests }
     }
     default:
@@ -200,20 +195,20 @@ const READ_BYTES = 41
 const KEEP_BYTES = 39
 const DIGEST_BYTES = 32
 
-function digestAt(question: Uint8Array, start: number): Digest {
-  return hex(question.subarray(start, start + DIGEST_BYTES)) as Digest
+function digestAt(request: Uint8Array, start: number): Digest {
+  return hex(request.subarray(start, start + DIGEST_BYTES)) as Digest
 }
 
-function decodeStore(question: Uint8Array, view: DataView): StoreQuestion | undefined {
-  if (question.length <= STORE_HEAD_BYTES) return undefined
+function decodeStore(request: Uint8Array, view: DataView): StoreRequest | undefined {
+  if (request.length <= STORE_HEAD_BYTES) return undefined
   const [sizeBytes, position] = [view.getUint32(7), view.getUint32(11)]
-  const bytes = question.subarray(STORE_HEAD_BYTES)
+  const bytes = request.subarray(STORE_HEAD_BYTES)
   const isSound =
     sizeBytes <= CHUNK_BYTES &&
     position % SEGMENT_BYTES === 0 &&
     bytes.length === segmentLength(sizeBytes, position)
   if (!isSound) return undefined
-  const digest = hex(question.subarray(15, STORE_HEAD_BYTES)) as Digest
+  const digest = hex(request.subarray(15, STORE_HEAD_BYTES)) as Digest
   return { kind: 'store', transfer: uint48(view, 1), digest, sizeBytes, position, bytes }
 }
 

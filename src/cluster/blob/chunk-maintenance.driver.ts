@@ -16,7 +16,7 @@ import { Offload, type OutsideStore } from './offload/offload.driver.ts'
 import { ChunkIndex } from './references/chunk-index.driver.ts'
 import { ChunkSweeper } from './references/chunk-sweeper.driver.ts'
 import { INDEXED_KEY, IndexBackfill } from './references/index-backfill.driver.ts'
-import { ChunkCensus, type ChunkCensusOptions } from './repair/chunk-census.driver.ts'
+import { ReplicaCounter, type ReplicaCounterOptions } from './repair/replica-counter.driver.ts'
 import { ChunkFetcher } from './repair/chunk-fetcher.driver.ts'
 import { ChunkRepair } from './repair/chunk-repair.driver.ts'
 import { ChunkScrubber } from './repair/chunk-scrubber.driver.ts'
@@ -24,7 +24,7 @@ import { ChunkCatalog } from './repair/index.ts'
 import { MoveThrottle, type MoveThrottleOptions } from './repair/move-throttle.driver.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
 
-export type ChunkUpkeepOptions = {
+export type ChunkMaintenanceOptions = {
   readonly chunks: ChunkStore
   readonly map: BlobMap
   readonly control: Pick<ControlStore, 'get' | 'write'>
@@ -37,7 +37,7 @@ export type ChunkUpkeepOptions = {
   readonly isEnabled: () => boolean
   /** Whether work that one node does for all is this one's. */
   readonly isCoordinator: () => boolean
-  readonly members: ChunkCensusOptions['members']
+  readonly members: ReplicaCounterOptions['members']
   readonly busyMembers: MoveThrottleOptions['busyMembers']
   readonly jobs: Jobs
   readonly report: Report
@@ -70,21 +70,21 @@ const BACK_OFF = { firstMs: 60_000, maxMs: 60_000 }
 const ARRIVAL_MS = 2_000
 
 /** The background work on the chunks of this node: references, repair, counts and sweeps. */
-export class ChunkUpkeep {
+export class ChunkMaintenance {
   readonly index: ChunkIndex
   readonly backfill: IndexBackfill
   readonly catalog: ChunkCatalog
   readonly fetcher: ChunkFetcher
   readonly repair: ChunkRepair
   readonly sweeper: ChunkSweeper
-  readonly census: ChunkCensus
+  readonly replicaCounter: ReplicaCounter
   readonly scrubber: ChunkScrubber
   /** Undefined without an object store. */
   readonly offload: Offload | undefined
   /** Undefined with an object store. */
   readonly missingStore: MissingStore | undefined
   readonly objectScrubber: ObjectScrubber
-  readonly #options: ChunkUpkeepOptions
+  readonly #options: ChunkMaintenanceOptions
   readonly #jobs: readonly Job[]
   #followed = new Set<PartitionId>()
   #kept = new Set<PartitionId>()
@@ -92,7 +92,7 @@ export class ChunkUpkeep {
   /** Partitions were lost with references in them, which the manifests have to restore. */
   #hasLostReferences = false
 
-  constructor(options: ChunkUpkeepOptions) {
+  constructor(options: ChunkMaintenanceOptions) {
     const { chunks, map, control, placement, replication, report, timing } = options
     this.#options = options
     const index = new ChunkIndex({
@@ -136,7 +136,7 @@ export class ChunkUpkeep {
       pauseMs,
     })
     const { members } = options
-    this.census = new ChunkCensus({ chunks, catalog, placement, index, peers, members, report })
+    this.replicaCounter = new ReplicaCounter({ chunks, catalog, placement, index, peers, members, report })
     const { backfill, repair } = this
     this.scrubber = new ChunkScrubber({
       catalog,
@@ -183,20 +183,20 @@ export class ChunkUpkeep {
         )
       }
       if (space !== this.catalog.space) continue
-      const stock = this.repair.stockOf(partition)
+      const inventory = this.repair.inventoryOf(partition)
       if (isFreed) {
-        stock.outdate()
+        inventory.outdate()
         continue
       }
       for (const { digest, sizeBytes } of this.catalog.chunksOf({ partitionKey, sortKey, value })) {
-        stock.expect(digest, sizeBytes, performance.now() + arrivalMs)
+        inventory.expect(digest, sizeBytes, performance.now() + arrivalMs)
       }
     }
   }
 
   /** The replicas have caught up: nobody sends the chunks of what they had missed. */
   caughtUp(): void {
-    for (const stock of this.repair.stocks) stock.stopExpecting()
+    for (const inventory of this.repair.inventorys) inventory.stopExpecting()
   }
 
   /** The partition table may have changed. */
@@ -205,9 +205,9 @@ export class ChunkUpkeep {
     const followed = new Set(PARTITIONS.filter((partition) => placement.follows(partition)))
     const kept = new Set(PARTITIONS.filter((partition) => placement.keeps(partition)))
     const gained = without(followed, this.#followed)
-    for (const partition of gained) this.repair.stockOf(partition).invalidate()
+    for (const partition of gained) this.repair.inventoryOf(partition).invalidate()
     for (const partition of without(this.#followed, followed)) {
-      this.repair.stockOf(partition).outdate()
+      this.repair.inventoryOf(partition).outdate()
     }
     // A manifest in any partition may name chunks of the gained ones.
     if (gained.length > 0 && !this.isIndexed) this.#invalidateAll()
@@ -215,7 +215,7 @@ export class ChunkUpkeep {
     this.#followed = followed
     this.#kept = kept
     this.#hasLostReferences ||= this.#hasLostPartitions()
-    this.census.tableChanged()
+    this.replicaCounter.tableChanged()
     this.offload?.tableChanged()
     this.missingStore?.tableChanged()
   }
@@ -261,7 +261,7 @@ export class ChunkUpkeep {
         if (this.isIndexed && this.#hasLostReferences) await this.#restoreReferences(signal)
       }),
       job('chunk-replica-count', 'the copies of chunks could not be counted', async (signal) => {
-        if (this.isIndexed) await this.census.advance(signal)
+        if (this.isIndexed) await this.replicaCounter.advance(signal)
       }),
       job('chunk-check', 'the chunks of this node could not be checked', async (signal) => {
         if (this.backfill.state !== 'unknown') await this.repair.count(signal)
@@ -300,14 +300,14 @@ export class ChunkUpkeep {
   }
 
   #invalidateAll(): void {
-    for (const stock of this.repair.stocks) stock.invalidate()
+    for (const inventory of this.repair.inventorys) inventory.invalidate()
   }
 
   #retryIfNodeReturned(): void {
     const { placement, replication } = this.#options
     if (replication === undefined) return
     const connected = placement.members().filter((id) => replication.peers.isConnected(id)).length
-    if (connected > this.#connected) for (const stock of this.repair.stocks) stock.retryNow()
+    if (connected > this.#connected) for (const inventory of this.repair.inventorys) inventory.retryNow()
     this.#connected = connected
   }
 }

@@ -3,47 +3,47 @@ import { Duplex } from 'node:stream'
 import { type Frame, FrameReader, FrameWriter } from './frames.driver.ts'
 
 /** The name of the protocol, for the headers `Upgrade`. */
-export const TRUNK_PROTOCOL = 'aether-trunk/1'
+export const MULTIPLEXER_PROTOCOL = 'aether-trunk/1'
 
-/** The frames of lines, in the format of calls: the number is that of the line. */
+/** The frames of streams, in the format of calls: the number is that of the stream. */
 const KIND = {
   data: 1,
   /** No more data in this direction. */
   end: 2,
-  /** The line is gone. */
+  /** The stream is gone. */
   gone: 3,
   /** The receiver has taken this many bytes: the detail of the frame. */
   taken: 4,
-  /** Of the trunk: no new lines, since its process is about to end. */
+  /** Of the multiplexer: no new streams, since its process is about to end. */
   leave: 5,
 } as const
 
 /** The flow-control window of a stream: as much as a socket holds on one machine. */
 const WINDOW_BYTES = 256 * 1_024
 
-type TrunkEvents = {
-  /** Called with each line that the other side opens. */
-  readonly opened?: (line: Line) => void
-  /** Called when no new lines can be opened. */
+type MultiplexerEvents = {
+  /** Called with each stream that the other side opens. */
+  readonly opened?: (stream: MultiplexedStream) => void
+  /** Called when no new streams can be opened. */
   readonly left?: () => void
 }
 
 /**
- * A socket that carries many connections between two processes, its lines. Sending to another
- * process costs more than the rest of a small request, and here one write sends what all lines
- * have.
+ * Multiplexing: one socket that carries many connections between two processes, its streams.
+ * Sending to another process costs more than the rest of a small request, and here one write sends
+ * what all streams have.
  */
-export class Trunk {
+export class Multiplexer {
   readonly #socket: Socket
-  readonly #events: TrunkEvents
+  readonly #events: MultiplexerEvents
   readonly #writer = new FrameWriter()
-  readonly #lines = new Map<number, Line>()
+  readonly #streams = new Map<number, MultiplexedStream>()
   #last = 0
   #isFlushing = false
   #isOpen = true
 
   /** `first` has come with the upgrade. */
-  constructor(socket: Socket, first: Buffer, events: TrunkEvents) {
+  constructor(socket: Socket, first: Buffer, events: MultiplexerEvents) {
     this.#socket = socket
     this.#events = events
     const reader = new FrameReader((frame) => this.#take(frame))
@@ -53,7 +53,7 @@ export class Trunk {
     socket.on('end', () => socket.destroy())
     socket.on('close', () => {
       this.#leave()
-      for (const line of this.#lines.values()) line.destroy()
+      for (const stream of this.#streams.values()) stream.destroy()
     })
     if (first.length > 0) receive(first)
     socket.on('data', receive)
@@ -64,20 +64,20 @@ export class Trunk {
     return this.#isOpen
   }
 
-  open(): Line {
-    const line = this.#add(++this.#last)
-    // The other side knows new lines by their growing numbers, and a later one may be the first to
-    // have data.
+  open(): MultiplexedStream {
+    const stream = this.#add(++this.#last)
+    // The other side knows new streams by their growing numbers, and a later one may be the first
+    // to have data.
     this.#send(KIND.data, this.#last, 0, '')
-    return line
+    return stream
   }
 
-  /** Has the other side open no new lines, and end the trunk after the last one. */
+  /** Has the other side open no new streams, and end the multiplexer after the last one. */
   leave(): void {
     this.#send(KIND.leave, 0, 0, '')
   }
 
-  /** Opens no new lines, and ends when there is none. */
+  /** Opens no new streams, and ends when there is none. */
   close(): void {
     this.#leave()
     this.#endIfEmpty()
@@ -93,20 +93,20 @@ export class Trunk {
     this.#events.left?.()
   }
 
-  #add(number: number): Line {
-    const line = new Line((kind, detail, body) => {
+  #add(number: number): MultiplexedStream {
+    const stream = new MultiplexedStream((kind, detail, body) => {
       this.#send(kind, number, detail, body)
       if (kind !== KIND.gone) return
-      this.#lines.delete(number)
+      this.#streams.delete(number)
       this.#endIfEmpty()
     })
-    this.#lines.set(number, line)
-    return line
+    this.#streams.set(number, stream)
+    return stream
   }
 
   #endIfEmpty(): void {
     // After the last frame.
-    if (!this.#isOpen && this.#lines.size === 0) setImmediate(() => this.#socket.end())
+    if (!this.#isOpen && this.#streams.size === 0) setImmediate(() => this.#socket.end())
   }
 
   #take({ kind, number, detail, body }: Frame): void {
@@ -114,18 +114,18 @@ export class Trunk {
       this.close()
       return
     }
-    let line = this.#lines.get(number)
-    if (line === undefined) {
+    let stream = this.#streams.get(number)
+    if (stream === undefined) {
       // Those of this side are gone when they are unknown.
       if (kind !== KIND.data || this.#events.opened === undefined || number <= this.#last) return
       this.#last = number
-      line = this.#add(number)
-      this.#events.opened(line)
+      stream = this.#add(number)
+      this.#events.opened(stream)
     }
-    if (kind === KIND.data) line.receive(body)
-    else if (kind === KIND.end) line.push(null)
-    else if (kind === KIND.taken) line.release(detail)
-    else line.destroy()
+    if (kind === KIND.data) stream.receive(body)
+    else if (kind === KIND.end) stream.push(null)
+    else if (kind === KIND.taken) stream.release(detail)
+    else stream.destroy()
   }
 
   #send(kind: number, number: number, detail: number, body: string | Uint8Array): void {
@@ -147,8 +147,8 @@ export class Trunk {
 
 type Send = (kind: number, detail: number, body: string | Uint8Array) => void
 
-/** One of the connections in a trunk, which ends and is cut as a socket is. */
-export class Line extends Duplex {
+/** One of the connections in a multiplexer, which ends and is cut as a socket is. */
+export class MultiplexedStream extends Duplex {
   /** As those of a socket that is connected from this machine. */
   readonly connecting = false
   readonly remoteAddress = '127.0.0.1'
@@ -170,7 +170,7 @@ export class Line extends Duplex {
   receive(bytes: Buffer): void {
     this.bytesRead += bytes.length
     this.#taken += bytes.length
-    // What has to wait does not keep the bytes of other lines.
+    // What has to wait does not keep the bytes of other streams.
     if (this.push(this.readableFlowing ? bytes : Buffer.from(bytes))) this.#acknowledge()
   }
 

@@ -4,9 +4,9 @@ import { type AddressInfo, Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setImmediate as turn } from 'node:timers/promises'
 import { afterEach, expect, test } from 'vitest'
-import type { Line, Trunk } from '../../../src/slice/calls/trunk.tcp.ts'
-import { connectTrunk } from '../../../src/slice/calls/trunk-connect.http.ts'
-import { TrunkServer } from '../../../src/slice/calls/trunk-server.http.ts'
+import type { MultiplexedStream, Multiplexer } from '../../../src/slice/calls/multiplexer.tcp.ts'
+import { connectMultiplexer } from '../../../src/slice/calls/multiplexer-connect.http.ts'
+import { MultiplexerServer } from '../../../src/slice/calls/multiplexer-server.http.ts'
 
 const MIB = 1_024 * 1_024
 const GET = 'GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n'
@@ -16,53 +16,53 @@ afterEach(() => {
   for (const end of ends.splice(0)) end()
 })
 
-/** A server with a trunk to it. */
+/** A server with a multiplexer to it. */
 async function site(handle: RequestListener) {
   const server = createServer(handle)
-  const trunks = new TrunkServer(server)
-  server.on('upgrade', (_, socket: Socket, first) => trunks.accept(socket, first))
+  const multiplexers = new MultiplexerServer(server)
+  server.on('upgrade', (_, socket: Socket, first) => multiplexers.accept(socket, first))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   let hasLeft = false
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
-  const trunk = (await connectTrunk(address, () => {
+  const multiplexer = (await connectMultiplexer(address, () => {
     hasLeft = true
-  })) as Trunk
+  })) as Multiplexer
   ends.push(() => {
-    trunk.cut()
+    multiplexer.cut()
     server.close()
   })
-  const ask = (request: string): Line => {
-    const line = trunk.open()
-    line.write(request, 'latin1')
-    return line
+  const ask = (request: string): MultiplexedStream => {
+    const stream = multiplexer.open()
+    stream.write(request, 'latin1')
+    return stream
   }
-  return { server, trunks, trunk, ask, hasLeft: () => hasLeft }
+  return { server, multiplexers, multiplexer, ask, hasLeft: () => hasLeft }
 }
 
-test('many lines share one connection, and each is one to the server', async () => {
+test('many streams share one connection, and each is one to the server', async () => {
   const { server, ask } = await site((request, response) => {
     response.end(`${request.headers['x-a']} ${request.socket.remoteAddress} \u00fc\u20ac`)
   })
   const sockets = new Set()
   server.on('connection', (socket) => socket instanceof Socket && sockets.add(socket))
-  const lines = Array.from({ length: 100 }, (_, at) =>
+  const streams = Array.from({ length: 100 }, (_, at) =>
     ask(GET.replace('Host: a', `Host: a\r\nX-A: \xe4${at}`)),
   )
-  const answers = await Promise.all(lines.map((line) => text(line)))
+  const answers = await Promise.all(streams.map((stream) => text(stream)))
   for (const [at, answer] of answers.entries()) expect(answer).toContain(`ä${at} 127.0.0.1 ü€`)
   expect(sockets.size).toBe(0)
 })
 
-test('lines may begin to speak in another order than they were opened', async () => {
-  const { trunk } = await site((_, response) => response.end('ok'))
-  const lines = [trunk.open(), trunk.open()]
-  for (const line of lines.toReversed()) line.write(GET, 'latin1')
-  expect(await Promise.all(lines.map((line) => text(line)))).toEqual(
-    lines.map(() => expect.stringMatching(/ok$/)),
+test('streams may begin to speak in another order than they were opened', async () => {
+  const { multiplexer } = await site((_, response) => response.end('ok'))
+  const streams = [multiplexer.open(), multiplexer.open()]
+  for (const stream of streams.toReversed()) stream.write(GET, 'latin1')
+  expect(await Promise.all(streams.map((stream) => text(stream)))).toEqual(
+    streams.map(() => expect.stringMatching(/ok$/)),
   )
 })
 
-test('a line that nobody reads waits, and holds up no other', async () => {
+test('a stream that nobody reads waits, and holds up no other', async () => {
   let written = 0
   const { ask } = await site(async (request, response) => {
     if (request.method === 'POST') response.end(`${(await text(request)).length}`)
@@ -91,9 +91,9 @@ test('a line that nobody reads waits, and holds up no other', async () => {
   expect(await text(upload)).toMatch(/1048576$/)
 })
 
-test('a line that one side cuts is cut for the other, and the trunk stays', async () => {
+test('a stream that one side cuts is cut for the other, and the multiplexer stays', async () => {
   const left = Promise.withResolvers<void>()
-  const { ask, trunk } = await site((request, response) => {
+  const { ask, multiplexer } = await site((request, response) => {
     response.on('close', left.resolve)
     if (request.url === '/cut') request.socket.destroy()
     else if (request.url === '/') response.end('ok')
@@ -105,13 +105,13 @@ test('a line that one side cuts is cut for the other, and the trunk stays', asyn
   waiting.destroy()
   await left.promise
   expect(await text(ask(GET))).toMatch(/ok$/)
-  expect(trunk.isOpen).toBe(true)
+  expect(multiplexer.isOpen).toBe(true)
 })
 
-test('a server that leaves answers what is under way, and its trunk ends', async () => {
+test('a server that leaves answers what is under way, and its multiplexer ends', async () => {
   const { promise, resolve } = Promise.withResolvers<void>()
   const isAsked = Promise.withResolvers<void>()
-  const { ask, trunks, server, trunk, hasLeft } = await site(async (_, response) => {
+  const { ask, multiplexers, server, multiplexer, hasLeft } = await site(async (_, response) => {
     isAsked.resolve()
     await promise
     response.end('late')
@@ -119,8 +119,8 @@ test('a server that leaves answers what is under way, and its trunk ends', async
   const answer = text(ask(GET))
   await isAsked.promise
   const closed = once(server.close(), 'close')
-  trunks.leave()
-  while (trunk.isOpen) await turn()
+  multiplexers.leave()
+  while (multiplexer.isOpen) await turn()
   expect(hasLeft()).toBe(true)
   resolve()
   expect(await answer).toMatch(/late$/)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { type Ballot, Rabia, voterSet } from '../../../src/cluster/rabia/index.ts'
-import { Recall } from '../../../src/cluster/rabia/recall.ts'
+import { RestoredDiskCheck } from '../../../src/cluster/rabia/restored-disk-check.ts'
 import { a, b, Cluster, c, d, e, ListMachine } from './fixture.ts'
 
 function ballotsOf(cluster: Cluster, node: NodeId): number {
@@ -17,7 +17,7 @@ function fatal(cluster: Cluster): readonly NodeId[] {
 
 test('n − f members have to answer, the own node among them', () => {
   const needed = [[a], [a, b], [a, b, c], [a, b, c, d], [a, b, c, d, e]].map((members) => {
-    const recall = new Recall(a, '1')
+    const recall = new RestoredDiskCheck(a, '1')
     const witness = { kind: 'witness', boot: '1', slot: 0, ballot: undefined } as const
     const now = { slot: 1, own: [] }
     const all = voterSet(1, members)
@@ -41,7 +41,7 @@ test('a started member says nothing new, and no mark, before enough members have
   for (let i = 0; i < 40; i++) cluster.tick()
   cluster.settle()
   expect(cluster.host(a).durable).toEqual([])
-  expect(cluster.host(a).rabia.status()).toMatchObject({ isVoter: true, isRecalled: false })
+  expect(cluster.host(a).rabia.status()).toMatchObject({ isVoter: true, isDiskChecked: false })
   const marks = cluster.effects.filter(
     ({ effect }) => effect.kind === 'send' && effect.message.kind === 'mark',
   )
@@ -56,7 +56,7 @@ test('answers to an earlier start do not count', () => {
   for (const node of [b, c]) cluster.crash(node)
   const witness = { kind: 'witness', boot: 'boot0', slot: 0, ballot: undefined } as const
   cluster.input(a, { kind: 'message', from: b, message: witness })
-  expect(cluster.host(a).rabia.status().isRecalled).toBe(false)
+  expect(cluster.host(a).rabia.status().isDiskChecked).toBe(false)
 })
 
 test.each(['in this slot', 'in a later slot'])(

@@ -9,8 +9,8 @@ import type { SlotNumber } from './slot-number.ts'
  * The requests of this node's clients: matches answers with waiting clients, and forms batches of
  * new requests. Bounded.
  */
-export class Intake {
-  readonly #options: IntakeOptions
+export class ClientRequests {
+  readonly #options: ClientRequestsOptions
   /** By client, who has one request open at a time. */
   readonly #waiting = new Map<string, Request>()
   readonly #open = new Map<BatchId, Batch>()
@@ -18,7 +18,7 @@ export class Intake {
   #units = 0
   #seq = 0
 
-  constructor(options: IntakeOptions) {
+  constructor(options: ClientRequestsOptions) {
     this.#options = options
   }
 
@@ -118,7 +118,7 @@ export class Intake {
   }
 }
 
-type IntakeOptions = {
+type ClientRequestsOptions = {
   readonly origin: NodeId
   readonly boot: string
   readonly out: EffectList

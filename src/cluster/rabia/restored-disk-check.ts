@@ -8,7 +8,7 @@ import { quorum, type VoterSet } from './voter-set.ts'
  * Asks the members what they remember of this node's ballots when it starts (R15). A disk that was
  * restored from a copy looks intact; only others know that it has promised more.
  */
-export class Recall {
+export class RestoredDiskCheck {
   readonly #self: NodeId
   readonly #boot: string
   readonly #answered = new Set<NodeId>()

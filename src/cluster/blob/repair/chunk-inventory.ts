@@ -23,7 +23,7 @@ const BACK_OFF_MS = 1_000
 const BACK_OFF_MAX_MS = 300_000
 
 /** What this node knows of the chunks of one partition, and what it has to do about them. */
-export class PartitionStock {
+export class ChunkInventory {
   tally = emptyTally()
   /** A count or a fetch is under way. */
   isBusy = false

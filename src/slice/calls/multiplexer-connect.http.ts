@@ -1,12 +1,12 @@
 import { request } from 'node:http'
 import type { Socket } from 'node:net'
-import { TRUNK_PROTOCOL, Trunk } from './trunk.tcp.ts'
+import { MULTIPLEXER_PROTOCOL, Multiplexer } from './multiplexer.tcp.ts'
 
 /** Resolves with undefined when the server has changed its mind, or is gone. */
-export function connectTrunk(
+export function connectMultiplexer(
   address: { readonly host: string; readonly port: number },
   left: () => void,
-): Promise<Trunk | undefined> {
+): Promise<Multiplexer | undefined> {
   return new Promise((resolve) => {
     const outgoing = request({
       ...address,
@@ -14,10 +14,10 @@ export function connectTrunk(
       path: '*',
       agent: false,
       timeout: CONNECT_MS,
-      headers: { Connection: 'Upgrade', Upgrade: TRUNK_PROTOCOL },
+      headers: { Connection: 'Upgrade', Upgrade: MULTIPLEXER_PROTOCOL },
     })
     outgoing.on('upgrade', (_, socket: Socket, first) =>
-      resolve(new Trunk(socket, first, { left })),
+      resolve(new Multiplexer(socket, first, { left })),
     )
     outgoing.on('response', (response) => {
       response.destroy()

@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Digest } from '../../../src/base/ids.ts'
 import {
-  decodeQuestion,
   decodeReadAnswer,
+  decodeRequest,
   decodeStoreAnswer,
   encodeAbandon,
   encodeHolds,
@@ -14,7 +14,7 @@ import {
   readAnswer,
   storeLength,
   writeStore,
-} from '../../../src/cluster/blob/replication/chunk-question.ts'
+} from '../../../src/cluster/blob/replication/chunk-request.ts'
 import { CHUNK_BYTES } from '../../../src/storage/chunk-store.ts'
 import { SEGMENT_BYTES } from '../../../src/storage/segment-pool.ts'
 
@@ -22,9 +22,9 @@ const digest = '0123456789abcdef'.repeat(4) as Digest
 const transfer = 2 ** 40 + 7
 
 function store(sizeBytes: number, position: number): Uint8Array {
-  const question = new Uint8Array(storeLength(sizeBytes, position))
-  writeStore(question, { transfer, digest, sizeBytes, position }).fill(7)
-  return question
+  const request = new Uint8Array(storeLength(sizeBytes, position))
+  writeStore(request, { transfer, digest, sizeBytes, position }).fill(7)
+  return request
 }
 
 test.each([
@@ -35,18 +35,18 @@ test.each([
   'of a chunk of %d bytes the segment at %d goes there and back',
   (sizeBytes, position, length) => {
     const bytes = new Uint8Array(length).fill(7)
-    const decoded = decodeQuestion(store(sizeBytes, position))
+    const decoded = decodeRequest(store(sizeBytes, position))
     expect(decoded).toEqual({ kind: 'store', transfer, digest, sizeBytes, position, bytes })
   },
 )
 
-test('the other questions go there and back', () => {
-  expect(decodeQuestion(encodeAbandon(transfer))).toEqual({ kind: 'abandon', transfer })
+test('the other requests go there and back', () => {
+  expect(decodeRequest(encodeAbandon(transfer))).toEqual({ kind: 'abandon', transfer })
   const read = { digest, position: CHUNK_BYTES - 3, length: 3 }
-  expect(decodeQuestion(encodeRead(read))).toEqual({ kind: 'read', ...read })
-  expect(decodeQuestion(encodeKeep(transfer, digest))).toEqual({ kind: 'keep', transfer, digest })
+  expect(decodeRequest(encodeRead(read))).toEqual({ kind: 'read', ...read })
+  expect(decodeRequest(encodeKeep(transfer, digest))).toEqual({ kind: 'keep', transfer, digest })
   const digests = [digest, 'f'.repeat(64)]
-  expect(decodeQuestion(encodeHolds(digests))).toEqual({ kind: 'holds', digests })
+  expect(decodeRequest(encodeHolds(digests))).toEqual({ kind: 'holds', digests })
 })
 
 test('answers go there and back', () => {
@@ -59,7 +59,7 @@ test('answers go there and back', () => {
   expect(decodeReadAnswer(encodeNothing(), 2)).toBe('nothing')
 })
 
-test('what is no question is refused', () => {
+test('what is no request is refused', () => {
   const tooLong = { digest, position: 0, length: SEGMENT_BYTES + 1 }
   const beyond = { digest, position: CHUNK_BYTES - 2, length: 3 }
   const refused = [
@@ -80,7 +80,7 @@ test('what is no question is refused', () => {
     store(CHUNK_BYTES + 1, 0),
     store(SEGMENT_BYTES + 10, 5),
   ]
-  for (const question of refused) expect(decodeQuestion(question)).toBeUndefined()
+  for (const request of refused) expect(decodeRequest(request)).toBeUndefined()
 })
 
 test('what is no answer is refused', () => {
@@ -95,7 +95,7 @@ test('what is no answer is refused', () => {
 test('no bytes make it throw', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 0, max: 5 }), (bytes, kind) => {
-      decodeQuestion(Uint8Array.of(kind, ...bytes))
+      decodeRequest(Uint8Array.of(kind, ...bytes))
       decodeReadAnswer(bytes, 3)
       decodeStoreAnswer(bytes)
     }),

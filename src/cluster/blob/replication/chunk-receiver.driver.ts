@@ -8,7 +8,7 @@ import {
   SegmentPool,
   type StageOutcome,
 } from '../../../storage/index.ts'
-import type { StoreAnswer, StoreQuestion } from './chunk-question.ts'
+import type { StoreAnswer, StoreRequest } from './chunk-request.ts'
 
 /**
  * Stores chunks for other nodes: staged while they arrive, published when their SHA-256 is right.
@@ -17,7 +17,7 @@ import type { StoreAnswer, StoreQuestion } from './chunk-question.ts'
  * A stored chunk is pinned, so that no sweep takes it while it has no reference. The pin ends when
  * the sender keeps or abandons the chunk, or is gone.
  */
-export class ChunkIntake {
+export class ChunkReceiver {
   readonly #chunks: ChunkStore
   readonly #segments = new SegmentPool()
   readonly #isConnected: (peer: NodeId) => boolean
@@ -37,7 +37,7 @@ export class ChunkIntake {
   }
 
   /** Takes one segment, whose bytes it has copied when it returns. Rejects when the disk fails. */
-  async store(from: NodeId, segment: StoreQuestion): Promise<StoreAnswer> {
+  async store(from: NodeId, segment: StoreRequest): Promise<StoreAnswer> {
     const name = `${segment.transfer} ${from}`
     const arrival = this.#arrivals.get(name) ?? this.#begin(from, name, segment)
     if (arrival === 'busy' || arrival === 'unexpected') return arrival
@@ -94,7 +94,7 @@ export class ChunkIntake {
     await Promise.all(this.#ending)
   }
 
-  #begin(from: NodeId, name: string, segment: StoreQuestion): Arrival | 'busy' | 'unexpected' {
+  #begin(from: NodeId, name: string, segment: StoreRequest): Arrival | 'busy' | 'unexpected' {
     if (segment.position !== 0 || this.#stored.has(name)) return 'unexpected'
     const open = [...this.#arrivals.values()].filter((arrival) => arrival.from === from)
     if (this.#isClosed || open.length >= ARRIVALS_PER_PEER_MAX) return 'busy'
@@ -220,6 +220,6 @@ type Arrival = {
   heardMs: number
 }
 
-function isSame(arrival: Arrival, { digest, sizeBytes }: StoreQuestion): boolean {
+function isSame(arrival: Arrival, { digest, sizeBytes }: StoreRequest): boolean {
   return arrival.digest === digest && arrival.sizeBytes === sizeBytes
 }

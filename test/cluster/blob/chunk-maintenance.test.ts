@@ -20,17 +20,19 @@ afterEach(async () => {
 })
 
 const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 20_000, interval: 10 })
-const totals = (name: string) => world.node(name).upkeep.repair.totals
+const totals = (name: string) => world.node(name).maintenance.repair.totals
 const SETTLED = { missing: 0, lost: 0, isCatchingUp: false }
 
 async function open(options: BlobWorldOptions = {}): Promise<void> {
-  world = await BlobWorld.open({ upkeep: true, waitMs: 2_000, ...options })
+  world = await BlobWorld.open({ maintenance: true, waitMs: 2_000, ...options })
   if (world.isUpgraded) await indexed()
 }
 
 function indexed() {
   const nodes = [...world.nodes.values()]
-  return eventually(() => expect(nodes.every(({ upkeep }) => upkeep.isIndexed)).toBe(true))
+  return eventually(() =>
+    expect(nodes.every(({ maintenance }) => maintenance.isIndexed)).toBe(true),
+  )
 }
 
 async function put(name: string, { bytes } = blob) {
@@ -123,8 +125,8 @@ describe('repair', () => {
     await rot(world.node('n1').disk, chunkPath(twoSegments.digest), 10)
     await rot(world.node('n2').disk, chunkPath(twoSegments.digest), 290_000)
     await expectReadable('n1', twoSegments)
-    const { upkeep, storage } = world.node('n1')
-    await eventually(() => expect(upkeep.fetcher.fetched).toBe(1))
+    const { maintenance, storage } = world.node('n1')
+    await eventually(() => expect(maintenance.fetcher.fetched).toBe(1))
     expect(await storage.chunks.verify(twoSegments.digest)).toBe('intact')
   })
 
@@ -141,20 +143,20 @@ describe('repair', () => {
   })
 })
 
-describe('the census', () => {
-  const censusOf = (name: string) => world.node(name).upkeep.census.latest
+describe('the replica counter', () => {
+  const countsOf = (name: string) => world.node(name).maintenance.replicaCounter.latest
 
   test('counts the chunks that lack copies, and knows who has the last one', async () => {
     await open()
     for (const each of blobs.slice(0, 3)) await put('n1', each)
     for (const each of blobs.slice(0, 3)) await heldOn(['n1', 'n2', 'n3'], each)
     world.crash('n3')
-    await eventually(() => expect(censusOf('n1').byCopies).toEqual([0, 0, 3]))
-    const { disk, upkeep } = world.node('n1')
+    await eventually(() => expect(countsOf('n1').byCopies).toEqual([0, 0, 3]))
+    const { disk, maintenance } = world.node('n1')
     disk.capacityBytes = 1
     for (const { digest } of [blob, other]) await disk.unlink(chunkPath(digest))
     await world.node('n2').disk.unlink(chunkPath(blob.digest))
-    expect(await upkeep.census.recount(new AbortController().signal)).toEqual({
+    expect(await maintenance.replicaCounter.recount(new AbortController().signal)).toEqual({
       byCopies: [1, 1, 1],
       lastCopies: new Map(Object.entries({ n2: 1, n3: 1 })),
       unreadable: new Set([blob.digest]),
@@ -165,13 +167,13 @@ describe('the census', () => {
     await open()
     await put('n1')
     await heldOn(['n1', 'n2', 'n3'])
-    const { census } = world.node('n1').upkeep
-    expect(census.ageMs).toBeUndefined()
+    const { replicaCounter } = world.node('n1').maintenance
+    expect(replicaCounter.ageMs).toBeUndefined()
     world.crash('n3')
-    await eventually(() => expect(censusOf('n1').byCopies).toEqual([0, 0, 1]))
-    await eventually(() => expect(census.ageMs).toBeGreaterThan(0))
+    await eventually(() => expect(countsOf('n1').byCopies).toEqual([0, 0, 1]))
+    await eventually(() => expect(replicaCounter.ageMs).toBeGreaterThan(0))
     world.place(['n1', 'n2'])
-    expect([censusOf('n1').byCopies, census.ageMs]).toEqual([[], undefined])
+    expect([countsOf('n1').byCopies, replicaCounter.ageMs]).toEqual([[], undefined])
   })
 
   test('knows the files whose references were lost with their partitions', async () => {
@@ -184,13 +186,13 @@ describe('the census', () => {
     await references.write(blob.digest, [{ kind: 'delete', sortKey }], { requestId: 'loss' })
     for (const { disk } of world.nodes.values()) await disk.unlink(chunkPath(blob.digest))
     world.place(['n1', 'n2', 'n3'])
-    await eventually(() => expect([...censusOf('n1').unreadable]).toEqual([blob.digest]))
+    await eventually(() => expect([...countsOf('n1').unreadable]).toEqual([blob.digest]))
   })
 })
 
 describe('a move', () => {
   const progress = (name: string) =>
-    world.node(name).upkeep.repair.partitionChunks(partitionOfChunk(blob.digest))
+    world.node(name).maintenance.repair.partitionChunks(partitionOfChunk(blob.digest))
 
   test('is complete when the learner has the chunks', async () => {
     await open({ nodes: ['n1', 'n2', 'n3', 'n4'] })
@@ -327,7 +329,7 @@ describe('space', () => {
 
 describe('references without a manifest', () => {
   const collect = async () => {
-    const { catalog, index } = world.node('n2').upkeep
+    const { catalog, index } = world.node('n2').maintenance
     const [chunk] = await Array.fromAsync(catalog.chunksIn(partitionOfChunk(blob.digest)))
     return index.blobsNeeding(chunk)
   }
@@ -375,7 +377,7 @@ describe('blobs of an earlier release', () => {
     write.release()
     await indexed()
     await allOnTheirReplicas()
-    expect(world.node('n4').upkeep.backfill.unreferencedBytes).toBe(70_000)
+    expect(world.node('n4').maintenance.backfill.unreferencedBytes).toBe(70_000)
     await eventually(async () => expect(await world.references()).toHaveLength(blobs.length))
   })
 
@@ -386,11 +388,11 @@ describe('blobs of an earlier release', () => {
     let refusals = 0
     world.beforeWrite = () => ++refusals && err({ kind: 'unavailable', reason: 'no quorum' })
     world.isUpgraded = true
-    for (const { upkeep } of world.nodes.values()) upkeep.sweeper.schedule()
+    for (const { maintenance } of world.nodes.values()) maintenance.sweeper.schedule()
     await eventually(() => expect(refusals).toBeGreaterThan(40))
     expect(world.control.has(INDEXED_KEY)).toBe(false)
     expect(await holdersOf(blob)).toHaveLength(3)
-    const { repair } = world.node('n1').upkeep
+    const { repair } = world.node('n1').maintenance
     expect(repair.partitionChunks(partitionOfChunk(blob.digest)).isComplete).toBe(false)
   })
 

@@ -1,9 +1,9 @@
 import type { NodeId } from '../../base/ids.ts'
-import type { Progress, Standing, Standings } from '../partition/index.ts'
+import type { MemberCondition, MemberConditions, Progress } from '../partition/index.ts'
 import type { MemberHealth } from './detector.ts'
 
-export function standingsOf(health: readonly MemberHealth[]): Standings {
-  return new Map(health.map((each) => [each.id, standingOf(each)]))
+export function conditionsOf(health: readonly MemberHealth[]): MemberConditions {
+  return new Map(health.map((each) => [each.id, conditionOf(each)]))
 }
 
 /** The progress that the members have reported. */
@@ -11,7 +11,7 @@ export function progressOf(health: readonly MemberHealth[]): ReadonlyMap<NodeId,
   return new Map(health.flatMap(({ id, progress }) => (progress ? [[id, progress]] : [])))
 }
 
-function standingOf({ state, isSteady, vitals }: MemberHealth): Standing {
+function conditionOf({ state, isSteady, vitals }: MemberHealth): MemberCondition {
   if (state === 'down' || state === 'leaving') return state
   if (vitals?.isFull) return 'full'
   return isSteady ? 'steady' : 'present'

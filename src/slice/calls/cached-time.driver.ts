@@ -5,7 +5,7 @@ let startMs = 0
  * come with one event, and on some machines the clock takes as long as the rest of passing on a
  * call.
  */
-export function turnMs(): number {
+export function cachedNowMs(): number {
   if (startMs === 0) {
     startMs = performance.now()
     process.nextTick(end)
