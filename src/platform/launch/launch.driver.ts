@@ -1,6 +1,6 @@
 import { chmod, link } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { dirname, extname, join } from 'node:path'
+import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
@@ -221,5 +221,5 @@ const HOST = fileURLToPath(
  */
 const WARNED_OF = ['PERM0006', 'ExperimentalWarning'].map((name) => `--disable-warning=${name}`)
 
-/** Where the host and its packages are. */
-const PROGRAM = dirname(dirname(dirname(HOST)))
+/** Where the host and its packages are: above `src/platform/launch` or `dist/launch`. */
+const PROGRAM = join(HOST, extname(HOST) === '.ts' ? '../../../..' : '../../..')
