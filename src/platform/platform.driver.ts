@@ -40,7 +40,7 @@ import {
   type ServiceParts,
 } from './services/service-parts.driver.ts'
 import type { Services } from './services/services.driver.ts'
-import { type NodeTopic, PlatformPeers, type PeerRequest } from './state/peers.driver.ts'
+import { type NodeTopic, type PeerRequest, PlatformPeers } from './state/peers.driver.ts'
 import { versionsIn } from './state/records.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
@@ -233,8 +233,8 @@ export class Platform {
   }
 
   /**
-   * Resolves when this node knows its instances. `waitUntilAvailable` resolves when the control state may
-   * answer.
+   * Resolves when this node knows its instances. `waitUntilAvailable` resolves when the control
+   * state may answer.
    */
   async open(waitUntilAvailable: () => Promise<void>): Promise<void> {
     await this.state.open(waitUntilAvailable)

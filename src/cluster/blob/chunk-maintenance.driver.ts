@@ -16,12 +16,12 @@ import { Offload, type OutsideStore } from './offload/offload.driver.ts'
 import { ChunkIndex } from './references/chunk-index.driver.ts'
 import { ChunkSweeper } from './references/chunk-sweeper.driver.ts'
 import { INDEXED_KEY, IndexBackfill } from './references/index-backfill.driver.ts'
-import { ReplicaCounter, type ReplicaCounterOptions } from './repair/replica-counter.driver.ts'
 import { ChunkFetcher } from './repair/chunk-fetcher.driver.ts'
 import { ChunkRepair } from './repair/chunk-repair.driver.ts'
 import { ChunkScrubber } from './repair/chunk-scrubber.driver.ts'
 import { ChunkCatalog } from './repair/index.ts'
 import { MoveThrottle, type MoveThrottleOptions } from './repair/move-throttle.driver.ts'
+import { ReplicaCounter, type ReplicaCounterOptions } from './repair/replica-counter.driver.ts'
 import type { BlobReplication } from './replication/blob-replication.driver.ts'
 
 export type ChunkMaintenanceOptions = {
@@ -136,7 +136,15 @@ export class ChunkMaintenance {
       pauseMs,
     })
     const { members } = options
-    this.replicaCounter = new ReplicaCounter({ chunks, catalog, placement, index, peers, members, report })
+    this.replicaCounter = new ReplicaCounter({
+      chunks,
+      catalog,
+      placement,
+      index,
+      peers,
+      members,
+      report,
+    })
     const { backfill, repair } = this
     this.scrubber = new ChunkScrubber({
       catalog,
@@ -307,7 +315,8 @@ export class ChunkMaintenance {
     const { placement, replication } = this.#options
     if (replication === undefined) return
     const connected = placement.members().filter((id) => replication.peers.isConnected(id)).length
-    if (connected > this.#connected) for (const inventory of this.repair.inventorys) inventory.retryNow()
+    if (connected > this.#connected)
+      for (const inventory of this.repair.inventorys) inventory.retryNow()
     this.#connected = connected
   }
 }
