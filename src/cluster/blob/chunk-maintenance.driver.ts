@@ -204,7 +204,7 @@ export class ChunkMaintenance {
 
   /** The replicas have caught up: nobody sends the chunks of what they had missed. */
   caughtUp(): void {
-    for (const inventory of this.repair.inventorys) inventory.stopExpecting()
+    for (const inventory of this.repair.inventories) inventory.stopExpecting()
   }
 
   /** The partition table may have changed. */
@@ -308,7 +308,7 @@ export class ChunkMaintenance {
   }
 
   #invalidateAll(): void {
-    for (const inventory of this.repair.inventorys) inventory.invalidate()
+    for (const inventory of this.repair.inventories) inventory.invalidate()
   }
 
   #retryIfNodeReturned(): void {
@@ -316,7 +316,7 @@ export class ChunkMaintenance {
     if (replication === undefined) return
     const connected = placement.members().filter((id) => replication.peers.isConnected(id)).length
     if (connected > this.#connected)
-      for (const inventory of this.repair.inventorys) inventory.retryNow()
+      for (const inventory of this.repair.inventories) inventory.retryNow()
     this.#connected = connected
   }
 }
