@@ -2,7 +2,7 @@
 
 /** Such as `'5m'`, or a number of milliseconds; undefined for any other value. */
 export function msOf(duration) {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|min|h|d)$/i.exec(duration) ?? []
+  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*(ms|min|[smhdwy])$/i.exec(duration) ?? []
   const ms =
     typeof duration === 'number' ? duration : Number(digits) * UNITS_MS[unit?.toLowerCase()]
   return ms > 0 ? Math.ceil(ms) : undefined
@@ -15,4 +15,13 @@ export function bytesOf(size) {
   return bytes > 0 ? bytes : undefined
 }
 
-const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000 }
+const UNITS_MS = {
+  ms: 1,
+  s: 1_000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 7 * 86_400_000,
+  y: 365 * 86_400_000,
+}

@@ -3,45 +3,40 @@ import * as z from 'zod/mini'
 import { utf8 } from '../base/bytes.ts'
 import { adminSpec } from '../slice/index.ts'
 import type { Infer } from './endpoint.ts'
+import {
+  ALL_SETTINGS,
+  REPOSITORY_TYPES,
+  type RepositoryType,
+  type SettingValues,
+} from './repository-settings.ts'
 
 /** The service that has these methods. */
 export const ARTIFACT_REPO = 'artifact-repo'
 
 const Texts = z.array(z.string())
 
-/** A repository with its settings in camelCase, without secrets. Each type has further ones. */
+const LISTED_VALUES: Readonly<Record<string, z.ZodMiniType>> = {
+  switch: z.boolean(),
+  integer: z.number(),
+  size: z.number(),
+  list: Texts,
+  statuses: z.array(z.number()),
+}
+
+const listedSettings = Object.fromEntries(
+  ALL_SETTINGS.map(({ name, type }) => [name, z.optional(LISTED_VALUES[type] ?? z.string())]),
+) as { [Name in keyof SettingValues]-?: z.ZodMiniOptional<z.ZodMiniType<SettingValues[Name]>> }
+
+/** A repository with its settings in camelCase. A password or a certificate reads `stored`. */
 export const Repository = z.looseObject({
   name: z.string(),
-  type: z.enum(['hosted', 'proxy', 'group']),
+  type: z.enum(Object.keys(REPOSITORY_TYPES) as RepositoryType[]),
   /** The repository was added by command, for the whole cluster, and can be removed by command. */
   isAdded: z.optional(z.boolean()),
   /** The repository is declared in aether.toml, and can be changed only there. */
   isDeclared: z.optional(z.boolean()),
-  url: z.optional(z.string()),
-  members: z.optional(Texts),
-  versions: z.optional(z.string()),
-  offline: z.optional(z.boolean()),
-  allow: z.optional(Texts),
-  deny: z.optional(Texts),
-  username: z.optional(z.string()),
-  bearer: z.optional(z.boolean()),
-  header: z.optional(z.string()),
-  notFoundStatuses: z.optional(z.array(z.number())),
-  checksumOverrides: z.optional(Texts),
-  storageBytesMax: z.optional(z.number()),
-  metadataMaxAgeMinutes: z.optional(z.number()),
-  snapshotBuildsMax: z.optional(z.number()),
-  keepVersions: z.optional(z.number()),
-  keepAge: z.optional(z.string()),
-  keepUsed: z.optional(z.string()),
-  dropReleasedSnapshots: z.optional(z.boolean()),
-  cleanupInclude: z.optional(Texts),
-  cleanupExclude: z.optional(Texts),
-  quota: z.optional(z.number()),
+  ...listedSettings,
   usedBytes: z.optional(z.number()),
-  minAge: z.optional(z.string()),
-  minAgeExempt: z.optional(Texts),
-  adminOnly: z.optional(z.boolean()),
   /** Sentences on settings that probably do not do what was meant. */
   warnings: z.optional(Texts),
 })

@@ -19,12 +19,13 @@ export function showBytes(bytes: number): string {
 }
 
 /**
- * `30s`, `500ms`, `2m`, `1h`, `7d`, or a number of seconds, in milliseconds; undefined for any
+ * `30s`, `500ms`, `2m`, `1h`, `7d`, `4w`, `1y`, or a number of seconds, in milliseconds; undefined for any
  * other text.
  */
 export function parseDuration(text: string | number): number | undefined {
   if (typeof text === 'number') return text > 0 ? Math.round(text * 1_000) : undefined
-  const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|min|h|d)$/i.exec(text.trim()) ?? []
+  const [, digits = '', unit = ''] =
+    /^(\d+(?:\.\d+)?)\s*(ms|min|[smhdwy])$/i.exec(text.trim()) ?? []
   const factor = UNITS_MS[unit.toLowerCase()]
   const ms = Math.round(Number(digits) * (factor ?? 0))
   return ms > 0 ? ms : undefined
@@ -37,4 +38,6 @@ const UNITS_MS: Readonly<Record<string, number>> = {
   min: 60_000,
   h: 3_600_000,
   d: 86_400_000,
+  w: 7 * 86_400_000,
+  y: 365 * 86_400_000,
 }

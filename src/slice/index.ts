@@ -70,7 +70,7 @@ export type {
   ResolvedClassPath,
   UpstreamReports,
 } from './repository.ts'
-export { boolean, integer } from './setting-types.ts'
+export { boolean, durationWithUnit, integer, quantity } from './setting-types.ts'
 export {
   isSameName,
   readSettings,

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini'
+import { parseDuration } from '../base/quantity.ts'
 
 /**
  * A whole number or, from a variable, its digits. Nothing else counts as a number, least of all an
@@ -19,4 +20,26 @@ export function boolean() {
     z.transform((text) => text === 'true'),
   )
   return z.union([z.boolean(), fromWord], { error: 'must be true or false' })
+}
+
+/** A size or a duration, as `parse` reads it, within these bounds. */
+export function quantity(
+  parse: (given: string | number) => number | undefined,
+  error: string,
+  least = 0,
+  most = Number.POSITIVE_INFINITY,
+) {
+  const isValid = (given: string | number) => {
+    const amount = parse(given)
+    return amount !== undefined && amount >= least && amount <= most
+  }
+  return z.pipe(
+    z.union([z.string(), z.number()], { error }).check(z.refine(isValid, error)),
+    z.transform((given) => Number(parse(given))),
+  )
+}
+
+/** In milliseconds. A bare number is refused: `every = 24` could mean hours as well as seconds. */
+export function durationWithUnit(error: string, leastMs?: number) {
+  return quantity((given) => parseDuration(String(given)), error, leastMs)
 }

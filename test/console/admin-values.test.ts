@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { timesOf, valuesOf } from '../../src/console/admin/cluster/request-series.ts'
-import { changesOf, SETTINGS } from '../../src/console/admin/repositories/settings.ts'
+import { changesOf, formSettings } from '../../src/console/admin/repositories/settings.ts'
 import { belongsTo, fixedInput, valueAt } from '../../src/console/admin/services/panel-values.ts'
 
 const HOUR_MS = 3_600_000
@@ -27,7 +27,9 @@ test('a form sends only what was changed, so a rounded size stays exact', () => 
     adminOnly: true,
   }
   const entered = { versions: 'any', quota: '1.1 GB', snapshotBuildsMax: '', adminOnly: '' }
-  expect(changesOf(SETTINGS.hosted, repository, (name) => entered[name])).toEqual({
+  expect(
+    changesOf(formSettings('hosted', 'add', 'edit'), repository, (name) => entered[name]),
+  ).toEqual({
     snapshotBuildsMax: null,
     adminOnly: false,
   })

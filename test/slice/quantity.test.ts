@@ -16,7 +16,20 @@ const msOf = (timeout: number | string) => limitsOf({ timeout })?.timeoutMs
 const bytesOf = (maxBody: number | string) => limitsOf({ maxBody })?.bodyBytesMax
 
 test('authors of slices write times and sizes as operators do', () => {
-  for (const text of ['500ms', '1.5s', '2 m', '3MIN', '1h', '7d', '0s', '-1s', '5', '', 'soon']) {
+  for (const text of [
+    '500ms',
+    '1.5s',
+    '2 m',
+    '3MIN',
+    '1h',
+    '4w',
+    '1y',
+    '0s',
+    '-1s',
+    '5',
+    '',
+    'soon',
+  ]) {
     expect([text, msOf(text)]).toEqual([text, parseDuration(text)])
   }
   for (const text of ['512', '1.5 GB', '2Gi', '64mb', '1k', '0', '-1', '', 'large']) {

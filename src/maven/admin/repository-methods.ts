@@ -1,4 +1,5 @@
 import * as api from '../../api-types/repositories.ts'
+import { ALL_SETTINGS } from '../../api-types/repository-settings.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
 import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
@@ -72,12 +73,11 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
   ]
 }
 
-/** An older node would ignore these: it would ask without the token, and get "not found". */
-const UPSTREAM_SETTINGS = ['bearer', 'header', 'notFoundStatuses', 'checksumOverrides']
-
+/** An older node would ignore newer settings: it would ask without the token, for example. */
 function featureOf(settings: object): string {
-  const isNew = Object.entries(settings).some(
-    ([key, value]) => value !== null && UPSTREAM_SETTINGS.some((name) => isSameName(name, key)),
+  const given = Object.entries(settings).filter(([, value]) => value !== null)
+  const newest = ALL_SETTINGS.findLast(
+    ({ name, feature }) => feature && given.some(([key]) => isSameName(name, key)),
   )
-  return isNew ? 'upstream-settings' : 'repository-settings'
+  return newest?.feature ?? 'repository-settings'
 }

@@ -1,3 +1,4 @@
+import { parseDuration } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { WriteAudit } from '../../slice/index.ts'
 import type { Blocks } from '../blocks/blocks.ts'
@@ -11,7 +12,6 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { type Candidate, isRemovable } from '../repositories/cleanup-rules.ts'
-import { parsePeriod } from '../repositories/period.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import { warningsOn } from '../repositories/warnings.ts'
 import { type Amount, addAmounts, amountIn, NOTHING } from '../store/entry-move.ts'
@@ -173,7 +173,8 @@ export class Cleanup {
   }
 
   #warningsOnCounts(): readonly string[] {
-    const untilMs = this.#uncountedMs + (parsePeriod(this.#options.repository.keepUsed ?? '') ?? 0)
+    const untilMs =
+      this.#uncountedMs + (parseDuration(this.#options.repository.keepUsed ?? '') ?? 0)
     if (this.#uncountedMs === 0 || untilMs <= this.#parts.store.nowMs()) return []
     const what = `A node could not write its download counts on ${dayOf(this.#uncountedMs)}.`
     return [`${what} Until it has, keep-used counts every version as used on that day.`]

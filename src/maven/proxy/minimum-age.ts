@@ -1,5 +1,6 @@
 /** Keeps versions out that an upstream has only just published, as most malicious ones are. */
 import { concurrently } from '../../base/concurrently.ts'
+import { parseDuration } from '../../base/quantity.ts'
 import { type Metadata, parseTime, withoutVersions } from '../metadata/metadata.ts'
 import { matchesArtifact } from '../model/artifact-pattern.ts'
 import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
@@ -7,7 +8,6 @@ import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
-import { parsePeriod } from '../repositories/period.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { type FileTimes, publishedMs, timesOf } from '../store/published.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -119,5 +119,5 @@ function isExempt(
 }
 
 function minAgeMs({ minAge = '' }: ProxyRepository): number {
-  return parsePeriod(minAge) ?? 0
+  return parseDuration(minAge) ?? 0
 }

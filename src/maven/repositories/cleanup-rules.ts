@@ -1,6 +1,7 @@
 /** Which versions a clean-up takes. Pure. */
+
+import { parseDuration } from '../../base/quantity.ts'
 import { compareVersions, sortVersions } from '../model/version.ts'
-import { parsePeriod } from './period.ts'
 import type { CleanupRules } from './repository.ts'
 
 /** What the rules need to know of a version. */
@@ -34,7 +35,7 @@ export function isRemovable(rules: CleanupRules, version: Candidate, nowMs: numb
   const isWithin = (duration: string | undefined, timeMs: number | undefined) =>
     duration !== undefined &&
     timeMs !== undefined &&
-    nowMs - timeMs < (parsePeriod(duration) ?? Number.POSITIVE_INFINITY)
+    nowMs - timeMs < (parseDuration(duration) ?? Number.POSITIVE_INFINITY)
   if (isNewest || isBusy || isWithin(rules.keepUsed, downloadedMs)) return false
   if (rules.dropReleasedSnapshots && version.isReleased) return true
   if (rules.keepVersions !== undefined && version.isAmongNewest) return false

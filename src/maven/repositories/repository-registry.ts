@@ -1,3 +1,4 @@
+import type { Repository as Listed } from '../../api-types/repositories.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
@@ -31,17 +32,6 @@ export type SettingsHooks = {
   check(name: string): Promise<readonly string[]>
   /** Figures to show beside a repository's settings. */
   figures(name: string): Promise<Readonly<Record<string, number>>>
-}
-
-/** A repository as it is listed to users: its settings without secrets. */
-export type Listed = Readonly<Record<string, unknown>> & {
-  readonly name: string
-  readonly type: 'hosted' | 'proxy' | 'group'
-  /** True when it was added by command, for the whole cluster, and can be removed by command. */
-  readonly isAdded: boolean
-  /** True when it is in the settings of the node, where alone it can be changed. */
-  readonly isDeclared: boolean
-  readonly warnings?: readonly string[]
 }
 
 /** As somebody wrote a repository or a part of it. */
@@ -154,7 +144,8 @@ export class RepositoryRegistry {
     const isHosted = found.value.type === 'hosted'
     const given = isHosted ? this.#changed(name, read.value.get(name), changes) : undefined
     if (given?.ok === false) return given
-    if (given?.value.type === 'hosted') return ok({ name, adminOnly: false, ...given.value })
+    const settings = given && complete(given.value)
+    if (settings?.type === 'hosted') return ok({ name, ...settings })
     const detail = `'${name}' is a ${found.value.type} repository. Only hosted ones are cleaned up.`
     return err(refusal('invalid', detail))
   }

@@ -1,3 +1,4 @@
+import { defaultMetadataMinutes, type SettingsOf } from '../../api-types/repository-settings.ts'
 import type { Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Remote } from '../../slice/index.ts'
@@ -10,63 +11,37 @@ export type Repository = Member | GroupRepository
 
 export type Member = HostedRepository | ProxyRepository
 
-/** Which versions of each artifact stay. Durations are as they were given, such as `90d`. */
-export type CleanupRules = {
-  /** The newest so many. */
-  readonly keepVersions?: number | undefined
-  /** Keeps the versions that were deployed within this time. */
-  readonly keepAge?: string | undefined
-  /** Keeps the versions that were downloaded or deployed within this time. */
-  readonly keepUsed?: string | undefined
-  /** A SNAPSHOT goes once its release exists. */
-  readonly dropReleasedSnapshots?: boolean | undefined
-  /** The rules apply only to these groups and artifacts (`matchesArtifact`); empty means all. */
-  readonly cleanupInclude?: readonly string[] | undefined
-  /** They never apply to these. */
-  readonly cleanupExclude?: readonly string[] | undefined
-}
+/** Which versions of each artifact stay. */
+export type CleanupRules = Pick<
+  SettingsOf<'hosted'>,
+  | 'keepVersions'
+  | 'keepAge'
+  | 'keepUsed'
+  | 'dropReleasedSnapshots'
+  | 'cleanupInclude'
+  | 'cleanupExclude'
+>
 
-export type HostedRepository = CleanupRules & {
-  readonly type: 'hosted'
+export type HostedRepository = SettingsOf<'hosted'> & {
   readonly name: string
-  readonly versions: 'release' | 'snapshot' | 'any'
-  /** Only an administrator may deploy. */
   readonly adminOnly: boolean
-  /** The number of newest builds to keep of each `-SNAPSHOT` version; undefined keeps all. */
-  readonly snapshotBuildsMax?: number | undefined
-  /** The most bytes that its files may have together; 0 or undefined means no limit. */
-  readonly quota?: number | undefined
 }
 
 /** Files of another server's repository, kept here once somebody has asked for them. */
-export type ProxyRepository = Remote & {
-  readonly type: 'proxy'
-  readonly name: string
-  /** The other server is asked for these only. */
-  readonly versions: 'release' | 'snapshot' | 'any'
-  /** GroupIds, with all below them, for which it is asked; empty means all. */
-  readonly allow: readonly string[]
-  /** GroupIds, with all below them, for which it is not asked, whatever `allow` says. */
-  readonly deny: readonly string[]
-  /** How old a copy of `maven-metadata.xml` may be before it is refreshed. */
-  readonly metadataAgeMsMax: number
-  /** For the files fetched from there; 0 means no limit. */
-  readonly storageBytesMax: number
-  /** Serves what is here and asks nobody. */
-  readonly offline: boolean
-  /** Statuses besides 404 and 410 that the other server answers for missing files. */
-  readonly notFoundStatuses?: readonly number[] | undefined
-  /** `path=checksum`: the SHA-256 or SHA-1 that a file must have, whatever its server publishes. */
-  readonly checksumOverrides?: readonly string[] | undefined
-  /** Releases that were published less than this ago, such as `7d`, are not served. */
-  readonly minAge?: string | undefined
-  /** `g:a:v` of releases that are served whatever their age. The artifactId may end with `*`. */
-  readonly minAgeExempt?: readonly string[] | undefined
-  /**
-   * No setting: the servers through which the request came that is being answered, see `via.ts`.
-   */
-  readonly via?: string
-}
+export type ProxyRepository = Remote &
+  Omit<SettingsOf<'proxy'>, 'metadataMaxAgeMinutes' | 'timeoutSeconds'> & {
+    readonly name: string
+    readonly versions: HostedRepository['versions']
+    readonly allow: readonly string[]
+    readonly deny: readonly string[]
+    /** How old a copy of `maven-metadata.xml` may be before it is refreshed. */
+    readonly metadataAgeMsMax: number
+    /** 0 means no limit. */
+    readonly storageBytesMax: number
+    readonly offline: boolean
+    /** No setting: the servers through which the current request came, see `via.ts`. */
+    readonly via?: string
+  }
 
 export type GroupRepository = {
   readonly type: 'group'
@@ -87,22 +62,28 @@ export type RepositorySettings = Readonly<
   >
 >
 
-/**
- * Short enough to show new versions the same day, and new builds within minutes; each check costs a
- * request.
- */
-const RELEASE_METADATA_AGE_MS_MAX = 60 * 60_000
-const SNAPSHOT_METADATA_AGE_MS_MAX = 5 * 60_000
-
 /** A proxy repository with the defaults for what is not given. */
 export function proxySettings(
-  given: Remote & Partial<Omit<ProxyRepository, 'name' | 'type'>>,
+  given: Remote & Omit<SettingsOf<'proxy'>, 'type'> & { readonly metadataAgeMsMax?: number },
 ): Omit<ProxyRepository, 'name'> {
-  const { versions = 'release' } = given
-  const metadataAgeMsMax =
-    versions === 'snapshot' ? SNAPSHOT_METADATA_AGE_MS_MAX : RELEASE_METADATA_AGE_MS_MAX
-  const defaults = { allow: [], deny: [], metadataAgeMsMax, storageBytesMax: 0, offline: false }
-  return { type: 'proxy', versions, ...defaults, ...given }
+  const {
+    versions = 'release',
+    allow = [],
+    deny = [],
+    storageBytesMax = 0,
+    offline = false,
+  } = given
+  const { metadataAgeMsMax = defaultMetadataMinutes(versions) * 60_000 } = given
+  return {
+    type: 'proxy',
+    ...given,
+    versions,
+    allow,
+    deny,
+    metadataAgeMsMax,
+    storageBytesMax,
+    offline,
+  }
 }
 
 /** Every node has these. Commands may change them, unless they are declared otherwise. */

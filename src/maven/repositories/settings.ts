@@ -1,5 +1,11 @@
 import * as z from 'zod/mini'
-import { parseBytes } from '../../base/quantity.ts'
+import {
+  GROUP_IDS,
+  REPOSITORY_TYPES,
+  type RepositoryType,
+  type SettingsOf,
+  settingsOfType,
+} from '../../api-types/repository-settings.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
   boolean,
@@ -8,209 +14,36 @@ import {
   type SliceSettings,
   settingsSchema,
 } from '../../slice/index.ts'
-import { parsePeriod } from './period.ts'
 import { BUILT_IN, memberNamesOf, proxySettings, type RepositorySettings } from './repository.ts'
+import { listSchema, valueSchema } from './setting-schemas.ts'
 
 const GiB = 1_024 * 1_024 * 1_024
 
-const RemoteUrl = z.string().check(
-  z.regex(
-    /^https?:\/\/[^/?#@\s]+(?:\/[^?#\s]*)?$/i,
-    'must be the address of a Maven repository, http:// or https://, without user, password and query',
-  ),
-  z.overwrite((url) => url.replace(/\/+$/, '')),
-)
+/** A repository as somebody wrote it: what is missing has its default. */
+export type GivenRepository = {
+  [Type in RepositoryType]: SettingsOf<Type> & { readonly password?: string }
+}[RepositoryType]
 
-/** A variable has a list in one text. */
-function list(example: string) {
-  const error = `must be a list like ["${example}"]`
-  return z.union([z.array(z.string()), z.pipe(z.string(), z.transform(splitList))], { error })
+function repositorySchema(ofProxy: z.core.$ZodLooseShape) {
+  const schemas = (Object.keys(REPOSITORY_TYPES) as RepositoryType[]).map((type) => {
+    const shape = settingsOfType(type).map((setting) => {
+      const schema = valueSchema(setting)
+      return [setting.name, setting.requiredOf === type ? schema : z.exactOptional(schema)]
+    })
+    const further = type === 'proxy' ? ofProxy : {}
+    return z.strictObject({ type: z.literal(type), ...Object.fromEntries(shape), ...further })
+  })
+  const union = z.discriminatedUnion('type', schemas as [(typeof schemas)[number]])
+  return union as unknown as z.ZodMiniType<GivenRepository>
 }
 
-/** GroupIds that stand for all below them too. */
-const Groups = z.pipe(
-  list('com.acme'),
-  z.array(
-    z
-      .string()
-      .check(
-        z.regex(
-          /^[\w-]+(?:\.[\w-]+)*$/,
-          'a groupId such as com.acme, which stands for all below it too',
-        ),
-      ),
-  ),
-)
-
-const ArtifactPatterns = z.pipe(
-  list('com.acme:app'),
-  z.array(
-    z
-      .string()
-      .check(
-        z.regex(
-          /^[\w-]+(?:\.[\w-]+)*(?::(?:[^\s:*/]+\*?|\*))?$/,
-          'must be a group with all below it, or artifacts: com.acme, com.acme:app, com.acme:shop-*',
-        ),
-      ),
-  ),
-)
-
-const Releases = z.pipe(
-  list('org.lib:lib:1.0.1'),
-  z.array(
-    z
-      .string()
-      .check(
-        z.regex(
-          /^[\w-]+(?:\.[\w-]+)*:(?:[^\s:*/]+\*?|\*):[^\s:*/,[\]()]+$/,
-          'must be one version: org.lib:lib:1.0.1, or org.lib:*:1.0.1 with all its modules',
-        ),
-      ),
-  ),
-)
-
-const NotFoundStatuses = z.pipe(
-  z.pipe(
-    z.unknown(),
-    z.transform((given) => splitList(String(given)).map(Number)),
-  ),
-  z.custom<number[]>(
-    (statuses) => (statuses as number[]).every((each) => each === 401 || each === 403),
-    'must be a list of 401, 403 or both',
-  ),
-)
-
-const ChecksumOverrides = z.pipe(
-  list('org/lib/lib/1.0/lib-1.0.pom=<SHA-256>'),
-  z.array(
-    z
-      .string()
-      .check(
-        z.regex(
-          /^[^/].*=(?:[0-9a-f]{40}|[0-9a-f]{64})$/i,
-          'must be the path of a file in the repository, =, and its SHA-256 or SHA-1',
-        ),
-      ),
-  ),
-)
-
-/** The message leaves out what was given, which may contain the token. */
-const HeaderName = z.string().check(
-  z.refine((name) => /^[a-z][\w-]*$/i.test(name), {
-    error: 'header must be only a name, such as Private-Token; its value is the password',
-    params: { isSentence: true },
-  }),
-)
-
-const Versions = z.enum(['release', 'snapshot', 'any'])
-
-const SIZE = 'must be a size such as "50GB", or 0 for no limit'
-const Bytes = z.pipe(
-  z.pipe(
-    z.union([z.number(), z.string()], { error: SIZE }),
-    z.transform((given) => (Number(given) === 0 ? 0 : parseBytes(given))),
-  ),
-  z.number({ error: SIZE }),
-)
-
-const DURATION = 'must be a time with its unit, such as "12h", "90d", "4w" or "1y"'
-const Duration = z
-  .string({ error: DURATION })
-  .check(z.refine((text) => parsePeriod(text) !== undefined, { error: DURATION }))
-
-const MINUTES_MAX = 365 * 24 * 60
-const SECONDS_MAX = 600
-
-const Hosted = z.strictObject({
-  type: z.literal('hosted'),
-  /** Which versions may be deployed. */
-  versions: Versions,
-  /** Only an administrator may deploy. */
-  adminOnly: z.exactOptional(boolean()),
-  /**
-   * The number of newest builds to keep of each SNAPSHOT version. Lower: less space; 1: a build may
-   * lose what it is resolving.
-   */
-  snapshotBuildsMax: z.exactOptional(integer(1)),
-  /** The rules of its clean-up: see `CleanupRules`. */
-  keepVersions: z.exactOptional(integer(1)),
-  keepAge: z.exactOptional(Duration),
-  keepUsed: z.exactOptional(Duration),
-  dropReleasedSnapshots: z.exactOptional(boolean()),
-  cleanupInclude: z.exactOptional(ArtifactPatterns),
-  cleanupExclude: z.exactOptional(ArtifactPatterns),
-  /** Uploads beyond it are refused. 0: no limit. */
-  quota: z.exactOptional(Bytes),
-})
-
-const Remote = z.strictObject({
-  type: z.literal('proxy'),
-  /** The repository elsewhere whose files this one has. */
-  url: RemoteUrl,
-  /** Which versions it is asked for. */
-  versions: z.exactOptional(Versions),
-  /** Groups that it is asked for; none: all. */
-  allow: z.exactOptional(Groups),
-  /** Groups that it is never asked for. */
-  deny: z.exactOptional(Groups),
-  /**
-   * Lower: new versions are seen sooner; higher: fewer requests. 60 by default, 5 for SNAPSHOT
-   * versions.
-   */
-  metadataMaxAgeMinutes: z.exactOptional(integer(0, MINUTES_MAX)),
-  /** The disk space for fetched files; the least recently used are evicted first. 0: no limit. */
-  storageBytesMax: z.exactOptional(Bytes),
-  /** Serve what is here and ask nobody. */
-  offline: z.exactOptional(boolean()),
-  /**
-   * For a repository that wants to know who asks; the password is in the file, or in the
-   * environment variable.
-   */
-  username: z.exactOptional(z.string()),
-  /** Instead of a user: the password is a Bearer token, or the value of this header. */
-  bearer: z.exactOptional(boolean()),
-  header: z.exactOptional(HeaderName),
-  passwordFile: z.exactOptional(z.string()),
-  passwordVariable: z.exactOptional(z.string()),
-  /** A PEM file with the authority that signed its certificate. */
-  certificateAuthority: z.exactOptional(z.string()),
-  /** The HTTP proxy on the way there; by default that of the usual variables. */
-  httpProxy: z.exactOptional(
-    z.string().check(z.regex(/^https?:\/\/[^/\s]+\/?$/i, 'must be like http://proxy:3128')),
-  ),
-  /**
-   * How long to wait for its answer, without the body. Lower: a slow server fails; higher: clients
-   * give up first.
-   */
-  timeoutSeconds: z.exactOptional(integer(1, SECONDS_MAX)),
-  /** What it answers for missing files, besides 404 and 410. */
-  notFoundStatuses: z.exactOptional(NotFoundStatuses),
-  /** For files whose published checksum is wrong. */
-  checksumOverrides: z.exactOptional(ChecksumOverrides),
-  /** Higher: more time for a malicious release to be found; fixes arrive as much later. */
-  minAge: z.exactOptional(Duration),
-  /** Urgent fixes that do not wait for it. */
-  minAgeExempt: z.exactOptional(Releases),
-})
+const Declared = repositorySchema({})
 
 /**
  * The cluster can keep the password too. In a file it would be readable by whoever reads the other
  * settings.
  */
-const AddedRemote = z.extend(Remote, { password: z.exactOptional(z.string()) })
-
-const Group = z.strictObject({
-  type: z.literal('group'),
-  /** Repositories of any type, asked in this order. */
-  members: z.array(z.string()).check(z.minLength(1)),
-})
-
-const Declared = z.discriminatedUnion('type', [Hosted, Remote, Group])
-const Added = z.discriminatedUnion('type', [Hosted, AddedRemote, Group])
-
-/** A repository as somebody wrote it: what is missing has its default. */
-export type GivenRepository = z.output<typeof Added>
+const Added = repositorySchema({ password: z.exactOptional(z.string()) })
 
 const RepositoryName = z
   .string()
@@ -256,7 +89,7 @@ export const settings: SliceSettings<ArtifactSettings> = {
     z.strictObject({
       repositories: Repositories,
       uploadBytesMax: z._default(integer(1), 20 * GiB),
-      privateGroups: z._default(Groups, []),
+      privateGroups: z._default(listSchema(GROUP_IDS), []),
       offline: z._default(boolean(), false),
     }),
   ),
@@ -284,7 +117,10 @@ export function checkAdded(
 /** Adds the defaults. */
 export function complete(given: GivenRepository): RepositorySettings[string] {
   if (given.type === 'group') return given
-  if (given.type === 'hosted') return { adminOnly: false, ...given }
+  if (given.type === 'hosted') {
+    const { adminOnly = false, ...others } = given
+    return { adminOnly, ...others }
+  }
   const { metadataMaxAgeMinutes: minutes, timeoutSeconds: seconds, ...rest } = given
   return proxySettings({
     ...rest,
@@ -332,11 +168,4 @@ function refuseCredentials(
   const needed =
     ways.length === 1 && username === undefined ? 'its token in' : 'a username together with'
   return `the repository ${name} needs ${needed} either password_file or password_variable`
-}
-
-function splitList(text: string): string[] {
-  return text
-    .split(',')
-    .map((name) => name.trim())
-    .filter(Boolean)
 }

@@ -1,8 +1,7 @@
-import { parseDuration } from '../../base/quantity.ts'
+import { customSettings, type SettingValues } from '../../api-types/repository-settings.ts'
 import { err, type Result } from '../../base/result.ts'
 import type { Hosting } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { hasRules } from './cleanup-rules.ts'
 import type { RepositorySettings } from './repository.ts'
 
 type VersionGuardParts = {
@@ -25,16 +24,12 @@ export type MinVersion = typeof WITH_BLOCKS | typeof WITH_RULE_LIMITS | undefine
 
 /** The oldest `artifact-repo` that keeps the promise of these settings. */
 export function minVersionOf(settings: RepositorySettings[string] | undefined): MinVersion {
-  if (settings?.type === 'proxy') {
-    const { minAge, minAgeExempt } = settings
-    if (minAgeExempt?.length || hasLongUnit(minAge)) return WITH_RULE_LIMITS
-    return minAge === undefined ? undefined : WITH_BLOCKS
-  }
-  if (settings?.type !== 'hosted') return undefined
-  const { cleanupInclude, cleanupExclude, keepAge, keepUsed, quota } = settings
-  const isLimited = cleanupInclude?.length || cleanupExclude?.length
-  if (isLimited || hasLongUnit(keepAge) || hasLongUnit(keepUsed)) return WITH_RULE_LIMITS
-  return quota || hasRules(settings) ? WITH_BLOCKS : undefined
+  if (settings === undefined) return undefined
+  const values: SettingValues = settings
+  const versions = customSettings(settings).map(({ name, type, enforcedSince }) =>
+    type === 'duration' && hasLongUnit(String(values[name])) ? WITH_RULE_LIMITS : enforcedSince,
+  )
+  return newestOf(versions)
 }
 
 export function newestOf(versions: readonly MinVersion[]): MinVersion {
@@ -42,8 +37,8 @@ export function newestOf(versions: readonly MinVersion[]): MinVersion {
 }
 
 /** Older versions read `4w` as no time at all, and would keep nothing. */
-function hasLongUnit(period: string | undefined): boolean {
-  return period !== undefined && parseDuration(period) === undefined
+function hasLongUnit(duration: string): boolean {
+  return /[wy]\s*$/i.test(duration)
 }
 
 /** Makes sure that no node runs an `artifact-repo` that ignores a block or a limit. */

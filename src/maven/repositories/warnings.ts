@@ -1,5 +1,4 @@
 import { hasRules } from './cleanup-rules.ts'
-import { warnOfMinutes } from './period.ts'
 import type { RepositorySettings } from './repository.ts'
 
 /** Sentences on settings that are valid, but probably do not do what was meant. */
@@ -21,4 +20,12 @@ const NO_RULES =
 
 function sentences(...all: readonly (string | undefined)[]): readonly string[] {
   return all.filter((each) => each !== undefined)
+}
+
+/** A sentence for a time in `m`, which people write for months. */
+function warnOfMinutes(setting: string, text: string | undefined): string | undefined {
+  const [, digits] = /^(\d+(?:\.\d+)?)\s*m$/i.exec(text?.trim() ?? '') ?? []
+  if (digits === undefined) return undefined
+  const days = Math.round(Number(digits) * 30)
+  return `${setting} ${text} means minutes. For months write ${days}d, for minutes ${digits}min.`
 }

@@ -1,7 +1,6 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
-import { parseDuration } from '../../base/quantity.ts'
-import { integer } from '../../slice/index.ts'
+import { durationWithUnit, integer } from '../../slice/index.ts'
 import { isS3Url } from '../../storage/s3-client/index.ts'
 
 const Path = z
@@ -9,13 +8,7 @@ const Path = z
   .min(1)
   .transform((path) => resolve(path))
 
-/** In milliseconds. A bare number is refused: `every = 24` could mean hours as well as seconds. */
-const Interval = z.union([z.string(), z.number()]).transform((given, { issues }) => {
-  const ms = typeof given === 'string' ? parseDuration(given) : undefined
-  if (ms !== undefined && ms >= 1_000) return ms
-  issues.push({ code: 'custom', message: 'must be a time such as "6h" or "1d"', input: given })
-  return z.NEVER
-})
+const Interval = durationWithUnit('must be a time such as "6h" or "1d"', 1_000)
 
 /** Backups that this node takes by itself. */
 export const BackupSection = z.strictObject({
@@ -26,7 +19,7 @@ export const BackupSection = z.strictObject({
     .transform((given) => (isS3Url(given) ? given : resolve(given))),
   /** Has no default: the operator has to know where the key is, and keep a copy of it. */
   keyFile: Path,
-  every: Interval.default(86_400_000),
+  every: z._default(Interval, 86_400_000),
   /** How many backups stay in the directory. */
   keep: z._default(integer(1), 7),
 })

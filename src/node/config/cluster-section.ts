@@ -3,10 +3,10 @@ import { readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import * as z from 'zod'
 import type { NodeId } from '../../base/ids.ts'
-import { parseDuration } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Peering } from '../../cluster/cluster.driver.ts'
 import { BOTH_PURPOSES, parseAddress, SECRET_BYTES_MIN } from '../../cluster/wire/index.ts'
+import { durationWithUnit } from '../../slice/index.ts'
 import { isWildcard } from '../access/guard.ts'
 
 /** The checked section `[cluster]`, with the contents of its files. */
@@ -34,10 +34,7 @@ export const ClusterSection = z.strictObject({
   listen: Address.optional(),
   zone: Name.optional(),
   /** How long a member may be down before its copies are rebuilt on the others. */
-  replaceAfter: z
-    .string()
-    .refine((text) => parseDuration(text) !== undefined, 'must be a duration such as "30m"')
-    .optional(),
+  replaceAfter: z.optional(durationWithUnit('must be a duration such as "30m"')),
   tlsCertificate: z.string().min(1).optional(),
   tlsKey: z.string().min(1).optional(),
   tlsAuthority: z.string().min(1).optional(),
@@ -83,7 +80,7 @@ export function readClusterConfig(
     address,
     peers,
     zone,
-    replaceAfterMs: replaceAfter === undefined ? undefined : parseDuration(replaceAfter),
+    replaceAfterMs: replaceAfter,
     tls: tls.value,
   })
 }

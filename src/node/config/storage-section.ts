@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { parseBytes } from '../../base/quantity.ts'
-import { boolean } from '../../slice/index.ts'
+import { boolean, quantity } from '../../slice/index.ts'
 import { parseS3Url } from '../../storage/s3-client/index.ts'
 
 /** Each download from the store needs room for its chunk, and sixteen run at a time. */
@@ -13,18 +13,13 @@ const Location = z.string().transform((given, { issues }) => {
   return z.NEVER
 })
 
-const CacheSize = z.union([z.string(), z.number()]).transform((given, { issues }) => {
-  const bytes = parseBytes(given)
-  if (bytes !== undefined && bytes >= CACHE_BYTES_MIN) return bytes
-  issues.push({ code: 'custom', message: 'must be a size from "64MB" on', input: given })
-  return z.NEVER
-})
+const CacheSize = quantity(parseBytes, 'must be a size from "64MB" on', CACHE_BYTES_MIN)
 
 /** An object store for the content of large files. */
 export const StorageSection = z.strictObject({
   s3: Location,
   /** How much of it this node keeps on its disk, in bytes. */
-  cache: CacheSize.prefault('10GB'),
+  cache: z.prefault(CacheSize, '10GB'),
   /** Copies all content back to the disks, so that the store can be given up. */
   moveBack: z._default(boolean(), false),
 })

@@ -37,7 +37,7 @@ const FIGURE_NAME_MAX = 120
 const COUNT_RULE = `must be a whole number from 1 to ${INSTANCES_MAX}`
 const Count = z.int(COUNT_RULE).min(1, COUNT_RULE).max(INSTANCES_MAX, COUNT_RULE)
 const Target = z.number('must be a number above 0').positive('must be a number above 0')
-const Period = Duration.refine((ms) => ms <= PERIOD_MS_MAX, 'must be at most "1h"')
+const Period = Duration.check(z.refine((ms) => ms <= PERIOD_MS_MAX, 'must be at most "1h"'))
 const FigureName = z.string().max(FIGURE_NAME_MAX, `has at most ${FIGURE_NAME_MAX} characters`)
 
 const Range = z.strictObject({
@@ -46,8 +46,8 @@ const Range = z.strictObject({
   cpu: Target.default(DEFAULT_CPU_CORES),
   requests: Target.default(DEFAULT_REQUESTS),
   load: z.record(FigureName, Target).optional(),
-  warmUp: Period.prefault(DEFAULT_WARM_UP),
-  coolDown: Period.prefault(DEFAULT_COOL_DOWN),
+  warmUp: z.prefault(Period, DEFAULT_WARM_UP),
+  coolDown: z.prefault(Period, DEFAULT_COOL_DOWN),
 })
 
 /** Reads `instances = { min = 2, max = 10 }`, which is at `path` of the file. */

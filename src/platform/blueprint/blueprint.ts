@@ -53,7 +53,7 @@ const File = z.strictObject({
   blueprint: z.strictObject({
     name: z.string().regex(NAME, `must have ${NAME_RULE}`),
     requires: z.array(z.string()).default([]),
-    minHealthyTime: DurationOrZero.optional(),
+    minHealthyTime: z.optional(DurationOrZero),
   }),
   slices: z.record(z.string(), SliceSettings),
   routing: z.record(z.string(), RouteSettings).default({}),

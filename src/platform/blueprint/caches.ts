@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
-import { readSettings } from '../../slice/index.ts'
+import { quantity, readSettings } from '../../slice/index.ts'
 import type { Fault } from './fault.ts'
 
 /** The settings of a cache that a blueprint gives; the others are absent. */
@@ -73,16 +73,6 @@ function isTable(value: unknown): boolean {
   return typeof value === 'object' && !Array.isArray(value) && !(value instanceof Date)
 }
 
-/** An amount above zero, written with its unit. */
-function quantity(parse: (given: string | number) => number | undefined, rule: string) {
-  return z.union([z.string(), z.number()], rule).transform((given, context) => {
-    const amount = parse(given) ?? 0
-    if (amount >= 1) return Math.ceil(amount)
-    context.addIssue(rule)
-    return z.NEVER
-  })
-}
-
 const DEFAULT_REPLICAS = 2
 /** As many as the table of the caches has in a row. */
 const COPIES_RULE = 'must be a whole number from 1 to 5'
@@ -92,10 +82,10 @@ const ENTRIES_RULE = 'must be a whole number above 0'
 const Table = z.strictObject({
   replicas: Copies.optional(),
   writeQuorum: Copies.optional(),
-  defaultTtl: quantity(parseDuration, 'must be a duration such as "10m"').optional(),
+  defaultTtl: z.optional(quantity(parseDuration, 'must be a duration such as "10m"', 1)),
   eviction: z.enum(['lru', 'lfu', 'none']).optional(),
   engine: z.enum(['memory', 'persistent']).optional(),
-  maxBytes: quantity(parseBytes, 'must be an amount of memory such as "64MB"').optional(),
+  maxBytes: z.optional(quantity(parseBytes, 'must be an amount of memory such as "64MB"')),
   partitioned: z.boolean('must be true or false').optional(),
   maxEntries: z.int(ENTRIES_RULE).min(1, ENTRIES_RULE).optional(),
 })

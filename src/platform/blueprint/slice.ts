@@ -44,9 +44,9 @@ const Flag = z.boolean('must be true or false')
 
 const Settings = z.strictObject({
   instances: z.union([Instances, z.record(z.string(), z.unknown())], INSTANCES_RULE).default(1),
-  memory: Bytes.prefault(DEFAULT_MEMORY),
+  memory: z.prefault(Bytes, DEFAULT_MEMORY),
   health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
-  startTimeout: Duration.prefault(DEFAULT_START_TIMEOUT),
+  startTimeout: z.prefault(Duration, DEFAULT_START_TIMEOUT),
   java: z.int('must be the number of a Java version, such as 21').min(8).optional(),
   classpath: z
     .string(CLASSPATH_RULE)

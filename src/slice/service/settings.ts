@@ -2,7 +2,7 @@
 import type { SettingValues } from 'aether/slice'
 import * as z from 'zod/mini'
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
-import { boolean, integer } from '../setting-types.ts'
+import { boolean, integer, quantity } from '../setting-types.ts'
 import { isSameName } from '../settings.ts'
 
 const Amount = z.union([z.number(), z.string()], { error: 'must be a number or an amount' })
@@ -77,9 +77,9 @@ export function schemaOfValue(setting: Setting): z.ZodMiniType {
     case 'port':
       return integer(1, PORT_MAX)
     case 'bytes':
-      return quantity(setting, parseBytes, 'an amount of memory', '64MB')
+      return boundedQuantity(setting, parseBytes, 'an amount of memory', '64MB')
     case 'duration':
-      return quantity(setting, parseDuration, 'a duration', '10m')
+      return boundedQuantity(setting, parseDuration, 'a duration', '10m')
     case 'networks':
       return oneOrMore(z.string().check(z.refine(isNetwork, NETWORK_RULE)))
     case 'certificates':
@@ -91,7 +91,7 @@ function isList({ type }: Setting): boolean {
   return type === 'networks' || type === 'certificates'
 }
 
-function quantity(
+function boundedQuantity(
   { min, max }: Setting,
   parse: (given: string | number) => number | undefined,
   what: string,
@@ -100,14 +100,7 @@ function quantity(
   const from = min === undefined ? '' : ` from ${JSON.stringify(min)}`
   const to = max === undefined ? '' : `${from === '' ? ' up' : ''} to ${JSON.stringify(max)}`
   const error = `must be ${what}${from + to || ` such as "${example}"`}`
-  const least = parse(min ?? '') ?? 0
-  const most = parse(max ?? '') ?? Number.POSITIVE_INFINITY
-  const isValid = (given: string | number) => {
-    const amount = parse(given)
-    return amount !== undefined && amount >= least && amount <= most
-  }
-  const given = z.union([z.string(), z.number()], { error }).check(z.refine(isValid, error))
-  return z.pipe(given, z.transform(parse))
+  return quantity(parse, error, parse(min ?? ''), parse(max ?? ''))
 }
 
 /** A list of one needs no brackets. */

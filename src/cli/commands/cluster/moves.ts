@@ -1,6 +1,7 @@
 /** Moves and drains in words. */
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { showBytes } from '../../../base/quantity.ts'
+import { roughDuration } from '../../output/duration.ts'
 
 type Member = ClusterStatus['members'][number]
 type Moves = NonNullable<NonNullable<ClusterStatus['partitions']>['moves']>
@@ -37,13 +38,8 @@ function describeRemains({ id, replicas, remaining = [] }: Member): string {
 function describePace({ members }: ClusterStatus, moves: Moves): string {
   const { bytesLeft, bytesPerSecond, secondsLeft } = moves
   const bytes = `${showBytes(bytesLeft)} to copy at ${showBytes(bytesPerSecond)}/s`
-  if (secondsLeft !== undefined) return `${bytes}, about ${showDuration(secondsLeft)} left`
+  if (secondsLeft !== undefined) return `${bytes}, about ${roughDuration(secondsLeft * 1_000)} left`
   const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
   if (down.length === 0) return `${bytes}, time left unknown`
   return `${bytes}, waiting for ${down.join(' and ')} to be started or removed`
-}
-
-function showDuration(seconds: number): string {
-  if (seconds < 120) return `${seconds} s`
-  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`
 }

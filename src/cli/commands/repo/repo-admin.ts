@@ -7,6 +7,7 @@ import {
   removeRepository,
   setOffline,
 } from '../../../api-types/repositories.ts'
+import { customSettings, flagOf, type Setting } from '../../../api-types/repository-settings.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callRepository } from '../../client/api.ts'
@@ -189,51 +190,20 @@ function tableOf(repositories: readonly Repository[]): string {
   return plainTable(['name', 'type', 'from', 'settings'], rows)
 }
 
-/** What differs from the usual. */
+/** What differs from the usual. The address and the members have a column of their own. */
 function notesOn(repository: Repository): string {
-  const { type, versions, offline, allow = [], deny = [], username, isDeclared } = repository
-  const { storageBytesMax = 0, metadataMaxAgeMinutes, snapshotBuildsMax, adminOnly } = repository
-  const { bearer, header, notFoundStatuses = [], checksumOverrides = [] } = repository
-  const usualMinutes = versions === 'snapshot' ? 5 : 60
-  const usual = type === 'proxy' ? 'release' : 'any'
-  return [
-    offline && 'offline',
-    versions !== undefined && versions !== usual && `versions ${versions}`,
-    allow.length > 0 && `allow ${allow.join(',')}`,
-    deny.length > 0 && `deny ${deny.join(',')}`,
-    username !== undefined && `as ${username}`,
-    bearer && 'bearer',
-    header !== undefined && `header ${header}`,
-    notFoundStatuses.length > 0 && `not-found-statuses ${notFoundStatuses.join(',')}`,
-    checksumOverrides.length > 0 && `checksum-overrides (${checksumOverrides.length})`,
-    storageBytesMax > 0 && `storage-bytes-max ${showBytes(storageBytesMax)}`,
-    metadataMaxAgeMinutes !== undefined &&
-      metadataMaxAgeMinutes !== usualMinutes &&
-      `metadata-max-age-minutes ${metadataMaxAgeMinutes}`,
-    snapshotBuildsMax !== undefined && `snapshot-builds-max ${snapshotBuildsMax}`,
-    ...lifecycleNotes(repository),
-    adminOnly && 'admin-only',
-    isDeclared && 'in aether.toml',
-  ]
-    .filter((note) => typeof note === 'string')
-    .join('; ')
+  const notes = customSettings(repository)
+    .filter(({ name }) => name !== 'url' && name !== 'members')
+    .map((setting) => `${flagOf(setting.name)} ${shownValue(setting, repository)}`.trim())
+  return [...notes, ...(repository.isDeclared ? ['in aether.toml'] : [])].join('; ')
 }
 
-function lifecycleNotes(repository: Repository): readonly (string | boolean | undefined)[] {
-  const { keepVersions, keepAge, keepUsed, quota = 0, usedBytes, minAge } = repository
-  const { cleanupInclude = [], cleanupExclude = [], minAgeExempt = [] } = repository
+function shownValue({ name, type }: Setting, repository: Repository): string {
+  const { [name]: value, checksumOverrides, usedBytes } = repository
+  if (name === 'checksumOverrides') return `(${checksumOverrides?.length})`
+  if (type !== 'size') return type === 'switch' ? '' : String(value)
   const used = usedBytes === undefined ? '' : ` (${showBytes(usedBytes)} used)`
-  return [
-    keepVersions !== undefined && `keep-versions ${keepVersions}`,
-    keepAge && `keep-age ${keepAge}`,
-    keepUsed && `keep-used ${keepUsed}`,
-    repository.dropReleasedSnapshots && 'drop-released-snapshots',
-    cleanupInclude.length > 0 && `cleanup-include ${cleanupInclude.join(',')}`,
-    cleanupExclude.length > 0 && `cleanup-exclude ${cleanupExclude.join(',')}`,
-    quota > 0 && `quota ${showBytes(quota)}${used}`,
-    minAge && `min-age ${minAge}`,
-    minAgeExempt.length > 0 && `min-age-exempt ${minAgeExempt.join(',')}`,
-  ]
+  return showBytes(Number(value)) + used
 }
 
 function isName(name: string): boolean {

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { ALL_SETTINGS } from '../../../api-types/repository-settings.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { CliEnvironment } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
@@ -37,7 +38,7 @@ export async function settingsOf(
   for (const [key, value] of Object.entries(flags)) {
     if (value === '' || (key === 'bearer' && !value)) settings[key] = null
     else if (key === 'checksumOverrides') settings[key] = [value]
-    else settings[key] = LISTS.has(key) ? String(value).split(',').map(trimmed) : value
+    else settings[key] = LISTS.includes(key) ? String(value).split(',').map(trimmed) : value
   }
   if (certificateAuthority !== undefined) {
     const text = await certificatesIn(certificateAuthority, environment.cwd)
@@ -63,14 +64,7 @@ export async function settingsOf(
   return ok(settings)
 }
 
-const LISTS: ReadonlySet<string> = new Set([
-  'allow',
-  'deny',
-  'members',
-  'cleanupInclude',
-  'cleanupExclude',
-  'minAgeExempt',
-])
+const LISTS = ALL_SETTINGS.filter(({ type }) => type === 'list').map(({ name }): string => name)
 const LOGINS = ['username', 'bearer', 'header']
 const PASSWORDS = ['password', 'passwordFile', 'passwordVariable']
 

@@ -5,24 +5,24 @@ import type {
   changeRepository,
   Repository,
 } from '../../../api-types/repositories.ts'
+import { REPOSITORY_TYPES } from '../../../api-types/repository-settings.ts'
 import { callRepository } from '../../api/client.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Field, type FormValues, Select } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
 import { SettingFields } from './setting-fields.tsx'
-import { changesOf, SETTINGS } from './settings.ts'
+import { changesOf, formSettings } from './settings.ts'
 
-const TYPES = [
-  { value: 'proxy', label: 'Proxy: fetches from another server' },
-  { value: 'hosted', label: 'Hosted: takes your deploys' },
-  { value: 'group', label: 'Group: several repositories as one' },
-]
+const TYPES = Object.entries(REPOSITORY_TYPES).map(([value, purpose]) => ({
+  value,
+  label: `${value}: ${purpose}`,
+}))
 
 export function AddRepositoryButton() {
   const [type, setType] = useState<Repository['type']>('proxy')
   const [, navigate] = useLocation()
-  const settings = SETTINGS[type].filter(({ isAdvanced }) => !isAdvanced)
+  const settings = formSettings(type, 'add')
   const add = async (values: FormValues) => {
     const name = values.text('name')
     const password = values.exact('password') || undefined
@@ -57,8 +57,9 @@ type EditProps = { readonly repository: Repository; readonly onChange: () => voi
 
 export function EditRepositoryButton({ repository, onChange }: EditProps) {
   const { name, type } = repository
+  const shown = formSettings(type, 'add', 'edit')
   const save = async (values: FormValues) => {
-    const changes = changesOf(SETTINGS[type], repository, values.text)
+    const changes = changesOf(shown, repository, values.text)
     const settings = { ...changes, ...loginChanges(changes, values.exact('password')) }
     if (Object.keys(settings).length === 0) return
     await callRepository<typeof changeRepository>('change-repository', { name, settings })
@@ -74,7 +75,7 @@ export function EditRepositoryButton({ repository, onChange }: EditProps) {
       submit="Save"
       onSubmit={save}
     >
-      <SettingFields settings={SETTINGS[type]} repository={repository} />
+      <SettingFields settings={shown} repository={repository} />
       {type === 'proxy' && (
         <p class="faint small">
           For tokens, certificates and HTTP proxies: <code>aether repo set --help</code>

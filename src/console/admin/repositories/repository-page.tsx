@@ -12,7 +12,7 @@ import { StateBadge } from '../components/state-badge.tsx'
 import { CleanupCard } from './cleanup-card.tsx'
 import { HostedSize } from './hosted-size.tsx'
 import { EditRepositoryButton } from './repository-forms.tsx'
-import { SETTINGS, textOf } from './settings.ts'
+import { formSettings, textOf } from './settings.ts'
 import { UpstreamCard } from './upstream-card.tsx'
 import { useRepositories } from './use-repositories.ts'
 import { Warnings } from './warnings.tsx'
@@ -72,10 +72,12 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
 function factsOf(repository: Repository) {
   const { name, type } = repository
   const url = NODE_URL + href`/repository/${name}`
-  const settings = SETTINGS[type].map((setting) => {
+  // The size shows the quota.
+  const shown = formSettings(type, 'add', 'edit').filter((setting) => setting.name !== 'quota')
+  const settings = shown.map((setting) => {
     const text = textOf(setting, repository)
-    const shown = setting.kind === 'switch' ? 'yes' : text
-    return [setting.label.replace(/:.*/, ''), text === '' ? undefined : shown]
+    if (text === '') return [setting.field.label, undefined]
+    return [setting.field.label, setting.type === 'switch' ? 'yes' : text]
   })
   return {
     'Address for builds': (
@@ -85,7 +87,6 @@ function factsOf(repository: Repository) {
     ),
     Size: type === 'hosted' ? <HostedSize repository={repository} /> : undefined,
     ...Object.fromEntries(settings),
-    Quota: undefined,
   }
 }
 

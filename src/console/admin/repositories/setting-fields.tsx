@@ -1,29 +1,25 @@
 import type { Repository } from '../../../api-types/repositories.ts'
 import { Checkbox, Field, Select } from '../../components/form.tsx'
 import { RepositoryPicker } from '../components/repository-picker.tsx'
-import { type Setting, textOf } from './settings.ts'
-
-const VERSIONS = [
-  { value: 'release', label: 'Releases' },
-  { value: 'snapshot', label: 'SNAPSHOTs' },
-  { value: 'any', label: 'Both' },
-]
+import { type FormSetting, textOf } from './settings.ts'
 
 type FieldsProps = {
-  readonly settings: readonly Setting[]
+  readonly settings: readonly FormSetting[]
   /** Absent for a new one. */
   readonly repository?: Repository
 }
 
 /** The fields of these settings, side by side where there is room, and the switches below. */
 export function SettingFields({ settings, repository }: FieldsProps) {
-  const switches = settings.filter(({ kind }) => kind === 'switch')
-  const fields = settings.filter(({ kind }) => kind !== 'switch')
+  const switches = settings.filter(({ type }) => type === 'switch')
+  const fields = settings.filter(({ type }) => type !== 'switch')
   return (
     <>
       <div class="fields">
         {fields.map((setting) => {
-          const { name, label, kind, hint, isRequired } = setting
+          const { name, choices, requiredOf, help } = setting
+          const { label } = setting.field
+          const hint = `${help.charAt(0).toUpperCase()}${help.slice(1)}.`
           const text = textOf(setting, repository)
           if (name === 'members') {
             const initial = repository?.members
@@ -38,15 +34,22 @@ export function SettingFields({ settings, repository }: FieldsProps) {
               />
             )
           }
-          return kind === 'versions' ? (
-            <Select key={name} name={name} label={label} options={VERSIONS} value={text} />
+          return choices !== undefined ? (
+            <Select
+              key={name}
+              name={name}
+              label={label}
+              hint={hint}
+              options={requiredOf ? choices : [{ value: '', label: 'not set' }, ...choices]}
+              value={text}
+            />
           ) : (
             <Field
               key={name}
               name={name}
               label={label}
               hint={hint}
-              required={isRequired}
+              required={requiredOf !== undefined}
               defaultValue={text}
             />
           )
@@ -65,7 +68,7 @@ export function SettingFields({ settings, repository }: FieldsProps) {
         <Checkbox
           key={setting.name}
           name={setting.name}
-          label={setting.label}
+          label={setting.field.label}
           defaultChecked={textOf(setting, repository) !== ''}
         />
       ))}

@@ -1,20 +1,13 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
-import { parseDuration } from '../../../base/quantity.ts'
-import { boolean } from '../../../slice/index.ts'
+import { boolean, durationWithUnit } from '../../../slice/index.ts'
 import { isSecureUrl } from '../secure-url.ts'
 
 const Text = z.string().min(1)
 
 const Path = Text.transform((path) => resolve(path))
 
-/** In milliseconds. A bare number is refused: it could mean days as well as seconds. */
-const Duration = z.union([z.string(), z.number()]).transform((given, { issues }) => {
-  const ms = typeof given === 'string' ? parseDuration(given) : undefined
-  if (ms !== undefined) return ms
-  issues.push({ code: 'custom', message: 'must be a time such as "10m" or "90d"', input: given })
-  return z.NEVER
-})
+const Duration = durationWithUnit('must be a time such as "10m" or "90d"')
 
 const LdapFilter = z.string().regex(/^\(.+\)$/, 'must be an LDAP filter in parentheses')
 
@@ -71,9 +64,9 @@ function ofValidSection(error: string) {
 export const SignInSection = z
   .strictObject({
     /** The default and the longest life of a personal token. */
-    tokenLifetime: Duration.default(90 * 86_400_000),
+    tokenLifetime: z._default(Duration, 90 * 86_400_000),
     /** How often the provider is asked whether a user is still there, and in which groups. */
-    recheck: Duration.default(10 * 60_000),
+    recheck: z._default(Duration, 10 * 60_000),
     ldap: LdapSection.refine(
       ({ bindDn, bindPasswordFile }) => (bindDn === undefined) === (bindPasswordFile === undefined),
       ofValidSection('needs bind_dn and bind_password_file together'),

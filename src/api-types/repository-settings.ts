@@ -1,0 +1,349 @@
+/**
+ * The one declaration of each setting of a repository. Its schema, its flag, its line in
+ * `aether repo list` and `aether config`, its field in the console and its row in the manual follow
+ * from it. This is plain data, so that the console and `--help` load no schema library.
+ */
+
+export const REPOSITORY_TYPES = {
+  hosted: 'takes your deploys',
+  proxy: 'fetches from another server',
+  group: 'several repositories as one',
+} as const
+
+export type RepositoryType = keyof typeof REPOSITORY_TYPES
+
+/** What a checked value of each type is. A size is in bytes, a duration stays text such as `90d`. */
+type Values = {
+  switch: boolean
+  integer: number
+  size: number
+  duration: string
+  text: string
+  url: string
+  choice: string
+  list: readonly string[]
+  statuses: readonly number[]
+}
+
+export type SettingDeclaration = {
+  readonly type: keyof Values
+  /** The types of repository that have it. */
+  readonly of: readonly RepositoryType[]
+  readonly requiredOf?: RepositoryType
+  /** As `--help` has it: in lower case, without a full stop. */
+  readonly help: string
+  /** What the flag takes, if the name of the type does not say it. */
+  readonly argument?: string
+  readonly choices?: readonly string[]
+  readonly range?: readonly [least: number, most: number]
+  /** What a text, or each member of a list, has to match, and what users are told otherwise. */
+  readonly format?: { readonly pattern: RegExp; readonly rule: string; readonly example?: string }
+  /** A wrong value may contain a secret, and is not repeated in the error. */
+  readonly mayBeSecret?: true
+  /** Its field in the console: in the form of a new repository, in that of all, or of clean-up. */
+  readonly field?: { readonly label: string; readonly form: 'add' | 'edit' | 'cleanup' }
+  /** The first `artifact-repo` that enforces it. While it is set, no older one may run. */
+  readonly enforcedSince?: '0.3.0' | '0.4.0'
+  /** The feature that all nodes need before it can be set. */
+  readonly feature?: string
+}
+
+export const GROUP_IDS = {
+  pattern: /^[\w-]+(?:\.[\w-]+)*$/,
+  rule: 'a groupId such as com.acme, which stands for all below it too',
+  example: 'com.acme',
+}
+
+const ARTIFACT_PATTERNS = {
+  pattern: /^[\w-]+(?:\.[\w-]+)*(?::(?:[^\s:*/]+\*?|\*))?$/,
+  rule: 'must be a group with all below it, or artifacts: com.acme, com.acme:app, com.acme:shop-*',
+  example: 'com.acme:app',
+}
+
+const MINUTES_OF_A_YEAR = 365 * 24 * 60
+
+export const REPOSITORY_SETTINGS = {
+  url: {
+    type: 'url',
+    of: ['proxy'],
+    requiredOf: 'proxy',
+    help: 'the address of the Maven repository on the other server',
+    field: { label: 'URL', form: 'add' },
+  },
+  versions: {
+    type: 'choice',
+    of: ['hosted', 'proxy'],
+    requiredOf: 'hosted',
+    choices: ['release', 'snapshot', 'any'],
+    argument: 'kind',
+    help: 'which versions it takes or fetches: release, snapshot or any',
+    field: { label: 'Versions', form: 'add' },
+  },
+  members: {
+    type: 'list',
+    of: ['group'],
+    requiredOf: 'group',
+    argument: 'names',
+    help: 'the repositories of a group, in the order in which they are asked',
+    field: { label: 'Members', form: 'add' },
+  },
+  allow: {
+    type: 'list',
+    of: ['proxy'],
+    format: GROUP_IDS,
+    argument: 'groups',
+    help: 'ask the other server only for these groups, such as com.acme; empty means all',
+    field: { label: 'Allowed groups', form: 'edit' },
+  },
+  deny: {
+    type: 'list',
+    of: ['proxy'],
+    format: GROUP_IDS,
+    argument: 'groups',
+    help: 'never ask the other server for these groups',
+    field: { label: 'Denied groups', form: 'edit' },
+  },
+  storageBytesMax: {
+    type: 'size',
+    of: ['proxy'],
+    help: 'the space for fetched files, such as 50GB; the least recently used go first',
+    field: { label: 'Storage limit', form: 'edit' },
+  },
+  metadataMaxAgeMinutes: {
+    type: 'integer',
+    of: ['proxy'],
+    range: [0, MINUTES_OF_A_YEAR],
+    help: 'how old a list of versions may be; 60 by default, 5 for SNAPSHOT versions',
+    field: { label: 'Metadata age in minutes', form: 'edit' },
+  },
+  offline: {
+    type: 'switch',
+    of: ['proxy'],
+    help: 'serve what was fetched before, and ask nobody',
+    field: { label: 'Offline', form: 'edit' },
+  },
+  username: {
+    type: 'text',
+    of: ['proxy'],
+    argument: 'name',
+    help: 'the user, if the other server asks for one',
+    field: { label: 'User name', form: 'add' },
+  },
+  bearer: {
+    type: 'switch',
+    of: ['proxy'],
+    help: 'instead of a user: send the password as a Bearer token',
+    feature: 'upstream-settings',
+  },
+  header: {
+    type: 'text',
+    of: ['proxy'],
+    format: {
+      pattern: /^[a-z][\w-]*$/i,
+      rule: 'header must be only a name, such as Private-Token; its value is the password',
+    },
+    mayBeSecret: true,
+    argument: 'name',
+    help: 'instead of a user: send the password as this header, such as Private-Token',
+    feature: 'upstream-settings',
+  },
+  passwordFile: {
+    type: 'text',
+    of: ['proxy'],
+    argument: 'path',
+    help: 'a file with the password, on every node',
+  },
+  passwordVariable: {
+    type: 'text',
+    of: ['proxy'],
+    argument: 'name',
+    help: 'an environment variable with the password, on every node',
+  },
+  certificateAuthority: {
+    type: 'text',
+    of: ['proxy'],
+    argument: 'file',
+    help: 'a PEM file with the authority that signed the certificate of the other server',
+  },
+  httpProxy: {
+    type: 'text',
+    of: ['proxy'],
+    format: { pattern: /^https?:\/\/[^/\s]+\/?$/i, rule: 'must be like http://proxy:3128' },
+    argument: 'url',
+    help: 'the HTTP proxy on the way there; with a password, rather HTTPS_PROXY of the nodes',
+  },
+  timeoutSeconds: {
+    type: 'integer',
+    of: ['proxy'],
+    range: [1, 600],
+    help: 'how long to wait for the answer of the other server, without its body',
+    field: { label: 'Timeout in seconds', form: 'edit' },
+  },
+  notFoundStatuses: {
+    type: 'statuses',
+    of: ['proxy'],
+    help: '401 or 403, if that is the answer of the other server for missing files',
+    feature: 'upstream-settings',
+  },
+  checksumOverrides: {
+    type: 'list',
+    of: ['proxy'],
+    format: {
+      pattern: /^[^/].*=(?:[0-9a-f]{40}|[0-9a-f]{64})$/i,
+      rule: 'must be the path of a file in the repository, =, and its SHA-256 or SHA-1',
+      example: 'org/lib/lib/1.0/lib-1.0.pom=<SHA-256>',
+    },
+    argument: 'path=sha256',
+    help: 'accept this file with these bytes, whatever checksum is published; the flag adds one',
+    feature: 'upstream-settings',
+  },
+  minAge: {
+    type: 'duration',
+    of: ['proxy'],
+    help: 'serve only releases that were published this long ago, such as 7d',
+    field: { label: 'Minimum age', form: 'edit' },
+    enforcedSince: '0.3.0',
+  },
+  minAgeExempt: {
+    type: 'list',
+    of: ['proxy'],
+    format: {
+      pattern: /^[\w-]+(?:\.[\w-]+)*:(?:[^\s:*/]+\*?|\*):[^\s:*/,[\]()]+$/,
+      rule: 'must be one version: org.lib:lib:1.0.1, or org.lib:*:1.0.1 with all its modules',
+      example: 'org.lib:lib:1.0.1',
+    },
+    argument: 'g:a:v',
+    help: 'serve these urgent fixes at once, such as org.lib:*:1.0.1; the flag adds to them',
+    field: { label: 'Exempt from the minimum age', form: 'edit' },
+    enforcedSince: '0.4.0',
+  },
+  adminOnly: {
+    type: 'switch',
+    of: ['hosted'],
+    help: 'only administrators may deploy',
+    field: { label: 'Only administrators may deploy', form: 'add' },
+  },
+  snapshotBuildsMax: {
+    type: 'integer',
+    of: ['hosted'],
+    help: 'the builds to keep of each SNAPSHOT version; all by default',
+    field: { label: 'Builds kept of each SNAPSHOT', form: 'edit' },
+  },
+  keepVersions: {
+    type: 'integer',
+    of: ['hosted'],
+    help: 'clean-up keeps so many of the newest versions of each artifact',
+    field: { label: 'Keep the newest versions', form: 'cleanup' },
+    enforcedSince: '0.3.0',
+  },
+  keepAge: {
+    type: 'duration',
+    of: ['hosted'],
+    help: 'clean-up keeps versions that were deployed within this time, such as 30d or 4w',
+    field: { label: 'Keep what was deployed within', form: 'cleanup' },
+    enforcedSince: '0.3.0',
+  },
+  keepUsed: {
+    type: 'duration',
+    of: ['hosted'],
+    help: 'clean-up keeps versions that were downloaded or deployed within this time, such as 1y',
+    field: { label: 'Keep what was downloaded within', form: 'cleanup' },
+    enforcedSince: '0.3.0',
+  },
+  dropReleasedSnapshots: {
+    type: 'switch',
+    of: ['hosted'],
+    help: 'clean-up removes a SNAPSHOT once its release exists',
+    field: { label: 'Remove a SNAPSHOT once its release exists', form: 'cleanup' },
+    enforcedSince: '0.3.0',
+  },
+  cleanupInclude: {
+    type: 'list',
+    of: ['hosted'],
+    format: ARTIFACT_PATTERNS,
+    argument: 'names',
+    help: 'clean up only these, such as com.acme,org.lib:test-*; empty means all',
+    field: { label: 'Only for', form: 'cleanup' },
+    enforcedSince: '0.4.0',
+  },
+  cleanupExclude: {
+    type: 'list',
+    of: ['hosted'],
+    format: ARTIFACT_PATTERNS,
+    argument: 'names',
+    help: 'never clean up these groups and artifacts',
+    field: { label: 'Never for', form: 'cleanup' },
+    enforcedSince: '0.4.0',
+  },
+  quota: {
+    type: 'size',
+    of: ['hosted'],
+    help: 'refuse uploads beyond this size, such as 50GB',
+    field: { label: 'Quota', form: 'add' },
+    enforcedSince: '0.3.0',
+  },
+} as const satisfies Readonly<Record<string, SettingDeclaration>>
+
+type Declared = typeof REPOSITORY_SETTINGS
+
+export type SettingName = keyof Declared
+
+export type Setting = SettingDeclaration & { readonly name: SettingName }
+
+type ValueOf<Declaration extends SettingDeclaration> = Declaration extends {
+  readonly choices: readonly (infer Choice)[]
+}
+  ? Choice
+  : Values[Declaration['type']]
+
+export type SettingValues = { readonly [Name in SettingName]?: ValueOf<Declared[Name]> | undefined }
+
+type NamesWhere<Type, Key extends 'of' | 'requiredOf'> = {
+  [Name in SettingName]: Declared[Name] extends Record<Key, infer Types>
+    ? Type extends (Types extends readonly (infer Each)[] ? Each : Types)
+      ? Name
+      : never
+    : never
+}[SettingName]
+
+/** The checked settings of one type of repository, without defaults. */
+export type SettingsOf<Type extends RepositoryType> = { readonly type: Type } & Pick<
+  SettingValues,
+  NamesWhere<Type, 'of'>
+> & { readonly [Name in NamesWhere<Type, 'requiredOf'>]: ValueOf<Declared[Name]> }
+
+export const ALL_SETTINGS: readonly Setting[] = Object.entries(REPOSITORY_SETTINGS).map(
+  ([name, declaration]) => ({ ...declaration, name: name as SettingName }),
+)
+
+export function settingsOfType(type: RepositoryType): readonly Setting[] {
+  return ALL_SETTINGS.filter(({ of }) => of.includes(type))
+}
+
+/** `keepAge` as `keep-age`. */
+export function flagOf(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+}
+
+/**
+ * Short enough to show new versions the same day, and new builds within minutes; each check costs a
+ * request.
+ */
+export function defaultMetadataMinutes(versions: SettingValues['versions']): number {
+  return versions === 'snapshot' ? 5 : 60
+}
+
+/** The settings of a repository whose values differ from the defaults. */
+export function customSettings(
+  repository: SettingValues & { readonly type: RepositoryType },
+): readonly Setting[] {
+  const defaults: SettingValues = {
+    versions: repository.type === 'proxy' ? 'release' : 'any',
+    metadataMaxAgeMinutes: defaultMetadataMinutes(repository.versions),
+  }
+  return settingsOfType(repository.type).filter(({ name }) => {
+    const value = repository[name]
+    if (name in defaults) return value !== undefined && value !== defaults[name]
+    return Array.isArray(value) ? value.length > 0 : Boolean(value)
+  })
+}

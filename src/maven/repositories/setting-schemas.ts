@@ -1,0 +1,75 @@
+/** The schema of a repository setting, by its declaration. */
+import * as z from 'zod/mini'
+import type { SettingDeclaration } from '../../api-types/repository-settings.ts'
+import { parseBytes, parseDuration } from '../../base/quantity.ts'
+import { boolean, integer, quantity } from '../../slice/index.ts'
+
+export function valueSchema(setting: SettingDeclaration): z.ZodMiniType {
+  const { format, range, choices = [], requiredOf, mayBeSecret = false } = setting
+  switch (setting.type) {
+    case 'switch':
+      return boolean()
+    case 'integer':
+      return range === undefined ? integer(1) : integer(...range)
+    case 'size':
+      return SizeOrZero
+    case 'duration':
+      return DurationText
+    case 'url':
+      return RemoteUrl
+    case 'choice':
+      return z.enum(choices)
+    case 'statuses':
+      return NotFoundStatuses
+    case 'list':
+      return requiredOf ? listSchema(format).check(z.minLength(1)) : listSchema(format)
+    case 'text': {
+      const options = { error: format?.rule ?? '', params: { isSentence: mayBeSecret } }
+      return z.string().check(z.refine((text) => format?.pattern.test(text) ?? true, options))
+    }
+  }
+}
+
+/** A variable has a list in one text. */
+export function listSchema(format: SettingDeclaration['format']) {
+  const error = `must be a list like ["${format?.example ?? 'a", "b'}"]`
+  const list = z.union([z.array(z.string()), z.pipe(z.string(), z.transform(splitList))], { error })
+  const member = format ? z.string().check(z.regex(format.pattern, format.rule)) : z.string()
+  return z.pipe(list, z.array(member))
+}
+
+const RemoteUrl = z.string().check(
+  z.regex(
+    /^https?:\/\/[^/?#@\s]+(?:\/[^?#\s]*)?$/i,
+    'must be the address of a Maven repository, http:// or https://, without user, password and query',
+  ),
+  z.overwrite((url) => url.replace(/\/+$/, '')),
+)
+
+const NotFoundStatuses = z.pipe(
+  z.pipe(
+    z.unknown(),
+    z.transform((given) => splitList(String(given)).map(Number)),
+  ),
+  z.custom<number[]>(
+    (statuses) => (statuses as number[]).every((each) => each === 401 || each === 403),
+    'must be a list of 401, 403 or both',
+  ),
+)
+
+const SizeOrZero = quantity(
+  (given) => (Number(given) === 0 ? 0 : parseBytes(given)),
+  'must be a size such as "50GB", or 0 for no limit',
+)
+
+const DURATION = 'must be a time with its unit, such as "12h", "90d", "4w" or "1y"'
+const DurationText = z
+  .string({ error: DURATION })
+  .check(z.refine((text) => parseDuration(text) !== undefined, { error: DURATION }))
+
+function splitList(text: string): string[] {
+  return text
+    .split(',')
+    .map((name) => name.trim())
+    .filter(Boolean)
+}
