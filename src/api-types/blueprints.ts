@@ -61,7 +61,7 @@ export const SliceSummary = z.object({
   healthy: z.number(),
   /** The range within which `wanted` follows the load. */
   autoscaling: z.optional(z.object({ min: z.number(), max: z.number() })),
-  /** Of all its instances, through routes. */
+  /** Requests to all its instances through routes. */
   requests: z.number(),
   failures: z.number(),
 })
@@ -104,7 +104,7 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   /** The lines of `[routing]` that can go, since slices register the same routes. */
   superfluous: z.optional(Texts),
   instances: z.array(Instance),
-  /** Of the latest version, which may be the canary. */
+  /** The healthy time that the latest version needs, which may be the canary. */
   minHealthyMs: z.optional(z.number()),
   /** The longest of its slices. */
   startTimeoutMs: z.optional(z.number()),

@@ -10,7 +10,7 @@ export const CacheSummary = z.object({
   misses: z.int(),
   evictions: z.int(),
   expirations: z.int(),
-  /** As slices write them. */
+  /** The settings as slices write them. */
   settings: z.record(z.string(), z.unknown()),
 })
 

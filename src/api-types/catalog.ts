@@ -92,15 +92,15 @@ export const BrowseEntry = z.object({
   /** A `directory` is a part of a groupId, or holds files outside Maven's layout. */
   kind: z.enum(['directory', 'artifact', 'version', 'file']),
   path: z.string(),
-  /** Of everything below it that the caller may read. */
+  /** The amount of everything below it that the caller may read. */
   ...Amount,
   updatedMs: z.number(),
   repositories: Texts,
   /** `g:a` of an artifact or version. */
   artifact: Text,
-  /** Of an artifact: its latest version. */
+  /** The latest version, if this is an artifact. */
   version: Text,
-  /** Of a directory: the number of artifacts below it. */
+  /** The number of artifacts below it, if this is a directory. */
   artifacts: z.optional(z.int()),
   blocked: Blocked,
 })

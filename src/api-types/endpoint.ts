@@ -35,7 +35,7 @@ export type Endpoint = {
   /** Below `/api/v1`. `{name}` is one segment, `{key+}` the rest, `{key*}` the rest or nothing. */
   readonly path: string
   readonly summary: string
-  /** With a list, any of them. */
+  /** Any right of a list is enough. */
   readonly right: Right | readonly Right[]
   /** Its values arrive as strings. A `Payload` is left to the handler. */
   readonly query?: Schema | Payload
@@ -107,7 +107,7 @@ export const ProblemBody = z.object({
   status: z.int(),
   title: z.string(),
   detail: z.string(),
-  /** For programs, where the status is not enough. */
+  /** The kind tells programs what the status does not. */
   kind: z.optional(z.string()),
   /** The command to run next. */
   next: z.optional(z.string()),

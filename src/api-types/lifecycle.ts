@@ -16,7 +16,7 @@ export const deleteArtifacts = adminSpec({
   audit: { action: 'delete' },
   input: z.strictObject({
     target: Name,
-    /** By default the one hosted repository that has it. */
+    /** The default is the one hosted repository that has the target. */
     repository: z.optional(z.string()),
     purge: z.optional(z.boolean()),
   }),

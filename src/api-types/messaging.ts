@@ -24,7 +24,7 @@ export const DestinationSummary = z.object({
   /** The unacknowledged messages of a queue; the offsets that a topic or stream keeps. */
   depth: z.int(),
   sizeBytes: z.int(),
-  /** Of the consumer that is furthest behind. */
+  /** The lag of the consumer that is furthest behind. */
   lag: z.int(),
   deadLetters: z.int(),
 })

@@ -198,7 +198,7 @@ export const UpstreamStatus = z.object({
   /** Files that clients got from here, and those that had to be fetched for them. */
   hits: z.number(),
   misses: z.number(),
-  /** Of all nodes together. */
+  /** The sum over all nodes. */
   stored: z.object({ files: z.number(), bytes: z.number() }),
   errors: z.array(z.object({ timeMs: z.number(), reason: z.string() })),
 })

@@ -9,7 +9,7 @@ export type Outage = Infer<typeof Outage>
 /** An infrastructure service as administrators see it. */
 export const Service = z.object({
   name: z.string(),
-  /** From its descriptor. */
+  /** The description in the service's descriptor. */
   description: z.optional(z.string()),
   /** What runs, or would run if a blueprint required it. */
   version: z.string(),

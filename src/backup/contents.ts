@@ -40,7 +40,7 @@ const Contents = z.object({
   /** Names the installation. A restore passes it on. */
   origin: z.string(),
   keyId: z.string(),
-  /** Of all its pages and chunks. */
+  /** The size of all its pages and chunks. */
   sizeBytes: z.int().nonnegative(),
   sections: z.object({ records: Sections, directories: Sections, blobs: Sections }),
   /** Blobs that were damaged on the server, so that the backup lacks chunks of them. */

@@ -142,7 +142,7 @@ export class BackupDirectory {
     return ok(decoded.flat())
   }
 
-  /** For a section of the group `blobs`. */
+  /** Reads a section of the group `blobs`. */
   async readBlobs(section: Section): Promise<Result<ListedBlob[], Damage>> {
     const entries = await this.readSection(section)
     if (!entries.ok) return entries

@@ -17,7 +17,7 @@ const CONCURRENCY = 4
 
 /** Reads backups whole and checks them. An object that several of them share is read once. */
 export class BackupVerifier {
-  /** Of the objects that were found intact. */
+  /** The size of the objects that were found intact. */
   checkedBytes = 0
   readonly #directory: BackupDirectory
   readonly #key: BackupKey | undefined

@@ -220,7 +220,7 @@ export class Lifecycle {
     return cleanup.run()
   }
 
-  /** For what the server does by itself. */
+  /** Audits what the server does by itself. */
   #auditAs(action: string): WriteAudit {
     return (subject, more) => this.#parts.audit.record({ by: SERVER, action, subject, ...more })
   }

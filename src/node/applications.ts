@@ -36,7 +36,7 @@ type RunningNode = {
   readonly http: HttpServer
   readonly authenticator: Authenticator
   readonly tokens: () => TokenStore
-  /** Of the node, once it listens. */
+  /** The node's URL, once it listens. */
   readonly url: () => string
   readonly newRequestId: () => RequestId
   /** What this node tells the others about itself. */

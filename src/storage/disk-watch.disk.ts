@@ -12,7 +12,7 @@ export class DiskWatch {
   readonly #progress = new DiskProgress()
   #timer: NodeJS.Timeout | undefined
   #probing: Promise<void> | undefined
-  /** Since the last sync began. */
+  /** The time since the last sync began. */
   #idleMs = 0
   #isStalled = false
 

@@ -12,7 +12,7 @@ export type Marks = ReadonlyMap<PartitionId, Version>
  * may enter it.
  */
 export interface HighWater {
-  /** As they were found when the file was opened. */
+  /** The marks that were found when the file was opened. */
   readonly marks: Marks
   /**
    * Replaces the table; durable when it resolves with ok, and with `no-space` the table before

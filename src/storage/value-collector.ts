@@ -166,7 +166,7 @@ export class ValueCollector {
     return this.#free(wastefulFiles(sizes, liveBytes), liveBytes)
   }
 
-  /** By the number of the file. */
+  /** Keyed by the number of the file. */
   async #liveBytes(): Promise<LiveBytes> {
     const liveBytes = new Map<number, number>()
     for await (const { pointer } of this.#pointers()) {

@@ -8,7 +8,7 @@ import { type Failure, fileFailure, refused } from '../output/failure.ts'
  * again.
  */
 export type Part = {
-  /** In the repository. */
+  /** The path within the repository. */
   readonly path: string
   readonly sizeBytes: number
   readonly sha1: string

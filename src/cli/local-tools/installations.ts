@@ -6,7 +6,7 @@ import { delimiter, dirname, join } from 'node:path'
 export type Variables = Readonly<Record<string, string | undefined>>
 
 type Tool = {
-  /** As version managers call it. */
+  /** The tool's name in version managers. */
   readonly name: string
   readonly program: string
   readonly homeVariables: readonly string[]

@@ -1,5 +1,5 @@
 /** For what changes while somebody watches it, such as the instances of a rollout. */
 export const LIVE = { refreshMs: 2_000 }
 
-/** For figures that all nodes are asked for. */
+/** The refresh interval of metrics for which all nodes are asked. */
 export const REGULARLY = { refreshMs: 5_000 }

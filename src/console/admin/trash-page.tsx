@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import type { Infer } from '../../api-types/endpoint.ts'
 import type { listTrash, purgeTrash, restoreFromTrash } from '../../api-types/lifecycle.ts'
+import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useAction } from '../api/use-action.ts'
@@ -69,7 +70,7 @@ export function TrashPage() {
   return (
     <Page
       title="Trash"
-      description="What was deleted or cleaned up can be restored for 14 days."
+      description={`What was deleted or cleaned up can be restored for ${TRASH_DAYS} days.`}
       actions={actions}
     >
       <FilterBar

@@ -6,14 +6,14 @@ import { NODE_URL } from '../location.ts'
 import { ProblemNotice } from './feedback.tsx'
 
 type DownloadProps = {
-  /** On the node, encoded. */
+  /** The encoded path on the node. */
   readonly path: string
   readonly fileName: string
   readonly class?: string
   readonly children: ComponentChildren
 }
 
-/** By then the browser has begun to save the file. */
+/** After this time the browser has begun to save the file. */
 const RELEASE_MS = 60_000
 
 /** Saves a file. A link alone would not send the token, so for those signed in it is fetched. */

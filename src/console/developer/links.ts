@@ -8,7 +8,7 @@ export function artifactHref({ groupId, artifactId }: ArtifactId, version?: stri
   return href`/artifacts/${groupId}/${artifactId}` + (version ? href`/${version}` : '')
 }
 
-/** Of `group:artifact` or `group:artifact:version`. */
+/** The link to `group:artifact` or `group:artifact:version`. */
 export function coordinatesHref(coordinates: string): string {
   const [groupId = '', artifactId = '', version] = coordinates.split(':')
   return artifactHref({ groupId, artifactId }, version)

@@ -64,7 +64,7 @@ export function Layout({ routes, children }: LayoutProps) {
 type NavigationProps = {
   readonly links: readonly NonNullable<PageRoute['link']>[]
   readonly path: string
-  /** On a phone. */
+  /** Whether the menu is open, which matters only on a phone. */
   readonly isOpen: boolean
 }
 

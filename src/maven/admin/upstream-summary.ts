@@ -85,7 +85,7 @@ function adviceOn(
 
 type Remedy = { readonly reason: RegExp; readonly remedy: (set: string) => string }
 
-/** By the reasons that nodes give. */
+/** Remedies for the reasons that nodes give. */
 const REMEDIES: readonly Remedy[] = [
   {
     reason: /certificate/i,

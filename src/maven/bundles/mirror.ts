@@ -1,3 +1,4 @@
+/** Mirrors across an air gap: signed bundles carry what builds need into a closed network. */
 import { ok, type Result } from '../../base/result.ts'
 import type { InlineContext } from '../../slice/index.ts'
 import type { Blocks } from '../blocks/blocks.ts'

@@ -49,7 +49,7 @@ export type CleanupParts = {
 }
 
 export type CleanupOptions = {
-  /** With the rules to apply. */
+  /** The repository, with the rules to apply. */
   readonly repository: HostedRepository
   /** Under which versions go to the trash. Without one nothing is changed. */
   readonly deletion: Deletion | undefined

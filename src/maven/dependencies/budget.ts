@@ -7,7 +7,7 @@ const LIMITS = {
   'bytes of POMs': 32_000_000,
   /** Each counts again wherever it is inherited or imported. */
   'dependencies and properties': 1_000_000,
-  /** With properties replaced. */
+  /** Text is counted after properties are replaced. */
   'characters of text': 64_000_000,
 }
 

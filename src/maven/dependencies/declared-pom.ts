@@ -78,7 +78,7 @@ export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefu
   })
 }
 
-/** As many as a BOM of `POM_BYTES_MAX` has. */
+/** A BOM of `POM_BYTES_MAX` has about so many elements. */
 const ELEMENTS_MAX = 60_000
 
 const READ = [

@@ -1,5 +1,6 @@
 /**
- * Chooses one version of each artifact, with the result of Maven 3's resolver.
+ * Dependency mediation (nearest wins): chooses one version of each artifact, with the result of
+ * Maven 3's resolver.
  *
  * Rule 1: the declaration nearest to the project wins; of equally near ones the first, and of two
  * in one POM the higher version. Only the dependencies of winners are followed.
@@ -78,7 +79,7 @@ export async function resolveTree(
   return err(`the version ranges of ${names} depend on each other: declare their versions`)
 }
 
-/** By the key of the conflict. */
+/** Keyed by the key of the conflict. */
 type Ranges = ReadonlyMap<string, readonly string[]>
 
 function rangesIn(conflicts: ReadonlyMap<string, Conflict>): Ranges {
@@ -225,7 +226,7 @@ export function exclusionsBelow(node: TreeNode): readonly Exclusion[] {
   return pathTo(node).flatMap(({ dependency }) => dependency.exclusions)
 }
 
-/** From the project's own dependency down to the node. */
+/** The path from the project's own dependency down to the node. */
 export function pathTo(node: TreeNode): readonly TreeNode[] {
   return node.parent === undefined ? [node] : [...pathTo(node.parent), node]
 }

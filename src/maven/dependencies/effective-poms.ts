@@ -39,7 +39,7 @@ const DEPTH_MAX = 20
 /** Spring Boot with Spring Cloud imports a hundred, with those that they import. */
 const IMPORTS_MAX = 1_000
 
-/** Of the BOMs that one POM imports. */
+/** So many of the BOMs that one POM imports are read at once. */
 const READS_AT_ONCE = 16
 
 /** A POM with its active profiles, or why it cannot be read. Undefined when there is none. */

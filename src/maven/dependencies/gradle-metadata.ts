@@ -4,7 +4,7 @@ import { formatGav, type Gav, type PomSource, type Withheld } from './pom-source
 /** Gradle writes this comment into a POM beside which it has published a `.module` file. */
 const MARKER = 'published-with-gradle-metadata'
 
-/** Of the dependencies that a warning names. */
+/** A warning names at most so many dependencies. */
 const NAMED_MAX = 3
 
 /** A source that notes the POMs which say that Gradle reads other metadata than them. */

@@ -18,7 +18,7 @@ export type JarSource = PomSource & {
   has(file: Coordinates): Promise<boolean>
 }
 
-/** As many as a class path from a POM may have. */
+/** A class path from a POM has the same limit. */
 const ENTRIES_MAX = 2_000
 
 /**

@@ -1,6 +1,6 @@
 import type { Conflict, TreeNode } from './dependency-tree.ts'
 
-/** From the narrowest to the widest. */
+/** The scopes, from the narrowest to the widest. */
 const SCOPES = ['system', 'test', 'provided', 'runtime', 'compile']
 
 /**

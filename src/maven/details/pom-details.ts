@@ -19,7 +19,7 @@ const LICENCES_MAX = 100
 /** Builds wait behind no more lookups than these. */
 const LOOKUPS_AT_ONCE = 16
 
-/** Of a name or description. */
+/** A name or description is cut to this length. */
 const PROSE_LENGTH_MAX = 2_000
 
 export async function describePom(

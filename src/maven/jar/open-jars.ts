@@ -13,7 +13,7 @@ const KEPT_MS = 60_000
 export class OpenJars {
   readonly #jars: JarReader
   readonly #sleep: (ms: number) => Promise<void>
-  /** By SHA-256, the oldest first. */
+  /** Keyed by SHA-256, the oldest first. */
   readonly #open = new Map<string, Promise<Result<StoredJar, Refusal>>>()
 
   constructor(jars: JarReader, sleep: (ms: number) => Promise<void>) {

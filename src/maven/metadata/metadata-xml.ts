@@ -19,9 +19,9 @@ export function renderMetadata(metadata: Metadata): Uint8Array {
 }
 
 /**
- * The builder takes some microseconds for each element, and thousands of versions would delay every
- * request. So it gets them as one text to check and escape, separated by a character that no path,
- * and so no version, contains.
+ * xml2js is the project's required library for writing XML. Its builder takes some microseconds for
+ * each element, and thousands of versions would delay every request. So it gets them as one text to
+ * check and escape, separated by a character that no path, and so no version, contains.
  */
 const BETWEEN = '\t'
 const TAGS_BETWEEN = '</version>\n      <version>'

@@ -182,7 +182,7 @@ export type SnapshotDirectory = {
 }
 
 type Build = Extract<SnapshotName, { readonly kind: 'timestamped' }> & {
-  /** In the names of its files. */
+  /** The version in the names of its files. */
   readonly version: string
   readonly files: readonly FileFact[]
   readonly isOfServer: boolean

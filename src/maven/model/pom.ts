@@ -121,7 +121,7 @@ function clip(text: string | undefined): string | undefined {
   return text?.replace(/\s+/g, ' ').slice(0, PROSE_LENGTH_MAX).toWellFormed()
 }
 
-/** For text between tags. */
+/** Escapes text between tags, not attributes. */
 export function escapeXml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }

@@ -30,10 +30,10 @@ export function encodingOf(header = ''): Encoding | undefined {
 type Labelled = {
   readonly path: string
   readonly encoding: Encoding
-  /** As it was sent. */
+  /** The body as it was sent. */
   readonly body: Content
   readonly expected: ExpectedSums
-  /** For the decompressed file. */
+  /** The limit for the decompressed file. */
   readonly maxBytes: number
 }
 

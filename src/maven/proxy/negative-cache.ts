@@ -1,3 +1,5 @@
+/** The negative cache of proxy repositories: the files that an upstream answered with 404. */
+
 /** How long a missing file is remembered: this, and twice as long after each confirmation. */
 const BELIEVED_MS = 60_000
 const BELIEVED_MS_MAX = 6 * 60 * 60_000
@@ -7,7 +9,7 @@ const KNOWN_MAX = 50_000
 
 type CachedMiss = { readonly sinceMs: number; readonly misses: number }
 
-/** Remembers, in this node's memory, which files the remotes do not have. */
+/** Each node has its own, in memory. */
 export class NegativeCache {
   readonly #known = new Map<string, CachedMiss>()
 

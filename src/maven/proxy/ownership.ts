@@ -1,3 +1,4 @@
+/** The guard against dependency confusion: our own groups are never fetched from an upstream. */
 import { ok, type Result } from '../../base/result.ts'
 import type { FactSource } from '../metadata/facts.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
@@ -10,7 +11,7 @@ type OwnershipParts = {
   readonly facts: FactSource
   readonly tree: Tree
   readonly repositories: Repositories
-  /** With all groups below them. */
+  /** Each includes all groups below it. */
   readonly privateGroups: readonly string[]
 }
 
@@ -18,7 +19,7 @@ type RemotePath = ArtifactPath | MetadataPath | OtherPath
 
 /** Which remotes are asked for a path; none if it is our own. */
 export type Verdict = {
-  /** In this order. */
+  /** The proxies that are asked, in this order. */
   readonly asked: readonly ProxyRepository[]
   /** Whether files of the artifact came from the first of them before. */
   readonly isSourceKnown: boolean

@@ -44,7 +44,7 @@ type SharedFetch = Fetch<Result<boolean, Refusal>>
 export class RemoteCopies {
   readonly #parts: RemoteCopiesParts
   readonly #clock: Clock
-  /** By the settings of their repositories. */
+  /** Keyed by the settings of their repositories. */
   readonly #upstreams = new Map<string, Upstream>()
   readonly #receiver: DownloadReceiver
   readonly #leases: FetchLeases

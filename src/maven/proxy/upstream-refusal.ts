@@ -10,7 +10,7 @@ const RETRY_AFTER_S_MAX = 60
 /** A failed attempt. `restMs` is the pause that the upstream wants; `remedy` is a sentence. */
 export type Retry = { readonly reason: string; readonly restMs?: number; readonly remedy?: string }
 
-/** After the last attempt. */
+/** The refusal after the last attempt has failed. */
 export function unavailable(
   { name, url }: ProxyRepository,
   { reason, restMs = 0, remedy = 'Try again.' }: Retry,

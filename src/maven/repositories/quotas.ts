@@ -29,7 +29,7 @@ const RECOUNT_WHEN_FULL_MS = 10 * 60_000
  */
 export class Quotas {
   readonly #parts: QuotasParts
-  /** By repository, while a write is under way. */
+  /** Keyed by repository, while a write is under way. */
   readonly #waiting = new Map<string, Charge[]>()
   readonly #recounts = new Map<string, Promise<Result<Used, Refusal>>>()
   #isClosed = false

@@ -21,7 +21,7 @@ export type CatalogEntry = ArtifactKey & {
   readonly description: string
 }
 
-/** With its texts in lower case, as they are compared. */
+/** A catalog entry with its texts in lower case, as searches compare them. */
 export type StoredCatalogEntry = CatalogEntry & {
   readonly groupText: string
   readonly artifactText: string
@@ -47,25 +47,30 @@ export class Catalog {
     this.#sleep = sleep
   }
 
-  /** The current lines that `matches` accepts, in no order. */
-  async select(
-    matches: (line: StoredCatalogEntry) => boolean,
-  ): Promise<Result<StoredCatalogEntry[], Refusal>> {
+  /** Shows each current entry to `visit`, in no order. */
+  async forEach(visit: (entry: StoredCatalogEntry) => void): Promise<Result<void, Refusal>> {
     if (this.#uses++ === 0) void this.#forgetWhenIdle()
     const reads = BUCKETS.map((bucket) => this.#reads.of(bucket, () => this.#read(bucket)))
-    const selected: StoredCatalogEntry[] = []
     for (const bucket of await Promise.all(reads)) {
       if (!bucket.ok) return bucket
-      for (const { lines } of bucket.value.shards.values()) {
-        for (const line of lines) if (matches(line)) selected.push(line)
-      }
+      for (const { lines } of bucket.value.shards.values()) for (const line of lines) visit(line)
     }
-    return ok(selected)
+    return ok(undefined)
   }
 
-  /** Reads it unless it is in memory. A failure is left to the next `select`. */
+  async select(
+    matches: (entry: StoredCatalogEntry) => boolean,
+  ): Promise<Result<StoredCatalogEntry[], Refusal>> {
+    const selected: StoredCatalogEntry[] = []
+    const visited = await this.forEach((entry) => {
+      if (matches(entry)) selected.push(entry)
+    })
+    return visited.ok ? ok(selected) : visited
+  }
+
+  /** Reads it unless it is in memory. A failure is left to the next reader. */
   async preload(): Promise<void> {
-    if (this.#buckets.size === 0) await this.select(() => false)
+    if (this.#buckets.size === 0) await this.forEach(() => {})
   }
 
   async #read(name: string): Promise<Result<Bucket, Refusal>> {

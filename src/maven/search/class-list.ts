@@ -4,7 +4,7 @@ import { text, utf8 } from '../../base/bytes.ts'
 import { VALUE_BYTES_MAX } from '../../base/port.ts'
 import { compareVersions } from '../model/version.ts'
 
-/** By fully qualified name. */
+/** Keyed by fully qualified name. */
 export type ClassList = Map<string, string>
 
 /** The largest libraries have half as many. More are a jar that bundles its dependencies. */

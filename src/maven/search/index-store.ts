@@ -3,11 +3,11 @@
  * All entries about one artifact share a partition key, its *bucket*, so that they are written
  * together; a lookup reads all buckets.
  *
- *     head:<artifact>:<repository>                  who writes, and the terms of the latest version
- *     version:<artifact>:<repository>:<version>     what was indexed of a version
- *     classes:<artifact>:<repository>               its classes, each with its highest version
- *     catalog:<shard>                           one line for each artifact of the shard
- *     <term>:<artifact>:<repository>:<detail>       a posting; the detail is a version or a class
+ *     head:<artifact>:<repository>               who writes, and the terms of the latest version
+ *     version:<artifact>:<repository>:<version>  what was indexed of a version
+ *     classes:<artifact>:<repository>            its classes, each with its highest version
+ *     catalog:<shard>                            one line for each artifact of the shard
+ *     <term>:<artifact>:<repository>:<detail>    a posting; the detail is a version or a class
  *
  * No path and no name of a repository contains a colon. A posting may outlive its file, so readers
  * check what they find against the records.

@@ -21,7 +21,7 @@ export type WriterParts = {
 }
 
 type Head = {
-  /** Of the postings without a version. */
+  /** The terms of the postings that have no version. */
   readonly terms: readonly Term[]
   /** Who is in the middle of several writes. */
   readonly writer?: { readonly serverId: string; readonly timeMs: number }

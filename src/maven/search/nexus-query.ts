@@ -10,7 +10,7 @@ export type NexusQuery = {
   readonly words: readonly string[]
   readonly groupId: string
   readonly artifactId: string
-  /** Of a SNAPSHOT: its build, or its name. */
+  /** For a SNAPSHOT this is a build, or the base version. */
   readonly version: string
   readonly baseVersion: string
   readonly extension: string

@@ -30,7 +30,7 @@ export type ComponentPage = {
   readonly next: Position | undefined
 }
 
-/** As in Nexus. */
+/** A page is as long as in Nexus. */
 const PAGE_COMPONENTS = 50
 
 /** A page ends after reading so many artifacts, even if it is empty. */
@@ -69,7 +69,7 @@ export async function findComponents(
   return ok({ components, next: undefined })
 }
 
-/** With a version: only that one can match. */
+/** If a candidate has a version, only that one can match. */
 type Candidate = ArtifactKey & { readonly version?: string | undefined }
 
 async function candidatesOf(

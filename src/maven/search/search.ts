@@ -32,7 +32,7 @@ export type SearchParts = {
   readonly refresh: () => Promise<boolean>
 }
 
-/** Of one hit. */
+/** One hit names at most so many classes. */
 const CLASSES_MAX = 5
 
 /** Matches that are gone do not count, but a search reads the records of no more than these. */
@@ -108,11 +108,10 @@ async function matchesOf(
   }
   const version = query.kind === 'coordinates' ? query.version : undefined
   const rankOf = rankerFor(query)
-  const listed = await catalog.select((line) => {
-    const rank = rankOf(line)
-    if (rank !== undefined && isVisible(scope, line))
-      offer({ artifactDirectory: line.artifactDirectory, rank, version })
-    return false
+  const listed = await catalog.forEach((entry) => {
+    const rank = rankOf(entry)
+    if (rank === undefined || !isVisible(scope, entry)) return
+    offer({ artifactDirectory: entry.artifactDirectory, rank, version })
   })
   if (!listed.ok) return listed
   if (query.kind === 'coordinates') {

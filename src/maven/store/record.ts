@@ -6,7 +6,7 @@
  *     body:<path>                  its bytes, when they are at most INLINE_BODY_BYTES_MAX
  *     claims:<path>                the checksums that were uploaded before their file
  *     evicted:<path>               those of a fetched file that was evicted
- *     <artifact>/complete:<version>    the mark: when a client's metadata last named this version
+ *     <artifact>/complete:<version>  the mark: when a client's metadata last named this version
  *     trash:<id>:<version>:<key>   a deleted record or mark; its body has `body:` before all that
  *
  * No path contains a colon, so the kinds cannot be mixed up.

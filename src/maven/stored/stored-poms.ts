@@ -14,14 +14,14 @@ import { fileOfKind, readVersion, type VersionFile } from './stored-versions.ts'
 /** Where a POM is stored, as far as the right to read it depends on that. */
 export type PomPlace = { readonly repository: string; readonly groupId: string }
 
-/** With the places of all POMs that it is made of. */
+/** An effective POM with the places of all POMs that it is made of. */
 export type PlacedPom = EffectivePom & { readonly places: readonly PomPlace[] }
 
 /** Remembers the POMs that it has read, and its failures. */
 export class StoredPoms {
   readonly #store: ArtifactStore
   readonly #repositoriesOf: (artifactDirectory: string) => readonly string[]
-  /** By coordinates. */
+  /** Keyed by coordinates. */
   readonly #places = new Map<string, PomPlace>()
   readonly #effective = new EffectivePoms({
     pom: async (gav) => {
@@ -49,7 +49,7 @@ export class StoredPoms {
     this.#repositoriesOf = repositoriesOf
   }
 
-  /** With its parents and BOMs, as far as they are here. */
+  /** The POM merged with its parents and BOMs, as far as they are stored here. */
   async effective(
     artifactDirectory: string,
     version: string,

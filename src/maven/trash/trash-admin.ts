@@ -22,7 +22,8 @@ import { parseSelector } from '../model/selector.ts'
 import { auditFiles, type ChangedFiles, describeAmount } from '../store/version-audit.ts'
 import { type DeleteParts, findRepositoryOf } from './delete-target.ts'
 import type { Remover } from './remover.ts'
-import { type ItemFilter, isSelected, RETENTION_MS, type Trash } from './trash.ts'
+import { type ItemFilter, isSelected, type Trash } from './trash.ts'
+import { RETENTION_MS } from './trash-expiry.ts'
 import { itemName, newDeletion, type TrashItem } from './trash-index.ts'
 
 type Parts = DeleteParts & { readonly remover: Remover; readonly trash: Trash }

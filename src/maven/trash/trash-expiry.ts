@@ -1,9 +1,10 @@
+import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
 import { bytesToFree, type DiskSpace, uploadFloorBytes } from '../../base/disk-shortage.ts'
 import type { Hosting, Log, Reclaim, WriteAudit } from '../../slice/index.ts'
 import { addAmounts, NOTHING } from '../store/entry-move.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { describeAmount } from '../store/version-audit.ts'
-import { RETENTION_MS, type Trash } from './trash.ts'
+import type { Trash } from './trash.ts'
 import { itemName, type TrashItem } from './trash-index.ts'
 
 export type TrashExpiryParts = {
@@ -13,6 +14,8 @@ export type TrashExpiryParts = {
   readonly audit: WriteAudit
   readonly log: Log
 }
+
+export const RETENTION_MS = TRASH_DAYS * 24 * 60 * 60_000
 
 /** Items expire to the hour. */
 const EXPIRY_INTERVAL_MS = 60 * 60_000
@@ -57,7 +60,9 @@ export class TrashExpiry {
       this.#expiredMs = clock.nowMs()
       const isDue = ({ deletion }: TrashItem) =>
         !isStopping() && clock.reachedMs() - deletion.timeMs >= RETENTION_MS
-      await this.#audited('after 14 days', (onPurged) => trash.purgeOldest(isDue, onPurged))
+      await this.#audited(`after ${TRASH_DAYS} days`, (onPurged) =>
+        trash.purgeOldest(isDue, onPurged),
+      )
     }
     // An older node knows only its own disk.
     if (hosting?.reclaim === undefined) return

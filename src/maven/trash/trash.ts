@@ -39,9 +39,6 @@ export type Restored = TrashTotal & {
   readonly hasEarlier: boolean
 }
 
-/** Long enough to notice a mistake after a holiday. */
-export const RETENTION_MS = 14 * 24 * 60 * 60_000
-
 /** Smaller items stay when a disk is short: a release would be lost for next to no space. */
 const FREED_BYTES_MIN = 64 * 1_024
 

@@ -24,7 +24,7 @@ export class DownloadCounter {
   readonly #clock: Clock
   readonly #gaps: CountGaps
   readonly #startedMs: number
-  /** By partition key and version. */
+  /** Keyed by partition key and version. */
   #pending = new Map<string, Map<string, Tally>>()
   #pendingCount = 0
   /** What the store has not taken at the last flush. */

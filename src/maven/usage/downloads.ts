@@ -3,7 +3,7 @@
 export type User = { readonly name: string; readonly lastMs: number }
 
 export type Downloads = {
-  /** Of jars and other files that builds use. */
+  /** Downloads of jars and other files that builds use. */
   readonly downloads: number
   /** Of the POM, which a build also reads of a version that loses a conflict. */
   readonly pomDownloads: number

@@ -111,7 +111,7 @@ export class AccessControl {
     })
   }
 
-  /** With the grants as they were read last. */
+  /** The policy of the grants that were read last. */
   get policy(): AccessPolicy {
     return this.#policy
   }

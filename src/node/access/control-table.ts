@@ -42,7 +42,7 @@ export class ControlTable<T> {
     this.#follower = new ControlFollower({ ...options.access, sleep })
   }
 
-  /** As they were read last, ascending by key. */
+  /** The rows that were read last, ascending by key. */
   get rows(): readonly Row<T>[] {
     return this.#rows ?? []
   }

@@ -1,3 +1,4 @@
+/** Role-based access control (RBAC): roles and grants become permissions. */
 import type { ExplainedPermission, Grant } from '../../api-types/grants.ts'
 import type { Role, ScopedRole } from '../../api-types/tokens.ts'
 import { type Action, intersect, type Permission } from '../../slice/index.ts'
@@ -48,7 +49,7 @@ export class AccessPolicy {
     return this.ofMembers(subjects, token)
   }
 
-  /** Of a person who is all of these subjects. */
+  /** The permissions of a person who is all of these subjects. */
   ofMembers(subjects: readonly string[], token = UNLIMITED): ExplainedPermission[] {
     const granted = subjects.flatMap((subject) => this.#grantedTo(subject))
     return [...limit(granted, permissionsOfRole(token)), ...this.#ofEveryone(token.role)]

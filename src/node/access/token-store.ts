@@ -18,7 +18,7 @@ export type LastAdministrator = { readonly kind: 'last-administrator' }
 
 /** The tokens of the cluster, in the control state. Personal tokens are kept with their users. */
 export class TokenStore {
-  /** As last read. */
+  /** The tokens that were read last. */
   all: readonly TokenRecord[] = []
   readonly #table: ControlTable<TokenRecord>
 

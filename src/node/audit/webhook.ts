@@ -12,7 +12,7 @@ export type Webhook = {
   readonly events: readonly WebhookEvent[]
   /** All if absent. */
   readonly repository?: string | undefined
-  /** With all groups below it; all if absent. */
+  /** The group includes all groups below it. Without one, every group matches. */
   readonly groupId?: string | undefined
   readonly createdMs: number
 }

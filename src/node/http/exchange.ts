@@ -30,7 +30,7 @@ export class HttpExchange implements Exchange {
     return this.#bodyHeldBack
   }
 
-  /** Since the request's head has arrived. */
+  /** The time since the request's head arrived. */
   get durationMs(): number {
     return performance.now() - this.#startMs
   }

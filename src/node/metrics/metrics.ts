@@ -19,9 +19,9 @@ export class NodeMetrics {
   readonly #recent = new Map<string, number[]>()
   #recentCount = 0
   readonly #others: { text(): string }[] = []
-  /** By who runs them. */
+  /** Keyed by who runs them. */
   readonly #jobs = new Map<string, () => readonly JobStatus[]>()
-  /** By the slice's name and the counter's. */
+  /** Keyed by the slice's name and the counter's. */
   readonly #sliceCounters = new Map<string, Counter<string>>()
 
   constructor(version: string) {

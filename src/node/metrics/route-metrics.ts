@@ -46,7 +46,7 @@ type Reported = z.infer<typeof ReportedTraffic>
  * two.
  */
 export class RouteMetrics {
-  /** By instance. */
+  /** Keyed by instance. */
   readonly #reports = new Map<string, Reported>()
   /** Of routers that have ended, so that no count goes back. */
   readonly #past = new Map<string, RouteTraffic>()

@@ -33,7 +33,7 @@ type Refusal = { readonly detail: string }
 export class NodeServices implements ServiceHost {
   #http: HttpFacts = { port: () => 0, tls: undefined }
   readonly #options: NodeServicesOptions
-  /** By the paths that a setting names. */
+  /** Keyed by the paths that a setting names. */
   readonly #certificates = new Map<string, Promise<Certificates>>()
   /** By service. A setting of the type `certificates` has its `Certificates` here. */
   readonly #reloaded = new Map<string, SettingValues>()

@@ -18,7 +18,7 @@ export type ServiceAdminOptions = {
 /** The admin methods of the services that run in processes of their own. */
 export class ServiceAdmin {
   readonly #options: ServiceAdminOptions
-  /** By service, with the jar that they are from. */
+  /** Keyed by service, with the jar that they are from. */
   readonly #known = new Map<string, AdminService & { readonly digest: string | undefined }>()
 
   constructor(options: ServiceAdminOptions) {

@@ -35,7 +35,7 @@ export function createConsole(parts: ConsoleParts): HttpHandler {
   }
 }
 
-/** From `/`, `/console`, `/search` and `/sign-in`. */
+/** Redirects from `/`, `/console`, `/search` and `/sign-in`. */
 function redirect(
   { request, response }: Exchange,
   path: string,

@@ -34,7 +34,7 @@ export class ObjectArchived extends AetherError {}
 export type StoredObject = {
   readonly key: string
   readonly sizeBytes: number
-  /** By the server's clock. */
+  /** The time is that of the server's clock. */
   readonly modifiedMs: number
   /** Whether it is in an archive. Undefined in a listing when only `stat` can tell. */
   readonly isArchived: boolean | undefined

@@ -17,7 +17,7 @@ import { plain } from '../../output/plain.ts'
 type MethodCall = {
   readonly service: string
   readonly method: string
-  /** As `name=value`; they win over `json`. */
+  /** Fields written as `name=value`. They override `json`. */
   readonly fields: readonly string[]
   readonly json: string | undefined
 }

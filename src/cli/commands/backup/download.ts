@@ -5,7 +5,7 @@ import { giveBack } from '../../../base/transient.ts'
 import type { Server } from '../../client/server.ts'
 import type { Failure } from '../../output/failure.ts'
 
-/** As long as the general client waits for a byte. */
+/** The time-out for a byte is that of the general client. */
 const IDLE_MS = 120_000
 
 /** Larger than any page or chunk. */

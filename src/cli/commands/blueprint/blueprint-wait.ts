@@ -58,7 +58,7 @@ function patienceMsOf(status: BlueprintStatus): number {
 
 /** After that many restarts a new version is rolled back. */
 const RESTARTS_AWAITED = 2
-/** For older nodes, which do not report theirs. */
+/** The start time-out of older nodes, which do not report theirs. */
 const USUAL_START_TIMEOUT_MS = 2 * 60_000
 /** Fetching and unpacking a large jar, or draining an old instance. */
 const PREPARATION_MS = 2 * 60_000

@@ -56,7 +56,7 @@ export async function* linesOf(stream: Readable): AsyncGenerator<string> {
   }
 }
 
-/** Without colours and control characters. */
+/** Formats a line without colours and control characters. */
 function format({ instance, timeMs, stream, text }: LogLine): string {
   const time = new Date(timeMs).toISOString().slice(11, 23)
   const mark = stream === 'aether' ? ' --' : ''

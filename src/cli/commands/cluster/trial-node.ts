@@ -70,7 +70,7 @@ export class TrialProcess {
   }
 }
 
-/** After the last of its lines. */
+/** Resolves after the last line of the child's output. */
 function endOf(child: ChildProcess): Promise<End> {
   return new Promise((resolve) => {
     child.once('close', (code, signal) => resolve({ code, signal }))

@@ -7,7 +7,7 @@ export interface FileTree<At> {
   list(directory: Child<At>): Promise<Listed<At>>
   /** A small file, whole; undefined when it is larger than `bytesMax` or cannot be read. */
   read(file: Child<At>, bytesMax: number): Promise<Uint8Array | undefined>
-  /** With a checksum if the place names one itself. */
+  /** The result has a checksum if the source names one. */
   open(file: Child<At>): Promise<Opened>
 }
 

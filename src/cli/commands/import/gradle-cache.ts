@@ -9,7 +9,7 @@ export type CachePosition<At> = {
   readonly names: readonly string[]
 }
 
-/** From Gradle's home down to its files. */
+/** The directories from the user's home down to Gradle's cached files. */
 const WAY = ['.gradle', 'caches', 'modules-2', 'files-2.1']
 
 /** Older versions of Gradle leave out leading zeros. */

@@ -134,7 +134,7 @@ function isOfFile({ statusCode = 0 }: Failure): boolean {
   return [400, 409, 412, 413].includes(statusCode)
 }
 
-/** Without the request, which is the same for all. */
+/** The reason of a failure, without the request that its message begins with. */
 function reasonIn({ message }: Failure): string {
   return message.replace(/ \(\d{3} for PUT .*\)$/, '')
 }

@@ -1,5 +1,6 @@
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
@@ -39,7 +40,7 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
       : `Moved ${taken} of ${repository} to the trash, and kept ${kept}.`,
   )
   if (deletion !== undefined) {
-    lines.push(`To undo it within 14 days: aether trash restore --deletion ${deletion}`)
+    lines.push(`To undo it within ${TRASH_DAYS} days: aether trash restore --deletion ${deletion}`)
   }
   return ok({ data: done.value, text: lines.join('\n') })
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import type { PromoteFlags } from './promote.ts'
@@ -47,7 +48,9 @@ function defineTrash(program: Command, run: Run): void {
   const commands = () => import('./trash.ts')
   program
     .command('delete <target>')
-    .description('move g:a:v, g:a, a group or a path to the trash, where it stays for 14 days')
+    .description(
+      `move g:a:v, g:a, a group or a path to the trash, where it stays for ${TRASH_DAYS} days`,
+    )
     .option('--purge', 'delete it for good')
     .action((target: string, { purge }: { purge?: true }) =>
       run(async (session) => (await commands()).remove(target, purge, session)),

@@ -5,6 +5,7 @@ import {
   restoreFromTrash,
 } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { callAdmin } from '../../client/api.ts'
@@ -32,7 +33,7 @@ export async function remove(target: string, purge: true | undefined, session: S
     lines.push(`The disk is full, so ${counted(purgedFiles, 'file')} did not go to the trash.`)
   }
   if (deletion !== undefined)
-    lines.push(`To undo it within 14 days: aether trash restore ${target}`)
+    lines.push(`To undo it within ${TRASH_DAYS} days: aether trash restore ${target}`)
   return ok({ data: deleted.value, text: lines.map(plain).join('\n') })
 }
 

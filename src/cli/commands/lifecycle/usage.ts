@@ -9,7 +9,7 @@ import { showTime } from './format.ts'
 
 type User = { readonly name: string; readonly lastUsedMs: number }
 
-/** In a line of the table of all versions. */
+/** The users shown in one row of the table of versions. */
 const USERS_MAX = 3
 
 /** `aether usage com.acme:app:1.0` */

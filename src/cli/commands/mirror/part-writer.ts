@@ -13,7 +13,7 @@ export class PartWriter {
   readonly #entries: ZipEntry[] = []
   readonly #block = Buffer.allocUnsafe(BLOCK_BYTES)
   #filled = 0
-  /** Of the next byte. */
+  /** The offset of the next byte. */
   #offset = 0
 
   private constructor(path: string, file: FileHandle) {

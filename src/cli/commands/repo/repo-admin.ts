@@ -166,7 +166,7 @@ function textOfAdded(
   return `Added ${name}. Deploy to ${builds}/${name}; builds find it in ${builds}/public too.`
 }
 
-/** As many lines as one reads. */
+/** More groups than these would not be read by anybody. */
 const GROUPS_MAX = 10
 
 function textOfDeployed(name: string, { artifacts, isComplete }: Deployed): readonly string[] {

@@ -4,7 +4,7 @@ import { listRoutes } from '../route/route-admin.ts'
 import { isMissing, observedContextPath, statedContextPath } from './context-path.ts'
 
 export type RouteChoice = {
-  /** Of the blueprint. */
+  /** The blueprint's name. */
   readonly name: string
   /** The program's variables and arguments, as `name=value`. */
   readonly settings: readonly string[]

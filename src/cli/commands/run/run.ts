@@ -73,7 +73,7 @@ export async function run(
 }
 
 type Program = {
-  /** Of the blueprint. */
+  /** The blueprint's name. */
   readonly name: string
   readonly artifact: string
   readonly slice: string

@@ -27,7 +27,7 @@ export type DevBlueprint = {
   readonly file: string | undefined
   readonly projects: readonly SourceProject[]
   readonly text: string
-  /** Of `--debug`. */
+  /** The ports that `--debug` asks for. */
   readonly debugPorts: readonly DebugPort[]
 }
 

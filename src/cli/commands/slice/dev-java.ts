@@ -16,7 +16,7 @@ export type StoreBuild = () => Promise<Result<unknown, Failure>>
 export type JavaWatchOptions = {
   readonly project: JavaProject
   readonly session: Session
-  /** For temporary files. */
+  /** The directory for temporary files. */
   readonly directory: string
   readonly built: (build: Result<StoreBuild, Failure>) => void
 }

@@ -15,7 +15,7 @@ export type BuiltJar = { readonly jar: string; readonly classPath: readonly stri
 export type JavaBuildOptions = {
   readonly project: JavaProject
   readonly session: Session
-  /** For temporary files. */
+  /** The directory for temporary files. */
   readonly directory: string
   /** Ends a build that is under way. */
   readonly signal: AbortSignal

@@ -2,9 +2,9 @@ import { JAVA_LIBRARY } from '../../../base/java-library.ts'
 import { gradleFiles } from './gradle-template.ts'
 
 export type JavaTemplate = {
-  /** Of the slice. */
+  /** The slice's name. */
   readonly name: string
-  /** Of the library. */
+  /** The version of the Java library. */
   readonly version: string
   readonly serverUrl: string
   readonly isGradle: boolean

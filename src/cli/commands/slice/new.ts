@@ -19,7 +19,7 @@ export function newSlice(path: string, { cwd }: CliEnvironment): Outcome {
 }
 
 export type NewProject = {
-  /** By their paths. */
+  /** The content of each file, keyed by its path. */
   readonly files: Readonly<Record<string, string>>
   readonly testCommand: string
   readonly note?: string

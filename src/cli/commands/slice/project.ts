@@ -27,7 +27,7 @@ type Manifest = {
   readonly aether?: { readonly group?: string }
 }
 
-/** As a blueprint names it. */
+/** The name of a slice, as a blueprint accepts it. */
 export const SLICE_NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/
 
 /** Names that the module has when the manifest has no `main`. */

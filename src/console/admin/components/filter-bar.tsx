@@ -4,7 +4,7 @@ import { Button } from '../../components/button.tsx'
 import { Field } from '../../components/form.tsx'
 
 export type Filter = {
-  /** Of the parameter in the page's URL. */
+  /** The name of the parameter in the page's URL. */
   readonly name: string
   readonly label: string
   readonly placeholder?: string

@@ -3,6 +3,7 @@ import { Link } from 'wouter-preact'
 import type { Infer } from '../../../api-types/endpoint.ts'
 import type { cleanUp } from '../../../api-types/lifecycle.ts'
 import type { changeRepository, Repository } from '../../../api-types/repositories.ts'
+import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { callRepository } from '../../api/client.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Notice } from '../../components/feedback.tsx'
@@ -74,7 +75,9 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
           isDangerous
           onSubmit={run}
         >
-          <p>This moves {amountOf(report)} to the trash, where they stay for 14 days.</p>
+          <p>
+            This moves {amountOf(report)} to the trash, where they stay for {TRASH_DAYS} days.
+          </p>
         </DialogButton>
       )
     )

@@ -20,7 +20,7 @@ export type ShownArtifact = {
   readonly pom: PomDetails
 }
 
-/** As many as the overview lists. */
+/** The overview lists so many versions. */
 const NEWEST_VERSIONS = 5
 
 export async function loadArtifact(

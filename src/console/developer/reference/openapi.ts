@@ -15,7 +15,7 @@ export type Schema = {
   readonly additionalProperties?: Schema | boolean
 }
 
-/** By media type. */
+/** Keyed by media type. */
 export type Content = Readonly<Record<string, { readonly schema?: Schema }>>
 
 export type Parameter = {

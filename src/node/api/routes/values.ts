@@ -106,7 +106,7 @@ export type ValueStore<Params, Key, V> = {
   readonly keyOf: (params: Params, principal: Principal) => Result<Key, ApiRefusal>
   /** Why the store refuses such a value, if it does. */
   readonly refusalOf?: (value: Buffer) => ApiRefusal | undefined
-  /** To digits and dots, for an ETag. */
+  /** Formats a version as digits and dots, for an ETag. */
   readonly formatVersion: (version: V) => string
   /** Undefined when it is no version of this store. */
   readonly parseVersion: (text: string) => V | undefined
